@@ -5,8 +5,8 @@ using System.Text;
 namespace Iridium.Tests;
 
 /// <summary>
-/// <c>dotnet test</c> runs several projects in parallel. Those whose tests form clusters take turns, because a node whose heartbeats are starved of
-/// CPU time is considered failed.
+/// <c>dotnet test</c> runs several projects in parallel. Those whose tests form clusters take turns, because a node
+/// whose heartbeats are starved of CPU time is considered failed.
 /// </summary>
 internal static class ClusterTurn
 {
@@ -34,7 +34,11 @@ internal static class ClusterTurn
             }
             isOurs.Set();
             Thread.Sleep(Timeout.Infinite);
-        }) { IsBackground = true, Name = "cluster turn" }.Start();
+        })
+        {
+            IsBackground = true,
+            Name = "cluster turn",
+        }.Start();
         isOurs.Wait();
     }
 }

@@ -11,23 +11,31 @@ public static class AIFunctions
     private static readonly object NotGiven = new();
 
     /// <summary>Adds a tool to the <c>host</c> module. The tool's JSON schema defines the parameters.</summary>
-    /// <remarks>Inside <c>async def</c> the function is awaited, so several calls can run concurrently. Elsewhere it blocks.</remarks>
+    /// <remarks>
+    /// Inside <c>async def</c> the function is awaited, so several calls can run concurrently. Elsewhere it blocks.
+    /// </remarks>
     /// <returns><paramref name="host"/>, for chaining.</returns>
     /// <exception cref="ArgumentException">A function with the same name is already registered.</exception>
     public static HostFunctions Add(this HostFunctions host, AIFunction function)
     {
         HostParameter[] parameters = [.. ParametersOf(function.JsonSchema)];
-        return host.Add(new HostFunction(HostFunctions.MainModule, NameOf(function), parameters, typeof(object), Call)
-        {
-            Description = function.Description,
-            IsAwaitedInCoroutines = true,
-        });
+        return host.Add(
+            new HostFunction(HostFunctions.MainModule, NameOf(function), parameters, typeof(object), Call)
+            {
+                Description = function.Description,
+                IsAwaitedInCoroutines = true,
+            }
+        );
 
         async Task<object?> Call(object?[] given, IdempotencyKey key, CancellationToken cancellationToken)
         {
-            var arguments = new AIFunctionArguments { Context = new Dictionary<object, object?> { [typeof(IdempotencyKey)] = key } };
+            var arguments = new AIFunctionArguments
+            {
+                Context = new Dictionary<object, object?> { [typeof(IdempotencyKey)] = key },
+            };
             for (int index = 0; index < given.Length; index++)
-                if (given[index] != NotGiven) arguments[parameters[index].Name] = given[index];
+                if (given[index] != NotGiven)
+                    arguments[parameters[index].Name] = given[index];
             return await function.InvokeAsync(arguments, cancellationToken).ConfigureAwait(false);
         }
     }
@@ -38,27 +46,40 @@ public static class AIFunctions
 
     private static IEnumerable<HostParameter> ParametersOf(JsonElement schema)
     {
-        if (schema.ValueKind != JsonValueKind.Object || !schema.TryGetProperty("properties", out JsonElement properties)) return [];
-        string[] required = schema.TryGetProperty("required", out JsonElement names) ? [.. names.EnumerateArray().Select(name => name.GetString()!)] : [];
+        if (
+            schema.ValueKind != JsonValueKind.Object
+            || !schema.TryGetProperty("properties", out JsonElement properties)
+        )
+            return [];
+        string[] required = schema.TryGetProperty("required", out JsonElement names)
+            ? [.. names.EnumerateArray().Select(name => name.GetString()!)]
+            : [];
         // Python needs required parameters before optional ones.
         return from property in properties.EnumerateObject()
-               let isRequired = required.Contains(property.Name)
-               orderby isRequired descending
-               select new HostParameter(property.Name, ClrTypeOf(property.Value), isRequired, NotGiven) { StubType = TypeOf(property.Value) };
+            let isRequired = required.Contains(property.Name)
+            orderby isRequired descending
+            select new HostParameter(property.Name, ClrTypeOf(property.Value), isRequired, NotGiven)
+            {
+                StubType = TypeOf(property.Value),
+            };
     }
 
     private static string? KindOf(JsonElement schema) =>
-        schema.ValueKind == JsonValueKind.Object && schema.TryGetProperty("type", out JsonElement type) && type.ValueKind == JsonValueKind.String
-            ? type.GetString() : null;
+        schema.ValueKind == JsonValueKind.Object
+        && schema.TryGetProperty("type", out JsonElement type)
+        && type.ValueKind == JsonValueKind.String
+            ? type.GetString()
+            : null;
 
-    private static Type ClrTypeOf(JsonElement schema) => KindOf(schema) switch
-    {
-        "string" => typeof(string),
-        "integer" => typeof(long),
-        "number" => typeof(double),
-        "boolean" => typeof(bool),
-        _ => typeof(JsonElement),
-    };
+    private static Type ClrTypeOf(JsonElement schema) =>
+        KindOf(schema) switch
+        {
+            "string" => typeof(string),
+            "integer" => typeof(long),
+            "number" => typeof(double),
+            "boolean" => typeof(bool),
+            _ => typeof(JsonElement),
+        };
 
     private static string TypeOf(JsonElement schema)
     {

@@ -4,7 +4,9 @@ using System.Text;
 
 namespace Iridium.Actors;
 
-/// <summary>Identifies one call, so that its result can be retrieved later with <see cref="IIridiumClient.GetResultAsync{T}"/>.</summary>
+/// <summary>
+/// Identifies one call, so that its result can be retrieved later with <see cref="IIridiumClient.GetResultAsync{T}"/>.
+/// </summary>
 /// <remarks>The string form is opaque and safe in URLs and shells. It does not contain the tenant.</remarks>
 public sealed record CallId
 {
@@ -21,8 +23,10 @@ public sealed record CallId
     /// <summary>Converts the string form of a call id.</summary>
     /// <param name="text">A string that <see cref="ToString"/> returned.</param>
     /// <exception cref="FormatException">The string is not a call id.</exception>
-    public static CallId Parse(string text) => TryParse(text, out CallId? id)
-        ? id : throw new FormatException($"This is not a call id. Pass the whole id, which starts with '{Prefix}'.");
+    public static CallId Parse(string text) =>
+        TryParse(text, out CallId? id)
+            ? id
+            : throw new FormatException($"This is not a call id. Pass the whole id, which starts with '{Prefix}'.");
 
     /// <summary>Tries to convert the string form of a call id.</summary>
     /// <param name="text">The string to convert.</param>
@@ -31,11 +35,18 @@ public sealed record CallId
     public static bool TryParse(string? text, [NotNullWhen(true)] out CallId? id)
     {
         id = null;
-        if (text is not { Length: < 2048 } || !text.StartsWith(Prefix, StringComparison.Ordinal)) return false;
+        if (text is not { Length: < 2048 } || !text.StartsWith(Prefix, StringComparison.Ordinal))
+            return false;
         ReadOnlySpan<char> encoded = text.AsSpan(Prefix.Length);
-        if (!Base64Url.IsValid(encoded)) return false;
-        if (Encoding.UTF8.GetString(Base64Url.DecodeFromChars(encoded)).Split('\n') is not [{ Length: > 0 } program, { Length: > 0 } key]) return false;
-        if (program.Any(char.IsControl) || key.Any(char.IsControl)) return false;
+        if (!Base64Url.IsValid(encoded))
+            return false;
+        if (
+            Encoding.UTF8.GetString(Base64Url.DecodeFromChars(encoded)).Split('\n')
+            is not [{ Length: > 0 } program, { Length: > 0 } key]
+        )
+            return false;
+        if (program.Any(char.IsControl) || key.Any(char.IsControl))
+            return false;
         id = new CallId(program, key);
         return true;
     }

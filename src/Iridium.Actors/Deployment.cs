@@ -10,22 +10,38 @@ namespace Iridium.Actors;
 /// <param name="Kind">Whether the instances are services, or the deployment is a durable script.</param>
 /// <param name="IsDurable">Whether the instances survive the failure of their node.</param>
 /// <param name="DeployedAt">When the version was deployed.</param>
-public sealed record Deployment(string Tenant, string Name, int Version, string File, ProgramKind Kind, bool IsDurable, DateTimeOffset DeployedAt)
+public sealed record Deployment(
+    string Tenant,
+    string Name,
+    int Version,
+    string File,
+    ProgramKind Kind,
+    bool IsDurable,
+    DateTimeOffset DeployedAt
+)
 {
     /// <summary>Whether the operation that returned this object created the version.</summary>
     public bool IsNew { get; init; }
 
-    /// <summary>The plan that the operation ran before it created the version; otherwise <see langword="null"/>.</summary>
+    /// <summary>
+    /// The plan that the operation ran before it created the version; otherwise <see langword="null"/>.
+    /// </summary>
     public DeploymentPlan? Plan { get; init; }
 
-    /// <summary>The share of keys that the version is limited to; <see langword="null"/> if it was given to all.</summary>
+    /// <summary>
+    /// The share of keys that the version is limited to; <see langword="null"/> if it was given to all.
+    /// </summary>
     public Canary? Canary { get; init; }
 
-    /// <summary>For a rollback, the version whose source was deployed again; otherwise <see langword="null"/>.</summary>
+    /// <summary>
+    /// For a rollback, the version whose source was deployed again; otherwise <see langword="null"/>.
+    /// </summary>
     public int? RolledBackTo { get; init; }
 }
 
-/// <summary>A version that only some keys get. A key that is in one canary is in every canary of that size or larger.</summary>
+/// <summary>
+/// A version that only some keys get. A key that is in one canary is in every canary of that size or larger.
+/// </summary>
 /// <param name="Percent">The share of keys, from 1 to 99.</param>
 /// <param name="StableVersion">The version that the other keys get.</param>
 public sealed record Canary(int Percent, int StableVersion);
@@ -34,21 +50,32 @@ public sealed record Canary(int Percent, int StableVersion);
 public sealed record DeployOptions
 {
     /// <summary>
-    /// Whether instances are journaled, and so survive the failure of their node. In-memory instances are faster. A later version cannot
-    /// change it. By default a new deployment is durable, and an existing one keeps its setting.
+    /// Whether instances are journaled, and so survive the failure of their node. In-memory instances are faster. A
+    /// later version cannot change it. By default a new deployment is durable, and an existing one keeps its setting.
     /// </summary>
     public bool? IsDurable { get; init; }
 
-    /// <summary>What every instance finds in <c>sys.argv</c>, after the file name. By default an existing deployment keeps its arguments.</summary>
+    /// <summary>
+    /// What every instance finds in <c>sys.argv</c>, after the file name. By default an existing deployment keeps its
+    /// arguments.
+    /// </summary>
     public IReadOnlyList<string>? Arguments { get; init; }
 
-    /// <summary>Gives the version to this share of keys only, from 1 to 99 percent, until it is promoted. By default all keys get it.</summary>
+    /// <summary>
+    /// Gives the version to this share of keys only, from 1 to 99 percent, until it is promoted. By default all keys
+    /// get it.
+    /// </summary>
     public int? CanaryPercent { get; init; }
 
-    /// <summary>Whether the upgrade deletes the variables that the new source no longer binds, instead of setting them aside.</summary>
+    /// <summary>
+    /// Whether the upgrade deletes the variables that the new source no longer binds, instead of setting them aside.
+    /// </summary>
     public bool Prune { get; init; }
 
-    /// <summary>Whether to deploy although copies of instances reject the upgrade. Instances that reject it stay on their version.</summary>
+    /// <summary>
+    /// Whether to deploy although copies of instances reject the upgrade. Instances that reject it stay on their
+    /// version.
+    /// </summary>
     public bool Force { get; init; }
 
     /// <summary>Whether to deploy without trying the upgrade on copies first.</summary>
@@ -60,7 +87,10 @@ public sealed record DeployOptions
     /// <summary>How many recent calls of each instance the plan replays, from 0 to 10,000. The default is 20.</summary>
     public int ReplayCalls { get; init; } = 20;
 
-    /// <summary>Rejects the deploy unless this is the current version, or 0 and there is none. Use it to deploy what a plan has shown.</summary>
+    /// <summary>
+    /// Rejects the deploy unless this is the current version, or 0 and there is none. Use it to deploy what a plan has
+    /// shown.
+    /// </summary>
     public int? ExpectedVersion { get; init; }
 
     /// <summary>Is told after each instance that the plan has tried.</summary>
@@ -75,8 +105,15 @@ public readonly record struct RolloutProgress(long Completed, long Total);
 /// <summary>Which versions the instances of a deployment are on. Instances that have ended are not counted.</summary>
 /// <param name="Current">The latest version.</param>
 /// <param name="Versions">The versions that instances use, in ascending order.</param>
-/// <param name="Rejections">The first 100 instances that rejected the latest version, by name. <see cref="ProgramQuery.HasRejectedUpgrade"/> lists all.</param>
-public sealed record RolloutStatus(Deployment Current, ImmutableArray<VersionUsage> Versions, ImmutableArray<UpgradeRejection> Rejections);
+/// <param name="Rejections">
+/// The first 100 instances that rejected the latest version, by name. <see cref="ProgramQuery.HasRejectedUpgrade"/>
+/// lists all.
+/// </param>
+public sealed record RolloutStatus(
+    Deployment Current,
+    ImmutableArray<VersionUsage> Versions,
+    ImmutableArray<UpgradeRejection> Rejections
+);
 
 /// <summary>The instances that are on one version.</summary>
 /// <param name="Version">The version number.</param>

@@ -7,7 +7,9 @@ namespace Iridium.Actors;
 /// <summary>What deploying a version would do, as tried on copies of real instances.</summary>
 /// <param name="Deployment">The deployment's name.</param>
 /// <param name="FromVersion">The current version; 0 if the deployment is new.</param>
-/// <param name="ToVersion">The version that would be created. It equals <paramref name="FromVersion"/> if nothing has changed.</param>
+/// <param name="ToVersion">
+/// The version that would be created. It equals <paramref name="FromVersion"/> if nothing has changed.
+/// </param>
 public sealed record DeploymentPlan(string Deployment, int FromVersion, int ToVersion)
 {
     private const int MaxShown = 10;
@@ -24,7 +26,10 @@ public sealed record DeploymentPlan(string Deployment, int FromVersion, int ToVe
     /// <summary>The first 100 rejections.</summary>
     public ImmutableArray<UpgradeRejection> Rejections { get; init; } = [];
 
-    /// <summary>Why the top-level code fails in a new instance, whatever its key; otherwise null. It is run until its first request to the host.</summary>
+    /// <summary>
+    /// Why the top-level code fails in a new instance, whatever its key; otherwise null. It is run until its first
+    /// request to the host.
+    /// </summary>
     public string? StartFailure { get; init; }
 
     /// <summary>What the upgrade changes, keeps and warns about.</summary>
@@ -45,36 +50,61 @@ public sealed record DeploymentPlan(string Deployment, int FromVersion, int ToVe
     /// <summary>The fuel that the plan used, which was charged to the tenant.</summary>
     public long Fuel { get; init; }
 
-    /// <summary>Returns the plan as <c>iridium deploy</c> prints it. It contains values from programs, which are untrusted text.</summary>
+    /// <summary>
+    /// Returns the plan as <c>iridium deploy</c> prints it. It contains values from programs, which are untrusted text.
+    /// </summary>
     public string ToText()
     {
-        if (FromVersion == ToVersion) return $"{Deployment}: version {FromVersion} has this source already";
+        if (FromVersion == ToVersion)
+            return $"{Deployment}: version {FromVersion} has this source already";
         CultureInfo culture = CultureInfo.InvariantCulture;
-        var text = new StringBuilder(FromVersion == 0 ? $"{Deployment}: new deployment"
-            : string.Create(culture, $"{Deployment}: version {FromVersion} -> {ToVersion}, tried on {Tried:N0} of {Instances:N0} instances"));
-        foreach (PlanItem item in Items) text.Append(culture, $"\n  {LabelOf(item.Kind),-9} {Indent(item.Text)}");
-        IGrouping<string, UpgradeRejection>[] reasons = [.. Rejections.GroupBy(rejection => rejection.Reason).Take(MaxShown)];
+        var text = new StringBuilder(
+            FromVersion == 0
+                ? $"{Deployment}: new deployment"
+                : string.Create(
+                    culture,
+                    $"{Deployment}: version {FromVersion} -> {ToVersion}, tried on {Tried:N0} of "
+                        + $"{Instances:N0} instances"
+                )
+        );
+        foreach (PlanItem item in Items)
+            text.Append(culture, $"\n  {LabelOf(item.Kind), -9} {Indent(item.Text)}");
+        IGrouping<string, UpgradeRejection>[] reasons =
+        [
+            .. Rejections.GroupBy(rejection => rejection.Reason).Take(MaxShown),
+        ];
         foreach (IGrouping<string, UpgradeRejection> same in reasons)
         {
             string others = same.Count() > 1 ? $" and {same.Count() - 1} more" : "";
-            text.Append(culture, $"\n  {"rejected",-9} {same.First().Program}{others}: {Indent(same.Key)}");
+            text.Append(culture, $"\n  {"rejected", -9} {same.First().Program}{others}: {Indent(same.Key)}");
         }
-        if (Rejected - reasons.Sum(same => same.Count()) is > 0 and var unlisted) text.Append(culture, $"\n  {"rejected",-9} {unlisted:N0} more");
-        if (StartFailure is not null) text.Append(culture, $"\n  {"rejected",-9} a new instance: {Indent(StartFailure)}");
-        if (ReplayedCalls == 0) return text.ToString();
+        if (Rejected - reasons.Sum(same => same.Count()) is > 0 and var unlisted)
+            text.Append(culture, $"\n  {"rejected", -9} {unlisted:N0} more");
+        if (StartFailure is not null)
+            text.Append(culture, $"\n  {"rejected", -9} a new instance: {Indent(StartFailure)}");
+        if (ReplayedCalls == 0)
+            return text.ToString();
         string?[] counts =
         [
-            ReplayedCalls > DifferentCalls ? string.Create(culture, $"{ReplayedCalls - DifferentCalls:N0} the same") : null,
+            ReplayedCalls > DifferentCalls
+                ? string.Create(culture, $"{ReplayedCalls - DifferentCalls:N0} the same")
+                : null,
             DifferentCalls > 0 ? string.Create(culture, $"{DifferentCalls:N0} different") : null,
         ];
-        text.Append(culture, $"\nReplayed {ReplayedCalls:N0} recent {(ReplayedCalls == 1 ? "call" : "calls")}: {string.Join(", ", counts.OfType<string>())}");
-        foreach (ReplayDifference difference in Differences.Take(MaxShown)) text.Append(culture, $"\n  {difference.Program}  {difference.Call}  {difference.Description}");
+        text.Append(
+            culture,
+            $"\nReplayed {ReplayedCalls:N0} recent {(ReplayedCalls == 1 ? "call" : "calls")}: {string.Join(", ", counts.OfType<string>())}"
+        );
+        foreach (ReplayDifference difference in Differences.Take(MaxShown))
+            text.Append(culture, $"\n  {difference.Program}  {difference.Call}  {difference.Description}");
         return text.ToString();
     }
 
-    private static string Indent(string text) => text.TrimEnd().Replace("\n", "\n            ", StringComparison.Ordinal);
+    private static string Indent(string text) =>
+        text.TrimEnd().Replace("\n", "\n            ", StringComparison.Ordinal);
 
-    private static string LabelOf(PlanItemKind kind) => kind == PlanItemKind.OldCode ? "old code" : kind.ToString().ToLowerInvariant();
+    private static string LabelOf(PlanItemKind kind) =>
+        kind == PlanItemKind.OldCode ? "old code" : kind.ToString().ToLowerInvariant();
 }
 
 /// <summary>One line of a plan.</summary>

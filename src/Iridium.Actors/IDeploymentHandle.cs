@@ -2,10 +2,12 @@ using Iridium.Palladium;
 
 namespace Iridium.Actors;
 
-/// <summary>Manages the versions of one deployment, and their rollout. <see cref="IIridiumClient.DeployAsync"/> adds versions.</summary>
+/// <summary>
+/// Manages the versions of one deployment, and their rollout. <see cref="IIridiumClient.DeployAsync"/> adds versions.
+/// </summary>
 /// <remarks>
-/// It is thread-safe. Every operation can throw <see cref="StoreUnavailableException"/>, and all but <see cref="PlanAsync"/> throw
-/// <see cref="ProgramNotFoundException"/> if there is no such deployment.
+/// It is thread-safe. Every operation can throw <see cref="StoreUnavailableException"/>, and all but
+/// <see cref="PlanAsync"/> throw <see cref="ProgramNotFoundException"/> if there is no such deployment.
 /// </remarks>
 public interface IDeploymentHandle
 {
@@ -16,34 +18,55 @@ public interface IDeploymentHandle
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task<IReadOnlyList<Deployment>> ListVersionsAsync(CancellationToken cancellationToken = default);
 
-    /// <summary>Returns the compiled code of a version. <see cref="PythonInterface.Read"/> finds its source and functions.</summary>
+    /// <summary>
+    /// Returns the compiled code of a version. <see cref="PythonInterface.Read"/> finds its source and functions.
+    /// </summary>
     /// <param name="version">The version number; <see langword="null"/> for the latest.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task<ProgramImage> GetImageAsync(int? version = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Counts the instances on each version, and lists those that rejected the latest. It activates nothing, but reads an index entry per instance.</summary>
+    /// <summary>
+    /// Counts the instances on each version, and lists those that rejected the latest. It activates nothing, but reads
+    /// an index entry per instance.
+    /// </summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task<RolloutStatus> GetStatusAsync(CancellationToken cancellationToken = default);
 
-    /// <summary>Tries a new version on copies of instances, and replays their recent calls on it. It changes nothing, and calls nothing outside.</summary>
+    /// <summary>
+    /// Tries a new version on copies of instances, and replays their recent calls on it. It changes nothing, and calls
+    /// nothing outside.
+    /// </summary>
     /// <param name="script">The compiled module.</param>
     /// <param name="options">The options that the version would be deployed with.</param>
     /// <param name="cancellationToken">Cancels the plan.</param>
     /// <exception cref="InvalidScriptException">The source has errors.</exception>
-    /// <exception cref="DeploymentRejectedException">The version could not be deployed even with <see cref="DeployOptions.Force"/>.</exception>
+    /// <exception cref="DeploymentRejectedException">
+    /// The version could not be deployed even with <see cref="DeployOptions.Force"/>.
+    /// </exception>
     /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
-    Task<DeploymentPlan> PlanAsync(PythonScript script, DeployOptions? options = null, CancellationToken cancellationToken = default);
+    Task<DeploymentPlan> PlanAsync(
+        PythonScript script,
+        DeployOptions? options = null,
+        CancellationToken cancellationToken = default
+    );
 
     /// <summary>Returns the plan of <see cref="RollbackAsync"/>, and changes nothing.</summary>
     /// <param name="options">The options that the rollback would have.</param>
     /// <param name="cancellationToken">Cancels the plan.</param>
     /// <exception cref="DeploymentRejectedException">There is no earlier version.</exception>
-    Task<DeploymentPlan> PlanRollbackAsync(DeployOptions? options = null, CancellationToken cancellationToken = default);
+    Task<DeploymentPlan> PlanRollbackAsync(
+        DeployOptions? options = null,
+        CancellationToken cancellationToken = default
+    );
 
-    /// <summary>Deploys the previous source as a new version; during a canary, the stable source. It does not undo migrations.</summary>
+    /// <summary>
+    /// Deploys the previous source as a new version; during a canary, the stable source. It does not undo migrations.
+    /// </summary>
     /// <param name="options">As for <see cref="IIridiumClient.DeployAsync"/>.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <exception cref="DeploymentRejectedException">There is no earlier version, a copy rejected the upgrade, or another deploy came first.</exception>
+    /// <exception cref="DeploymentRejectedException">
+    /// There is no earlier version, a copy rejected the upgrade, or another deploy came first.
+    /// </exception>
     Task<Deployment> RollbackAsync(DeployOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Gives the canary version to all keys. Without a canary it changes nothing.</summary>
@@ -51,10 +74,17 @@ public interface IDeploymentHandle
     /// <exception cref="DeploymentRejectedException">Another deploy came first.</exception>
     Task<Deployment> PromoteAsync(CancellationToken cancellationToken = default);
 
-    /// <summary>Upgrades the instances that are behind, activating the passivated ones. Instances that rejected the version try it again.</summary>
+    /// <summary>
+    /// Upgrades the instances that are behind, activating the passivated ones. Instances that rejected the version try
+    /// it again.
+    /// </summary>
     /// <param name="instancesPerSecond">The most instances to activate in a second.</param>
     /// <param name="progress">Is told after each instance.</param>
     /// <param name="cancellationToken">Stops the operation. Instances that were upgraded stay upgraded.</param>
     /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
-    Task<UpgradeSummary> UpgradeAsync(int instancesPerSecond = 100, IProgress<RolloutProgress>? progress = null, CancellationToken cancellationToken = default);
+    Task<UpgradeSummary> UpgradeAsync(
+        int instancesPerSecond = 100,
+        IProgress<RolloutProgress>? progress = null,
+        CancellationToken cancellationToken = default
+    );
 }

@@ -2,7 +2,10 @@ using Iridium.Palladium;
 
 namespace Iridium.Actors;
 
-/// <summary>Deploys, calls and lists the programs of one tenant. The registered service is for <see cref="ProgramId.DefaultTenant"/>.</summary>
+/// <summary>
+/// Deploys, calls and lists the programs of one tenant. The registered service is for
+/// <see cref="ProgramId.DefaultTenant"/>.
+/// </summary>
 /// <remarks>
 /// The client is thread-safe and can be injected anywhere. Operations that start before the node is ready wait for it.
 /// Every operation can throw <see cref="StoreUnavailableException"/> if it needs the store, and
@@ -20,29 +23,54 @@ public interface IIridiumClient
     /// <param name="tenant">1 to 128 of <c>A-Z a-z 0-9 . _ - @</c>.</param>
     IIridiumClient ForTenant(string tenant);
 
-    /// <summary>Compiles Python source against this node's host functions. Check <see cref="PythonScript.Errors"/>, or let <see cref="DeployAsync"/> do so.</summary>
+    /// <summary>
+    /// Compiles Python source against this node's host functions. Check <see cref="PythonScript.Errors"/>, or let
+    /// <see cref="DeployAsync"/> do so.
+    /// </summary>
     /// <param name="source">The main module.</param>
     /// <param name="file">The file name that errors and tracebacks show.</param>
-    /// <param name="findModule">Returns an imported module by its dotted name, or <see langword="null"/> if there is none.</param>
+    /// <param name="findModule">
+    /// Returns an imported module by its dotted name, or <see langword="null"/> if there is none.
+    /// </param>
     /// <param name="cancellationToken">Cancels the compilation.</param>
-    PythonScript Compile(string source, string file, Func<string, PythonModule?>? findModule = null, CancellationToken cancellationToken = default);
+    PythonScript Compile(
+        string source,
+        string file,
+        Func<string, PythonModule?>? findModule = null,
+        CancellationToken cancellationToken = default
+    );
 
-    /// <summary>Deploys a module, or its next version. Instances are created by their first calls; existing ones are upgraded and keep their state.</summary>
+    /// <summary>
+    /// Deploys a module, or its next version. Instances are created by their first calls; existing ones are upgraded
+    /// and keep their state.
+    /// </summary>
     /// <remarks>
-    /// The upgrade is first tried on copies of instances; see <see cref="IDeploymentHandle.PlanAsync"/>. The task completes when every node
-    /// has acknowledged the version, so later calls are served by it, unless their instance rejects it. Deploying the current source again
-    /// creates no version, but promotes or resizes a canary.
+    /// The upgrade is first tried on copies of instances; see <see cref="IDeploymentHandle.PlanAsync"/>. The task
+    /// completes when every node has acknowledged the version, so later calls are served by it, unless their instance
+    /// rejects it. Deploying the current source again creates no version, but promotes or resizes a canary.
     /// </remarks>
     /// <param name="name">The deployment's name; see <see cref="ProgramId.Create"/>.</param>
     /// <param name="script">The compiled module.</param>
     /// <param name="options">Durability, arguments, the plan and the rollout.</param>
-    /// <param name="cancellationToken">Cancels the plan or the wait. A version that is already stored stays deployed.</param>
+    /// <param name="cancellationToken">
+    /// Cancels the plan or the wait. A version that is already stored stays deployed.
+    /// </param>
     /// <exception cref="InvalidScriptException">The source has errors.</exception>
-    /// <exception cref="DeploymentRejectedException">A copy rejected the upgrade, the version drops a migration that an instance has not run, or another deploy came first.</exception>
+    /// <exception cref="DeploymentRejectedException">
+    /// A copy rejected the upgrade, the version drops a migration that an instance has not run, or another deploy came
+    /// first.
+    /// </exception>
     /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
-    Task<Deployment> DeployAsync(string name, PythonScript script, DeployOptions? options = null, CancellationToken cancellationToken = default);
+    Task<Deployment> DeployAsync(
+        string name,
+        PythonScript script,
+        DeployOptions? options = null,
+        CancellationToken cancellationToken = default
+    );
 
-    /// <summary>Returns the current version of a deployment, or <see langword="null"/> if there is none of that name.</summary>
+    /// <summary>
+    /// Returns the current version of a deployment, or <see langword="null"/> if there is none of that name.
+    /// </summary>
     /// <param name="name">The deployment's name.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task<Deployment?> GetDeploymentAsync(string name, CancellationToken cancellationToken = default);
@@ -62,7 +90,9 @@ public interface IIridiumClient
     Task<bool> DeleteDeploymentAsync(string name, CancellationToken cancellationToken = default);
 
     /// <summary>Returns a handle for an instance. This does no I/O and creates nothing.</summary>
-    /// <param name="deployment">The deployment's name, or the name of a durable script or of a program started with <c>start()</c>.</param>
+    /// <param name="deployment">
+    /// The deployment's name, or the name of a durable script or of a program started with <c>start()</c>.
+    /// </param>
     /// <param name="key">The instance's key; empty for the singleton.</param>
     IProgramHandle GetProgram(string deployment, string key = "");
 
@@ -72,23 +102,35 @@ public interface IIridiumClient
 
     /// <summary>Returns a typed proxy for an instance.</summary>
     /// <typeparam name="T">
-    /// An interface whose methods return <see cref="Task"/> or <see cref="Task{TResult}"/>. <c>AddItemAsync</c> calls <c>add_item</c>.
-    /// Parameters of type <see cref="CancellationToken"/> and <see cref="CallOptions"/> apply to the call and are not passed on.
+    /// An interface whose methods return <see cref="Task"/> or <see cref="Task{TResult}"/>. <c>AddItemAsync</c> calls
+    /// <c>add_item</c>. Parameters of type <see cref="CancellationToken"/> and <see cref="CallOptions"/> apply to the
+    /// call and are not passed on.
     /// </typeparam>
     /// <param name="deployment">The deployment's name.</param>
     /// <param name="key">The instance's key; empty for the singleton.</param>
     T GetProxy<T>(string deployment, string key = "")
         where T : class;
 
-    /// <summary>Starts a script: a program that runs to its end. Spawning a durable script again returns the existing one, and deploys changed Python source as its next version.</summary>
+    /// <summary>
+    /// Starts a script: a program that runs to its end. Spawning a durable script again returns the existing one, and
+    /// deploys changed Python source as its next version.
+    /// </summary>
     /// <param name="image">Compiled Python or assembly.</param>
     /// <param name="options">Name, node, arguments and restart policy.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <exception cref="ProgramRejectedException">The image is invalid, the name is taken, or the node accepts no programs.</exception>
-    /// <exception cref="DeploymentRejectedException">The existing script cannot be upgraded to the changed source.</exception>
+    /// <exception cref="ProgramRejectedException">
+    /// The image is invalid, the name is taken, or the node accepts no programs.
+    /// </exception>
+    /// <exception cref="DeploymentRejectedException">
+    /// The existing script cannot be upgraded to the changed source.
+    /// </exception>
     /// <exception cref="NodeUnavailableException">The requested node is not a reachable member.</exception>
     /// <exception cref="QuotaExceededException">The tenant has reached its limit of programs.</exception>
-    Task<IProgramHandle> SpawnAsync(ProgramImage image, SpawnOptions? options = null, CancellationToken cancellationToken = default);
+    Task<IProgramHandle> SpawnAsync(
+        ProgramImage image,
+        SpawnOptions? options = null,
+        CancellationToken cancellationToken = default
+    );
 
     /// <summary>Starts the VM behind an interactive prompt, on this node.</summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
@@ -96,7 +138,9 @@ public interface IIridiumClient
 
     /// <summary>Waits for the result of a call that was sent, timed out, or had an idempotency key.</summary>
     /// <typeparam name="T">The type to convert the result to.</typeparam>
-    /// <param name="id">From <see cref="IProgramHandle.SendAsync"/> or <see cref="CallTimeoutException.CallId"/>.</param>
+    /// <param name="id">
+    /// From <see cref="IProgramHandle.SendAsync"/> or <see cref="CallTimeoutException.CallId"/>.
+    /// </param>
     /// <param name="cancellationToken">Cancels the wait, which has no other time limit.</param>
     /// <exception cref="CallNotFoundException">The call is unknown, or its result has expired.</exception>
     /// <exception cref="PythonException">The call failed; see <see cref="IProgramHandle.CallAsync{T}"/>.</exception>
@@ -109,8 +153,9 @@ public interface IIridiumClient
     Task<bool> IsCompletedAsync(CallId id, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Cancels a call, and returns when the request is committed. A queued or delayed call is removed, and its result is a <c>CancelledError</c>.
-    /// In a call that has started, <c>asyncio.CancelledError</c> is raised where it waits, so it can clean up or decide to continue.
+    /// Cancels a call, and returns when the request is committed. A queued or delayed call is removed, and its result
+    /// is a <c>CancelledError</c>. In a call that has started, <c>asyncio.CancelledError</c> is raised where it waits,
+    /// so it can clean up or decide to continue.
     /// </summary>
     /// <param name="id">The call's id.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
@@ -121,13 +166,19 @@ public interface IIridiumClient
     /// <summary>Lists named programs, ordered by name. The list is read in pages and activates nothing.</summary>
     /// <param name="query">Filters, and where to continue.</param>
     /// <param name="cancellationToken">Cancels the enumeration.</param>
-    IAsyncEnumerable<ProgramDescription> ListProgramsAsync(ProgramQuery? query = null, CancellationToken cancellationToken = default);
+    IAsyncEnumerable<ProgramDescription> ListProgramsAsync(
+        ProgramQuery? query = null,
+        CancellationToken cancellationToken = default
+    );
 
     /// <summary>Lists the unnamed scripts of all nodes, including those that ended recently.</summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task<ScriptList> ListScriptsAsync(CancellationToken cancellationToken = default);
 
-    /// <summary>Returns this tenant's calls, latencies and failures of the last few minutes, from each node that replies within a second.</summary>
+    /// <summary>
+    /// Returns this tenant's calls, latencies and failures of the last few minutes, from each node that replies within
+    /// a second.
+    /// </summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task<IReadOnlyList<NodeActivity>> GetActivityAsync(CancellationToken cancellationToken = default);
 }

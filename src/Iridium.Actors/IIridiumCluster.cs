@@ -11,17 +11,23 @@ public interface IIridiumCluster
     /// <summary>This node's current readiness.</summary>
     NodeStatus Status { get; }
 
-    /// <summary>Waits until the node can serve calls: it has joined its seed nodes, if any, reaches its store, and has warmed up.</summary>
+    /// <summary>
+    /// Waits until the node can serve calls: it has joined its seed nodes, if any, reaches its store, and has warmed
+    /// up.
+    /// </summary>
     /// <param name="cancellationToken">Cancels the wait, which has no other time limit.</param>
     Task WaitUntilReadyAsync(CancellationToken cancellationToken = default);
 
-    /// <summary>Lists the members as this node sees them, ordered by address. The list is empty without a cluster.</summary>
+    /// <summary>
+    /// Lists the members as this node sees them, ordered by address. The list is empty without a cluster.
+    /// </summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task<ImmutableArray<ClusterMember>> GetMembersAsync(CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Subscribes to this node's events. The subscription starts when this method returns, before the enumeration does, and begins with
-    /// the conditions that currently hold. A subscriber that falls 1,000 events behind loses the oldest.
+    /// Subscribes to this node's events. The subscription starts when this method returns, before the enumeration does,
+    /// and begins with the conditions that currently hold. A subscriber that falls 1,000 events behind loses the
+    /// oldest.
     /// </summary>
     /// <param name="cancellationToken">Ends the subscription.</param>
     IAsyncEnumerable<NodeEvent> SubscribeAsync(CancellationToken cancellationToken = default);
@@ -31,22 +37,30 @@ public interface IIridiumCluster
     /// <exception cref="JoinFailedException">The node has no cluster endpoint, or runs in-memory services.</exception>
     Task<JoinResult> StartClusterAsync(CancellationToken cancellationToken = default);
 
-    /// <summary>Joins another node's cluster, after a Hello/HelloAck handshake. Durable programs are passivated first.</summary>
+    /// <summary>
+    /// Joins another node's cluster, after a Hello/HelloAck handshake. Durable programs are passivated first.
+    /// </summary>
     /// <param name="host">A host name or address of any member.</param>
     /// <param name="port">That member's cluster port.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="JoinFailedException">The node did not join. It can try again.</exception>
     Task<JoinResult> JoinAsync(string host, int port, CancellationToken cancellationToken = default);
 
-    /// <summary>Moves all durable programs off a node, and keeps named programs from being activated there until it restarts.</summary>
+    /// <summary>
+    /// Moves all durable programs off a node, and keeps named programs from being activated there until it restarts.
+    /// </summary>
     /// <param name="node">The node's alias.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <exception cref="NodeUnavailableException">The node is not a reachable member, or no other node can take its programs.</exception>
+    /// <exception cref="NodeUnavailableException">
+    /// The node is not a reachable member, or no other node can take its programs.
+    /// </exception>
     Task DrainAsync(string node, CancellationToken cancellationToken = default);
 }
 
 /// <summary>Whether a node can serve calls, and what it hosts.</summary>
-/// <param name="IsReady">Whether the node can serve calls to named programs, or has no store and can run scripts.</param>
+/// <param name="IsReady">
+/// Whether the node can serve calls to named programs, or has no store and can run scripts.
+/// </param>
 /// <param name="Reason">Why the node is not ready; otherwise <see langword="null"/>.</param>
 /// <param name="ActivePrograms">The number of programs in this node's memory.</param>
 /// <param name="ReservedBytes">The memory that they have reserved.</param>
@@ -54,12 +68,16 @@ public interface IIridiumCluster
 public sealed record NodeStatus(bool IsReady, string? Reason, int ActivePrograms, long ReservedBytes, long BudgetBytes);
 
 /// <summary>The outcome of forming or joining a cluster.</summary>
-/// <param name="Address">The Akka.NET address of the member that was joined; this node's own if it formed the cluster.</param>
+/// <param name="Address">
+/// The Akka.NET address of the member that was joined; this node's own if it formed the cluster.
+/// </param>
 /// <param name="WasMember">Whether the node already was a member, so that nothing changed.</param>
 public sealed record JoinResult(string Address, bool WasMember);
 
 /// <summary>A member of the cluster.</summary>
-/// <param name="Alias">Its alias; <see langword="null"/> if it is not an Iridium node or has not said Hello yet.</param>
+/// <param name="Alias">
+/// Its alias; <see langword="null"/> if it is not an Iridium node or has not said Hello yet.
+/// </param>
 /// <param name="Address">Its Akka.NET address.</param>
 /// <param name="Status">Its Akka.Cluster status, such as <c>Up</c>.</param>
 /// <param name="Roles">Its cluster roles.</param>
@@ -67,4 +85,11 @@ public sealed record JoinResult(string Address, bool WasMember);
 /// <param name="IsSelf">Whether it is this node.</param>
 /// <param name="IsLeader">Whether it is the cluster's leader.</param>
 public sealed record ClusterMember(
-    string? Alias, string Address, string Status, ImmutableArray<string> Roles, bool IsReachable, bool IsSelf, bool IsLeader);
+    string? Alias,
+    string Address,
+    string Status,
+    ImmutableArray<string> Roles,
+    bool IsReachable,
+    bool IsSelf,
+    bool IsLeader
+);

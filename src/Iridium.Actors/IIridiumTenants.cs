@@ -1,6 +1,8 @@
 namespace Iridium.Actors;
 
-/// <summary>Manages tenants: limits, usage, suspension and deletion. Changes reach all reachable nodes before a method returns.</summary>
+/// <summary>
+/// Manages tenants: limits, usage, suspension and deletion. Changes reach all reachable nodes before a method returns.
+/// </summary>
 /// <remarks>Every operation needs the store, and throws <see cref="StoreUnavailableException"/> without it.</remarks>
 public interface IIridiumTenants
 {
@@ -13,14 +15,20 @@ public interface IIridiumTenants
     /// <param name="cancellationToken">Cancels the enumeration.</param>
     IAsyncEnumerable<TenantDescription> ListAsync(CancellationToken cancellationToken = default);
 
-    /// <summary>Replaces a tenant's limits. Memory per program and fuel per call apply from each program's next activation.</summary>
+    /// <summary>
+    /// Replaces a tenant's limits. Memory per program and fuel per call apply from each program's next activation.
+    /// </summary>
     /// <param name="tenant">The tenant's name.</param>
     /// <param name="limits">The new limits.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <exception cref="ArgumentException">A limit is zero or negative, or a limit on memory is below 48 KB.</exception>
+    /// <exception cref="ArgumentException">
+    /// A limit is zero or negative, or a limit on memory is below 48 KB.
+    /// </exception>
     Task SetLimitsAsync(string tenant, TenantLimits limits, CancellationToken cancellationToken = default);
 
-    /// <summary>Stops a tenant's programs from running, and rejects calls to them. Their state and timers are kept.</summary>
+    /// <summary>
+    /// Stops a tenant's programs from running, and rejects calls to them. Their state and timers are kept.
+    /// </summary>
     /// <param name="tenant">The tenant's name.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task SuspendAsync(string tenant, CancellationToken cancellationToken = default);
@@ -32,24 +40,37 @@ public interface IIridiumTenants
 
     /// <summary>Deletes a tenant with its deployments, programs, <c>kv</c> values, limits and usage.</summary>
     /// <param name="tenant">The tenant's name.</param>
-    /// <param name="cancellationToken">Cancels the wait. The tenant then stays suspended until it is deleted again.</param>
+    /// <param name="cancellationToken">
+    /// Cancels the wait. The tenant then stays suspended until it is deleted again.
+    /// </param>
     /// <returns>Whether the tenant existed.</returns>
     Task<bool> DeleteAsync(string tenant, CancellationToken cancellationToken = default);
 }
 
-/// <summary>What a tenant may use. A limit that is <see langword="null"/> has the default that its description names.</summary>
+/// <summary>
+/// What a tenant may use. A limit that is <see langword="null"/> has the default that its description names.
+/// </summary>
 public sealed record TenantLimits
 {
-    /// <summary>Named programs in the cluster. The default is <see cref="LimitOptions.MaxProgramsPerTenant"/>, and no limit for the default tenant.</summary>
+    /// <summary>
+    /// Named programs in the cluster. The default is <see cref="LimitOptions.MaxProgramsPerTenant"/>, and no limit for
+    /// the default tenant.
+    /// </summary>
     public long? MaxPrograms { get; init; }
 
-    /// <summary>Bytes of journals, snapshots, output and results in the cluster. Above it, calls are rejected and durable programs pause. The default is no limit.</summary>
+    /// <summary>
+    /// Bytes of journals, snapshots, output and results in the cluster. Above it, calls are rejected and durable
+    /// programs pause. The default is no limit.
+    /// </summary>
     public long? MaxStoredBytes { get; init; }
 
     /// <summary>Bytes that one program's heap may hold. The default is <see cref="VmOptions.MaxHeapBytes"/>.</summary>
     public int? MaxProgramMemoryBytes { get; init; }
 
-    /// <summary>Bytes that the tenant's programs may reserve on each node. Above it, they are passivated or paused. It also bounds each program's heap. The default is the node's budget.</summary>
+    /// <summary>
+    /// Bytes that the tenant's programs may reserve on each node. Above it, they are passivated or paused. It also
+    /// bounds each program's heap. The default is the node's budget.
+    /// </summary>
     public long? MaxMemoryBytes { get; init; }
 
     /// <summary>Fuel for one call. The default is <see cref="VmOptions.MaxCallFuel"/>.</summary>
@@ -58,10 +79,15 @@ public sealed record TenantLimits
     /// <summary>Fuel per second on each node. Above it, programs are slowed. The default is no limit.</summary>
     public long? MaxFuelPerSecond { get; init; }
 
-    /// <summary>Calls per second from clients, on each node. Above it, calls are rejected. The default is no limit.</summary>
+    /// <summary>
+    /// Calls per second from clients, on each node. Above it, calls are rejected. The default is no limit.
+    /// </summary>
     public int? MaxCallsPerSecond { get; init; }
 
-    /// <summary>Host calls in flight on each node. Further ones wait. The default is <see cref="LimitOptions.MaxConcurrentHostCalls"/>.</summary>
+    /// <summary>
+    /// Host calls in flight on each node. Further ones wait. The default is
+    /// <see cref="LimitOptions.MaxConcurrentHostCalls"/>.
+    /// </summary>
     public int? MaxConcurrentHostCalls { get; init; }
 }
 
@@ -79,6 +105,9 @@ public sealed record TenantUsage(long Programs, long Calls, long Fuel, long Stor
 /// <param name="IsSuspended">Whether the tenant is suspended.</param>
 public sealed record TenantDescription(string Name, TenantLimits Limits, TenantUsage Usage, bool IsSuspended)
 {
-    /// <summary>The limits that apply, with this node's defaults for those that were not set. Here <see langword="null"/> means that the tenant has no limit.</summary>
+    /// <summary>
+    /// The limits that apply, with this node's defaults for those that were not set. Here <see langword="null"/> means
+    /// that the tenant has no limit.
+    /// </summary>
     public TenantLimits EffectiveLimits { get; init; } = new();
 }

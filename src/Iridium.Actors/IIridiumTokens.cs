@@ -1,24 +1,38 @@
 namespace Iridium.Actors;
 
-/// <summary>Manages access tokens for the HTTP API. They are kept in the store as hashes, and so are valid on every node of a cluster.</summary>
+/// <summary>
+/// Manages access tokens for the HTTP API. They are kept in the store as hashes, and so are valid on every node of a
+/// cluster.
+/// </summary>
 /// <remarks>
-/// Every operation throws <see cref="StoreUnavailableException"/> if the store cannot be reached. A node without a store has no tokens,
-/// and cannot create any.
+/// Every operation throws <see cref="StoreUnavailableException"/> if the store cannot be reached. A node without a
+/// store has no tokens, and cannot create any.
 /// </remarks>
 public interface IIridiumTokens
 {
     /// <summary>Creates a token.</summary>
-    /// <param name="name">Who or what uses the token, for the audit log: 1 to 256 bytes of UTF-8 without control characters.</param>
+    /// <param name="name">
+    /// Who or what uses the token, for the audit log: 1 to 256 bytes of UTF-8 without control characters.
+    /// </param>
     /// <param name="roles">What the token allows; at least one role.</param>
-    /// <param name="tenant">The only tenant that the token can access; <see langword="null"/> for all tenants and the cluster.</param>
+    /// <param name="tenant">
+    /// The only tenant that the token can access; <see langword="null"/> for all tenants and the cluster.
+    /// </param>
     /// <param name="lifetime">How long the token is valid; <see langword="null"/> for no limit.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The token with its secret, which cannot be retrieved again.</returns>
     /// <exception cref="ArgumentException">An argument breaks its rule.</exception>
     Task<IssuedToken> CreateAsync(
-        string name, IridiumRoles roles, string? tenant = null, TimeSpan? lifetime = null, CancellationToken cancellationToken = default);
+        string name,
+        IridiumRoles roles,
+        string? tenant = null,
+        TimeSpan? lifetime = null,
+        CancellationToken cancellationToken = default
+    );
 
-    /// <summary>Returns the token that a secret belongs to, or <see langword="null"/> if it is unknown, revoked or expired.</summary>
+    /// <summary>
+    /// Returns the token that a secret belongs to, or <see langword="null"/> if it is unknown, revoked or expired.
+    /// </summary>
     /// <param name="secret">The value of <see cref="IssuedToken.Secret"/>.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task<AccessToken?> ValidateAsync(string secret, CancellationToken cancellationToken = default);
@@ -50,7 +64,9 @@ public enum IridiumRoles
     /// <summary>Deploy code.</summary>
     Deploy = 4,
 
-    /// <summary>Everything, including terminating and deleting programs and managing tenants, tokens and the cluster.</summary>
+    /// <summary>
+    /// Everything, including terminating and deleting programs and managing tenants, tokens and the cluster.
+    /// </summary>
     Admin = 8,
 }
 
@@ -58,19 +74,30 @@ public enum IridiumRoles
 /// <param name="Id">Identifies the token. It is not secret.</param>
 /// <param name="Name">Who or what uses the token.</param>
 /// <param name="Roles">What the token allows.</param>
-/// <param name="Tenant">The only tenant that the token can access; <see langword="null"/> for all tenants and the cluster.</param>
+/// <param name="Tenant">
+/// The only tenant that the token can access; <see langword="null"/> for all tenants and the cluster.
+/// </param>
 /// <param name="CreatedAt">When the token was created.</param>
 /// <param name="ExpiresAt">When the token expires; <see langword="null"/> if it does not.</param>
 /// <param name="IsRevoked">Whether the token was revoked.</param>
 public sealed record AccessToken(
-    string Id, string Name, IridiumRoles Roles, string? Tenant, DateTimeOffset CreatedAt, DateTimeOffset? ExpiresAt, bool IsRevoked);
+    string Id,
+    string Name,
+    IridiumRoles Roles,
+    string? Tenant,
+    DateTimeOffset CreatedAt,
+    DateTimeOffset? ExpiresAt,
+    bool IsRevoked
+);
 
 /// <summary>A new access token with its secret.</summary>
 /// <param name="token">The token.</param>
 /// <param name="secret">The secret.</param>
 public sealed class IssuedToken(AccessToken token, string secret)
 {
-    /// <summary>What every secret starts with, so that it can be told from other bearer tokens and found by secret scanners.</summary>
+    /// <summary>
+    /// What every secret starts with, so that it can be told from other bearer tokens and found by secret scanners.
+    /// </summary>
     public const string SecretPrefix = "irt_";
 
     /// <summary>The token.</summary>

@@ -4,10 +4,10 @@ namespace Iridium.Actors;
 
 /// <summary>A reference to one program, wherever it runs. Handles are cheap and thread-safe.</summary>
 /// <remarks>
-/// Calls and lines from one node reach a program in the order in which they were made, and each takes effect at most once.
-/// Only <see cref="StartAsync"/>, <see cref="CallAsync{T}"/> and <see cref="SendAsync"/> create an instance; other operations throw
-/// <see cref="ProgramNotFoundException"/> for a program that does not exist, and <see cref="IridiumTimeoutException"/> if the program
-/// does not reply within <see cref="LimitOptions.CallTimeout"/>.
+/// Calls and lines from one node reach a program in the order in which they were made, and each takes effect at most
+/// once. Only <see cref="StartAsync"/>, <see cref="CallAsync{T}"/> and <see cref="SendAsync"/> create an instance;
+/// other operations throw <see cref="ProgramNotFoundException"/> for a program that does not exist, and
+/// <see cref="IridiumTimeoutException"/> if the program does not reply within <see cref="LimitOptions.CallTimeout"/>.
 /// </remarks>
 public interface IProgramHandle
 {
@@ -17,47 +17,83 @@ public interface IProgramHandle
     /// <summary>Creates the instance if it does not exist, and waits until its top-level code has run.</summary>
     /// <param name="node">The alias of the preferred node of a new instance; <see langword="null"/> for any.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <exception cref="PythonException">The top-level code failed. The next call creates the instance again.</exception>
+    /// <exception cref="PythonException">
+    /// The top-level code failed. The next call creates the instance again.
+    /// </exception>
     Task StartAsync(string? node = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Calls a function and waits for its result. A durable program replies only after the call is committed.</summary>
-    /// <typeparam name="T">The type to convert the result to. <see cref="System.Text.Json.JsonElement"/> accepts any result.</typeparam>
-    /// <param name="function">A function or class that the main module defines, and whose name does not start with an underscore.</param>
+    /// <summary>
+    /// Calls a function and waits for its result. A durable program replies only after the call is committed.
+    /// </summary>
+    /// <typeparam name="T">
+    /// The type to convert the result to. <see cref="System.Text.Json.JsonElement"/> accepts any result.
+    /// </typeparam>
+    /// <param name="function">
+    /// A function or class that the main module defines, and whose name does not start with an underscore.
+    /// </param>
     /// <param name="arguments">Positional arguments, which are copied.</param>
     /// <param name="options">Named arguments, timeout and idempotency key.</param>
     /// <param name="cancellationToken">Cancels the wait, never the call.</param>
     /// <exception cref="UncaughtException">The function raised an exception.</exception>
     /// <exception cref="MissingFunctionException">The program has no such function.</exception>
-    /// <exception cref="InvalidResultException">The call completed, but its result cannot be converted to <typeparamref name="T"/>.</exception>
+    /// <exception cref="InvalidResultException">
+    /// The call completed, but its result cannot be converted to <typeparamref name="T"/>.
+    /// </exception>
     /// <exception cref="LimitException">The call exceeded its fuel, memory or output.</exception>
     /// <exception cref="CallTimeoutException">The wait timed out. The call may still run.</exception>
-    /// <exception cref="IdempotencyKeyConflictException">The key was used for another function or other arguments.</exception>
-    /// <exception cref="PayloadTooLargeException">The arguments exceed <see cref="LimitOptions.MaxPayloadBytes"/>.</exception>
+    /// <exception cref="IdempotencyKeyConflictException">
+    /// The key was used for another function or other arguments.
+    /// </exception>
+    /// <exception cref="PayloadTooLargeException">
+    /// The arguments exceed <see cref="LimitOptions.MaxPayloadBytes"/>.
+    /// </exception>
     /// <exception cref="QuotaExceededException">The tenant is over a limit. The call did not run.</exception>
     /// <exception cref="TenantSuspendedException">The tenant is suspended. The call did not run.</exception>
     /// <exception cref="ProgramNotFoundException">Neither the program nor its deployment exists.</exception>
     /// <exception cref="ProgramEndedException">The program has completed, was terminated or was lost.</exception>
     /// <exception cref="ProgramFaultedException">The program is quarantined.</exception>
-    Task<T> CallAsync<T>(string function, IReadOnlyList<object?> arguments, CallOptions? options = null, CancellationToken cancellationToken = default);
+    Task<T> CallAsync<T>(
+        string function,
+        IReadOnlyList<object?> arguments,
+        CallOptions? options = null,
+        CancellationToken cancellationToken = default
+    );
 
-    /// <summary>Queues a call, and returns when it is committed. It throws as <see cref="CallAsync{T}"/> does, except for the function's own failures.</summary>
+    /// <summary>
+    /// Queues a call, and returns when it is committed. It throws as <see cref="CallAsync{T}"/> does, except for the
+    /// function's own failures.
+    /// </summary>
     /// <param name="function">The function's name.</param>
     /// <param name="arguments">Positional arguments, which are copied.</param>
     /// <param name="options">Named arguments, timeout, delay and idempotency key.</param>
     /// <param name="cancellationToken">Cancels the wait, never the call.</param>
     /// <returns>The id under which the result is kept for <see cref="StoreOptions.ResultRetention"/>.</returns>
-    Task<CallId> SendAsync(string function, IReadOnlyList<object?> arguments, CallOptions? options = null, CancellationToken cancellationToken = default);
+    Task<CallId> SendAsync(
+        string function,
+        IReadOnlyList<object?> arguments,
+        CallOptions? options = null,
+        CancellationToken cancellationToken = default
+    );
 
     /// <summary>
-    /// Evaluates a Python expression on a copy of the program's committed state. It sees the main module's variables, the built-ins and
-    /// <c>info</c>, and the changes so far of a call that is blocked. It changes nothing and is not journaled, but it has the limits of a call.
+    /// Evaluates a Python expression on a copy of the program's committed state. It sees the main module's variables,
+    /// the built-ins and <c>info</c>, and the changes so far of a call that is blocked. It changes nothing and is not
+    /// journaled, but it has the limits of a call.
     /// </summary>
     /// <typeparam name="T">The type to convert the value to.</typeparam>
-    /// <param name="expression">Up to 10,000 characters, such as <c>[order.id for order in orders if order.is_open]</c>.</param>
-    /// <param name="cancellationToken">Cancels the wait, which also ends after <see cref="LimitOptions.CallTimeout"/>.</param>
-    /// <exception cref="UncaughtException">The expression is invalid, raised an exception, or tried to reach the host or another program.</exception>
+    /// <param name="expression">
+    /// Up to 10,000 characters, such as <c>[order.id for order in orders if order.is_open]</c>.
+    /// </param>
+    /// <param name="cancellationToken">
+    /// Cancels the wait, which also ends after <see cref="LimitOptions.CallTimeout"/>.
+    /// </param>
+    /// <exception cref="UncaughtException">
+    /// The expression is invalid, raised an exception, or tried to reach the host or another program.
+    /// </exception>
     /// <exception cref="LimitException">The expression exceeded a limit.</exception>
-    /// <exception cref="ProgramNotFoundException">The program does not exist. A query never creates an instance.</exception>
+    /// <exception cref="ProgramNotFoundException">
+    /// The program does not exist. A query never creates an instance.
+    /// </exception>
     Task<T> QueryAsync<T>(string expression, CancellationToken cancellationToken = default);
 
     /// <summary>Gives a script a line for <c>input()</c>, and returns when the line is committed.</summary>
@@ -67,19 +103,33 @@ public interface IProgramHandle
     /// <exception cref="ProgramRejectedException">The program is a service, which has no input.</exception>
     Task WriteLineAsync(string line, CancellationToken cancellationToken = default);
 
-    /// <summary>Ends a script's input after the lines written so far: <c>input()</c> then raises <c>EOFError</c>.</summary>
+    /// <summary>
+    /// Ends a script's input after the lines written so far: <c>input()</c> then raises <c>EOFError</c>.
+    /// </summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task CloseInputAsync(CancellationToken cancellationToken = default);
 
-    /// <summary>Reads what the program printed. Offsets are stable across failures, so a reader can resume without gaps or duplicates.</summary>
-    /// <param name="offset">The first UTF-16 code unit to read. If it is no longer retained, reading starts at the oldest that is.</param>
-    /// <param name="follow">Whether to wait for more output until the program ends. A slow reader slows the program.</param>
+    /// <summary>
+    /// Reads what the program printed. Offsets are stable across failures, so a reader can resume without gaps or
+    /// duplicates.
+    /// </summary>
+    /// <param name="offset">
+    /// The first UTF-16 code unit to read. If it is no longer retained, reading starts at the oldest that is.
+    /// </param>
+    /// <param name="follow">
+    /// Whether to wait for more output until the program ends. A slow reader slows the program.
+    /// </param>
     /// <param name="cancellationToken">Cancels the enumeration.</param>
-    IAsyncEnumerable<OutputChunk> ReadOutputAsync(long offset = 0, bool follow = false, CancellationToken cancellationToken = default);
+    IAsyncEnumerable<OutputChunk> ReadOutputAsync(
+        long offset = 0,
+        bool follow = false,
+        CancellationToken cancellationToken = default
+    );
 
     /// <summary>
-    /// Follows the program's output together with its moves, waits for input, restarts and exits. The stream starts with
-    /// <see cref="ProgramAttached"/> unless the program ended and is passivated, and ends after a final <see cref="ProgramExited"/>.
+    /// Follows the program's output together with its moves, waits for input, restarts and exits. The stream starts
+    /// with <see cref="ProgramAttached"/> unless the program ended and is passivated, and ends after a final
+    /// <see cref="ProgramExited"/>.
     /// </summary>
     /// <param name="offset">As for <see cref="ReadOutputAsync"/>; <see cref="long.MaxValue"/> skips all output.</param>
     /// <param name="cancellationToken">Cancels the enumeration.</param>
@@ -94,7 +144,9 @@ public interface IProgramHandle
     Task<ProgramDescription> DescribeAsync(CancellationToken cancellationToken = default);
 
     /// <summary>Returns the program's functions, timers, variables and position. This activates it.</summary>
-    /// <param name="traceInstructions">How many instructions to run and trace first, from 0 to 100. The program cannot observe this.</param>
+    /// <param name="traceInstructions">
+    /// How many instructions to run and trace first, from 0 to 100. The program cannot observe this.
+    /// </param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task<ProgramInspection> InspectAsync(int traceInstructions = 0, CancellationToken cancellationToken = default);
 
@@ -102,20 +154,28 @@ public interface IProgramHandle
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task<IReadOnlyList<ProgramVariable>> GetVariablesAsync(CancellationToken cancellationToken = default);
 
-    /// <summary>Returns a page of those variables, or of the items or attributes of one. This activates the program.</summary>
+    /// <summary>
+    /// Returns a page of those variables, or of the items or attributes of one. This activates the program.
+    /// </summary>
     /// <param name="query">The variable, and the range of its children.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task<VariablePage> BrowseVariablesAsync(VariableQuery query, CancellationToken cancellationToken = default);
 
-    /// <summary>Loads a copy of a durable program that can move through its retained history. The program is not affected.</summary>
+    /// <summary>
+    /// Loads a copy of a durable program that can move through its retained history. The program is not affected.
+    /// </summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="ProgramRejectedException">The program is not durable, or its history is corrupt.</exception>
     Task<IProgramHistory> OpenHistoryAsync(CancellationToken cancellationToken = default);
 
-    /// <summary>Makes a node the preferred node of a durable program, and returns when the program runs there.</summary>
+    /// <summary>
+    /// Makes a node the preferred node of a durable program, and returns when the program runs there.
+    /// </summary>
     /// <param name="node">The node's alias.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <exception cref="NodeUnavailableException">The node is not a reachable member, or cannot host the program.</exception>
+    /// <exception cref="NodeUnavailableException">
+    /// The node is not a reachable member, or cannot host the program.
+    /// </exception>
     /// <exception cref="ProgramRejectedException">The program is not durable.</exception>
     Task MoveAsync(string node, CancellationToken cancellationToken = default);
 
@@ -125,24 +185,37 @@ public interface IProgramHandle
     /// <exception cref="ProgramRejectedException">The program is not faulted.</exception>
     Task ResumeAsync(bool skip = false, CancellationToken cancellationToken = default);
 
-    /// <summary>Returns a durable program's code and state to a point in its retained history. It stays on that version until the next deploy.</summary>
+    /// <summary>
+    /// Returns a durable program's code and state to a point in its retained history. It stays on that version until
+    /// the next deploy.
+    /// </summary>
     /// <remarks>
-    /// Pending calls fail. Delivered results, idempotency keys and output offsets are kept, and later host calls get new keys. What the program
-    /// did to others after that point is not undone. The restore is itself an event, so it can be undone by another.
+    /// Pending calls fail. Delivered results, idempotency keys and output offsets are kept, and later host calls get
+    /// new keys. What the program did to others after that point is not undone. The restore is itself an event, so it
+    /// can be undone by another.
     /// </remarks>
     /// <param name="point">The point.</param>
     /// <param name="cancellationToken">Cancels the operation until the program has been stopped.</param>
-    /// <exception cref="ProgramRejectedException">The program is not durable, or its history does not have the point.</exception>
+    /// <exception cref="ProgramRejectedException">
+    /// The program is not durable, or its history does not have the point.
+    /// </exception>
     Task RestoreAsync(RestorePoint point, CancellationToken cancellationToken = default);
 
-    /// <summary>Stops the program for good. Its name, output and history are kept until it is deleted or expires.</summary>
+    /// <summary>
+    /// Stops the program for good. Its name, output and history are kept until it is deleted or expires.
+    /// </summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="ProgramEndedException">The program had already ended.</exception>
     Task TerminateAsync(CancellationToken cancellationToken = default);
 
-    /// <summary>Removes a named program with its data, in any status, without activating it. The next call creates a new instance.</summary>
+    /// <summary>
+    /// Removes a named program with its data, in any status, without activating it. The next call creates a new
+    /// instance.
+    /// </summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>Whether the program existed.</returns>
-    /// <exception cref="ProgramRejectedException">The program is an unnamed script; use <see cref="TerminateAsync"/>.</exception>
+    /// <exception cref="ProgramRejectedException">
+    /// The program is an unnamed script; use <see cref="TerminateAsync"/>.
+    /// </exception>
     Task<bool> DeleteAsync(CancellationToken cancellationToken = default);
 }

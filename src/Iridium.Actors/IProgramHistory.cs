@@ -3,10 +3,13 @@ using Iridium.Vm.Execution;
 
 namespace Iridium.Actors;
 
-/// <summary>A time-travel debugger: a copy of a durable program that moves backward and forward through its retained history.</summary>
+/// <summary>
+/// A time-travel debugger: a copy of a durable program that moves backward and forward through its retained history.
+/// </summary>
 /// <remarks>
-/// Positions are amounts of fuel used since the program was created, so they stay valid in another copy and on another node. The copy calls
-/// nothing outside itself. The methods compute, and a search can take seconds. This type is not thread-safe.
+/// Positions are amounts of fuel used since the program was created, so they stay valid in another copy and on another
+/// node. The copy calls nothing outside itself. The methods compute, and a search can take seconds. This type is not
+/// thread-safe.
 /// </remarks>
 public interface IProgramHistory
 {
@@ -25,10 +28,15 @@ public interface IProgramHistory
     /// <summary>The machine at the current position, for reading only. Moving may replace it.</summary>
     Machine Machine { get; }
 
-    /// <summary>The end of what the program had printed at the current position. It starts at the snapshot that the position was replayed from.</summary>
+    /// <summary>
+    /// The end of what the program had printed at the current position. It starts at the snapshot that the position was
+    /// replayed from.
+    /// </summary>
     string Output { get; }
 
-    /// <summary>The active calls of Python functions, innermost first, without those of the library. It is empty between calls.</summary>
+    /// <summary>
+    /// The active calls of Python functions, innermost first, without those of the library. It is empty between calls.
+    /// </summary>
     ImmutableArray<ProgramFrame> Frames { get; }
 
     /// <summary>The earliest timers at the current position, at most 100.</summary>
@@ -38,7 +46,9 @@ public interface IProgramHistory
     /// <param name="position">The position; it is clamped to <see cref="Start"/> and <see cref="End"/>.</param>
     void GoTo(long position);
 
-    /// <summary>Moves to the first line of a timeline entry or, if it failed, to the line that raised its exception.</summary>
+    /// <summary>
+    /// Moves to the first line of a timeline entry or, if it failed, to the line that raised its exception.
+    /// </summary>
     /// <param name="entry">An entry of <see cref="GetTimeline"/>.</param>
     /// <param name="cancellationToken">Cancels the search, which leaves the position undefined.</param>
     void GoTo(TimelineEntry entry, CancellationToken cancellationToken = default);
@@ -47,7 +57,10 @@ public interface IProgramHistory
     /// <param name="kind">What one step is.</param>
     /// <param name="count">The number of steps; negative to step backward.</param>
     /// <param name="cancellationToken">Cancels the search, which leaves the position undefined.</param>
-    /// <returns><see langword="false"/> if the history ended first, or the distance was too great. The position is then as far as the search got.</returns>
+    /// <returns>
+    /// <see langword="false"/> if the history ended first, or the distance was too great. The position is then as far
+    /// as the search got.
+    /// </returns>
     bool Step(StepKind kind, int count = 1, CancellationToken cancellationToken = default);
 
     /// <summary>Runs forward or backward to the nearest breakpoint.</summary>
@@ -55,15 +68,28 @@ public interface IProgramHistory
     /// <param name="backward">Whether to run backward.</param>
     /// <param name="cancellationToken">Cancels the search, which leaves the position undefined.</param>
     /// <returns>As for <see cref="Step"/>.</returns>
-    bool RunToBreakpoint(IReadOnlyCollection<Breakpoint> breakpoints, bool backward = false, CancellationToken cancellationToken = default);
+    bool RunToBreakpoint(
+        IReadOnlyCollection<Breakpoint> breakpoints,
+        bool backward = false,
+        CancellationToken cancellationToken = default
+    );
 
-    /// <summary>Runs backward to the line that last changed a variable or anything that it contains, and stops before that line.</summary>
+    /// <summary>
+    /// Runs backward to the line that last changed a variable or anything that it contains, and stops before that line.
+    /// </summary>
     /// <param name="path">A <see cref="ProgramVariable.Path"/>.</param>
-    /// <param name="frame">The index in <see cref="Frames"/> of a local variable's frame; <see langword="null"/> for a variable of the main module.</param>
+    /// <param name="frame">
+    /// The index in <see cref="Frames"/> of a local variable's frame; <see langword="null"/> for a variable of the main
+    /// module.
+    /// </param>
     /// <param name="cancellationToken">Cancels the search, which leaves the position undefined.</param>
-    /// <returns>The change; <see langword="null"/> if none was found, in which case the position is unchanged.</returns>
+    /// <returns>
+    /// The change; <see langword="null"/> if none was found, in which case the position is unchanged.
+    /// </returns>
     /// <exception cref="ArgumentException">The path is malformed, or there is no such frame.</exception>
-    /// <remarks>A large value is compared at intervals, so a change that is undone a few lines later can be missed.</remarks>
+    /// <remarks>
+    /// A large value is compared at intervals, so a change that is undone a few lines later can be missed.
+    /// </remarks>
     VariableChange? RunBackToChange(string path, int? frame = null, CancellationToken cancellationToken = default);
 
     /// <summary>Returns variables, or the children of one, at the current position.</summary>
@@ -72,7 +98,9 @@ public interface IProgramHistory
     /// <exception cref="ArgumentException">There is no such frame.</exception>
     VariablePage GetVariables(VariableQuery? query = null, int? frame = null);
 
-    /// <summary>Lists what the program did, latest first. An entry is ordered by its end, so a call precedes its host calls.</summary>
+    /// <summary>
+    /// Lists what the program did, latest first. An entry is ordered by its end, so a call precedes its host calls.
+    /// </summary>
     /// <param name="cancellationToken">Cancels the enumeration, which replays the history as it goes.</param>
     IEnumerable<TimelineEntry> GetTimeline(CancellationToken cancellationToken = default);
 }
@@ -86,7 +114,10 @@ public enum StepKind
     /// <summary>One line, in whichever function or task runs it.</summary>
     Into,
 
-    /// <summary>One line of the current function, passing over the functions that it calls and the tasks that run while it awaits.</summary>
+    /// <summary>
+    /// One line of the current function, passing over the functions that it calls and the tasks that run while it
+    /// awaits.
+    /// </summary>
     Over,
 
     /// <summary>To the caller of the current function.</summary>
@@ -102,19 +133,25 @@ public sealed record Breakpoint(string File, int Line);
 /// <param name="Function">The function's qualified name.</param>
 /// <param name="File">The file of its module.</param>
 /// <param name="Line">The line that it is about to run or is in, from 1.</param>
-/// <param name="Source">The file, in the version that this call runs. For code from before an upgrade, the lines outside the function are empty.</param>
+/// <param name="Source">
+/// The file, in the version that this call runs. For code from before an upgrade, the lines outside the function are
+/// empty.
+/// </param>
 /// <param name="IsTopLevel">Whether it is a module's top-level code, which has no local variables.</param>
 public sealed record ProgramFrame(string Function, string File, int Line, string Source, bool IsTopLevel);
 
 /// <summary>A change of a variable.</summary>
 /// <param name="Before">Its earlier value, shortened; <see langword="null"/> if it did not exist.</param>
 /// <param name="After">Its new value, shortened; <see langword="null"/> if it was deleted.</param>
-/// <param name="IsByLine">Whether the current line makes the change. Otherwise the value is an argument, or an upgrade or a restore has set it.</param>
+/// <param name="IsByLine">
+/// Whether the current line makes the change. Otherwise the value is an argument, or an upgrade or a restore has set
+/// it.
+/// </param>
 public sealed record VariableChange(string? Before, string? After, bool IsByLine)
 {
     /// <summary>
-    /// If the shortened values of the whole variable do not show the change, the path of the part that changed, which <see cref="Before"/> and
-    /// <see cref="After"/> then describe; otherwise <see langword="null"/>.
+    /// If the shortened values of the whole variable do not show the change, the path of the part that changed, which
+    /// <see cref="Before"/> and <see cref="After"/> then describe; otherwise <see langword="null"/>.
     /// </summary>
     public string? Part { get; init; }
 }
@@ -140,7 +177,10 @@ public enum TimelineEntryKind
     /// <summary>The program was upgraded to another version.</summary>
     Upgrade,
 
-    /// <summary>The program continued on another node. The entry's name is <c>recovered</c> if the previous node had failed, and otherwise <c>moved</c>.</summary>
+    /// <summary>
+    /// The program continued on another node. The entry's name is <c>recovered</c> if the previous node had failed, and
+    /// otherwise <c>moved</c>.
+    /// </summary>
     Move,
 
     /// <summary>The program was restored to an earlier point.</summary>
@@ -169,10 +209,15 @@ public sealed record TimelineEntry(TimelineEntryKind Kind, string Name, long Sta
     /// <summary>When it began. For a call, this is when the program accepted it.</summary>
     public DateTimeOffset Time { get; init; }
 
-    /// <summary>The time from then until the commit that recorded its end began, to the millisecond; <see langword="null"/> if that is unknown.</summary>
+    /// <summary>
+    /// The time from then until the commit that recorded its end began, to the millisecond; <see langword="null"/> if
+    /// that is unknown.
+    /// </summary>
     public TimeSpan? Duration { get; init; }
 
-    /// <summary>The number of the journal event that recorded its end; <see langword="null"/> if there is none yet.</summary>
+    /// <summary>
+    /// The number of the journal event that recorded its end; <see langword="null"/> if there is none yet.
+    /// </summary>
     public long? SequenceNr { get; init; }
 
     /// <summary>The deployment's version that it ended on.</summary>

@@ -1,9 +1,13 @@
 namespace Iridium.Actors;
 
-/// <summary>The base class of the runtime's errors. What a program itself did wrong is a <see cref="Iridium.Palladium.PythonException"/>.</summary>
+/// <summary>
+/// The base class of the runtime's errors. What a program itself did wrong is a
+/// <see cref="Iridium.Palladium.PythonException"/>.
+/// </summary>
 /// <param name="message">What happened, and what to do next.</param>
 /// <param name="innerException">The cause, if any.</param>
-public abstract class IridiumException(string message, Exception? innerException = null) : Exception(message, innerException);
+public abstract class IridiumException(string message, Exception? innerException = null)
+    : Exception(message, innerException);
 
 /// <summary>The program or deployment does not exist.</summary>
 /// <param name="message">What was not found.</param>
@@ -13,11 +17,15 @@ public sealed class ProgramNotFoundException(string message) : IridiumException(
 /// <param name="message">How it ended.</param>
 public sealed class ProgramEndedException(string message) : IridiumException(message);
 
-/// <summary>The program is quarantined, and does not run until <see cref="IProgramHandle.ResumeAsync"/> is called.</summary>
+/// <summary>
+/// The program is quarantined, and does not run until <see cref="IProgramHandle.ResumeAsync"/> is called.
+/// </summary>
 /// <param name="message">Why it is quarantined.</param>
 public sealed class ProgramFaultedException(string message) : IridiumException(message);
 
-/// <summary>The operation does not apply to this program, or the program cannot be started. Nothing was changed.</summary>
+/// <summary>
+/// The operation does not apply to this program, or the program cannot be started. Nothing was changed.
+/// </summary>
 /// <param name="message">Why it was rejected.</param>
 public sealed class ProgramRejectedException(string message) : IridiumException(message);
 
@@ -34,7 +42,9 @@ public sealed class DeploymentRejectedException(string message, DeploymentPlan? 
 /// <param name="message">What was waited for.</param>
 public class IridiumTimeoutException(string message) : IridiumException(message);
 
-/// <summary>The caller stopped waiting for a call. The call was not aborted: it may have run, or may still run.</summary>
+/// <summary>
+/// The caller stopped waiting for a call. The call was not aborted: it may have run, or may still run.
+/// </summary>
 /// <param name="message">What was waited for.</param>
 /// <param name="callId">The call's id.</param>
 public sealed class CallTimeoutException(string message, CallId callId) : IridiumTimeoutException(message)
@@ -72,19 +82,25 @@ public sealed class TenantSuspendedException(string message) : IridiumException(
 /// <param name="message">Which node.</param>
 public sealed class NodeUnavailableException(string message) : IridiumException(message);
 
-/// <summary>The store is not configured, cannot be reached, is full, has another schema, or belongs to another cluster.</summary>
+/// <summary>
+/// The store is not configured, cannot be reached, is full, has another schema, or belongs to another cluster.
+/// </summary>
 /// <param name="message">What is wrong, and what to do. It never contains a password.</param>
 /// <param name="innerException">The database's exception, if any.</param>
-public sealed class StoreUnavailableException(string message, Exception? innerException = null) : IridiumException(message, innerException);
+public sealed class StoreUnavailableException(string message, Exception? innerException = null)
+    : IridiumException(message, innerException);
 
 /// <summary>The node did not form or join a cluster.</summary>
 /// <param name="reason">Why.</param>
 /// <param name="detail">What the reason refers to.</param>
-public sealed class JoinFailedException(JoinFailure reason, string detail) : IridiumException($"The cluster was not joined: {reason} ({detail}).")
+public sealed class JoinFailedException(JoinFailure reason, string detail)
+    : IridiumException($"The cluster was not joined: {reason} ({detail}).")
 {
     /// <summary>Why the node did not join.</summary>
     public JoinFailure Reason => reason;
 
-    /// <summary>What the reason refers to: an endpoint, an alias, or the address of the member that has the alias.</summary>
+    /// <summary>
+    /// What the reason refers to: an endpoint, an alias, or the address of the member that has the alias.
+    /// </summary>
     public string Detail => detail;
 }

@@ -4,7 +4,9 @@ using Iridium.Vm.Isa;
 namespace Iridium.Actors;
 
 /// <summary>The settings of one node. They are validated when the host starts.</summary>
-/// <remarks>In HOCON each property is a key below <c>iridium</c>: <c>Vm.MaxHeapBytes</c> is <c>iridium.vm.max-heap-bytes</c>.</remarks>
+/// <remarks>
+/// In HOCON each property is a key below <c>iridium</c>: <c>Vm.MaxHeapBytes</c> is <c>iridium.vm.max-heap-bytes</c>.
+/// </remarks>
 public sealed class IridiumOptions
 {
     /// <summary>Identity, capacity and joining.</summary>
@@ -26,27 +28,38 @@ public sealed class IridiumOptions
 /// <summary>A node's identity, capacity and joining.</summary>
 public sealed class NodeOptions
 {
-    /// <summary>The node's name in the cluster. The default is made from its address, such as <c>127.0.0.1-8110</c>.</summary>
+    /// <summary>
+    /// The node's name in the cluster. The default is made from its address, such as <c>127.0.0.1-8110</c>.
+    /// </summary>
     [RegularExpression("[A-Za-z0-9._-]{1,64}", ErrorMessage = "1 to 64 of A-Z a-z 0-9 . _ -")]
     public string Alias { get; set; } = "";
 
-    /// <summary>The cluster role of the members that run Iridium. Set it if the cluster has other members too.</summary>
+    /// <summary>
+    /// The cluster role of the members that run Iridium. Set it if the cluster has other members too.
+    /// </summary>
     public string Role { get; set; } = "";
 
     /// <summary>
-    /// Whether the node waits for a cluster that the application joins by its own means. Otherwise it runs named programs alone until then.
-    /// Seed nodes, Cluster Bootstrap and <c>WithStoreMembership()</c> imply it.
+    /// Whether the node waits for a cluster that the application joins by its own means. Otherwise it runs named
+    /// programs alone until then. Seed nodes, Cluster Bootstrap and <c>WithStoreMembership()</c> imply it.
     /// </summary>
     public bool AwaitCluster { get; set; }
 
-    /// <summary>A folder in which the node records the script numbers it has used. Without one, the numbers are derived from the clock.</summary>
+    /// <summary>
+    /// A folder in which the node records the script numbers it has used. Without one, the numbers are derived from the
+    /// clock.
+    /// </summary>
     public string? DataFolder { get; set; }
 
-    /// <summary>The number of programs in memory. Above it, the least recently used durable programs are passivated.</summary>
+    /// <summary>
+    /// The number of programs in memory. Above it, the least recently used durable programs are passivated.
+    /// </summary>
     [Range(1, int.MaxValue)]
     public int MaxActivePrograms { get; set; } = 10_000;
 
-    /// <summary>The bytes that active programs may reserve. 0 means 40% of the memory that .NET reports as available.</summary>
+    /// <summary>
+    /// The bytes that active programs may reserve. 0 means 40% of the memory that .NET reports as available.
+    /// </summary>
     [Range(0, long.MaxValue)]
     public long MemoryBudgetBytes { get; set; }
 
@@ -86,12 +99,19 @@ public sealed class LimitOptions
     [Range(1, int.MaxValue)]
     public int MaxQueuedCalls { get; set; } = 1000;
 
-    /// <summary>The calls that one tenant's clients may have in flight on this node; a large call counts once per 8 KB. Further callers wait.</summary>
-    /// <remarks>Calls to a single program can take five eighths of them, so that a blocked program does not stop the others.</remarks>
+    /// <summary>
+    /// The calls that one tenant's clients may have in flight on this node; a large call counts once per 8 KB. Further
+    /// callers wait.
+    /// </summary>
+    /// <remarks>
+    /// Calls to a single program can take five eighths of them, so that a blocked program does not stop the others.
+    /// </remarks>
     [Range(1, int.MaxValue)]
     public int MaxPendingCalls { get; set; } = 10_000;
 
-    /// <summary>The default of <see cref="TenantLimits.MaxPrograms"/>, for every tenant except the default one.</summary>
+    /// <summary>
+    /// The default of <see cref="TenantLimits.MaxPrograms"/>, for every tenant except the default one.
+    /// </summary>
     [Range(1, long.MaxValue)]
     public long MaxProgramsPerTenant { get; set; } = 100_000;
 
@@ -99,21 +119,29 @@ public sealed class LimitOptions
     [Range(1, int.MaxValue)]
     public int MaxConcurrentHostCalls { get; set; } = 100;
 
-    /// <summary>The asyncio tasks of one program, including its async calls. One more raises <c>iridium.LimitExceeded</c>.</summary>
+    /// <summary>
+    /// The asyncio tasks of one program, including its async calls. One more raises <c>iridium.LimitExceeded</c>.
+    /// </summary>
     [Range(100, int.MaxValue)]
     public int MaxTasks { get; set; } = 20_000;
 
-    /// <summary>The asyncio timers of one program, such as sleeps, and separately those of <c>send</c> and <c>schedule</c>. One more raises <c>iridium.LimitExceeded</c>.</summary>
+    /// <summary>
+    /// The asyncio timers of one program, such as sleeps, and separately those of <c>send</c> and <c>schedule</c>. One
+    /// more raises <c>iridium.LimitExceeded</c>.
+    /// </summary>
     [Range(100, int.MaxValue)]
     public int MaxTimers { get; set; } = 20_000;
 
-    /// <summary>The host functions and other programs that one program's tasks await at once. One more raises <c>iridium.LimitExceeded</c>.</summary>
+    /// <summary>
+    /// The host functions and other programs that one program's tasks await at once. One more raises
+    /// <c>iridium.LimitExceeded</c>.
+    /// </summary>
     [Range(1, int.MaxValue)]
     public int MaxHostCallsInFlight { get; set; } = 10_000;
 
     /// <summary>
-    /// The bytes of results that have arrived while a program is busy, and that no task has taken yet. A further result is dropped, and its
-    /// task gets <c>iridium.LimitExceeded</c>.
+    /// The bytes of results that have arrived while a program is busy, and that no task has taken yet. A further result
+    /// is dropped, and its task gets <c>iridium.LimitExceeded</c>.
     /// </summary>
     [Range(1, int.MaxValue)]
     public int MaxUnclaimedResultBytes { get; set; } = 64 << 20;
@@ -127,12 +155,14 @@ public sealed class LimitOptions
 public sealed class StoreOptions
 {
     /// <summary>
-    /// A SQLite file, for the nodes of one machine; <c>:memory:</c>, for one node or a test; or a PostgreSQL connection string or
-    /// <c>postgres://</c> URL. Without a store the node runs only unnamed scripts.
+    /// A SQLite file, for the nodes of one machine; <c>:memory:</c>, for one node or a test; or a PostgreSQL connection
+    /// string or <c>postgres://</c> URL. Without a store the node runs only unnamed scripts.
     /// </summary>
     public string Location { get; set; } = "";
 
-    /// <summary>How much computation a program may have to repeat after a failure. Large programs take snapshots less often.</summary>
+    /// <summary>
+    /// How much computation a program may have to repeat after a failure. Large programs take snapshots less often.
+    /// </summary>
     [PositiveDuration]
     public TimeSpan SnapshotInterval { get; set; } = TimeSpan.FromSeconds(1);
 
@@ -140,7 +170,9 @@ public sealed class StoreOptions
     [PositiveDuration]
     public TimeSpan HistoryRetention { get; set; } = TimeSpan.FromDays(7);
 
-    /// <summary>The bytes of snapshots and events that are kept per program. Enough to recover is always kept.</summary>
+    /// <summary>
+    /// The bytes of snapshots and events that are kept per program. Enough to recover is always kept.
+    /// </summary>
     [Range(0, int.MaxValue)]
     public int MaxHistoryBytes { get; set; } = 4 << 20;
 
@@ -159,7 +191,10 @@ public sealed class StoreOptions
     [PositiveDuration]
     public TimeSpan ResultRetention { get; set; } = TimeSpan.FromDays(1);
 
-    /// <summary>How long a program that has ended keeps its name and data. It keeps them for <see cref="ResultRetention"/> at least.</summary>
+    /// <summary>
+    /// How long a program that has ended keeps its name and data. It keeps them for <see cref="ResultRetention"/> at
+    /// least.
+    /// </summary>
     [PositiveDuration]
     public TimeSpan EndedRetention { get; set; } = TimeSpan.FromDays(7);
 }
@@ -170,7 +205,10 @@ public sealed class VmOptions
     /// <summary>Whether hot code is compiled to machine code. It behaves the same either way.</summary>
     public bool Jit { get; set; } = true;
 
-    /// <summary>The number of busy programs that run at the same time. One fewer than the machine has cores keeps the cluster's heartbeats on time.</summary>
+    /// <summary>
+    /// The number of busy programs that run at the same time. One fewer than the machine has cores keeps the cluster's
+    /// heartbeats on time.
+    /// </summary>
     [Range(1, 1024)]
     public int Threads { get; set; } = Math.Max(1, Environment.ProcessorCount - 1);
 
@@ -186,7 +224,10 @@ public sealed class VmOptions
     [Range(1, int.MaxValue)]
     public int MaxStackSlots { get; set; } = 524_288;
 
-    /// <summary>The fuel for one call, unless the tenant has another limit. A call that needs more fails, and the program continues.</summary>
+    /// <summary>
+    /// The fuel for one call, unless the tenant has another limit. A call that needs more fails, and the program
+    /// continues.
+    /// </summary>
     [Range(1, long.MaxValue)]
     public long MaxCallFuel { get; set; } = 1_000_000_000;
 
@@ -208,7 +249,10 @@ public sealed class OutputOptions
     [Range(1, int.MaxValue)]
     public int Burst { get; set; } = 65_536;
 
-    /// <summary>The bytes of UTF-8 that one call, or one run of an unnamed script, may print. Durable scripts have no such limit.</summary>
+    /// <summary>
+    /// The bytes of UTF-8 that one call, or one run of an unnamed script, may print. Durable scripts have no such
+    /// limit.
+    /// </summary>
     [Range(1, int.MaxValue)]
     public int Total { get; set; } = 256 << 20;
 }
@@ -247,8 +291,8 @@ public sealed class ModuleOptions
 public sealed class HttpOptions
 {
     /// <summary>
-    /// The allowed hosts, separated by spaces: <c>api.example.com</c> for the default ports, <c>example.com:8443</c> for one port,
-    /// <c>*.example.com</c> for all subdomains. If it is empty, the module does not exist.
+    /// The allowed hosts, separated by spaces: <c>api.example.com</c> for the default ports, <c>example.com:8443</c>
+    /// for one port, <c>*.example.com</c> for all subdomains. If it is empty, the module does not exist.
     /// </summary>
     public string AllowedHosts { get; set; } = "";
 

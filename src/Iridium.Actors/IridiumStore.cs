@@ -5,15 +5,20 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Iridium.Actors;
 
-/// <summary>Prepares a store's schema ahead of time, so that nodes can use a database role that cannot create tables.</summary>
+/// <summary>
+/// Prepares a store's schema ahead of time, so that nodes can use a database role that cannot create tables.
+/// </summary>
 /// <remarks>A node that has the rights migrates the store itself when it starts.</remarks>
 public static class IridiumStore
 {
-    /// <summary>Creates the store's tables, or migrates them to this release's version. It does nothing if they are current.</summary>
+    /// <summary>
+    /// Creates the store's tables, or migrates them to this release's version. It does nothing if they are current.
+    /// </summary>
     /// <param name="location">The store, as in <see cref="StoreOptions.Location"/>.</param>
     /// <param name="cancellationToken">Cancels the wait. The migration then happens entirely or not at all.</param>
     /// <exception cref="StoreUnavailableException">
-    /// The location is invalid or cannot be reached, the role lacks rights, or the store has a schema that this release cannot migrate.
+    /// The location is invalid or cannot be reached, the role lacks rights, or the store has a schema that this release
+    /// cannot migrate.
     /// </exception>
     public static async Task MigrateAsync(string location, CancellationToken cancellationToken = default)
     {
@@ -25,44 +30,67 @@ public static class IridiumStore
         }
     }
 
-    /// <summary>Creates a token with the role <see cref="IridiumRoles.Admin"/> without a node: before the first one starts, or to regain access.</summary>
-    /// <param name="location">The store, as in <see cref="StoreOptions.Location"/>. It is migrated if necessary.</param>
+    /// <summary>
+    /// Creates a token with the role <see cref="IridiumRoles.Admin"/> without a node: before the first one starts, or
+    /// to regain access.
+    /// </summary>
+    /// <param name="location">
+    /// The store, as in <see cref="StoreOptions.Location"/>. It is migrated if necessary.
+    /// </param>
     /// <param name="name">Who uses the token; see <see cref="IIridiumTokens.CreateAsync"/>.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="ArgumentException">The name is invalid.</exception>
     /// <exception cref="StoreUnavailableException">The store cannot be reached or migrated.</exception>
-    public static async Task<IssuedToken> CreateAdminTokenAsync(string location, string name, CancellationToken cancellationToken = default)
+    public static async Task<IssuedToken> CreateAdminTokenAsync(
+        string location,
+        string name,
+        CancellationToken cancellationToken = default
+    )
     {
         ArgumentNullException.ThrowIfNull(location);
         var store = new SqlProgramStore(new StoreOptions { Location = location }, NullLogger.Instance);
         await using (store.ConfigureAwait(false))
         {
             return await new IridiumTokens(store, TimeProvider.System)
-                .CreateAsync(name, IridiumRoles.Admin, cancellationToken: cancellationToken).ConfigureAwait(false);
+                .CreateAsync(name, IridiumRoles.Admin, cancellationToken: cancellationToken)
+                .ConfigureAwait(false);
         }
     }
 
     /// <summary>Reads a store's schema version and its nodes. It changes nothing, and needs no running node.</summary>
     /// <param name="location">The store, as in <see cref="StoreOptions.Location"/>.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <exception cref="StoreUnavailableException">The location is invalid or cannot be reached, or this release cannot use the schema.</exception>
+    /// <exception cref="StoreUnavailableException">
+    /// The location is invalid or cannot be reached, or this release cannot use the schema.
+    /// </exception>
     public static async Task<StoreReport> InspectAsync(string location, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(location);
         var parsed = StoreLocation.Parse(location);
-        if (parsed.Dialect == SqlDialect.Sqlite && !File.Exists(parsed.Target)) return new StoreReport($"{parsed}", 0, []);
+        if (parsed.Dialect == SqlDialect.Sqlite && !File.Exists(parsed.Target))
+            return new StoreReport($"{parsed}", 0, []);
         var database = SqlDatabase.Create(parsed, NullLogger.Instance);
         await using (database.ConfigureAwait(false))
         {
-            return await database.InspectAsync(async transaction =>
-            {
-                int version = await StoreSchema.ReadVersionAsync(transaction, parsed).ConfigureAwait(false);
-                return new StoreReport($"{parsed}", version, version == 0 ? [] : [.. await LeaseTable.DescribeAsync(transaction).ConfigureAwait(false)]);
-            }).WaitAsync(cancellationToken).ConfigureAwait(false);
+            return await database
+                .InspectAsync(async transaction =>
+                {
+                    int version = await StoreSchema.ReadVersionAsync(transaction, parsed).ConfigureAwait(false);
+                    return new StoreReport(
+                        $"{parsed}",
+                        version,
+                        version == 0 ? [] : [.. await LeaseTable.DescribeAsync(transaction).ConfigureAwait(false)]
+                    );
+                })
+                .WaitAsync(cancellationToken)
+                .ConfigureAwait(false);
         }
     }
 
-    /// <summary>Returns whether a location names a PostgreSQL database, which nodes on several machines can share. It is not contacted.</summary>
+    /// <summary>
+    /// Returns whether a location names a PostgreSQL database, which nodes on several machines can share. It is not
+    /// contacted.
+    /// </summary>
     /// <param name="location">The store, as in <see cref="StoreOptions.Location"/>.</param>
     /// <exception cref="StoreUnavailableException">The location is invalid.</exception>
     public static bool IsPostgreSql(string location)
@@ -71,9 +99,14 @@ public static class IridiumStore
         return StoreLocation.Parse(location).Dialect == SqlDialect.PostgreSql;
     }
 
-    /// <summary>Returns the SQL that <see cref="MigrateAsync"/> would run on an empty database, for an administrator to review and run.</summary>
+    /// <summary>
+    /// Returns the SQL that <see cref="MigrateAsync"/> would run on an empty database, for an administrator to review
+    /// and run.
+    /// </summary>
     /// <remarks>The script for PostgreSQL skips the versions that are already applied.</remarks>
-    /// <param name="location">The store, as in <see cref="StoreOptions.Location"/>. It selects the SQL dialect, and is not contacted.</param>
+    /// <param name="location">
+    /// The store, as in <see cref="StoreOptions.Location"/>. It selects the SQL dialect, and is not contacted.
+    /// </param>
     /// <exception cref="StoreUnavailableException">The location is invalid.</exception>
     public static string GetMigrationScript(string location)
     {

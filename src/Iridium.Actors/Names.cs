@@ -11,35 +11,49 @@ internal static class Names
 
     private const int MaxTenantLength = 128;
 
-    private static readonly SearchValues<char> TenantCharacters =
-        SearchValues.Create("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-@");
+    private static readonly SearchValues<char> TenantCharacters = SearchValues.Create(
+        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-@"
+    );
 
     public static void ValidateTenant(string tenant, string parameter)
     {
         ArgumentNullException.ThrowIfNull(tenant, parameter);
-        if (tenant is "" or "." or ".." || tenant.Length > MaxTenantLength || tenant.AsSpan().ContainsAnyExcept(TenantCharacters))
-            throw new ArgumentException($"A tenant's name must be 1 to {MaxTenantLength} of A-Z a-z 0-9 . _ - @, and not '.' or '..'.", parameter);
+        if (
+            tenant is "" or "." or ".."
+            || tenant.Length > MaxTenantLength
+            || tenant.AsSpan().ContainsAnyExcept(TenantCharacters)
+        )
+            throw new ArgumentException(
+                $"A tenant's name must be 1 to {MaxTenantLength} of A-Z a-z 0-9 . _ - @, and not '.' or '..'.",
+                parameter
+            );
     }
 
     public static void ValidateDeployment(string name, string parameter)
     {
         ValidateKey(name, parameter, "name");
-        if (name.Length == 0) throw new ArgumentException("The name must not be empty.", parameter);
+        if (name.Length == 0)
+            throw new ArgumentException("The name must not be empty.", parameter);
         if (name.Contains('/'))
-            throw new ArgumentException($"The name '{name}' must not contain a slash. Pass the instance's key separately.", parameter);
+            throw new ArgumentException(
+                $"The name '{name}' must not contain a slash. Pass the instance's key separately.",
+                parameter
+            );
     }
 
     public static void ValidateKey(string key, string parameter, string what = "key")
     {
         ValidateText(key, parameter, what);
-        if (key is "." or "..") throw new ArgumentException($"The {what} must not be '.' or '..', which URLs cannot express.", parameter);
+        if (key is "." or "..")
+            throw new ArgumentException($"The {what} must not be '.' or '..', which URLs cannot express.", parameter);
     }
 
     /// <summary>Validates a function's name or an idempotency key.</summary>
     public static void ValidateNonEmpty(string text, string parameter, string what)
     {
         ValidateText(text, parameter, what);
-        if (text.Length == 0) throw new ArgumentException($"The {what} must not be empty.", parameter);
+        if (text.Length == 0)
+            throw new ArgumentException($"The {what} must not be empty.", parameter);
     }
 
     private static void ValidateText(string text, string parameter, string what)
@@ -48,14 +62,20 @@ internal static class Names
         switch (Utf8.FromUtf16(text, stackalloc byte[MaxBytes], out _, out _, replaceInvalidSequences: false))
         {
             case OperationStatus.DestinationTooSmall:
-                throw new ArgumentException($"The {what} is {Encoding.UTF8.GetByteCount(text):N0} bytes of UTF-8; the limit is {MaxBytes}.", parameter);
+                throw new ArgumentException(
+                    $"The {what} is {Encoding.UTF8.GetByteCount(text):N0} bytes of UTF-8; the limit is {MaxBytes}.",
+                    parameter
+                );
             case OperationStatus.InvalidData:
                 throw new ArgumentException($"The {what} must not contain an unpaired surrogate.", parameter);
         }
         foreach (char character in text)
         {
             if (char.IsControl(character))
-                throw new ArgumentException($"The {what} must not contain control characters; it contains U+{(int)character:X4}.", parameter);
+                throw new ArgumentException(
+                    $"The {what} must not contain control characters; it contains U+{(int)character:X4}.",
+                    parameter
+                );
         }
     }
 }

@@ -2,21 +2,35 @@ using System.Collections.Immutable;
 
 namespace Iridium.Actors;
 
-/// <summary>What one tenant did on one node in the last few minutes. It is kept in memory, and starts again with the node.</summary>
+/// <summary>
+/// What one tenant did on one node in the last few minutes. It is kept in memory, and starts again with the node.
+/// </summary>
 /// <param name="Node">The node's alias.</param>
 /// <param name="ActivePrograms">The programs in the node's memory, of all tenants.</param>
 /// <param name="ReservedBytes">The memory that they have reserved.</param>
 /// <param name="BudgetBytes">The node's memory budget.</param>
-/// <param name="Intervals">The intervals in which something happened, oldest first. The last one may not have ended.</param>
-/// <param name="Failures">The latest failures of the programs that ran there, oldest first, one for each program, without tracebacks.</param>
+/// <param name="Intervals">
+/// The intervals in which something happened, oldest first. The last one may not have ended.
+/// </param>
+/// <param name="Failures">
+/// The latest failures of the programs that ran there, oldest first, one for each program, without tracebacks.
+/// </param>
 public sealed record NodeActivity(
-    string Node, int ActivePrograms, long ReservedBytes, long BudgetBytes, ImmutableArray<ActivityInterval> Intervals, ImmutableArray<RecentFailure> Failures);
+    string Node,
+    int ActivePrograms,
+    long ReservedBytes,
+    long BudgetBytes,
+    ImmutableArray<ActivityInterval> Intervals,
+    ImmutableArray<RecentFailure> Failures
+);
 
 /// <summary>The counts of one interval.</summary>
 /// <param name="Start">When it began. It is a multiple of <see cref="Length"/> on every node.</param>
 /// <param name="Calls">The calls that programs on the node completed, timers included.</param>
 /// <param name="Failures">The calls and scripts that failed there.</param>
-/// <param name="Latencies">A histogram of how long the node's clients waited: item <c>i</c> counts the waits up to <see cref="LatencyBound"/>.</param>
+/// <param name="Latencies">
+/// A histogram of how long the node's clients waited: item <c>i</c> counts the waits up to <see cref="LatencyBound"/>.
+/// </param>
 public sealed record ActivityInterval(DateTimeOffset Start, long Calls, long Failures, ImmutableArray<int> Latencies)
 {
     /// <summary>The length of every interval.</summary>
@@ -25,7 +39,10 @@ public sealed record ActivityInterval(DateTimeOffset Start, long Calls, long Fai
     /// <summary>How long an interval is kept.</summary>
     public static TimeSpan Retention => TimeSpan.FromMinutes(5);
 
-    /// <summary>Returns the upper bound of an item of <see cref="Latencies"/>. The bounds start at 0.1 ms and double every two items.</summary>
+    /// <summary>
+    /// Returns the upper bound of an item of <see cref="Latencies"/>. The bounds start at 0.1 ms and double every two
+    /// items.
+    /// </summary>
     /// <param name="index">The item's index.</param>
     public static TimeSpan LatencyBound(int index) => TimeSpan.FromMilliseconds(0.1 * Math.Pow(2, index / 2.0));
 }

@@ -3,9 +3,7 @@ namespace Iridium.Actors;
 /// <summary>Something that happened to this node or its cluster.</summary>
 public abstract record NodeEvent
 {
-    private protected NodeEvent()
-    {
-    }
+    private protected NodeEvent() { }
 }
 
 /// <summary>A member's state changed.</summary>
@@ -15,7 +13,9 @@ public abstract record NodeEvent
 /// <param name="Status">The member's Akka.Cluster status, such as <c>Up</c>.</param>
 public sealed record MemberChanged(MemberChange Change, string Alias, string Address, string Status) : NodeEvent;
 
-/// <summary>An older member has this node's alias. The node accepts no programs; the application decides whether it leaves.</summary>
+/// <summary>
+/// An older member has this node's alias. The node accepts no programs; the application decides whether it leaves.
+/// </summary>
 /// <param name="Alias">The alias.</param>
 /// <param name="Holder">The address of the member that keeps it.</param>
 public sealed record AliasTaken(string Alias, string Holder) : NodeEvent;

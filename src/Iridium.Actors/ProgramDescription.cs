@@ -31,13 +31,17 @@ public enum ProgramStatus
     /// <summary>It has exited, and is about to be started again.</summary>
     Restarting = 4,
 
-    /// <summary>It waits for the store, for memory, for its tenant to be resumed, or for a node that has its host functions.</summary>
+    /// <summary>
+    /// It waits for the store, for memory, for its tenant to be resumed, or for a node that has its host functions.
+    /// </summary>
     Stalled = 5,
 
     /// <summary>It is not in memory. Its next call, line or timer activates it.</summary>
     Passivated = 6,
 
-    /// <summary>It is quarantined because it crashed its node or its replay diverged, and does not run until it is resumed.</summary>
+    /// <summary>
+    /// It is quarantined because it crashed its node or its replay diverged, and does not run until it is resumed.
+    /// </summary>
     Faulted = 7,
 
     /// <summary>It ran to its end.</summary>
@@ -59,13 +63,17 @@ public sealed record ProgramDescription
     /// <summary>The program's id.</summary>
     public required ProgramId Id { get; init; }
 
-    /// <summary>The deployment whose code it runs; empty for an unnamed script and the programs that it started.</summary>
+    /// <summary>
+    /// The deployment whose code it runs; empty for an unnamed script and the programs that it started.
+    /// </summary>
     public string Deployment { get; init; } = "";
 
     /// <summary>The deployment's version; 0 without a deployment.</summary>
     public int Version { get; init; }
 
-    /// <summary>The newer version that it rejected, and why; <see langword="null"/> once it has been upgraded.</summary>
+    /// <summary>
+    /// The newer version that it rejected, and why; <see langword="null"/> once it has been upgraded.
+    /// </summary>
     public UpgradeRejection? Rejection { get; init; }
 
     /// <summary>The file name of its main module.</summary>
@@ -92,7 +100,10 @@ public sealed record ProgramDescription
     /// <summary>The number of calls that it has completed.</summary>
     public long Calls { get; init; }
 
-    /// <summary>The number of calls and lines that it has accepted and not completed, and of its own sends that are not yet delivered.</summary>
+    /// <summary>
+    /// The number of calls and lines that it has accepted and not completed, and of its own sends that are not yet
+    /// delivered.
+    /// </summary>
     public int Pending { get; init; }
 
     /// <summary>How often it was restarted.</summary>
@@ -116,7 +127,10 @@ public sealed record ProgramDescription
     /// <summary>How many of its calls and runs have exceeded a limit, or failed while no caller was waiting.</summary>
     public long Failures { get; init; }
 
-    /// <summary>The asyncio tasks of a service that wait for something, oldest first; at most 100. They are also known while it is passivated.</summary>
+    /// <summary>
+    /// The asyncio tasks of a service that wait for something, oldest first; at most 100. They are also known while it
+    /// is passivated.
+    /// </summary>
     public ImmutableArray<ProgramTask> Tasks { get; init; } = [];
 
     /// <summary>Whether it has completed, failed, was terminated or was lost.</summary>
@@ -125,26 +139,54 @@ public sealed record ProgramDescription
 
 /// <summary>An asyncio task that waits.</summary>
 /// <param name="Name">The task's name.</param>
-/// <param name="Call">The id of the async call whose task it is, by which that can be cancelled; <see langword="null"/> for any other task.</param>
+/// <param name="Call">
+/// The id of the async call whose task it is, by which that can be cancelled; <see langword="null"/> for any other
+/// task.
+/// </param>
 /// <param name="Function">The innermost function that it is in, preferring the program's own code.</param>
 /// <param name="File">The file of that function; empty if the task runs only library code.</param>
 /// <param name="Line">The line that waits, from 1; 0 without a file.</param>
 /// <param name="Source">The text of that line.</param>
-/// <param name="WaitsFor">What it waits for, such as <c>Event approved</c> or <c>host function host.charge()</c>.</param>
-/// <param name="Until">When its <c>sleep</c>, <c>wait</c>, <c>wait_for</c> or <c>timeout</c> ends at the latest; <see langword="null"/> if none has a deadline.</param>
-public sealed record ProgramTask(string Name, string? Call, string Function, string File, int Line, string Source, string WaitsFor, DateTimeOffset? Until)
+/// <param name="WaitsFor">
+/// What it waits for, such as <c>Event approved</c> or <c>host function host.charge()</c>.
+/// </param>
+/// <param name="Until">
+/// When its <c>sleep</c>, <c>wait</c>, <c>wait_for</c> or <c>timeout</c> ends at the latest; <see langword="null"/> if
+/// none has a deadline.
+/// </param>
+public sealed record ProgramTask(
+    string Name,
+    string? Call,
+    string Function,
+    string File,
+    int Line,
+    string Source,
+    string WaitsFor,
+    DateTimeOffset? Until
+)
 {
-    /// <summary>Identifies it among the program's waiting tasks, whose names need not be unique; see <see cref="VariableQuery.TaskId"/>.</summary>
+    /// <summary>
+    /// Identifies it among the program's waiting tasks, whose names need not be unique; see
+    /// <see cref="VariableQuery.TaskId"/>.
+    /// </summary>
     public string Id { get; init; } = "";
 }
 
 /// <summary>A failure that is kept with a program.</summary>
 /// <param name="Time">When it happened.</param>
 /// <param name="Function">The function that failed; empty for top-level code and faults.</param>
-/// <param name="Type">The Python exception's class, the limit's name, <c>Crash</c>, <c>Skipped</c>, <c>Undelivered</c> or <c>Fault</c>.</param>
+/// <param name="Type">
+/// The Python exception's class, the limit's name, <c>Crash</c>, <c>Skipped</c>, <c>Undelivered</c> or <c>Fault</c>.
+/// </param>
 /// <param name="Message">What happened.</param>
 /// <param name="Traceback">Where it happened; may be empty.</param>
-public sealed record ProgramFailure(DateTimeOffset Time, string Function, string Type, string Message, string Traceback);
+public sealed record ProgramFailure(
+    DateTimeOffset Time,
+    string Function,
+    string Type,
+    string Message,
+    string Traceback
+);
 
 /// <summary>Filters for <see cref="IIridiumClient.ListProgramsAsync"/>. All that are set must match.</summary>
 public sealed record ProgramQuery
@@ -164,7 +206,9 @@ public sealed record ProgramQuery
     /// <summary>Only programs that have a <see cref="ProgramDescription.LastFailure"/>.</summary>
     public bool HasFailure { get; init; }
 
-    /// <summary>Only programs that have a <see cref="ProgramDescription.Rejection"/>. It requires <see cref="Deployment"/>.</summary>
+    /// <summary>
+    /// Only programs that have a <see cref="ProgramDescription.Rejection"/>. It requires <see cref="Deployment"/>.
+    /// </summary>
     public bool HasRejectedUpgrade { get; init; }
 
     /// <summary>Only names after this one. Pass the last name of a page to get the next.</summary>
@@ -184,8 +228,13 @@ public sealed record ScriptList(ImmutableArray<ProgramDescription> Scripts, Immu
 /// <param name="Trace">The traced instructions, one line each.</param>
 /// <param name="Machine">Its position and registers, after the trace.</param>
 public sealed record ProgramInspection(
-    ProgramDescription Description, ImmutableArray<string> Functions, ImmutableArray<ProgramTimer> Timers,
-    ImmutableArray<ProgramVariable> Variables, ImmutableArray<string> Trace, CrashReport Machine);
+    ProgramDescription Description,
+    ImmutableArray<string> Functions,
+    ImmutableArray<ProgramTimer> Timers,
+    ImmutableArray<ProgramVariable> Variables,
+    ImmutableArray<string> Trace,
+    CrashReport Machine
+);
 
 /// <summary>A call that a program has scheduled.</summary>
 /// <param name="Due">When it fires.</param>
@@ -198,7 +247,9 @@ public sealed record ProgramTimer(DateTimeOffset Due, string Program, string Fun
 /// <param name="Value">Its value as Python would print it, shortened to one line.</param>
 public sealed record ProgramVariable(string Name, string Value)
 {
-    /// <summary>Its path from the variable that contains it, such as <c>orders['a7'].lines[0]</c>; for a variable, its name.</summary>
+    /// <summary>
+    /// Its path from the variable that contains it, such as <c>orders['a7'].lines[0]</c>; for a variable, its name.
+    /// </summary>
     public string Path { get; init; } = Name;
 
     /// <summary>The name of its Python type.</summary>
@@ -217,7 +268,10 @@ public sealed record VariableQuery(string Path = "", int Offset = 0, int Count =
     /// <summary>The largest page.</summary>
     public const int MaxCount = 10_000;
 
-    /// <summary>A <see cref="ProgramTask.Id"/>, to select the local variables of that task's calls, innermost first, in place of a module's or a frame's.</summary>
+    /// <summary>
+    /// A <see cref="ProgramTask.Id"/>, to select the local variables of that task's calls, innermost first, in place of
+    /// a module's or a frame's.
+    /// </summary>
     public string? TaskId { get; init; }
 }
 

@@ -20,7 +20,9 @@ public sealed record ProgramId
     /// <summary>The name within the tenant, such as <c>cart/ada</c>, <c>counter</c> or <c>node2/3</c>.</summary>
     public string Name { get; }
 
-    /// <summary>The alias of the node that runs an unnamed script; <see langword="null"/> for a named program.</summary>
+    /// <summary>
+    /// The alias of the node that runs an unnamed script; <see langword="null"/> for a named program.
+    /// </summary>
     public string? Node { get; }
 
     /// <summary>The part of <see cref="Name"/> before its first slash.</summary>
@@ -31,8 +33,12 @@ public sealed record ProgramId
 
     /// <summary>Returns the id of a named program.</summary>
     /// <param name="tenant">1 to 128 of <c>A-Z a-z 0-9 . _ - @</c>.</param>
-    /// <param name="deployment">1 to 256 bytes of UTF-8 without slashes or control characters, except <c>.</c> and <c>..</c>.</param>
-    /// <param name="key">Up to 256 bytes of UTF-8 without control characters, except <c>.</c> and <c>..</c>; empty for a singleton.</param>
+    /// <param name="deployment">
+    /// 1 to 256 bytes of UTF-8 without slashes or control characters, except <c>.</c> and <c>..</c>.
+    /// </param>
+    /// <param name="key">
+    /// Up to 256 bytes of UTF-8 without control characters, except <c>.</c> and <c>..</c>; empty for a singleton.
+    /// </param>
     /// <exception cref="ArgumentException">An argument is null or breaks its rule.</exception>
     public static ProgramId Create(string tenant, string deployment, string key = "")
     {

@@ -5,9 +5,7 @@ namespace Iridium.Actors;
 /// <summary>An item of <see cref="IProgramHandle.SubscribeAsync"/>.</summary>
 public abstract record ProgramUpdate
 {
-    private protected ProgramUpdate()
-    {
-    }
+    private protected ProgramUpdate() { }
 }
 
 /// <summary>Text that a program printed. Chunks can end anywhere except within a surrogate pair.</summary>
@@ -38,7 +36,10 @@ public sealed record ProgramRestarted(int Run) : ProgramUpdate;
 public sealed record ProgramExited(ProgramExit Exit) : ProgramUpdate;
 
 /// <summary>How one run of a program ended.</summary>
-/// <param name="Status"><see cref="ProgramStatus.Completed"/>, <see cref="ProgramStatus.Failed"/>, <see cref="ProgramStatus.Terminated"/> or <see cref="ProgramStatus.Lost"/>. A deleted program counts as terminated.</param>
+/// <param name="Status">
+/// <see cref="ProgramStatus.Completed"/>, <see cref="ProgramStatus.Failed"/>, <see cref="ProgramStatus.Terminated"/> or
+/// <see cref="ProgramStatus.Lost"/>. A deleted program counts as terminated.
+/// </param>
 /// <param name="Code">The exit code, or the code of the fault.</param>
 /// <param name="Fuel">The fuel used, over all runs.</param>
 /// <param name="Run">The number of the run, from 1.</param>
@@ -47,7 +48,9 @@ public sealed record ProgramExit(ProgramStatus Status, int Code, long Fuel, int 
     /// <summary>How the machine stopped; <see langword="null"/> if that is no longer known.</summary>
     public RunResult? Result { get; init; }
 
-    /// <summary>The machine at the moment of a crash or an uncaught exception; otherwise <see langword="null"/>.</summary>
+    /// <summary>
+    /// The machine at the moment of a crash or an uncaught exception; otherwise <see langword="null"/>.
+    /// </summary>
     public CrashReport? Crash { get; init; }
 
     /// <summary>The delay before the next run; <see langword="null"/> if there is none.</summary>

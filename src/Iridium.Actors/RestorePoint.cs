@@ -30,20 +30,36 @@ public sealed record RestorePoint
     /// <param name="time">The time.</param>
     public static RestorePoint AtTime(DateTimeOffset time) => new(null, time);
 
-    /// <summary>Reads an event number, an ISO 8601 time (UTC unless it has an offset), or <c>before-upgrade</c>.</summary>
+    /// <summary>
+    /// Reads an event number, an ISO 8601 time (UTC unless it has an offset), or <c>before-upgrade</c>.
+    /// </summary>
     /// <param name="text">The text.</param>
     /// <exception cref="ArgumentException">It is none of these.</exception>
     public static RestorePoint Parse(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
-        if (text == BeforeUpgradeText) return BeforeUpgrade;
-        if (long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number) && number > 0) return AtEvent(number);
-        return text is [_, _, _, _, '-', ..] && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset time)
+        if (text == BeforeUpgradeText)
+            return BeforeUpgrade;
+        if (long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number) && number > 0)
+            return AtEvent(number);
+        return
+            text is [_, _, _, _, '-', ..]
+            && DateTimeOffset.TryParse(
+                text,
+                CultureInfo.InvariantCulture,
+                DateTimeStyles.AssumeUniversal,
+                out DateTimeOffset time
+            )
             ? AtTime(time)
-            : throw new ArgumentException($"The point must be an event number, a time such as 2027-01-31T09:30:00Z, or {BeforeUpgradeText}.", nameof(text));
+            : throw new ArgumentException(
+                $"The point must be an event number, a time such as 2027-01-31T09:30:00Z, or {BeforeUpgradeText}.",
+                nameof(text)
+            );
     }
 
     /// <summary>Returns the point as <see cref="Parse"/> reads it.</summary>
     public override string ToString() =>
-        EventNumber?.ToString(CultureInfo.InvariantCulture) ?? Time?.UtcDateTime.ToString("O", CultureInfo.InvariantCulture) ?? BeforeUpgradeText;
+        EventNumber?.ToString(CultureInfo.InvariantCulture)
+        ?? Time?.UtcDateTime.ToString("O", CultureInfo.InvariantCulture)
+        ?? BeforeUpgradeText;
 }

@@ -21,12 +21,14 @@ public sealed record ProgramImage(string File, ReadOnlyMemory<byte> Bytes)
 public sealed record SpawnOptions
 {
     /// <summary>
-    /// Makes the script durable, under this name: it is a deployment with one instance, and needs a store. By default the script is
-    /// unnamed, and ends with its node.
+    /// Makes the script durable, under this name: it is a deployment with one instance, and needs a store. By default
+    /// the script is unnamed, and ends with its node.
     /// </summary>
     public string? Name { get; init; }
 
-    /// <summary>The alias of the node to run on. The default is this node for an unnamed script, and any node for a durable one.</summary>
+    /// <summary>
+    /// The alias of the node to run on. The default is this node for an unnamed script, and any node for a durable one.
+    /// </summary>
     public string? Node { get; init; }
 
     /// <summary>The program's arguments. In Python they follow the file name in <c>sys.argv</c>.</summary>

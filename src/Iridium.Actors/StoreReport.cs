@@ -11,10 +11,19 @@ public sealed record StoreReport(string Description, int SchemaVersion, Immutabl
 /// <summary>A node that has registered in a store.</summary>
 /// <param name="Alias">Its alias.</param>
 /// <param name="Address">Its Akka.NET address.</param>
-/// <param name="Silence">How long ago it last wrote to the store, by the database's clock. A live node does so every few seconds.</param>
+/// <param name="Silence">
+/// How long ago it last wrote to the store, by the database's clock. A live node does so every few seconds.
+/// </param>
 /// <param name="IsJoining">Whether it is still looking for its cluster.</param>
 /// <param name="Problem">Why it has not joined, if it knows; otherwise <see langword="null"/>.</param>
 /// <param name="Release">Its version of Iridium; <see langword="null"/> until it hosts programs.</param>
 /// <param name="HostFunctions">The qualified names of its host functions; empty until it hosts programs.</param>
 public sealed record RegisteredNode(
-    string Alias, string Address, TimeSpan Silence, bool IsJoining, string? Problem, string? Release, ImmutableArray<string> HostFunctions);
+    string Alias,
+    string Address,
+    TimeSpan Silence,
+    bool IsJoining,
+    string? Problem,
+    string? Release,
+    ImmutableArray<string> HostFunctions
+);

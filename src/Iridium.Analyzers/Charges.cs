@@ -8,21 +8,39 @@ internal static class Charges
 {
     private static readonly string[] MeterPrefixes = ["Work", "Take", "TryTake"];
 
-    /// <summary>Whether it calls the meter, a metered primitive, or a function whose name begins with <c>Charge</c>.</summary>
-    public static bool Is(IOperation operation) => operation is IInvocationOperation { TargetMethod: var method } && OwnerOf(method) switch
-    {
-        _ when method.Name.StartsWith("Charge", StringComparison.Ordinal) => true,
-        "Meter" => MeterPrefixes.Any(prefix => method.Name.StartsWith(prefix, StringComparison.Ordinal)),
-        "NativeCall" => method.Name is "Work" or "Memory" or "Name",
-        "Metered" => true,
-        _ => false,
-    };
+    /// <summary>
+    /// Whether it calls the meter, a metered primitive, or a function whose name begins with <c>Charge</c>.
+    /// </summary>
+    public static bool Is(IOperation operation) =>
+        operation is IInvocationOperation { TargetMethod: var method }
+        && OwnerOf(method) switch
+        {
+            _ when method.Name.StartsWith("Charge", StringComparison.Ordinal) => true,
+            "Meter" => MeterPrefixes.Any(prefix => method.Name.StartsWith(prefix, StringComparison.Ordinal)),
+            "NativeCall" => method.Name is "Work" or "Memory" or "Name",
+            "Metered" => true,
+            _ => false,
+        };
 
-    /// <summary>Whether a loop charges as it runs. Appending to a metered buffer does, because the buffer has to grow.</summary>
-    public static bool AnyIn(IOperation loop) => loop.Descendants().Any(operation => Is(operation)
-        || operation is IInvocationOperation { TargetMethod: { ContainingType.Name: "TextBuffer" or "MeteredList" or "Parts" } method }
-        && (method.Name.StartsWith("Append", StringComparison.Ordinal) || method.Name.StartsWith("Add", StringComparison.Ordinal)));
+    /// <summary>
+    /// Whether a loop charges as it runs. Appending to a metered buffer does, because the buffer has to grow.
+    /// </summary>
+    public static bool AnyIn(IOperation loop) =>
+        loop.Descendants()
+            .Any(operation =>
+                Is(operation)
+                || operation
+                    is IInvocationOperation
+                    {
+                        TargetMethod: { ContainingType.Name: "TextBuffer" or "MeteredList" or "Parts" } method
+                    }
+                    && (
+                        method.Name.StartsWith("Append", StringComparison.Ordinal)
+                        || method.Name.StartsWith("Add", StringComparison.Ordinal)
+                    )
+            );
 
     /// <summary>The members of an extension block belong to a nested type without a name.</summary>
-    private static string OwnerOf(IMethodSymbol method) => (method.ContainingType.IsExtension ? method.ContainingType.ContainingType : method.ContainingType).Name;
+    private static string OwnerOf(IMethodSymbol method) =>
+        (method.ContainingType.IsExtension ? method.ContainingType.ContainingType : method.ContainingType).Name;
 }

@@ -3,50 +3,122 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace Iridium.Analyzers;
 
-/// <summary>Classifies the methods of .NET and of packages by their signatures, so that one that nobody has listed is reported too.</summary>
+/// <summary>
+/// Classifies the methods of .NET and of packages by their signatures, so that one that nobody has listed is reported
+/// too.
+/// </summary>
 internal static class Framework
 {
     /// <summary>Types whose methods take constant time, or look at one element or key.</summary>
     private static readonly HashSet<string> CheapTypes =
     [
-        "Unsafe", "MemoryMarshal", "BinaryPrimitives", "BitConverter", "Vector128", "Vector256", "Rune", "Char", "CharUnicodeInfo", "Volatile",
-        "Interlocked", "ArgumentOutOfRangeException", "CollectionExtensions", "ConditionalWeakTable", "Lazy", "Nullable", "RuntimeHelpers",
+        "Unsafe",
+        "MemoryMarshal",
+        "BinaryPrimitives",
+        "BitConverter",
+        "Vector128",
+        "Vector256",
+        "Rune",
+        "Char",
+        "CharUnicodeInfo",
+        "Volatile",
+        "Interlocked",
+        "ArgumentOutOfRangeException",
+        "CollectionExtensions",
+        "ConditionalWeakTable",
+        "Lazy",
+        "Nullable",
+        "RuntimeHelpers",
     ];
 
     private static readonly HashSet<string> CheapMethods =
     [
-        "AsSpan", "Slice", "GetEnumerator", "GetPinnableReference", "ReferenceEquals", "GetType", "Overlaps", "Empty", "Invoke", "GetBitLength",
-        "GetByteCount", "TryFormat", "TryGetValue", "ContainsKey", "Pop", "TryPop", "Peek", "Abs", "EnumerateRunes",
+        "AsSpan",
+        "Slice",
+        "GetEnumerator",
+        "GetPinnableReference",
+        "ReferenceEquals",
+        "GetType",
+        "Overlaps",
+        "Empty",
+        "Invoke",
+        "GetBitLength",
+        "GetByteCount",
+        "TryFormat",
+        "TryGetValue",
+        "ContainsKey",
+        "Pop",
+        "TryPop",
+        "Peek",
+        "Abs",
+        "EnumerateRunes",
     ];
 
-    private static readonly HashSet<string> GrowingMethods = ["Add", "AddRange", "TryAdd", "GetOrAdd", "Push", "Enqueue", "Insert", "UnionWith", "Resize", "Rent"];
+    private static readonly HashSet<string> GrowingMethods =
+    [
+        "Add",
+        "AddRange",
+        "TryAdd",
+        "GetOrAdd",
+        "Push",
+        "Enqueue",
+        "Insert",
+        "UnionWith",
+        "Resize",
+        "Rent",
+    ];
 
-    private static readonly HashSet<string> SortingOrGrouping = ["Order", "OrderBy", "OrderByDescending", "Distinct", "DistinctBy", "GroupBy", "Intersect", "Except", "Union"];
+    private static readonly HashSet<string> SortingOrGrouping =
+    [
+        "Order",
+        "OrderBy",
+        "OrderByDescending",
+        "Distinct",
+        "DistinctBy",
+        "GroupBy",
+        "Intersect",
+        "Except",
+        "Union",
+    ];
 
-    public static bool Declares(ISymbol symbol) => symbol.ContainingAssembly is { } assembly && !assembly.Name.StartsWith("Iridium", StringComparison.Ordinal);
+    public static bool Declares(ISymbol symbol) =>
+        symbol.ContainingAssembly is { } assembly && !assembly.Name.StartsWith("Iridium", StringComparison.Ordinal);
 
     /// <summary>Whether a lambda is an argument of a method of the framework, such as a LINQ operator.</summary>
-    public static bool IsGiven(IOperation lambda) => lambda.Parent?.Parent is IArgumentOperation { Parameter: { } parameter } && Declares(parameter);
+    public static bool IsGiven(IOperation lambda) =>
+        lambda.Parent?.Parent is IArgumentOperation { Parameter: { } parameter } && Declares(parameter);
 
     /// <summary>The cost of a call whose operands have no bound, or null if it is constant.</summary>
     public static Cost? CostOf(IMethodSymbol method)
     {
         INamedTypeSymbol owner = method.ContainingType;
-        if (CheapTypes.Contains(owner.Name) || CheapMethods.Contains(method.Name)) return null;
-        if (method.MethodKind == MethodKind.Constructor) return Sizes.Varies(owner) && !Sizes.IsSpan(owner) || owner.Name == "Regex" ? Cost.Allocation : null;
-        if (GrowingMethods.Contains(method.Name) && owner.IsReferenceType || SortingOrGrouping.Contains(method.Name)) return Cost.Allocation;
-        if (Sizes.IsBigInteger(owner) && method.Name is "Min" or "Max" or "Clamp") return Cost.Work;
+        if (CheapTypes.Contains(owner.Name) || CheapMethods.Contains(method.Name))
+            return null;
+        if (method.MethodKind == MethodKind.Constructor)
+            return Sizes.Varies(owner) && !Sizes.IsSpan(owner) || owner.Name == "Regex" ? Cost.Allocation : null;
+        if (GrowingMethods.Contains(method.Name) && owner.IsReferenceType || SortingOrGrouping.Contains(method.Name))
+            return Cost.Allocation;
+        if (Sizes.IsBigInteger(owner) && method.Name is "Min" or "Max" or "Clamp")
+            return Cost.Work;
         ITypeSymbol result = method.OriginalDefinition.ReturnType;
         bool isView = Sizes.IsSpan(result) || result.TypeKind == TypeKind.Interface;
-        if (Sizes.Varies(result) && !isView) return Cost.Allocation;
+        if (Sizes.Varies(result) && !isView)
+            return Cost.Allocation;
         return owner.Name is "HashSet" or "FrozenSet" && method.Name == "Contains" ? null : Cost.Work;
     }
 
-    /// <summary>Whether a call can be expensive although its operands are small: it grows its receiver, or a number says how much it makes.</summary>
-    public static bool Amplifies(IMethodSymbol method) => GrowingMethods.Contains(method.Name) && method.ContainingType.IsReferenceType
+    /// <summary>
+    /// Whether a call can be expensive although its operands are small: it grows its receiver, or a number says how
+    /// much it makes.
+    /// </summary>
+    public static bool Amplifies(IMethodSymbol method) =>
+        GrowingMethods.Contains(method.Name) && method.ContainingType.IsReferenceType
         || method.Name is "PadLeft" or "PadRight" or "Pow" or "Repeat" or "Range"
-        || method.ContainingType.SpecialType == SpecialType.System_String && method.Name is ".ctor" or "Create" && method.Parameters.Any(IsNumber)
-        || method.MethodKind == MethodKind.Constructor && method.ContainingType is { IsReferenceType: true, SpecialType: not SpecialType.System_String };
+        || method.ContainingType.SpecialType == SpecialType.System_String
+            && method.Name is ".ctor" or "Create"
+            && method.Parameters.Any(IsNumber)
+        || method.MethodKind == MethodKind.Constructor
+            && method.ContainingType is { IsReferenceType: true, SpecialType: not SpecialType.System_String };
 
     private static bool IsNumber(IParameterSymbol parameter) => parameter.Type.SpecialType == SpecialType.System_Int32;
 }

@@ -5,20 +5,35 @@ using Microsoft.Extensions.Logging;
 
 namespace Iridium.AspNetCore;
 
-/// <summary>Applies the API's access control and audit log to other endpoints that show or change programs, such as the dashboard's.</summary>
+/// <summary>
+/// Applies the API's access control and audit log to other endpoints that show or change programs, such as the
+/// dashboard's.
+/// </summary>
 /// <param name="services">The application's services.</param>
 public sealed class IridiumAccess(IServiceProvider services)
 {
     private readonly AccessGate _gate = new(services);
 
-    /// <summary>Identifies the caller, and checks its role and tenant. Unlike the API, it admits a browser that follows a link from another site.</summary>
+    /// <summary>
+    /// Identifies the caller, and checks its role and tenant. Unlike the API, it admits a browser that follows a link
+    /// from another site.
+    /// </summary>
     /// <param name="context">The request.</param>
     /// <param name="roles">The roles, of which the caller needs one.</param>
-    /// <param name="tenant">The tenant to access; <see langword="null"/> for the caller's own, or the default tenant.</param>
+    /// <param name="tenant">
+    /// The tenant to access; <see langword="null"/> for the caller's own, or the default tenant.
+    /// </param>
     /// <param name="isClusterWide">Whether the operation is closed to identities that are bound to a tenant.</param>
-    /// <exception cref="BadHttpRequestException">The request is rejected with the exception's status code. The audit log has an entry for it.</exception>
+    /// <exception cref="BadHttpRequestException">
+    /// The request is rejected with the exception's status code. The audit log has an entry for it.
+    /// </exception>
     /// <exception cref="StoreUnavailableException">Tokens cannot be checked.</exception>
-    public async ValueTask<IridiumCaller> AdmitAsync(HttpContext context, IridiumRoles roles, string? tenant = null, bool isClusterWide = false)
+    public async ValueTask<IridiumCaller> AdmitAsync(
+        HttpContext context,
+        IridiumRoles roles,
+        string? tenant = null,
+        bool isClusterWide = false
+    )
     {
         ArgumentNullException.ThrowIfNull(context);
         try
@@ -40,7 +55,13 @@ public sealed class IridiumAccess(IServiceProvider services)
     {
         ArgumentNullException.ThrowIfNull(context);
         ArgumentNullException.ThrowIfNull(caller);
-        _gate.Audit.Changed(context, LogLevel.Information, new Caller(caller.Name, caller.Roles, caller.BoundTenants), caller.Tenant, detail);
+        _gate.Audit.Changed(
+            context,
+            LogLevel.Information,
+            new Caller(caller.Name, caller.Roles, caller.BoundTenants),
+            caller.Tenant,
+            detail
+        );
     }
 }
 
@@ -48,5 +69,7 @@ public sealed class IridiumAccess(IServiceProvider services)
 /// <param name="Name">The user's or token's name.</param>
 /// <param name="Roles">Its roles. <see cref="IridiumRoles.Admin"/> includes the others.</param>
 /// <param name="Tenant">The tenant that the request was admitted for.</param>
-/// <param name="BoundTenants">The tenants that the identity is bound to; empty if it can access all, and the cluster.</param>
+/// <param name="BoundTenants">
+/// The tenants that the identity is bound to; empty if it can access all, and the cluster.
+/// </param>
 public sealed record IridiumCaller(string Name, IridiumRoles Roles, string Tenant, ImmutableArray<string> BoundTenants);

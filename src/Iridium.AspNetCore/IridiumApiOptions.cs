@@ -1,35 +1,53 @@
 namespace Iridium.AspNetCore;
 
-/// <summary>Limits and access settings of the HTTP API. Set them with <c>services.Configure&lt;IridiumApiOptions&gt;(…)</c>.</summary>
+/// <summary>
+/// Limits and access settings of the HTTP API. Set them with <c>services.Configure&lt;IridiumApiOptions&gt;(…)</c>.
+/// </summary>
 public sealed class IridiumApiOptions
 {
-    /// <summary>Whether loopback requests need credentials even though no authorization is configured and no token exists.</summary>
+    /// <summary>
+    /// Whether loopback requests need credentials even though no authorization is configured and no token exists.
+    /// </summary>
     public bool RequireAuthentication { get; set; }
 
-    /// <summary>Other origins whose pages may send requests, such as <c>https://app.example.com</c>. They also need the host's CORS policy.</summary>
+    /// <summary>
+    /// Other origins whose pages may send requests, such as <c>https://app.example.com</c>. They also need the host's
+    /// CORS policy.
+    /// </summary>
     public IList<string> AllowedOrigins { get; } = [];
 
     /// <summary>The size of a request's body, in bytes. A larger one gets 413. The default is 16 MiB.</summary>
     public int MaxBodyBytes { get; set; } = 16 << 20;
 
-    /// <summary>The size of a request that deploys source code, in bytes. A larger one gets 413. The default is 2 MiB.</summary>
+    /// <summary>
+    /// The size of a request that deploys source code, in bytes. A larger one gets 413. The default is 2 MiB.
+    /// </summary>
     public int MaxSourceBytes { get; set; } = 2 << 20;
 
-    /// <summary>The number of JSON values and keys in a body. A body with more gets 413. The default is 1,000,000.</summary>
+    /// <summary>
+    /// The number of JSON values and keys in a body. A body with more gets 413. The default is 1,000,000.
+    /// </summary>
     public int MaxJsonValues { get; set; } = 1_000_000;
 
     /// <summary>
-    /// The estimated memory that all large bodies and results may use together; one caller gets about half of it. Further ones get 429. The default is
-    /// 256 MiB, or an eighth of the process's memory limit if that is less.
+    /// The estimated memory that all large bodies and results may use together; one caller gets about half of it.
+    /// Further ones get 429. The default is 256 MiB, or an eighth of the process's memory limit if that is less.
     /// </summary>
-    public long MaxBufferedBytes { get; set; } = Math.Min(256 << 20, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8);
+    public long MaxBufferedBytes { get; set; } =
+        Math.Min(256 << 20, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8);
 
     /// <summary>The requests and event streams in flight. Further ones get 429. The default is 8,000.</summary>
     public int MaxConcurrentRequests { get; set; } = 8000;
 
-    /// <summary>The same limit for the identities that are bound to one tenant, and for each other identity. The default is 2,000.</summary>
+    /// <summary>
+    /// The same limit for the identities that are bound to one tenant, and for each other identity. The default is
+    /// 2,000.
+    /// </summary>
     public int MaxConcurrentRequestsPerCaller { get; set; } = 2000;
 
-    /// <summary>The time for reading and handling a request, not counting the wait for a call's result, and for each write. The default is 60 seconds.</summary>
+    /// <summary>
+    /// The time for reading and handling a request, not counting the wait for a call's result, and for each write. The
+    /// default is 60 seconds.
+    /// </summary>
     public TimeSpan RequestTimeout { get; set; } = TimeSpan.FromSeconds(60);
 }

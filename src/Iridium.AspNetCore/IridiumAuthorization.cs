@@ -1,13 +1,20 @@
 namespace Iridium.AspNetCore;
 
 /// <summary>The names of the claims, policies, scheme and log category that the API's access control uses.</summary>
-/// <remarks>A user has a role if the host's policy of that role succeeds. Without such a policy, the user needs a <see cref="RoleClaim"/>.</remarks>
+/// <remarks>
+/// A user has a role if the host's policy of that role succeeds. Without such a policy, the user needs a
+/// <see cref="RoleClaim"/>.
+/// </remarks>
 public static class IridiumAuthorization
 {
-    /// <summary>A claim that grants one role: <c>read</c>, <c>call</c>, <c>deploy</c> or <c>admin</c>. A user can have several.</summary>
+    /// <summary>
+    /// A claim that grants one role: <c>read</c>, <c>call</c>, <c>deploy</c> or <c>admin</c>. A user can have several.
+    /// </summary>
     public const string RoleClaim = "iridium_role";
 
-    /// <summary>A claim that binds the user to a tenant. A user with such claims can access no other tenant, nor the cluster.</summary>
+    /// <summary>
+    /// A claim that binds the user to a tenant. A user with such claims can access no other tenant, nor the cluster.
+    /// </summary>
     public const string TenantClaim = "iridium_tenant";
 
     /// <summary>The name of an optional policy that decides who has <see cref="IridiumRoles.Read"/>.</summary>
@@ -25,6 +32,9 @@ public static class IridiumAuthorization
     /// <summary>The authentication scheme that <see cref="IridiumServiceExtensions.AddIridiumTokens"/> adds.</summary>
     public const string TokenScheme = "IridiumToken";
 
-    /// <summary>The category of the audit log. Rejected requests are warnings, changes are information, and calls are debug entries.</summary>
+    /// <summary>
+    /// The category of the audit log. Rejected requests are warnings, changes are information, and calls are debug
+    /// entries.
+    /// </summary>
     public const string AuditCategory = "Iridium.Audit";
 }

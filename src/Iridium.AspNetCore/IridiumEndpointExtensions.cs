@@ -10,35 +10,49 @@ namespace Iridium.AspNetCore;
 /// <summary>Maps Iridium's HTTP API.</summary>
 public static class IridiumEndpointExtensions
 {
-    /// <summary>Maps the routes for calls, programs, deployments, tenants, tokens and the cluster, and their OpenAPI documents.</summary>
+    /// <summary>
+    /// Maps the routes for calls, programs, deployments, tenants, tokens and the cluster, and their OpenAPI documents.
+    /// </summary>
     /// <remarks>
-    /// Until access is configured, the API serves only loopback requests, which may do everything. Configure access with
-    /// <c>RequireAuthorization()</c> on the result, with a policy of <see cref="IridiumAuthorization"/>, or with
-    /// <see cref="IridiumServiceExtensions.AddIridiumTokens"/>. <c>AllowAnonymous()</c> lifts the restriction to loopback instead.
+    /// Until access is configured, the API serves only loopback requests, which may do everything. Configure access
+    /// with <c>RequireAuthorization()</c> on the result, with a policy of <see cref="IridiumAuthorization"/>, or with
+    /// <see cref="IridiumServiceExtensions.AddIridiumTokens"/>. <c>AllowAnonymous()</c> lifts the restriction to
+    /// loopback instead.
     /// </remarks>
     /// <param name="endpoints">The application.</param>
     /// <param name="prefix">The path under which the API is served.</param>
     /// <returns>A builder for conventions that apply to all routes of the API.</returns>
     /// <exception cref="InvalidOperationException"><c>AddIridium()</c> was not called.</exception>
-    public static IEndpointConventionBuilder MapIridiumApi(this IEndpointRouteBuilder endpoints, [StringSyntax("Route")] string prefix = "/api")
+    public static IEndpointConventionBuilder MapIridiumApi(
+        this IEndpointRouteBuilder endpoints,
+        [StringSyntax("Route")] string prefix = "/api"
+    )
     {
         ArgumentNullException.ThrowIfNull(endpoints);
         ArgumentNullException.ThrowIfNull(prefix);
         IServiceProvider services = endpoints.ServiceProvider;
         if (services.GetService<IServiceProviderIsService>()?.IsService(typeof(IIridiumClient)) == false)
-            throw new InvalidOperationException("MapIridiumApi() needs Iridium's services. Call builder.Services.AddIridium() first.");
+            throw new InvalidOperationException(
+                "MapIridiumApi() needs Iridium's services. Call builder.Services.AddIridium() first."
+            );
 
         var pipeline = new RequestPipeline(services);
         var table = new RouteTable(services);
         RouteGroupBuilder group = endpoints.MapGroup(prefix);
         foreach (ApiRoute route in table.Routes)
-            group.MapMethods(route.Pattern, [route.Method], context => pipeline.RunAsync(context, route)).WithMetadata(route);
+            group
+                .MapMethods(route.Pattern, [route.Method], context => pipeline.RunAsync(context, route))
+                .WithMetadata(route);
         // At the root, a catch-all would take over the host's own 404 responses.
-        if (prefix.Trim('/').Length > 0) group.Map(table.Unmatched.Pattern, context => pipeline.RunAsync(context, table.Unmatched));
+        if (prefix.Trim('/').Length > 0)
+            group.Map(table.Unmatched.Pattern, context => pipeline.RunAsync(context, table.Unmatched));
         return group;
     }
 
-    /// <summary>Protects other endpoints, such as one for metrics, as the API's cluster routes are: by a role that is not bound to a tenant.</summary>
+    /// <summary>
+    /// Protects other endpoints, such as one for metrics, as the API's cluster routes are: by a role that is not bound
+    /// to a tenant.
+    /// </summary>
     /// <typeparam name="TBuilder">The type of the builder.</typeparam>
     /// <param name="builder">The endpoints.</param>
     /// <param name="roles">The roles, of which a caller needs one.</param>
@@ -49,7 +63,8 @@ public static class IridiumEndpointExtensions
         ArgumentNullException.ThrowIfNull(builder);
         builder.Finally(endpoint =>
         {
-            if (endpoint.RequestDelegate is not { } next) return;
+            if (endpoint.RequestDelegate is not { } next)
+                return;
             var gate = new AccessGate(endpoint.ApplicationServices);
             endpoint.RequestDelegate = async context =>
             {

@@ -13,8 +13,8 @@ public sealed class IridiumDashboardOptions
     public bool IsReadOnly { get; init; }
 
     /// <summary>
-    /// Whether a visitor without credentials is asked for a bearer token, which the browser then keeps in a cookie. It is for hosts that have
-    /// no login of their own.
+    /// Whether a visitor without credentials is asked for a bearer token, which the browser then keeps in a cookie. It
+    /// is for hosts that have no login of their own.
     /// </summary>
     public bool AllowsTokenSignIn { get; init; }
 }
@@ -22,10 +22,14 @@ public sealed class IridiumDashboardOptions
 /// <summary>Maps Iridium's dashboard.</summary>
 public static class IridiumDashboardExtensions
 {
-    /// <summary>Maps the pages for the cluster, programs, deployments and the debugger. It needs no middleware and no further services.</summary>
+    /// <summary>
+    /// Maps the pages for the cluster, programs, deployments and the debugger. It needs no middleware and no further
+    /// services.
+    /// </summary>
     /// <remarks>
-    /// Access follows the rules of <see cref="IridiumEndpointExtensions.MapIridiumApi"/>: until it is configured, only loopback requests are
-    /// served. Every page needs the role <c>read</c>, and each change needs the role that the API asks for it.
+    /// Access follows the rules of <see cref="IridiumEndpointExtensions.MapIridiumApi"/>: until it is configured, only
+    /// loopback requests are served. Every page needs the role <c>read</c>, and each change needs the role that the API
+    /// asks for it.
     /// </remarks>
     /// <param name="endpoints">The application.</param>
     /// <param name="prefix">The path under which the dashboard is served.</param>
@@ -33,13 +37,18 @@ public static class IridiumDashboardExtensions
     /// <returns>A builder for conventions that apply to all routes of the dashboard.</returns>
     /// <exception cref="InvalidOperationException"><c>AddIridium()</c> was not called.</exception>
     public static IEndpointConventionBuilder MapIridiumDashboard(
-        this IEndpointRouteBuilder endpoints, [StringSyntax("Route")] string prefix = "/iridium", IridiumDashboardOptions? options = null)
+        this IEndpointRouteBuilder endpoints,
+        [StringSyntax("Route")] string prefix = "/iridium",
+        IridiumDashboardOptions? options = null
+    )
     {
         ArgumentNullException.ThrowIfNull(endpoints);
         ArgumentNullException.ThrowIfNull(prefix);
         IServiceProvider services = endpoints.ServiceProvider;
         if (services.GetService<IServiceProviderIsService>()?.IsService(typeof(IIridiumClient)) == false)
-            throw new InvalidOperationException("MapIridiumDashboard() needs Iridium's services. Call builder.Services.AddIridium() first.");
+            throw new InvalidOperationException(
+                "MapIridiumDashboard() needs Iridium's services. Call builder.Services.AddIridium() first."
+            );
 
         options ??= new IridiumDashboardOptions();
         // Nothing is created before the first visit, so that the host starts as fast as without a dashboard.
@@ -67,13 +76,24 @@ public static class IridiumDashboardExtensions
         Action("plan", IridiumRoles.Deploy, EditorPage.PlanAsync, isAudited: false);
         Action("deploy", IridiumRoles.Deploy, EditorPage.DeployAsync);
         group.MapGet("assets/{file}", Assets.ServeAsync);
-        if (options.AllowsTokenSignIn) group.MapPost("sign-in", TokenSignIn.SubmitAsync);
+        if (options.AllowsTokenSignIn)
+            group.MapPost("sign-in", TokenSignIn.SubmitAsync);
         return group;
 
         void Page(string path, Func<Visit, Task<Html>> render) =>
-            group.MapGet(path, context => pipeline.Value.RunAsync(context, new DashboardRoute(path, IridiumRoles.Read, render)));
+            group.MapGet(path, context =>
+                pipeline.Value.RunAsync(context, new DashboardRoute(path, IridiumRoles.Read, render))
+            );
 
-        void Action(string path, IridiumRoles role, Func<Visit, Task<Html>> run, bool isClusterWide = false, bool isAudited = true) =>
-            group.MapPost(path, context => pipeline.Value.RunAsync(context, new DashboardRoute(path, role, run, isClusterWide, isAudited)));
+        void Action(
+            string path,
+            IridiumRoles role,
+            Func<Visit, Task<Html>> run,
+            bool isClusterWide = false,
+            bool isAudited = true
+        ) =>
+            group.MapPost(path, context =>
+                pipeline.Value.RunAsync(context, new DashboardRoute(path, role, run, isClusterWide, isAudited))
+            );
     }
 }

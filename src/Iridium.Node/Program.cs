@@ -17,19 +17,21 @@ public static class Program
             Palladium.Code.ProgramCompiler.WarmUp();
         StandardStreams.Open();
         // Many .NET APIs fail if the current directory has been deleted.
-        if (!Directory.Exists(".")) Environment.CurrentDirectory = Path.GetTempPath();
+        if (!Directory.Exists("."))
+            Environment.CurrentDirectory = Path.GetTempPath();
         try
         {
-            Invocation asked = new IridiumCommand(
-                Environment.GetEnvironmentVariable,
-                file => ConfigFile.Open(file, Environment.GetEnvironmentVariable)).Read(words);
+            Invocation asked = new IridiumCommand(Environment.GetEnvironmentVariable, file =>
+                ConfigFile.Open(file, Environment.GetEnvironmentVariable)
+            ).Read(words);
             ExitCode code = await Perform(asked);
             Console.Out.Flush();
             return (int)code;
         }
         catch (UserErrorException failure)
         {
-            foreach (UserError error in failure.Errors) Console.Error.Write(error.ToText());
+            foreach (UserError error in failure.Errors)
+                Console.Error.Write(error.ToText());
             return (int)failure.Code;
         }
         catch (OutputLostException lost)
@@ -43,32 +45,58 @@ public static class Program
         }
     }
 
-    private static Task<ExitCode> Perform(Invocation asked) => asked switch
-    {
-        Invocation.Node node => RunNode(node.Settings),
-        Invocation.Dev dev => RunDev(dev),
-        Invocation.RunProgram program => Task.FromResult(RunProgram(program)),
-        Invocation.Debug debug when debug.File.EndsWith(".py", StringComparison.Ordinal) => RunRecordedDebug(debug),
-        Invocation.Debug debug => Task.FromResult(RunDebug(debug)),
-        Invocation.Check check => Task.FromResult(
-            new CheckCommand(Console.Out, Console.Error, Resolve(check.Settings).Json, check.AllWarnings).Run(check.Files)),
-        Invocation.Test test => Task.FromResult(RunTests(test)),
-        Invocation.Build build => Task.FromResult(
-            BuildCommand.Run(build.File, build.Image, build.IsShown, Console.Out, Console.Error)),
-        Invocation.Pbm pbm => RunInterruptibly(interrupted => PbmClient.RunAsync(
-            pbm.Endpoint, pbm.Words, Environment.GetEnvironmentVariable(ApiClient.TokenVariable), Resolve(pbm.Settings).Json, Console.Out, Console.Error, interrupted)),
-        Invocation.Client client => RunInterruptibly(interrupted => client.RunAsync(Resolve(client.Settings).Json, Console.Out, Console.Error, interrupted)),
-        Invocation.MigrateStore migrate => RunInterruptibly(
-            interrupted => StoreCommand.MigrateAsync(Resolve(migrate.Settings), migrate.PrintsScript, Console.Out, interrupted)),
-        Invocation.CreateAdminToken token => RunInterruptibly(
-            interrupted => StoreCommand.CreateTokenAsync(Resolve(token.Settings), token.Name, Console.Out, interrupted)),
-        Invocation.Certs certs => Task.FromResult(new CertsCommand(certs.Folder, certs.Nodes, certs.Hosts, certs.Replaces).Run(Console.Out)),
-        Invocation.Doctor doctor => RunInterruptibly(
-            interrupted => new DoctorCommand(Resolve(doctor.Settings), doctor.Settings.File.Config, Console.Out, interrupted).RunAsync()),
-        Invocation.Completed completed => Task.FromResult(completed.Code),
-        Invocation.Rejected rejected => throw new UserErrorException(rejected.Error),
-        _ => throw new InvalidOperationException($"BUG: unknown invocation {asked}"),
-    };
+    private static Task<ExitCode> Perform(Invocation asked) =>
+        asked switch
+        {
+            Invocation.Node node => RunNode(node.Settings),
+            Invocation.Dev dev => RunDev(dev),
+            Invocation.RunProgram program => Task.FromResult(RunProgram(program)),
+            Invocation.Debug debug when debug.File.EndsWith(".py", StringComparison.Ordinal) => RunRecordedDebug(debug),
+            Invocation.Debug debug => Task.FromResult(RunDebug(debug)),
+            Invocation.Check check => Task.FromResult(
+                new CheckCommand(Console.Out, Console.Error, Resolve(check.Settings).Json, check.AllWarnings).Run(
+                    check.Files
+                )
+            ),
+            Invocation.Test test => Task.FromResult(RunTests(test)),
+            Invocation.Build build => Task.FromResult(
+                BuildCommand.Run(build.File, build.Image, build.IsShown, Console.Out, Console.Error)
+            ),
+            Invocation.Pbm pbm => RunInterruptibly(interrupted =>
+                PbmClient.RunAsync(
+                    pbm.Endpoint,
+                    pbm.Words,
+                    Environment.GetEnvironmentVariable(ApiClient.TokenVariable),
+                    Resolve(pbm.Settings).Json,
+                    Console.Out,
+                    Console.Error,
+                    interrupted
+                )
+            ),
+            Invocation.Client client => RunInterruptibly(interrupted =>
+                client.RunAsync(Resolve(client.Settings).Json, Console.Out, Console.Error, interrupted)
+            ),
+            Invocation.MigrateStore migrate => RunInterruptibly(interrupted =>
+                StoreCommand.MigrateAsync(Resolve(migrate.Settings), migrate.PrintsScript, Console.Out, interrupted)
+            ),
+            Invocation.CreateAdminToken token => RunInterruptibly(interrupted =>
+                StoreCommand.CreateTokenAsync(Resolve(token.Settings), token.Name, Console.Out, interrupted)
+            ),
+            Invocation.Certs certs => Task.FromResult(
+                new CertsCommand(certs.Folder, certs.Nodes, certs.Hosts, certs.Replaces).Run(Console.Out)
+            ),
+            Invocation.Doctor doctor => RunInterruptibly(interrupted =>
+                new DoctorCommand(
+                    Resolve(doctor.Settings),
+                    doctor.Settings.File.Config,
+                    Console.Out,
+                    interrupted
+                ).RunAsync()
+            ),
+            Invocation.Completed completed => Task.FromResult(completed.Code),
+            Invocation.Rejected rejected => throw new UserErrorException(rejected.Error),
+            _ => throw new InvalidOperationException($"BUG: unknown invocation {asked}"),
+        };
 
     private static Task<ExitCode> RunNode(SettingResolver settings) =>
         NodeApplication.Run(Resolve(settings), settings.File.Config);
@@ -77,14 +105,23 @@ public static class Program
     {
         NodeSettings options = Resolve(dev.Settings) with
         {
-            Alias = DevCluster.AliasOf(1), StartCluster = true, Join = null, DaemonMode = false, DevNodes = dev.Nodes, IsDemo = dev.IsDemo,
+            Alias = DevCluster.AliasOf(1),
+            StartCluster = true,
+            Join = null,
+            DaemonMode = false,
+            DevNodes = dev.Nodes,
+            IsDemo = dev.IsDemo,
             IgnoresInput = StandardStreams.HasNoInput,
         };
         // The demo starts fresh each time, and leaves nothing among the user's own programs.
-        DirectoryInfo? scratch = dev.IsDemo && !options.IsDataRootExplicit ? Directory.CreateTempSubdirectory("iridium-demo-") : null;
+        DirectoryInfo? scratch =
+            dev.IsDemo && !options.IsDataRootExplicit ? Directory.CreateTempSubdirectory("iridium-demo-") : null;
         try
         {
-            return await NodeApplication.Run(scratch is null ? options : options with { DataRoot = scratch.FullName, IsDataRootExplicit = true }, dev.Settings.File.Config);
+            return await NodeApplication.Run(
+                scratch is null ? options : options with { DataRoot = scratch.FullName, IsDataRootExplicit = true },
+                dev.Settings.File.Config
+            );
         }
         finally
         {
@@ -97,10 +134,19 @@ public static class Program
         using var interruption = new Interruption();
         NodeSettings options = Resolve(program.Settings);
         var run = new RunCommand(
-            StandardStreams.Input, Console.Out, Console.Error, TimeProvider.System, new Random(), options.Json,
-            isTerminal: !Console.IsOutputRedirected)
+            StandardStreams.Input,
+            Console.Out,
+            Console.Error,
+            TimeProvider.System,
+            new Random(),
+            options.Json,
+            isTerminal: !Console.IsOutputRedirected
+        )
         {
-            Config = options.ConfigFile is null ? null : program.Settings.File.Config, Fuel = program.Fuel, Environment = program.Environment, Rearm = interruption.Rearm,
+            Config = options.ConfigFile is null ? null : program.Settings.File.Config,
+            Fuel = program.Fuel,
+            Environment = program.Environment,
+            Rearm = interruption.Rearm,
         };
         return interruption.CodeOf(run.Run(program.File, program.Arguments, interruption.Token));
     }
@@ -111,24 +157,42 @@ public static class Program
         Vm.Isa.Limits vm = RuntimeOptions.From(test.Settings.File.Config).Vm.ToLimits();
         var limits = new Palladium.Limits
         {
-            Memory = vm.HeapBytes, Output = vm.OutputBytes, Fuel = test.Fuel ?? Palladium.Limits.Default.Fuel,
+            Memory = vm.HeapBytes,
+            Output = vm.OutputBytes,
+            Fuel = test.Fuel ?? Palladium.Limits.Default.Fuel,
         };
-        var run = new TestCommand(Console.Out, Console.Error, Resolve(test.Settings).Json, limits) { Filter = test.Filter };
+        var run = new TestCommand(Console.Out, Console.Error, Resolve(test.Settings).Json, limits)
+        {
+            Filter = test.Filter,
+        };
         return interruption.CodeOf(run.Run(test.Paths, interruption.Token));
     }
 
     private static ExitCode RunDebug(Invocation.Debug debug)
     {
         // Ctrl+C stops the running program. At the debugger's prompt it ends the process.
-        DebugCommand run = new(StandardStreams.Input, Console.Out, Console.Error, TimeProvider.System, new Random(),
-            isTerminal: !Console.IsOutputRedirected, prompts: !Console.IsInputRedirected);
+        DebugCommand run = new(
+            StandardStreams.Input,
+            Console.Out,
+            Console.Error,
+            TimeProvider.System,
+            new Random(),
+            isTerminal: !Console.IsOutputRedirected,
+            prompts: !Console.IsInputRedirected
+        );
         Console.CancelKeyPress += (_, pressed) => pressed.Cancel = run.Interrupt();
         return run.Run(debug.File, debug.Arguments);
     }
 
     private static Task<ExitCode> RunRecordedDebug(Invocation.Debug debug)
     {
-        RecordedDebugCommand run = new(StandardStreams.Input, Console.Out, Console.Error, isTerminal: !Console.IsOutputRedirected, prompts: !Console.IsInputRedirected);
+        RecordedDebugCommand run = new(
+            StandardStreams.Input,
+            Console.Out,
+            Console.Error,
+            isTerminal: !Console.IsOutputRedirected,
+            prompts: !Console.IsInputRedirected
+        );
         Console.CancelKeyPress += (_, pressed) => pressed.Cancel = run.Interrupt();
         return run.RunAsync(debug.File, debug.Arguments);
     }

@@ -2,13 +2,16 @@ namespace Iridium.Palladium;
 
 /// <summary>
 /// The exception that a host function throws to tell the program why it failed. The call raises a <c>HostError</c> with
-/// this message. For any other exception it raises the subclass <c>HostFailure</c>, which says only that the function failed.
+/// this message. For any other exception it raises the subclass <c>HostFailure</c>, which says only that the function
+/// failed.
 /// </summary>
 /// <param name="message">The message that the program sees.</param>
 /// <param name="cause">The underlying exception, which the program does not see.</param>
 public sealed class HostException(string message, Exception? cause = null) : Exception(message, cause)
 {
-    /// <summary>The subclass of <c>HostError</c> that the program sees; null if the function rejected the call.</summary>
+    /// <summary>
+    /// The subclass of <c>HostError</c> that the program sees; null if the function rejected the call.
+    /// </summary>
     internal Vm.Values.ClassObject? Class { get; init; }
 
     /// <summary>The function's policy, if it retries this failure.</summary>

@@ -4,8 +4,8 @@ namespace Iridium.Palladium;
 public sealed record HostFunctionOptions
 {
     /// <summary>
-    /// Whether programs see the function as <c>async def</c>, and so await it. Otherwise calling it blocks the program, unless the program
-    /// uses <c>iridium.call</c>. This is independent of whether the .NET method returns a task.
+    /// Whether programs see the function as <c>async def</c>, and so await it. Otherwise calling it blocks the program,
+    /// unless the program uses <c>iridium.call</c>. This is independent of whether the .NET method returns a task.
     /// </summary>
     public bool IsAsync { get; init; }
 

@@ -13,7 +13,8 @@ namespace Iridium.Palladium;
 /// The .NET functions that programs can call. Programs have no other access to the outside world.
 /// <code>
 /// var host = new HostFunctions()
-///     .Add("charge", async (string customer, long cents, IdempotencyKey key) => await bank.Charge(customer, cents, key))
+///     .Add("charge", async (string customer, long cents, IdempotencyKey key) =>
+///         await bank.Charge(customer, cents, key))
 ///     .Add("crm.orders.find", (string id) => orders.Find(id));
 /// </code>
 /// Programs use <c>from host import charge</c>, and <c>import crm</c> or <c>from crm.orders import find</c>.
@@ -69,18 +70,29 @@ public sealed class HostFunctions
     /// <exception cref="ArgumentException">
     /// The name is not valid in Python, hides a standard module, or is already registered.
     /// </exception>
-    public HostFunctions Add(string name, Delegate function) => Add(name, function.Method, function.Target, scope: null);
+    public HostFunctions Add(string name, Delegate function) =>
+        Add(name, function.Method, function.Target, scope: null);
 
     /// <summary>Registers a function that is <c>async def</c> for programs, or has a retry policy.</summary>
     /// <inheritdoc cref="Add(string, Delegate)"/>
-    public HostFunctions Add(string name, Delegate function, HostFunctionOptions options) => Add(name, function.Method, function.Target, scope: null, options);
+    public HostFunctions Add(string name, Delegate function, HostFunctionOptions options) =>
+        Add(name, function.Method, function.Target, scope: null, options);
 
     /// <param name="scope">Supplies the method's target for each call, in place of <paramref name="target"/>.</param>
-    internal HostFunctions Add(string name, MethodInfo method, object? target, HostCallScope? scope, HostFunctionOptions? options = null)
+    internal HostFunctions Add(
+        string name,
+        MethodInfo method,
+        object? target,
+        HostCallScope? scope,
+        HostFunctionOptions? options = null
+    )
     {
         string[] parts = name.Split('.');
         if (parts.FirstOrDefault(part => !IsName(part)) is { } wrong)
-            throw new ArgumentException($"'{name}' is not a valid function name: '{wrong}' is not a Python identifier.", nameof(name));
+            throw new ArgumentException(
+                $"'{name}' is not a valid function name: '{wrong}' is not a Python identifier.",
+                nameof(name)
+            );
         string module = parts.Length == 1 ? MainModule : string.Join('.', parts[..^1]);
         if (parts.Length > 1 && LibrarySources.Has(parts[0]))
             throw new ArgumentException($"'{name}' would hide the standard library module {parts[0]}.", nameof(name));
@@ -104,7 +116,10 @@ public sealed class HostFunctions
     public HostFunctions AddObject<T>(string name, Func<T, T>? find = null)
         where T : class
     {
-        _classes.Add(name, new HostClass(name, typeof(T), copy => find is null ? copy : find((T)copy), Json.PropertyNamingPolicy));
+        _classes.Add(
+            name,
+            new HostClass(name, typeof(T), copy => find is null ? copy : find((T)copy), Json.PropertyNamingPolicy)
+        );
         _reader = new ValueReader(Json) { HostClasses = [.. _classes.Values] };
         return this;
     }
@@ -126,7 +141,9 @@ public sealed class HostFunctions
     public IEnumerable<PythonModule> GetStubs()
     {
         IEnumerable<PythonModule> own = Modules().Select(name => Find(name)!);
-        return AllowsPrograms ? [.. own, new(ProgramsModule.Stub, "iridium/__init__.pyi"), new(TestingModule.Stub, "iridium/testing.pyi")] : own;
+        return AllowsPrograms
+            ? [.. own, new(ProgramsModule.Stub, "iridium/__init__.pyi"), new(TestingModule.Stub, "iridium/testing.pyi")]
+            : own;
     }
 
     /// <summary>
@@ -146,12 +163,25 @@ public sealed class HostFunctions
     /// <summary>Returns a module's stub, or null if the module has no functions.</summary>
     internal PythonModule? Find(string name)
     {
-        if (!Modules().Contains(name)) return null;
-        string[] within = [.. from module in Modules() where module.StartsWith(name + ".") && module.LastIndexOf('.') == name.Length select module[(name.Length + 1)..]];
+        if (!Modules().Contains(name))
+            return null;
+        string[] within =
+        [
+            .. from module in Modules()
+            where module.StartsWith(name + ".") && module.LastIndexOf('.') == name.Length
+            select module[(name.Length + 1)..],
+        ];
         string path = name.Replace('.', '/');
         return new PythonModule(
-            StubWriter.Write(_functions.Values.Where(function => function.Module == name), _classes.Values, within, Json),
-            within.Length > 0 ? $"{path}/__init__.pyi" : $"{path}.pyi", within.Length > 0);
+            StubWriter.Write(
+                _functions.Values.Where(function => function.Module == name),
+                _classes.Values,
+                within,
+                Json
+            ),
+            within.Length > 0 ? $"{path}/__init__.pyi" : $"{path}.pyi",
+            within.Length > 0
+        );
     }
 
     internal ValueReader Reader => ReaderOr(Json);
@@ -161,7 +191,8 @@ public sealed class HostFunctions
     /// </summary>
     internal ValueReader ReaderOr(JsonSerializerOptions options) => _reader ?? ValueReader.For(options);
 
-    internal HostFunction? Method(HostObject target, string name) => _classes.GetValueOrDefault(target.Kind)?.Bind(target, name, Writer);
+    internal HostFunction? Method(HostObject target, string name) =>
+        _classes.GetValueOrDefault(target.Kind)?.Bind(target, name, Writer);
 
     internal ValueWriter Writer => _writer ??= new ValueWriter(Json);
 
@@ -172,21 +203,44 @@ public sealed class HostFunctions
     /// <exception cref="HostException">The function failed. The message is safe to show to the program.</exception>
     /// <exception cref="OperationCanceledException">The program stopped waiting.</exception>
     internal async Task<object?> Call(
-        HostFunction function, object?[] arguments, IdempotencyKey key, bool mayBlock, CancellationToken cancellationToken)
+        HostFunction function,
+        object?[] arguments,
+        IdempotencyKey key,
+        bool mayBlock,
+        CancellationToken cancellationToken
+    )
     {
-        SemaphoreSlim places = _callSlots ?? Interlocked.CompareExchange(ref _callSlots, new SemaphoreSlim(MaxConcurrentCalls), null) ?? _callSlots;
+        SemaphoreSlim places = _callSlots
+            ?? Interlocked.CompareExchange(ref _callSlots, new SemaphoreSlim(MaxConcurrentCalls), null)
+            ?? _callSlots;
         using CancellationTokenSource? late =
-            function.IsAsynchronous || !mayBlock ? CancellationTokenSource.CreateLinkedTokenSource(cancellationToken) : null;
+            function.IsAsynchronous || !mayBlock
+                ? CancellationTokenSource.CreateLinkedTokenSource(cancellationToken)
+                : null;
         late?.CancelAfter(Timeout);
-        if (!places.Wait(0, CancellationToken.None) && !await places.WaitAsync(Timeout, cancellationToken).ConfigureAwait(false))
-            throw TimedOut(function, $"{function.Name}() timed out in the queue after {Timeout.TotalSeconds} s: the host is busy");
+        if (
+            !places.Wait(0, CancellationToken.None)
+            && !await places.WaitAsync(Timeout, cancellationToken).ConfigureAwait(false)
+        )
+            throw TimedOut(
+                function,
+                $"{function.Name}() timed out in the queue after {Timeout.TotalSeconds} s: the host is busy"
+            );
         CancellationToken token = late?.Token ?? cancellationToken;
-        Task<object?> call = mayBlock ? function.Call(arguments, key, token)
+        Task<object?> call =
+            mayBlock ? function.Call(arguments, key, token)
             : function.IsAsynchronous ? Task.Run(() => function.Call(arguments, key, token), CancellationToken.None)
             : BlockingThreads.Run(() => function.Call(arguments, key, token));
         // A call that times out keeps its slot until it completes.
-        if (call.IsCompleted) places.Release();
-        else _ = call.ContinueWith(_ => places.Release(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        if (call.IsCompleted)
+            places.Release();
+        else
+            _ = call.ContinueWith(
+                _ => places.Release(),
+                CancellationToken.None,
+                TaskContinuationOptions.ExecuteSynchronously,
+                TaskScheduler.Default
+            );
         try
         {
             return await (call.IsCompleted ? call : call.WaitAsync(late!.Token)).ConfigureAwait(false);
@@ -201,13 +255,18 @@ public sealed class HostFunctions
         }
         catch (HostException rejected)
         {
-            if (RetryOf(function, rejected) is not { } retry) throw;
+            if (RetryOf(function, rejected) is not { } retry)
+                throw;
             throw new HostException(rejected.Message, rejected.InnerException ?? rejected) { Retry = retry };
         }
         catch (Exception failure)
         {
             Failed?.Invoke(function.Name, failure);
-            throw new HostException($"{function.Name}() failed", failure) { Class = ProgramsModule.HostFailure, Retry = RetryOf(function, failure) };
+            throw new HostException($"{function.Name}() failed", failure)
+            {
+                Class = ProgramsModule.HostFailure,
+                Retry = RetryOf(function, failure),
+            };
         }
     }
 
@@ -228,16 +287,25 @@ public sealed class HostFunctions
         }
     }
 
-    private static bool IsName(string text) => Words.Keyword(text) is null && text.Length > 0
-        && !char.IsAsciiDigit(text[0]) && text.All(letter => char.IsAsciiLetterOrDigit(letter) || letter == '_');
+    private static bool IsName(string text) =>
+        Words.Keyword(text) is null
+        && text.Length > 0
+        && !char.IsAsciiDigit(text[0])
+        && text.All(letter => char.IsAsciiLetterOrDigit(letter) || letter == '_');
 
     /// <summary>Returns the modules that have functions, and their parent packages.</summary>
     private SortedSet<string> Modules()
     {
         var modules = new SortedSet<string>(StringComparer.Ordinal);
-        if (_classes.Count > 0) modules.Add(MainModule);
+        if (_classes.Count > 0)
+            modules.Add(MainModule);
         foreach (HostFunction function in _functions.Values)
-            for (string module = function.Module; module.Length > 0; module = module[..Math.Max(0, module.LastIndexOf('.'))]) modules.Add(module);
+            for (
+                string module = function.Module;
+                module.Length > 0;
+                module = module[..Math.Max(0, module.LastIndexOf('.'))]
+            )
+                modules.Add(module);
         return modules;
     }
 }

@@ -37,9 +37,7 @@ public sealed class InteractivePython
     {
         (_limits, _id) = (limits, id);
         Machine = Load(_compiler.Compile("", out _)!);
-        while (!Interpreter.Instance.Run(Machine, long.MaxValue / 64, []).Ended)
-        {
-        }
+        while (!Interpreter.Instance.Run(Machine, long.MaxValue / 64, []).Ended) { }
     }
 
     /// <summary>The current machine. It is replaced after each added input.</summary>
@@ -65,7 +63,8 @@ public sealed class InteractivePython
     /// <returns>The errors. If there are any, nothing has changed.</returns>
     public ImmutableArray<SourceError> Append(string text)
     {
-        if (_compiler.Compile(text, out ImmutableArray<SourceError> errors) is not { } image) return errors;
+        if (_compiler.Compile(text, out ImmutableArray<SourceError> errors) is not { } image)
+            return errors;
         if (_state is null || !ExceededMemory)
         {
             Machine.Abandon();
@@ -94,7 +93,8 @@ public sealed class InteractivePython
     }
 
     /// <summary>Whether a word is a Python keyword or the name of a built-in.</summary>
-    public static bool IsPythonName(string word) => Words.Keyword(word) is not null || StandardLibrary.Instance.BuiltIns.ContainsKey(word);
+    public static bool IsPythonName(string word) =>
+        Words.Keyword(word) is not null || StandardLibrary.Instance.BuiltIns.ContainsKey(word);
 
     /// <summary>Whether an earlier input has defined this name.</summary>
     public bool HasVariable(string name) => Machine.Values!.FindVariable(name).IsBound;
@@ -108,10 +108,14 @@ public sealed class InteractivePython
         return
         [
             .. from use in module.Names.GlobalUses
-               where use.Member is not null && use.Scope.Find(use.Name) is null && !HasVariable(use.Name) && !IsPythonName(use.Name)
-                   && (module.Names.Module.UseOf(use.Name) & NameUse.Bound) == 0
-               group use by use.Name into name
-               select name.Key,
+            where
+                use.Member is not null
+                && use.Scope.Find(use.Name) is null
+                && !HasVariable(use.Name)
+                && !IsPythonName(use.Name)
+                && (module.Names.Module.UseOf(use.Name) & NameUse.Bound) == 0
+            group use by use.Name into name
+            select name.Key,
         ];
     }
 
@@ -128,7 +132,10 @@ public sealed class InteractivePython
         IEnumerable<string> names;
         if (parts.Length == 1)
         {
-            names = Variables().Select(variable => variable.Name).Concat(StandardLibrary.Instance.BuiltIns.Keys).Concat(Words.All);
+            names = Variables()
+                .Select(variable => variable.Name)
+                .Concat(StandardLibrary.Instance.BuiltIns.Keys)
+                .Concat(Words.All);
         }
         else
         {
@@ -140,25 +147,33 @@ public sealed class InteractivePython
                     ModuleObject module => values.GlobalsOf(module, HostMeter.Create()).Get(part),
                     _ => default,
                 };
-            if (!owner.IsBound) return [];
+            if (!owner.IsBound)
+                return [];
             names = values.NamesOf(owner).Select(name => name.String!);
         }
         string before = typed[..^start.Length];
         return
         [
-            .. names.Where(name => name.StartsWith(start, StringComparison.Ordinal) && name.StartsWith('_') == start.StartsWith('_'))
-                .Distinct().Order(StringComparer.Ordinal).Select(name => before + name),
+            .. names
+                .Where(name =>
+                    name.StartsWith(start, StringComparison.Ordinal) && name.StartsWith('_') == start.StartsWith('_')
+                )
+                .Distinct()
+                .Order(StringComparer.Ordinal)
+                .Select(name => before + name),
         ];
     }
 
-    private bool ExceededMemory =>
-        Machine.State.Fault == Fault.HeapLimit || Machine.Values!.IsOutOfMemory;
+    private bool ExceededMemory => Machine.State.Fault == Fault.HeapLimit || Machine.Values!.IsOutOfMemory;
 
     private Machine Load(byte[] image)
     {
         VerificationResult verification = Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance);
-        return verification.Image is { } verified ? new Machine(verified, _limits) { Id = _id }
-            : throw new InvalidOperationException($"BUG: the compiler produced an image that the verifier rejects: {verification.Error?.Message}");
+        return verification.Image is { } verified
+            ? new Machine(verified, _limits) { Id = _id }
+            : throw new InvalidOperationException(
+                $"BUG: the compiler produced an image that the verifier rejects: {verification.Error?.Message}"
+            );
     }
 
     /// <summary>Whether the last statement can continue on further lines.</summary>
@@ -171,19 +186,27 @@ public sealed class InteractivePython
         for (int index = 0; index < tokens.Length; index++)
         {
             Token token = tokens[index];
-            if (token.Kind == TokenKind.Indent) depth++;
-            if (token.Kind == TokenKind.Dedent) depth--;
-            if (depth > 0 || token.Kind is TokenKind.Newline or TokenKind.Indent or TokenKind.Dedent or TokenKind.End) continue;
-            if (index > 0 && tokens[index - 1].Kind is not (TokenKind.Newline or TokenKind.Dedent)) continue;
+            if (token.Kind == TokenKind.Indent)
+                depth++;
+            if (token.Kind == TokenKind.Dedent)
+                depth--;
+            if (depth > 0 || token.Kind is TokenKind.Newline or TokenKind.Indent or TokenKind.Dedent or TokenKind.End)
+                continue;
+            if (index > 0 && tokens[index - 1].Kind is not (TokenKind.Newline or TokenKind.Dedent))
+                continue;
             isDecorated = token.Is("@");
-            isBlock = BlockWords.Contains(token.Text) || EndsWithColon(tokens, index) || isBlock && Words.ContinuesBlock(token.Text);
+            isBlock =
+                BlockWords.Contains(token.Text)
+                || EndsWithColon(tokens, index)
+                || isBlock && Words.ContinuesBlock(token.Text);
         }
         return isBlock;
     }
 
     private static bool EndsWithColon(Token[] tokens, int index)
     {
-        while (tokens[index].Kind is not (TokenKind.Newline or TokenKind.End)) index++;
+        while (tokens[index].Kind is not (TokenKind.Newline or TokenKind.End))
+            index++;
         return tokens[index - 1].Is(":");
     }
 }

@@ -1,8 +1,8 @@
 namespace Iridium.Palladium;
 
 /// <summary>
-/// A value of the program cannot be copied to the host: it does not fit the requested type, is not plain data, contains itself, or is
-/// too large. The call itself has completed, and its changes to the program's variables remain.
+/// A value of the program cannot be copied to the host: it does not fit the requested type, is not plain data, contains
+/// itself, or is too large. The call itself has completed, and its changes to the program's variables remain.
 /// </summary>
 /// <param name="message">Which value, and why.</param>
 /// <param name="cause">The error of the conversion.</param>

@@ -10,7 +10,10 @@ public sealed class LimitException(string limit, string message) : PythonExcepti
     /// <summary>The name of the exceeded limit's property in <see cref="Limits"/>.</summary>
     public string Limit => limit;
 
-    /// <summary>The file, number and text of the line that was running, followed by the message. It is empty if no line is known.</summary>
+    /// <summary>
+    /// The file, number and text of the line that was running, followed by the message. It is empty if no line is
+    /// known.
+    /// </summary>
     public string Traceback
     {
         get => field ?? (Location.Length > 0 ? $"{Location}{Message}\n" : "");

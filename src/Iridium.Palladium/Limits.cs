@@ -27,10 +27,11 @@ public sealed record Limits
     /// </summary>
     public TimeSpan Time { get; init; } = TimeSpan.FromMinutes(1);
 
-    internal Vm.Isa.Limits ForMachine() => new()
-    {
-        HeapBytes = (int)Math.Clamp(Memory, 0, int.MaxValue),
-        OutputBytes = Output,
-        InstructionFuel = Math.Min(Fuel, Vm.Isa.Limits.DefaultInstructionFuel),
-    };
+    internal Vm.Isa.Limits ForMachine() =>
+        new()
+        {
+            HeapBytes = (int)Math.Clamp(Memory, 0, int.MaxValue),
+            OutputBytes = Output,
+            InstructionFuel = Math.Min(Fuel, Vm.Isa.Limits.DefaultInstructionFuel),
+        };
 }

@@ -1,6 +1,9 @@
 namespace Iridium.Palladium;
 
-/// <summary>All arguments of one call, as <see cref="PythonInterface.Bind"/> converted them. Pass it as the call's only argument.</summary>
+/// <summary>
+/// All arguments of one call, as <see cref="PythonInterface.Bind"/> converted them. Pass it as the call's only
+/// argument.
+/// </summary>
 public sealed class PythonArguments
 {
     internal PythonArguments(byte[] data) => Data = data;

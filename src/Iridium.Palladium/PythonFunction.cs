@@ -8,12 +8,15 @@ public sealed class PythonFunction
 {
     private readonly SchemaWriter _schemas;
 
-    internal PythonFunction(FunctionSignature definition, SchemaWriter schemas) => (Definition, _schemas) = (definition, schemas);
+    internal PythonFunction(FunctionSignature definition, SchemaWriter schemas) =>
+        (Definition, _schemas) = (definition, schemas);
 
     /// <summary>The function's name.</summary>
     public string Name => Definition.Name;
 
-    /// <summary>The function's header as it is written, on one line: <c>add(item: str, count: int = 1) -&gt; int</c>.</summary>
+    /// <summary>
+    /// The function's header as it is written, on one line: <c>add(item: str, count: int = 1) -&gt; int</c>.
+    /// </summary>
     public string Signature => Definition.Text;
 
     /// <summary>The function's docstring, if it has one.</summary>
@@ -21,7 +24,9 @@ public sealed class PythonFunction
 
     internal FunctionSignature Definition { get; }
 
-    /// <summary>Returns the JSON Schema (draft 2020-12) of an object that holds the function's arguments by name.</summary>
+    /// <summary>
+    /// Returns the JSON Schema (draft 2020-12) of an object that holds the function's arguments by name.
+    /// </summary>
     public JsonObject GetArgumentsSchema() => _schemas.WriteArguments(Definition);
 
     /// <summary>Returns the JSON Schema (draft 2020-12) of the function's result.</summary>

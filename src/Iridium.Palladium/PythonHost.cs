@@ -28,7 +28,9 @@ public sealed record PythonHost
     /// <summary>The clock behind <c>time</c> and <c>datetime</c>. The default is the system clock.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
-    /// <summary>Gives each test that imports <c>iridium</c> its own clock and programs, in place of <see cref="Time"/>.</summary>
+    /// <summary>
+    /// Gives each test that imports <c>iridium</c> its own clock and programs, in place of <see cref="Time"/>.
+    /// </summary>
     internal Exchange.VirtualEnvironment.Factory? Simulation { get; init; }
 
     /// <summary>

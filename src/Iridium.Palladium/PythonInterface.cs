@@ -8,10 +8,13 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium;
 
-/// <summary>The functions that a program offers its callers, read from its source without running it. It is immutable and thread-safe.</summary>
+/// <summary>
+/// The functions that a program offers its callers, read from its source without running it. It is immutable and
+/// thread-safe.
+/// </summary>
 /// <remarks>
-/// It knows the functions that a <c>def</c> at the top level of the main module defines. A type hint that it does not understand accepts
-/// any JSON value.
+/// It knows the functions that a <c>def</c> at the top level of the main module defines. A type hint that it does not
+/// understand accepts any JSON value.
 /// </remarks>
 public sealed class PythonInterface
 {
@@ -41,32 +44,48 @@ public sealed class PythonInterface
     /// <summary>The functions whose names do not start with an underscore, in source order.</summary>
     public ImmutableArray<PythonFunction> Functions { get; }
 
-    /// <summary>Reads the interface of a compiled program. An assembly program has the <see cref="Empty"/> interface.</summary>
+    /// <summary>
+    /// Reads the interface of a compiled program. An assembly program has the <see cref="Empty"/> interface.
+    /// </summary>
     /// <param name="image">The value of <see cref="PythonScript.Image"/>.</param>
     /// <exception cref="ArgumentException">The bytes are not a valid image.</exception>
     public static PythonInterface Read(ReadOnlyMemory<byte> image)
     {
         VerificationResult result = Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance);
-        if (result.Image is null) throw new ArgumentException($"The image is invalid: {result.Error?.Message}", nameof(image));
+        if (result.Image is null)
+            throw new ArgumentException($"The image is invalid: {result.Error?.Message}", nameof(image));
         return result.Image.Values is { } program
-            ? new PythonInterface([.. program.Modules.Where(module => module is { IsLibrary: false, Source: not null })])
+            ? new PythonInterface([
+                .. program.Modules.Where(module => module is { IsLibrary: false, Source: not null }),
+            ])
             : Empty;
     }
 
-    /// <summary>Checks JSON arguments against a function's signature, and converts them to the types that its hints name.</summary>
-    /// <param name="function">The function's name. If the interface does not know it, the arguments are passed on unchecked.</param>
+    /// <summary>
+    /// Checks JSON arguments against a function's signature, and converts them to the types that its hints name.
+    /// </summary>
+    /// <param name="function">
+    /// The function's name. If the interface does not know it, the arguments are passed on unchecked.
+    /// </param>
     /// <param name="arguments">
-    /// An array of positional arguments, an object of named ones, or <see langword="default"/> for none. In an object, the keys
-    /// <c>"0"</c>, <c>"1"</c> and so on are positional arguments.
+    /// An array of positional arguments, an object of named ones, or <see langword="default"/> for none. In an object,
+    /// the keys <c>"0"</c>, <c>"1"</c> and so on are positional arguments.
     /// </param>
     /// <returns>An object to pass as the only argument of a call to that function.</returns>
-    /// <exception cref="ArgumentException">The arguments do not match. The message names the argument and the expected type.</exception>
+    /// <exception cref="ArgumentException">
+    /// The arguments do not match. The message names the argument and the expected type.
+    /// </exception>
     public PythonArguments Bind(string function, JsonElement arguments)
     {
         ArgumentNullException.ThrowIfNull(function);
-        return new PythonArguments(ArgumentBinder.Bind(function, _byName.GetValueOrDefault(function)?.Definition, arguments));
+        return new PythonArguments(
+            ArgumentBinder.Bind(function, _byName.GetValueOrDefault(function)?.Definition, arguments)
+        );
     }
 
-    /// <summary>Returns the JSON Schemas of the classes that the functions' schemas refer to as <c>#/components/schemas/Name</c>, by name.</summary>
+    /// <summary>
+    /// Returns the JSON Schemas of the classes that the functions' schemas refer to as
+    /// <c>#/components/schemas/Name</c>, by name.
+    /// </summary>
     public JsonObject GetClassSchemas() => _schemas.WriteClasses();
 }

@@ -18,7 +18,8 @@ public static class PythonListing
     /// <returns>Null if the image was not compiled from Python.</returns>
     public static string? Of(VerifiedImage image, int? marked = null, IReadOnlyCollection<int>? breakpoints = null)
     {
-        if (image.Values is null) return null;
+        if (image.Values is null)
+            return null;
         var text = new StringBuilder();
         ValueMachine reader = new Vm.Execution.Machine(image).Values!;
         foreach ((ModuleCode module, FunctionCode function) in Functions(image))
@@ -27,10 +28,14 @@ public static class PythonListing
             int shown = 0;
             foreach ((int address, _, int line) in Lines(image, module, function))
             {
-                if (line != shown) text.Append(CultureInfo.InvariantCulture, $"{line,5} | {module.LineOf(line)}\n");
+                if (line != shown)
+                    text.Append(CultureInfo.InvariantCulture, $"{line, 5} | {module.LineOf(line)}\n");
                 shown = line;
                 text.Append(address == marked ? "=>" : "  ").Append(breakpoints?.Contains(address) == true ? '*' : ' ');
-                text.Append(CultureInfo.InvariantCulture, $"{address,11}  {Annotated(image, reader, function, address)}\n");
+                text.Append(
+                    CultureInfo.InvariantCulture,
+                    $"{address, 11}  {Annotated(image, reader, function, address)}\n"
+                );
             }
         }
         return text.ToString();
@@ -47,12 +52,14 @@ public static class PythonListing
     /// <summary>Returns whether any function of the image has an <c>import</c> of a module.</summary>
     internal static bool Imports(VerifiedImage image, string module)
     {
-        if (image.Values is not { } code) return false;
+        if (image.Values is not { } code)
+            return false;
         Operand name = InstructionSet.Get(Opcode.Import).Form.Operands[^1];
         for (int offset = 0; offset < image.CodeBytes.Length; offset += 2 * InstructionSet.WordBytes)
         {
             ReadOnlySpan<byte> instruction = image.CodeBytes.AsSpan(offset);
-            if ((Opcode)instruction[0] == Opcode.Import && code.Constants[(int)name.Read(instruction)].String == module) return true;
+            if ((Opcode)instruction[0] == Opcode.Import && code.Constants[(int)name.Read(instruction)].String == module)
+                return true;
         }
         return false;
     }
@@ -72,7 +79,7 @@ public static class PythonListing
             _ => null,
         };
         string instruction = Disassembler.ToText(image, address);
-        return meaning is null ? instruction : $"{instruction,-28}; {meaning}";
+        return meaning is null ? instruction : $"{instruction, -28}; {meaning}";
     }
 
     private static IEnumerable<(ModuleCode Module, FunctionCode Function)> Functions(VerifiedImage image) =>
@@ -93,5 +100,8 @@ public static class PythonListing
 
     /// <summary>Whether an image has a module that is not part of the library.</summary>
     internal static bool HasOwnModule(VerifiedImage image, string module) =>
-        image.Values is { } code && code.ModulesByName.TryGetValue(module, out int number) && number > 0 && !code.Modules[number].IsLibrary;
+        image.Values is { } code
+        && code.ModulesByName.TryGetValue(module, out int number)
+        && number > 0
+        && !code.Modules[number].IsLibrary;
 }

@@ -3,7 +3,10 @@ using Iridium.Vm.Execution;
 
 namespace Iridium.Palladium;
 
-/// <remarks>The event loop. It has no thread of its own: each thread that calls the program, or waits for an async call, runs its steps.</remarks>
+/// <remarks>
+/// The event loop. It has no thread of its own: each thread that calls the program, or waits for an async call, runs
+/// its steps.
+/// </remarks>
 public sealed partial class PythonProgram
 {
     /// <summary>After this many steps in a row, timers, results and other callers get their turn.</summary>
@@ -19,14 +22,18 @@ public sealed partial class PythonProgram
     private const int UndoneBytesPerFuel = 8;
 
     /// <summary>
-    /// The price of a host request in a program with tasks. Each request fills the undo log, and the first step after the log is full takes a
-    /// snapshot. A fixed price keeps a call's fuel independent of how full earlier calls have left the log.
+    /// The price of a host request in a program with tasks. Each request fills the undo log, and the first step after
+    /// the log is full takes a snapshot. A fixed price keeps a call's fuel independent of how full earlier calls have
+    /// left the log.
     /// </summary>
     private const int RequestFuel = 24;
 
     private LocalTasks? _tasks;
 
-    /// <summary>The price of undoing steps, and of being able to. The machine must not be charged, because an undo would reset that.</summary>
+    /// <summary>
+    /// The price of undoing steps, and of being able to. The machine must not be charged, because an undo would reset
+    /// that.
+    /// </summary>
     private long _undoFuel;
 
     /// <summary>Timers up to this time were waited for, whether or not the host's clock shows that.</summary>
@@ -39,34 +46,50 @@ public sealed partial class PythonProgram
 
     private long FuelUsed => _machine.FuelUsed + _undoFuel;
 
-    private long Microseconds => (_host.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
+    private long Microseconds =>
+        (_host.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
 
-    /// <summary>Runs the coroutine that a call has returned as a task. The lock is released while the task waits, and is held again at the end.</summary>
+    /// <summary>
+    /// Runs the coroutine that a call has returned as a task. The lock is released while the task waits, and is held
+    /// again at the end.
+    /// </summary>
     private async ValueTask<T> RunTask<T>(bool blocks, CancellationToken cancellationToken)
     {
-        var usage = new CallUsage { Fuel = Math.Min(_limits.Fuel, long.MaxValue / 2) - (_fuelEnd - _machine.FuelUsed), Output = _machine.Values!.Output };
+        var usage = new CallUsage
+        {
+            Fuel = Math.Min(_limits.Fuel, long.MaxValue / 2) - (_fuelEnd - _machine.FuelUsed),
+            Output = _machine.Values!.Output,
+        };
         var caller = new LocalTasks.Caller(value => Convert<T>(value)) { Usage = usage };
         (long call, long began) = (Tasks.Add(caller), _callBegan);
         (LoopStep Step, long Argument) next = (LoopStep.Adopt, call);
         for (int streak = 1; ; streak++)
         {
             Task changed = Tasks.Changed;
-            if (next.Step == LoopStep.None) next = NextStep(yields: streak % MaxStreak == 0);
-            if (next.Step != LoopStep.None) await RunStep(next, call, usage, began, blocks, cancellationToken).ConfigureAwait(false);
-            if (caller.Task.IsCompleted) return (T)(await caller.Task.ConfigureAwait(false))!;
+            if (next.Step == LoopStep.None)
+                next = NextStep(yields: streak % MaxStreak == 0);
+            if (next.Step != LoopStep.None)
+                await RunStep(next, call, usage, began, blocks, cancellationToken).ConfigureAwait(false);
+            if (caller.Task.IsCompleted)
+                return (T)(await caller.Task.ConfigureAwait(false))!;
             TimeSpan left = _limits.Time - _host.Time.GetElapsedTime(began);
             bool isOutOfFuel = usage.Fuel >= _limits.Fuel;
             if (cancellationToken.IsCancellationRequested || left <= TimeSpan.Zero || isOutOfFuel)
             {
                 Tasks.Remove(call);
-                await RunStep((LoopStep.Cancel, call), 0, usage, began, blocks, CancellationToken.None).ConfigureAwait(false);
+                await RunStep((LoopStep.Cancel, call), 0, usage, began, blocks, CancellationToken.None)
+                    .ConfigureAwait(false);
                 await CatchUp(FuelUsed - usage.Fuel, blocks).ConfigureAwait(false);
                 cancellationToken.ThrowIfCancellationRequested();
                 throw isOutOfFuel ? _calls.LimitFor(Fault.None) : TimedOut();
             }
-            if (next.Step == LoopStep.None) await WaitUnlocked(Task.WhenAny(changed, caller.Task), left, blocks, cancellationToken).ConfigureAwait(false);
-            else if (streak % MaxStreak == 0) await WaitUnlocked(Task.CompletedTask, left, blocks, cancellationToken).ConfigureAwait(false);
-            if (caller.Task.IsCompleted) return (T)(await caller.Task.ConfigureAwait(false))!;
+            if (next.Step == LoopStep.None)
+                await WaitUnlocked(Task.WhenAny(changed, caller.Task), left, blocks, cancellationToken)
+                    .ConfigureAwait(false);
+            else if (streak % MaxStreak == 0)
+                await WaitUnlocked(Task.CompletedTask, left, blocks, cancellationToken).ConfigureAwait(false);
+            if (caller.Task.IsCompleted)
+                return (T)(await caller.Task.ConfigureAwait(false))!;
             next = default;
         }
     }
@@ -79,61 +102,93 @@ public sealed partial class PythonProgram
         bool hasElapsed;
         try
         {
-            hasElapsed = await Wait(changed, untilTimer < left ? untilTimer : left, blocks, cancellationToken).ConfigureAwait(false);
+            hasElapsed = await Wait(changed, untilTimer < left ? untilTimer : left, blocks, cancellationToken)
+                .ConfigureAwait(false);
         }
         finally
         {
-            if (blocks) _callLock.Wait(CancellationToken.None);
-            else await _callLock.WaitAsync(CancellationToken.None).ConfigureAwait(false);
+            if (blocks)
+                _callLock.Wait(CancellationToken.None);
+            else
+                await _callLock.WaitAsync(CancellationToken.None).ConfigureAwait(false);
         }
         RollBackIfNeeded();
-        if (hasElapsed && untilTimer < left) _waitedUntil = timer!.Value;
+        if (hasElapsed && untilTimer < left)
+            _waitedUntil = timer!.Value;
     }
 
     /// <returns>Whether the time has elapsed.</returns>
     private async ValueTask<bool> Wait(Task changed, TimeSpan time, bool blocks, CancellationToken cancellationToken)
     {
-        if (changed.IsCompleted) return false;
+        if (changed.IsCompleted)
+            return false;
         using var delayCancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task delay = HostCalls.Sleep(time, _host.Time, delayCancellation.Token);
-        if (blocks) Task.WaitAny([changed, delay], CancellationToken.None);
-        else await Task.WhenAny(changed, delay).ConfigureAwait(false);
+        if (blocks)
+            Task.WaitAny([changed, delay], CancellationToken.None);
+        else
+            await Task.WhenAny(changed, delay).ConfigureAwait(false);
         bool hasElapsed = delay.IsCompletedSuccessfully;
         _ = delayCancellation.CancelAsync();
         return hasElapsed;
     }
 
-    /// <summary>Lets the tasks that can continue do so. It begins no step once the current call has used its fuel.</summary>
+    /// <summary>
+    /// Lets the tasks that can continue do so. It begins no step once the current call has used its fuel.
+    /// </summary>
     /// <param name="fuelBefore">The value of <see cref="FuelUsed"/> when the call began.</param>
     private async ValueTask CatchUp(long fuelBefore, bool blocks)
     {
         CallUsage? usage = null;
         for (int count = 1; count <= 10 * MaxStreak && FuelUsed - fuelBefore < _limits.Fuel; count++)
         {
-            if (NextStep(yields: count % MaxStreak == 0) is not { Step: not LoopStep.None } next) return;
-            await RunStep(next, 0, usage ??= new CallUsage(), _host.Time.GetTimestamp(), blocks, CancellationToken.None).ConfigureAwait(false);
+            if (NextStep(yields: count % MaxStreak == 0) is not { Step: not LoopStep.None } next)
+                return;
+            await RunStep(next, 0, usage ??= new CallUsage(), _host.Time.GetTimestamp(), blocks, CancellationToken.None)
+                .ConfigureAwait(false);
         }
     }
 
     private (LoopStep Step, long Argument) NextStep(bool yields)
     {
         ProgramLoop loop = _calls.Loop;
-        if (loop.HasReady && !yields) return (LoopStep.Run, 0);
-        if (Tasks.NextResult is not 0 and var number) return (LoopStep.Deliver, number);
-        if (loop.NextTimer is { } due && Math.Max(Microseconds, _waitedUntil) is var now && due <= now) return (LoopStep.Fire, now);
+        if (loop.HasReady && !yields)
+            return (LoopStep.Run, 0);
+        if (Tasks.NextResult is not 0 and var number)
+            return (LoopStep.Deliver, number);
+        if (loop.NextTimer is { } due && Math.Max(Microseconds, _waitedUntil) is var now && due <= now)
+            return (LoopStep.Fire, now);
         return (loop.HasReady ? LoopStep.Run : LoopStep.None, 0);
     }
 
-    /// <param name="driver">The call whose caller runs the step. Its time and token apply only to its own tasks.</param>
-    /// <param name="ofDriver">Pays for a step that belongs to no waiting call. Such a step may take a whole <see cref="Limits.Fuel"/>.</param>
-    private async ValueTask RunStep((LoopStep Step, long Argument) next, long driver, CallUsage ofDriver, long began, bool blocks, CancellationToken cancellationToken)
+    /// <param name="driver">
+    /// The call whose caller runs the step. Its time and token apply only to its own tasks.
+    /// </param>
+    /// <param name="ofDriver">
+    /// Pays for a step that belongs to no waiting call. Such a step may take a whole <see cref="Limits.Fuel"/>.
+    /// </param>
+    private async ValueTask RunStep(
+        (LoopStep Step, long Argument) next,
+        long driver,
+        CallUsage ofDriver,
+        long began,
+        bool blocks,
+        CancellationToken cancellationToken
+    )
     {
-        long owner = next.Step switch { LoopStep.Adopt => next.Argument, LoopStep.Run => _calls.Loop.FirstReady.Call, _ => 0 };
+        long owner = next.Step switch
+        {
+            LoopStep.Adopt => next.Argument,
+            LoopStep.Run => _calls.Loop.FirstReady.Call,
+            _ => 0,
+        };
         bool isOwn = owner != 0 && owner == driver;
         CallUsage? ofOwner = Tasks.UsageOf(owner);
         (CallUsage usage, long before) = (ofOwner ?? ofDriver, FuelUsed);
-        if (next.Step != LoopStep.Adopt) BeginBudget(_limits.Fuel - (ofOwner?.Fuel ?? 0));
-        if (isOwn) _callBegan = began;
+        if (next.Step != LoopStep.Adopt)
+            BeginBudget(_limits.Fuel - (ofOwner?.Fuel ?? 0));
+        if (isOwn)
+            _callBegan = began;
         try
         {
             _calls.BeginStep(next.Step, next.Argument);
@@ -144,15 +199,22 @@ public sealed partial class PythonProgram
         catch (Exception failure) when (failure is PythonException or OperationCanceledException)
         {
             bool isUndone = failure is not UncaughtException;
-            if (!isUndone) _calls.Abandon();
-            else if (failure is not LimitException { Limit: not nameof(Limits.Time) }) _calls.RollBack();
-            if (isUndone) Tasks.Undo();
-            if (isUndone) _undoFuel += _machine.Values!.Meter.Used / UndoneBytesPerFuel;
-            if (Tasks.Remove(owner) is { } caller) caller.SetException(failure);
-            else PrintError($"{failure.Message}\n");
+            if (!isUndone)
+                _calls.Abandon();
+            else if (failure is not LimitException { Limit: not nameof(Limits.Time) })
+                _calls.RollBack();
+            if (isUndone)
+                Tasks.Undo();
+            if (isUndone)
+                _undoFuel += _machine.Values!.Meter.Used / UndoneBytesPerFuel;
+            if (Tasks.Remove(owner) is { } caller)
+                caller.SetException(failure);
+            else
+                PrintError($"{failure.Message}\n");
             if (next.Step == LoopStep.Run && isUndone)
             {
-                await RunStep((LoopStep.Abort, 0), 0, new CallUsage(), began, blocks, CancellationToken.None).ConfigureAwait(false);
+                await RunStep((LoopStep.Abort, 0), 0, new CallUsage(), began, blocks, CancellationToken.None)
+                    .ConfigureAwait(false);
             }
             else if (next.Step != LoopStep.Adopt)
             {
@@ -164,28 +226,51 @@ public sealed partial class PythonProgram
         usage.Fuel += FuelUsed - before;
     }
 
-    private async ValueTask Serve(HostCallRequest request, TimeSpan left, bool blocks, CancellationToken cancellationToken)
+    private async ValueTask Serve(
+        HostCallRequest request,
+        TimeSpan left,
+        bool blocks,
+        CancellationToken cancellationToken
+    )
     {
-        if (_calls.AbortIfOutOfMemory(request) is { } exceeded) throw exceeded;
+        if (_calls.AbortIfOutOfMemory(request) is { } exceeded)
+            throw exceeded;
         HostResultData reply = HostResultData.None;
         switch (request)
         {
-            case HostCallRequest.Invalid invalid: reply = invalid.Error; break;
-            case LoopRequest.StartCall: reply = HostResultData.Error("HostError", "call() needs a node that runs programs, and this one runs alone"); break;
+            case HostCallRequest.Invalid invalid:
+                reply = invalid.Error;
+                break;
+            case LoopRequest.StartCall:
+                reply = HostResultData.Error(
+                    "HostError",
+                    "call() needs a node that runs programs, and this one runs alone"
+                );
+                break;
             case LoopRequest.StartFunction when Tasks.OperationCount >= MaxTasks:
-                reply = HostResultData.LimitExceeded($"the program has {MaxTasks:N0} host calls in flight, which is its limit");
+                reply = HostResultData.LimitExceeded(
+                    $"the program has {MaxTasks:N0} host calls in flight, which is its limit"
+                );
                 break;
             case LoopRequest.StartFunction start:
                 Tasks.Start(_calls.HostCallCount + 1, token => StartHostCall(start, token));
                 reply = HostResultData.OfNumber(_calls.HostCallCount + 1);
                 break;
-            case LoopRequest.Wait wait: reply = await WaitForResult(wait.Timeout, left, blocks, cancellationToken).ConfigureAwait(false); break;
+            case LoopRequest.Wait wait:
+                reply = await WaitForResult(wait.Timeout, left, blocks, cancellationToken).ConfigureAwait(false);
+                break;
             case LoopRequest.Take take when Tasks.Take(take.Number) is { IsCanceled: false } outcome:
                 _calls.CompleteHostCall(outcome);
                 return;
-            case LoopRequest.Take: reply = HostResultData.Cancelled; break;
-            case LoopRequest.Abandon abandon: Tasks.Abandon(abandon.Number); break;
-            case LoopRequest.ReadLimit: reply = HostResultData.OfNumber(MaxTasks); break;
+            case LoopRequest.Take:
+                reply = HostResultData.Cancelled;
+                break;
+            case LoopRequest.Abandon abandon:
+                Tasks.Abandon(abandon.Number);
+                break;
+            case LoopRequest.ReadLimit:
+                reply = HostResultData.OfNumber(MaxTasks);
+                break;
             case LoopRequest.Checkpoint:
                 _calls.Checkpoint();
                 Tasks.Mark(_calls.HostCallCount);
@@ -194,7 +279,9 @@ public sealed partial class PythonProgram
                 caller.Return(returned.Result);
                 _fuelEnd += FinalFuel;
                 break;
-            case LoopRequest.Failed { CallNumber: 0 } background: PrintError(background.Failure.Traceback); break;
+            case LoopRequest.Failed { CallNumber: 0 } background:
+                PrintError(background.Failure.Traceback);
+                break;
             case LoopRequest.Failed failed when Tasks.Remove(failed.CallNumber) is { } caller:
                 caller.SetException(failed.Failure);
                 _fuelEnd += FinalFuel;
@@ -203,16 +290,27 @@ public sealed partial class PythonProgram
         _calls.CompleteHostCall(reply);
     }
 
-    private async ValueTask<HostResultData> WaitForResult(TimeSpan? timeout, TimeSpan left, bool blocks, CancellationToken cancellationToken)
+    private async ValueTask<HostResultData> WaitForResult(
+        TimeSpan? timeout,
+        TimeSpan left,
+        bool blocks,
+        CancellationToken cancellationToken
+    )
     {
         while (true)
         {
             Task changed = Tasks.Changed;
-            if (Tasks.NextResult is not 0 and var number) return HostResultData.OfNumber(number);
-            if (timeout == TimeSpan.Zero) return HostResultData.None;
-            if (await Wait(changed, timeout < left ? timeout.Value : left, blocks, cancellationToken).ConfigureAwait(false))
+            if (Tasks.NextResult is not 0 and var number)
+                return HostResultData.OfNumber(number);
+            if (timeout == TimeSpan.Zero)
+                return HostResultData.None;
+            if (
+                await Wait(changed, timeout < left ? timeout.Value : left, blocks, cancellationToken)
+                    .ConfigureAwait(false)
+            )
                 return timeout < left ? HostResultData.None : throw TooLate();
-            if (!cancellationToken.IsCancellationRequested) continue;
+            if (!cancellationToken.IsCancellationRequested)
+                continue;
             _calls.Abandon();
             cancellationToken.ThrowIfCancellationRequested();
         }
@@ -225,10 +323,14 @@ public sealed partial class PythonProgram
         return await _calls.Host.Begin(start, _host.Time, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Reports are not part of any step's output, so they have an output limit of their own. Those beyond it are dropped.</summary>
+    /// <summary>
+    /// Reports are not part of any step's output, so they have an output limit of their own. Those beyond it are
+    /// dropped.
+    /// </summary>
     private void PrintError(string text)
     {
-        if ((_reportedBytes += System.Text.Encoding.UTF8.GetByteCount(text)) > _limits.Output) return;
+        if ((_reportedBytes += System.Text.Encoding.UTF8.GetByteCount(text)) > _limits.Output)
+            return;
         _effects.Add(new VmEffect.Print(text) { IsError = true });
         Perform();
     }

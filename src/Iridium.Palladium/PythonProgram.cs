@@ -10,9 +10,9 @@ namespace Iridium.Palladium;
 
 /// <summary>An initialized script. Its variables persist, and you can call its functions.</summary>
 /// <remarks>
-/// This type is thread-safe: concurrent calls run one at a time, and <c>async def</c> calls take turns at each <c>await</c>.
-/// Background tasks run only while some call is in progress. To use several cores, start one program per core.
-/// Starting takes microseconds, and the programs share the <see cref="PythonScript"/>.
+/// This type is thread-safe: concurrent calls run one at a time, and <c>async def</c> calls take turns at each
+/// <c>await</c>. Background tasks run only while some call is in progress. To use several cores, start one program per
+/// core. Starting takes microseconds, and the programs share the <see cref="PythonScript"/>.
 /// </remarks>
 public sealed partial class PythonProgram
 {
@@ -28,7 +28,9 @@ public sealed partial class PythonProgram
     private ProgramCalls _calls;
     private readonly List<VmEffect> _effects = [];
 
-    /// <summary>The host failed during the latest call, so the machine has to be restored before it is used again.</summary>
+    /// <summary>
+    /// The host failed during the latest call, so the machine has to be restored before it is used again.
+    /// </summary>
     private bool _needsRollBack;
 
     private int _version = 1;
@@ -50,7 +52,10 @@ public sealed partial class PythonProgram
         set => _machine.Backstop = value;
     }
 
-    /// <summary>Compiles on the thread pool, so that no call waits for it. The benchmarks replace it, to measure the interpreter alone.</summary>
+    /// <summary>
+    /// Compiles on the thread pool, so that no call waits for it. The benchmarks replace it, to measure the interpreter
+    /// alone.
+    /// </summary>
     internal IEngine Engine { get; set; } = new JitEngine(static compile => Task.Run(compile));
 
     /// <summary>Runs the top-level code, once, before any call.</summary>
@@ -69,12 +74,16 @@ public sealed partial class PythonProgram
     /// <returns>A copy of the result. For a generator, its items.</returns>
     /// <exception cref="MissingFunctionException">The script has no such function.</exception>
     /// <exception cref="UncaughtException">The function raised an exception.</exception>
-    /// <exception cref="LimitException">The call exceeded a limit and was aborted. The program can be called again.</exception>
+    /// <exception cref="LimitException">
+    /// The call exceeded a limit and was aborted. The program can be called again.
+    /// </exception>
     /// <exception cref="InvalidResultException">The result cannot be copied as a <typeparamref name="T"/>.</exception>
     /// <exception cref="HostFailureException">
-    /// This process ran out of memory or stack, or Iridium has a bug. The call is undone, and the program can be called again.
+    /// This process ran out of memory or stack, or Iridium has a bug. The call is undone, and the program can be called
+    /// again.
     /// </exception>
-    public T Call<T>(string function, params ReadOnlySpan<object?> arguments) => Call<T>(function, CancellationToken.None, arguments);
+    public T Call<T>(string function, params ReadOnlySpan<object?> arguments) =>
+        Call<T>(function, CancellationToken.None, arguments);
 
     /// <exception cref="OperationCanceledException">The call was canceled. The program can be called again.</exception>
     /// <inheritdoc cref="Call{T}(string, ReadOnlySpan{object?})"/>
@@ -82,8 +91,8 @@ public sealed partial class PythonProgram
         Call<T>(function, arguments.ToArray(), blocks: true, cancellationToken).GetAwaiter().GetResult();
 
     /// <summary>
-    /// Like <see cref="Call{T}(string, ReadOnlySpan{object?})"/>, but does not block a thread while an asynchronous host function
-    /// runs.
+    /// Like <see cref="Call{T}(string, ReadOnlySpan{object?})"/>, but does not block a thread while an asynchronous
+    /// host function runs.
     /// </summary>
     public Task<T> CallAsync<T>(string function, params object?[] arguments) =>
         CallAsync<T>(function, CancellationToken.None, arguments);
@@ -136,17 +145,24 @@ public sealed partial class PythonProgram
         }
     }
 
-    /// <summary>Replaces the program's code with a new version and keeps its state, including suspended tasks and generators.</summary>
+    /// <summary>
+    /// Replaces the program's code with a new version and keeps its state, including suspended tasks and generators.
+    /// </summary>
     /// <param name="script">The new version. Its host functions replace the old version's.</param>
-    /// <param name="prune">Whether changed variables that the new version no longer binds are deleted instead of set aside.</param>
+    /// <param name="prune">
+    /// Whether changed variables that the new version no longer binds are deleted instead of set aside.
+    /// </param>
     /// <param name="cancellationToken">Aborts the upgrade, and leaves the program as it was.</param>
     /// <returns>What changed, what was kept, and warnings about outcomes that might not be intended.</returns>
     /// <remarks>
-    /// Constants and definitions get their new values, other variables keep theirs, and new <c>@migration</c> functions run once; see
-    /// docs/upgrades.md. The top-level code and each migration get <see cref="Limits.Fuel"/>. They print nothing and cannot call the host.
+    /// Constants and definitions get their new values, other variables keep theirs, and new <c>@migration</c> functions
+    /// run once; see docs/upgrades.md. The top-level code and each migration get <see cref="Limits.Fuel"/>. They print
+    /// nothing and cannot call the host.
     /// </remarks>
     /// <exception cref="InvalidScriptException">The script has errors.</exception>
-    /// <exception cref="UpgradeRejectedException">The state does not fit the new version, or its code failed. The program is unchanged.</exception>
+    /// <exception cref="UpgradeRejectedException">
+    /// The state does not fit the new version, or its code failed. The program is unchanged.
+    /// </exception>
     public UpgradeReport Upgrade(PythonScript script, bool prune = false, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(script);
@@ -154,14 +170,24 @@ public sealed partial class PythonProgram
         try
         {
             RollBackIfNeeded();
-            UpgradeResult result = Upgrader.Run(new UpgradeRequest(_machine, script.Verified, new StandaloneUpgradeHost(ReplyTo))
-            {
-                OldVersionNumber = _version, Fuel = _limits.Fuel, Prune = prune, CancellationToken = cancellationToken,
-            });
-            if (result is UpgradeResult.Rejected rejected) throw new UpgradeRejectedException(rejected.Reason, rejected.Traceback);
+            UpgradeResult result = Upgrader.Run(
+                new UpgradeRequest(_machine, script.Verified, new StandaloneUpgradeHost(ReplyTo))
+                {
+                    OldVersionNumber = _version,
+                    Fuel = _limits.Fuel,
+                    Prune = prune,
+                    CancellationToken = cancellationToken,
+                }
+            );
+            if (result is UpgradeResult.Rejected rejected)
+                throw new UpgradeRejectedException(rejected.Reason, rejected.Traceback);
             var upgraded = (UpgradeResult.Upgraded)result;
             upgraded.Machine.Backstop = _machine.Backstop;
-            _calls = new ProgramCalls(upgraded.Machine, _limits, _host.Json, script.Host) { Program = _calls.Host.Program, HostCallCount = _calls.HostCallCount };
+            _calls = new ProgramCalls(upgraded.Machine, _limits, _host.Json, script.Host)
+            {
+                Program = _calls.Host.Program,
+                HostCallCount = _calls.HostCallCount,
+            };
             (_machine, _version) = (upgraded.Machine, _version + 1);
             return upgraded.Report;
         }
@@ -179,30 +205,46 @@ public sealed partial class PythonProgram
 
     private void RejectNested(string wanted)
     {
-        if (Calling.Value == this) throw new InvalidOperationException($"{wanted} cannot be used from one of the same program's host callbacks, because that would deadlock.");
+        if (Calling.Value == this)
+            throw new InvalidOperationException(
+                $"{wanted} cannot be used from one of the same program's host callbacks, because that would deadlock."
+            );
     }
 
-    private async ValueTask<T> Call<T>(string function, object?[] arguments, bool blocks, CancellationToken cancellationToken)
+    private async ValueTask<T> Call<T>(
+        string function,
+        object?[] arguments,
+        bool blocks,
+        CancellationToken cancellationToken
+    )
     {
         RejectNested(function);
-        if (blocks) _callLock.Wait(cancellationToken);
-        else await _callLock.WaitAsync(cancellationToken).ConfigureAwait(false);
+        if (blocks)
+            _callLock.Wait(cancellationToken);
+        else
+            await _callLock.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             RollBackIfNeeded();
             long fuelBefore = FuelUsed;
             _reportedBytes = 0;
-            if (_calls.Loop.Exists) await CatchUp(fuelBefore, blocks).ConfigureAwait(false);
+            if (_calls.Loop.Exists)
+                await CatchUp(fuelBefore, blocks).ConfigureAwait(false);
             BeginBudget(_limits.Fuel);
             _calls.Begin(function, arguments);
             await Finish(blocks, cancellationToken).ConfigureAwait(false);
-            if (_calls.BeginCollecting()) await Finish(blocks, cancellationToken).ConfigureAwait(false);
-            T result = _calls.HasReturnedCoroutine ? await RunTask<T>(blocks, cancellationToken).ConfigureAwait(false)
-                : _calls.Exit() is { } exit ? throw exit : Convert<T>(_machine.Values!.Result);
-            if (_calls.Loop.Exists) await CatchUp(fuelBefore, blocks).ConfigureAwait(false);
+            if (_calls.BeginCollecting())
+                await Finish(blocks, cancellationToken).ConfigureAwait(false);
+            T result =
+                _calls.HasReturnedCoroutine ? await RunTask<T>(blocks, cancellationToken).ConfigureAwait(false)
+                : _calls.Exit() is { } exit ? throw exit
+                : Convert<T>(_machine.Values!.Result);
+            if (_calls.Loop.Exists)
+                await CatchUp(fuelBefore, blocks).ConfigureAwait(false);
             return result;
         }
-        catch (LimitException exceeded) when (exceeded.Limit != nameof(Limits.Time) && _calls is { Step: LoopStep.None, WasUndone: true })
+        catch (LimitException exceeded)
+            when (exceeded.Limit != nameof(Limits.Time) && _calls is { Step: LoopStep.None, WasUndone: true })
         {
             _tasks?.Undo();
             throw;
@@ -240,7 +282,8 @@ public sealed partial class PythonProgram
 
     private void RollBackIfNeeded()
     {
-        if (!_needsRollBack) return;
+        if (!_needsRollBack)
+            return;
         _calls.RollBack();
         _tasks?.Undo();
         _needsRollBack = false;
@@ -259,12 +302,17 @@ public sealed partial class PythonProgram
         while (true)
         {
             long fuel = Math.Min(_machine.Limits.SliceFuel, _fuelEnd - _machine.FuelUsed);
-            if (fuel <= 0) throw _calls.Abort(Fault.None);
+            if (fuel <= 0)
+                throw _calls.Abort(Fault.None);
             RunResult result = Engine.Run(_machine, fuel, _effects);
-            if (_effects.Count > 0) Perform();
-            if (result.Stop is Stop.Halted) return;
-            if (result.Stop == Stop.Crashed) throw _calls.Abort(result.Fault);
-            if (result.Ended) throw _calls.Failure();
+            if (_effects.Count > 0)
+                Perform();
+            if (result.Stop is Stop.Halted)
+                return;
+            if (result.Stop == Stop.Crashed)
+                throw _calls.Abort(result.Fault);
+            if (result.Ended)
+                throw _calls.Failure();
             if (cancellationToken.IsCancellationRequested)
             {
                 _calls.Abandon();
@@ -272,9 +320,12 @@ public sealed partial class PythonProgram
             }
             TimeSpan left = _limits.Time - _host.Time.GetElapsedTime(_callBegan);
             // Fail immediately if the sleep is certain to exceed the time limit.
-            if (left <= (_calls.Sleep ?? TimeSpan.Zero)) throw TooLate();
-            if (_machine.PendingRequest is not { } request) continue;
-            if (_calls.Loop.Exists) (_undoFuel, _fuelEnd) = (_undoFuel + RequestFuel, _fuelEnd - RequestFuel);
+            if (left <= (_calls.Sleep ?? TimeSpan.Zero))
+                throw TooLate();
+            if (_machine.PendingRequest is not { } request)
+                continue;
+            if (_calls.Loop.Exists)
+                (_undoFuel, _fuelEnd) = (_undoFuel + RequestFuel, _fuelEnd - RequestFuel);
             if (request.Kind != HostRequestKind.Function)
             {
                 _machine.Reply(ReplyTo(request));
@@ -285,17 +336,27 @@ public sealed partial class PythonProgram
                 await Serve(ofLoop, left, blocks, cancellationToken).ConfigureAwait(false);
                 continue;
             }
-            if (_host.Time is VirtualEnvironment environment && request.Call![0].String is { } name && name.StartsWith("iridium.", StringComparison.Ordinal))
+            if (
+                _host.Time is VirtualEnvironment environment
+                && request.Call![0].String is { } name
+                && name.StartsWith("iridium.", StringComparison.Ordinal)
+            )
             {
                 _calls.CompleteHostCall(environment.Perform(name, _calls));
                 continue;
             }
             using var late = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            Task<object?> call = _calls.Sleep is { } time ? HostCalls.Sleep(time, _host.Time, cancellationToken) : CallHost(late.Token);
-            if (!call.IsCompleted && left.TotalMilliseconds < int.MaxValue) late.CancelAfter(left);
-            if (blocks) Task.WaitAny([call], CancellationToken.None);
-            else await ((Task)call).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (call.IsCanceled && !cancellationToken.IsCancellationRequested) throw TooLate();
+            Task<object?> call = _calls.Sleep is { } time
+                ? HostCalls.Sleep(time, _host.Time, cancellationToken)
+                : CallHost(late.Token);
+            if (!call.IsCompleted && left.TotalMilliseconds < int.MaxValue)
+                late.CancelAfter(left);
+            if (blocks)
+                Task.WaitAny([call], CancellationToken.None);
+            else
+                await ((Task)call).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (call.IsCanceled && !cancellationToken.IsCancellationRequested)
+                throw TooLate();
             _calls.CompleteHostCall(call);
         }
     }
@@ -306,7 +367,8 @@ public sealed partial class PythonProgram
         return TimedOut();
     }
 
-    private LimitException TimedOut() => new(nameof(Limits.Time), $"The call timed out after {_limits.Time.TotalSeconds} s: see Limits.Time.");
+    private LimitException TimedOut() =>
+        new(nameof(Limits.Time), $"The call timed out after {_limits.Time.TotalSeconds} s: see Limits.Time.");
 
     // A separate async method, so that its change to the AsyncLocal is undone when it returns.
     private async Task<object?> CallHost(CancellationToken cancellationToken)
@@ -324,7 +386,8 @@ public sealed partial class PythonProgram
         try
         {
             foreach (VmEffect effect in effects)
-                if (effect is VmEffect.Print print) (print.IsError && _host.Errors is { } errors ? errors : _host.Output)?.Invoke(print.Text);
+                if (effect is VmEffect.Print print)
+                    (print.IsError && _host.Errors is { } errors ? errors : _host.Output)?.Invoke(print.Text);
         }
         finally
         {
@@ -332,15 +395,23 @@ public sealed partial class PythonProgram
         }
     }
 
-    private HostReply ReplyTo(HostRequest request) => request.Kind switch
-    {
-        HostRequestKind.Line when _host.Input?.Invoke() is { } line => new HostReply.Text(line),
-        HostRequestKind.Argument when (uint)request.Index < (uint)_host.Arguments.Count => new HostReply.Text(_host.Arguments[request.Index]),
-        HostRequestKind.Argument when _host.Environment.ElementAtOrDefault(~request.Index) is ({ } name, var value) =>
-            new HostReply.Text($"{name}={value}"),
-        HostRequestKind.Clock => new HostReply.Milliseconds((_host.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).TotalMilliseconds),
-        HostRequestKind.Random => new HostReply.Number(
-            (int?)_host.Random?.NextInt64(int.MinValue, 1L + int.MaxValue) ?? BitConverter.ToInt32(RandomNumberGenerator.GetBytes(4))),
-        _ => new HostReply.End(),
-    };
+    private HostReply ReplyTo(HostRequest request) =>
+        request.Kind switch
+        {
+            HostRequestKind.Line when _host.Input?.Invoke() is { } line => new HostReply.Text(line),
+            HostRequestKind.Argument when (uint)request.Index < (uint)_host.Arguments.Count => new HostReply.Text(
+                _host.Arguments[request.Index]
+            ),
+            HostRequestKind.Argument
+                when _host.Environment.ElementAtOrDefault(~request.Index) is ({ } name, var value) =>
+                new HostReply.Text($"{name}={value}"),
+            HostRequestKind.Clock => new HostReply.Milliseconds(
+                (_host.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).TotalMilliseconds
+            ),
+            HostRequestKind.Random => new HostReply.Number(
+                (int?)_host.Random?.NextInt64(int.MinValue, 1L + int.MaxValue)
+                    ?? BitConverter.ToInt32(RandomNumberGenerator.GetBytes(4))
+            ),
+            _ => new HostReply.End(),
+        };
 }

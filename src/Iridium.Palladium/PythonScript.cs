@@ -28,8 +28,8 @@ public sealed class PythonScript
     public ImmutableArray<SourceError> Errors { get; }
 
     /// <summary>
-    /// Problems that do not prevent the script from running: undefined names, statements without effect, and unsupported features
-    /// in imported modules or on guarded lines.
+    /// Problems that do not prevent the script from running: undefined names, statements without effect, and
+    /// unsupported features in imported modules or on guarded lines.
     /// </summary>
     public ImmutableArray<SourceError> Warnings { get; }
 
@@ -54,35 +54,56 @@ public sealed class PythonScript
     /// <param name="shape">Your platform's script conventions, if scripts are not plain modules.</param>
     /// <param name="cancellationToken">Ends the compilation with an <see cref="OperationCanceledException"/>.</param>
     /// <remarks>
-    /// A program may have 1,000,000 characters in 1,000 modules. One that is larger, or takes too much work to compile, has one error
-    /// that says so. Exceptions of <paramref name="find"/> are passed on.
+    /// A program may have 1,000,000 characters in 1,000 modules. One that is larger, or takes too much work to compile,
+    /// has one error that says so. Exceptions of <paramref name="find"/> are passed on.
     /// </remarks>
     public static PythonScript Compile(
-        string text, string file = "script.py", Func<string, PythonModule?>? find = null, HostFunctions? host = null, ProgramShape? shape = null,
-        CancellationToken cancellationToken = default) =>
-        Compile(text, file, find, host, shape, tests: null, cancellationToken);
+        string text,
+        string file = "script.py",
+        Func<string, PythonModule?>? find = null,
+        HostFunctions? host = null,
+        ProgramShape? shape = null,
+        CancellationToken cancellationToken = default
+    ) => Compile(text, file, find, host, shape, tests: null, cancellationToken);
 
     /// <param name="tests">The test modules, if the source is only a test driver.</param>
     /// <inheritdoc cref="Compile(string, string, Func{string, PythonModule}, HostFunctions, ProgramShape, CancellationToken)"/>
     internal static PythonScript Compile(
-        string text, string file, Func<string, PythonModule?>? find, HostFunctions? host, ProgramShape? shape, string[]? tests,
-        CancellationToken cancellationToken = default)
+        string text,
+        string file,
+        Func<string, PythonModule?>? find,
+        HostFunctions? host,
+        ProgramShape? shape,
+        string[]? tests,
+        CancellationToken cancellationToken = default
+    )
     {
         bool isInFind = false;
         Compilation made;
         try
         {
-            made = ProgramCompiler.Compile(new CompileBudget(cancellationToken).Admit(text, file), Find, shape, tests, host?.AllowsPrograms ?? true);
+            made = ProgramCompiler.Compile(
+                new CompileBudget(cancellationToken).Admit(text, file),
+                Find,
+                shape,
+                tests,
+                host?.AllowsPrograms ?? true
+            );
         }
         catch (ProgramTooLargeException tooLarge)
         {
             made = new Compilation(null, [tooLarge.ToError()], []);
         }
-        catch (Exception bug) when (!isInFind && bug is not OperationCanceledException && !ShapedModule.IsInvalidShape(bug))
+        catch (Exception bug)
+            when (!isInFind && bug is not OperationCanceledException && !ShapedModule.IsInvalidShape(bug))
         {
             // No source may make this method throw, so even a bug of the compiler is reported as an error.
             string message = $"the compiler failed with {bug.GetType().Name}: {bug.Message}";
-            made = new Compilation(null, [new SourceError(SourceErrorKind.SyntaxError, file, 1, 1, 1, "", message, "please report this")], []);
+            made = new Compilation(
+                null,
+                [new SourceError(SourceErrorKind.SyntaxError, file, 1, 1, 1, "", message, "please report this")],
+                []
+            );
         }
         return new PythonScript(made, file, host);
 
@@ -105,16 +126,26 @@ public sealed class PythonScript
     /// <exception cref="InvalidScriptException">The script has <see cref="Errors"/>.</exception>
     /// <exception cref="UncaughtException">The top-level code raised an exception.</exception>
     /// <exception cref="LimitException">The top-level code exceeded a limit.</exception>
-    public PythonProgram Start(Limits? limits = null, PythonHost? host = null, CancellationToken cancellationToken = default)
+    public PythonProgram Start(
+        Limits? limits = null,
+        PythonHost? host = null,
+        CancellationToken cancellationToken = default
+    )
     {
         PythonProgram program = Prepare(limits, host);
         program.RunTopLevelCode(blocks: true, cancellationToken).GetAwaiter().GetResult();
         return program;
     }
 
-    /// <summary>Like <see cref="Start"/>, but does not block a thread while an asynchronous host function runs.</summary>
+    /// <summary>
+    /// Like <see cref="Start"/>, but does not block a thread while an asynchronous host function runs.
+    /// </summary>
     /// <inheritdoc cref="Start"/>
-    public async Task<PythonProgram> StartAsync(Limits? limits = null, PythonHost? host = null, CancellationToken cancellationToken = default)
+    public async Task<PythonProgram> StartAsync(
+        Limits? limits = null,
+        PythonHost? host = null,
+        CancellationToken cancellationToken = default
+    )
     {
         PythonProgram program = Prepare(limits, host);
         await program.RunTopLevelCode(blocks: false, cancellationToken).ConfigureAwait(false);
@@ -123,12 +154,21 @@ public sealed class PythonScript
 
     private PythonProgram Prepare(Limits? limits, PythonHost? host)
     {
-        return new PythonProgram(Verified, Path.GetFileNameWithoutExtension(File), limits ?? Limits.Default, host ?? PythonHost.Default, Host);
+        return new PythonProgram(
+            Verified,
+            Path.GetFileNameWithoutExtension(File),
+            limits ?? Limits.Default,
+            host ?? PythonHost.Default,
+            Host
+        );
     }
 
     private VerifiedImage Verify()
     {
         VerificationResult verification = Verifier.Verify(Image!, Vm.Isa.Limits.Default, StandardLibrary.Instance);
-        return verification.Image ?? throw new InvalidOperationException($"BUG: the compiler produced an image that the verifier rejects: {verification.Error?.Message}");
+        return verification.Image
+            ?? throw new InvalidOperationException(
+                $"BUG: the compiler produced an image that the verifier rejects: {verification.Error?.Message}"
+            );
     }
 }

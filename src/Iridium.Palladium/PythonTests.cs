@@ -32,15 +32,26 @@ public sealed class PythonTests
 
     /// <inheritdoc cref="PythonScript.Compile(string, string, Func{string, PythonModule}, HostFunctions, ProgramShape, CancellationToken)"/>
     public static PythonTests Compile(
-        string text, string file = "test.py", Func<string, PythonModule?>? find = null, HostFunctions? host = null)
+        string text,
+        string file = "test.py",
+        Func<string, PythonModule?>? find = null,
+        HostFunctions? host = null
+    )
     {
         (string, PythonModule) tests = (NameOf(Path.GetFileNameWithoutExtension(file)), new PythonModule(text, file));
-        return Compile(find?.Invoke(ConftestModule) is { } shared ? [(ConftestModule, shared), tests] : [tests], find, host);
+        return Compile(
+            find?.Invoke(ConftestModule) is { } shared ? [(ConftestModule, shared), tests] : [tests],
+            find,
+            host
+        );
     }
 
     /// <param name="modules">The modules with shared fixtures, outermost first, followed by the test module.</param>
     internal static PythonTests Compile(
-        (string Name, PythonModule Source)[] modules, Func<string, PythonModule?>? find, HostFunctions? host = null)
+        (string Name, PythonModule Source)[] modules,
+        Func<string, PythonModule?>? find,
+        HostFunctions? host = null
+    )
     {
         string[] names = [.. modules.Select(module => module.Name)];
         string text = $"""
@@ -50,9 +61,17 @@ public sealed class PythonTests
             def import_all():
                 {string.Join("; ", names.Select(name => $"import {name} as module; yield module"))}
             """;
-        return new(PythonScript.Compile(text, "<tests>",
-            name => Array.Find(modules, module => module.Name == name).Source ?? find?.Invoke(name), host, shape: null, names),
-            modules[^1].Source);
+        return new(
+            PythonScript.Compile(
+                text,
+                "<tests>",
+                name => Array.Find(modules, module => module.Name == name).Source ?? find?.Invoke(name),
+                host,
+                shape: null,
+                names
+            ),
+            modules[^1].Source
+        );
     }
 
     /// <summary>Returns a valid import name for any file or folder name.</summary>
@@ -71,24 +90,43 @@ public sealed class PythonTests
     /// <exception cref="PythonException">
     /// The file's top-level code failed, or a test cannot run, for example because a fixture is missing.
     /// </exception>
-    public IEnumerable<TestOutcome> Run(Limits? limits = null, PythonHost? host = null, CancellationToken cancellationToken = default) =>
-        Run(_ => true, limits ?? Limits.Default, host ?? PythonHost.Default, cancellationToken);
+    public IEnumerable<TestOutcome> Run(
+        Limits? limits = null,
+        PythonHost? host = null,
+        CancellationToken cancellationToken = default
+    ) => Run(_ => true, limits ?? Limits.Default, host ?? PythonHost.Default, cancellationToken);
 
     /// <param name="isChosen">Selects tests by name.</param>
     internal IEnumerable<TestOutcome> Run(
-        Func<string, bool> isChosen, Limits limits, PythonHost host, CancellationToken cancellationToken)
+        Func<string, bool> isChosen,
+        Limits limits,
+        PythonHost host,
+        CancellationToken cancellationToken
+    )
     {
         // The fuel limit applies to one test, not to discovering all of them.
-        PythonProgram all = Start(limits with { Fuel = Math.Max(limits.Fuel, Limits.Default.Fuel) }, host, cancellationToken);
+        PythonProgram all = Start(
+            limits with
+            {
+                Fuel = Math.Max(limits.Fuel, Limits.Default.Fuel),
+            },
+            host,
+            cancellationToken
+        );
         if (all.Call<string?>("load", cancellationToken) is { } reason)
         {
             yield return new TestOutcome(AllTests, null, null, "") { Skipped = reason };
             yield break;
         }
-        var tests = all.Call<List<(string Name, string[] Path, int Case, string? Problem)>>("collect", cancellationToken, FindDeclaredTests())
+        var tests = all.Call<List<(string Name, string[] Path, int Case, string? Problem)>>(
+                "collect",
+                cancellationToken,
+                FindDeclaredTests()
+            )
             .FindAll(test => isChosen(test.Name));
         string problems = string.Join('\n', from test in tests where test.Problem is not null select test.Problem);
-        if (problems.Length > 0) throw new UncaughtException("Failed", problems, problems);
+        if (problems.Length > 0)
+            throw new UncaughtException("Failed", problems, problems);
         foreach ((string name, string[] path, int number, _) in tests)
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -101,30 +139,53 @@ public sealed class PythonTests
     /// collected.
     /// </summary>
     private List<string> FindDeclaredTests() =>
-    [
-        .. SourceModule.Read("", new SourceText(_source.Text, _source.File)).Names.Scopes
-            .Where(scope => scope.Parent?.Kind == ScopeKind.Module
-                && scope.Name.StartsWith(scope.Kind == ScopeKind.Class ? "Test" : "test", StringComparison.Ordinal))
-            .Select(scope => scope.Name).Distinct(),
-    ];
+        [
+            .. SourceModule
+                .Read("", new SourceText(_source.Text, _source.File))
+                .Names.Scopes.Where(scope =>
+                    scope.Parent?.Kind == ScopeKind.Module
+                    && scope.Name.StartsWith(scope.Kind == ScopeKind.Class ? "Test" : "test", StringComparison.Ordinal)
+                )
+                .Select(scope => scope.Name)
+                .Distinct(),
+        ];
 
     private PythonProgram Start(Limits limits, PythonHost host, CancellationToken cancellationToken)
     {
-        if (host.Simulation is not { } simulate || !Errors.IsEmpty || !UsesPrograms) return _script.Start(limits, host, cancellationToken);
+        if (host.Simulation is not { } simulate || !Errors.IsEmpty || !UsesPrograms)
+            return _script.Start(limits, host, cancellationToken);
         TimeProvider time = simulate(_script.Verified, limits, text => host.Output?.Invoke(text), cancellationToken);
         // The time limit would count virtual time. Fuel still bounds the test.
         return _script.Start(limits with { Time = TimeSpan.MaxValue }, host with { Time = time }, cancellationToken);
     }
 
-    private bool UsesPrograms => PythonListing.Imports(_script.Verified, "iridium") || PythonListing.Imports(_script.Verified, Library.Modules.Programs.TestingModule.Name);
+    private bool UsesPrograms =>
+        PythonListing.Imports(_script.Verified, "iridium")
+        || PythonListing.Imports(_script.Verified, Library.Modules.Programs.TestingModule.Name);
 
-    private TestOutcome Run(string name, string[] path, int number, Limits limits, PythonHost host, CancellationToken cancellationToken)
+    private TestOutcome Run(
+        string name,
+        string[] path,
+        int number,
+        Limits limits,
+        PythonHost host,
+        CancellationToken cancellationToken
+    )
     {
         var output = new StringBuilder();
         try
         {
-            PythonProgram program = Start(limits, host with { Output = text => output.Append(text), Errors = null }, cancellationToken);
-            string? reason = program.Call<string?>("load", cancellationToken) ?? program.Call<string?>("run", cancellationToken, path, number);
+            PythonProgram program = Start(
+                limits,
+                host with
+                {
+                    Output = text => output.Append(text),
+                    Errors = null,
+                },
+                cancellationToken
+            );
+            string? reason = program.Call<string?>("load", cancellationToken)
+                ?? program.Call<string?>("run", cancellationToken, path, number);
             return new TestOutcome(name, null, null, output.ToString()) { Skipped = reason };
         }
         catch (UncaughtException failed)

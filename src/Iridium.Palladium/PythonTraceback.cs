@@ -24,33 +24,57 @@ public static class PythonTraceback
 
     private const int MaxFrames = 4000;
 
-    private const int ExceptionFuel = 1000, FrameFuel = 16;
+    private const int ExceptionFuel = 1000,
+        FrameFuel = 16;
 
     /// <summary>Returns the traceback of a program.</summary>
     /// <param name="machine">A machine that has ended.</param>
     /// <returns>Null if the program completed normally or is not a Python program.</returns>
     public static string? Of(Machine machine)
     {
-        if (machine.Values is not { } values) return null;
+        if (machine.Values is not { } values)
+            return null;
         RunResult state = machine.State;
-        if (state.Stop == Stop.Crashed) return $"{LocationOf(machine)}The program was aborted: {state.Fault.ToText()}.\n";
+        if (state.Stop == Stop.Crashed)
+            return $"{LocationOf(machine)}The program was aborted: {state.Fault.ToText()}.\n";
         return values.Uncaught is { } exception ? Of(values, exception, values.Report, hasFrames: true) : null;
     }
 
-    /// <summary>Charges for <see cref="Describe"/>, which the host calls outside the engine, as often as the program lets tasks fail.</summary>
+    /// <summary>
+    /// Charges for <see cref="Describe"/>, which the host calls outside the engine, as often as the program lets tasks
+    /// fail.
+    /// </summary>
     internal static void ChargeToDescribe(ValueMachine values, ExceptionObject? exception, Value messages)
     {
         for (int number = 0; exception is not null && number <= MaxCalls; number++, exception = Preceding(exception))
         {
-            int length = Math.Min(MaxMessageLength, (ReportedMessage(messages, number) ?? ArgumentOf(exception) ?? "").Length);
-            values.Meter.Work(ExceptionFuel + length + FrameFuel * (long)exception.Traceback.Count + NameSuggestion.WorkFor(values, exception));
+            int length = Math.Min(
+                MaxMessageLength,
+                (ReportedMessage(messages, number) ?? ArgumentOf(exception) ?? "").Length
+            );
+            values.Meter.Work(
+                ExceptionFuel
+                    + length
+                    + FrameFuel * (long)exception.Traceback.Count
+                    + NameSuggestion.WorkFor(values, exception)
+            );
         }
     }
 
     /// <summary>Describes an exception that ended a task.</summary>
     /// <param name="messages">The program's own text for each exception of the chain.</param>
-    internal static UncaughtException Describe(ValueMachine values, ExceptionObject exception, Value messages, Exception? cause) =>
-        new(exception.Class.Name, MessageOf(values, exception, messages, 0, hasFrames: false), Of(values, exception, messages, hasFrames: false), cause);
+    internal static UncaughtException Describe(
+        ValueMachine values,
+        ExceptionObject exception,
+        Value messages,
+        Exception? cause
+    ) =>
+        new(
+            exception.Class.Name,
+            MessageOf(values, exception, messages, 0, hasFrames: false),
+            Of(values, exception, messages, hasFrames: false),
+            cause
+        );
 
     /// <param name="hasFrames">Whether the machine's frames are those that the exception passed through.</param>
     private static string Of(ValueMachine values, ExceptionObject? exception, Value messages, bool hasFrames)
@@ -60,38 +84,59 @@ public static class PythonTraceback
         for (int number = 0; exception is not null && before.Length < MaxLineLength; number++)
         {
             text.Append(before);
-            Append(text, values, exception, MessageOf(values, exception, messages, number, hasFrames), isLast: hasFrames && number == 0);
+            Append(
+                text,
+                values,
+                exception,
+                MessageOf(values, exception, messages, number, hasFrames),
+                isLast: hasFrames && number == 0
+            );
             before = exception.Cause is null ? "while handling " : "because of ";
             exception = Preceding(exception);
-            if (number == MaxCalls) break;
+            if (number == MaxCalls)
+                break;
         }
         return text.ToString();
     }
 
     /// <summary>Returns the file and line that a Python program is at, or an empty string if there is none.</summary>
-    public static string LocationOf(Machine machine) => machine.Values is not null && PythonLocation.Of(machine) is { } place
-        ? Location(place.File, place.Line, place.Source) : "";
+    public static string LocationOf(Machine machine) =>
+        machine.Values is not null && PythonLocation.Of(machine) is { } place
+            ? Location(place.File, place.Line, place.Source)
+            : "";
 
     /// <summary>Like <see cref="LocationOf(Machine)"/>, for the line that raised an exception.</summary>
     internal static string LocationOf(ValueMachine values, ExceptionObject exception) =>
-        values.TraceOf(exception).LastOrDefault() is { } line ? Location(line.File, line.Position.Line, line.Source) : "";
+        values.TraceOf(exception).LastOrDefault() is { } line
+            ? Location(line.File, line.Position.Line, line.Source)
+            : "";
 
-    private static string Location(string file, int line, string source) => EscapeControls($"{file}:{line}  {Truncate(source.Trim())}\n");
+    private static string Location(string file, int line, string source) =>
+        EscapeControls($"{file}:{line}  {Truncate(source.Trim())}\n");
 
     /// <summary>
     /// Like <see cref="Of(Machine)"/>, but for a program that has not failed, returns its current line and variables.
     /// </summary>
     public static string? StateOf(Machine machine)
     {
-        if (machine.Values is null) return null;
-        if (Of(machine) is { } traceback) return traceback;
-        // Listing the globals can create the module's object, and inspection must not change the program, so use a copy.
+        if (machine.Values is null)
+            return null;
+        if (Of(machine) is { } traceback)
+            return traceback;
+        // Listing the globals can create the module's object, and inspection must not change the program, so use a
+        // copy.
         Machine? copy = Snapshot.Restore(Snapshot.Take(machine), machine.Image, machine.Limits).Machine;
-        string[] lines = copy is null ? [] :
-        [
-            .. PythonLocation.Variables(copy, withGlobals: true).Take(MaxVariables + 1)
-                .Select((one, number) => number == MaxVariables ? "  …\n" : $"  {Truncate(one.Name)} = {one.Value}\n"),
-        ];
+        string[] lines = copy is null
+            ? []
+            :
+            [
+                .. PythonLocation
+                    .Variables(copy, withGlobals: true)
+                    .Take(MaxVariables + 1)
+                    .Select(
+                        (one, number) => number == MaxVariables ? "  …\n" : $"  {Truncate(one.Name)} = {one.Value}\n"
+                    ),
+            ];
         return $"{LocationOf(machine)}{EscapeControls(string.Concat(lines))}  after {machine.FuelUsed} instructions\n";
     }
 
@@ -100,29 +145,58 @@ public static class PythonTraceback
     /// 'country'</c>.
     /// </summary>
     /// <exception cref="InvalidOperationException">The program did not end with an exception.</exception>
-    public static string MessageOf(Machine machine) => machine.Values is { Uncaught: { } exception } values
-        ? MessageOf(values, exception, values.Report, 0, hasFrames: true) : throw new InvalidOperationException("The program ended without an exception.");
+    public static string MessageOf(Machine machine) =>
+        machine.Values is { Uncaught: { } exception } values
+            ? MessageOf(values, exception, values.Report, 0, hasFrames: true)
+            : throw new InvalidOperationException("The program ended without an exception.");
 
-    /// <summary>A message can be as large as the program's memory, and a report copies it several times without being charged.</summary>
-    private static string Shortened(string message) => message.Length <= MaxMessageLength ? message : $"{message.AsSpan(0, MaxMessageLength - 1)}…";
+    /// <summary>
+    /// A message can be as large as the program's memory, and a report copies it several times without being charged.
+    /// </summary>
+    private static string Shortened(string message) =>
+        message.Length <= MaxMessageLength ? message : $"{message.AsSpan(0, MaxMessageLength - 1)}…";
 
     private const int MaxMessageLength = 100_000;
 
-    private static string MessageOf(ValueMachine values, ExceptionObject exception, Value messages, int number, bool hasFrames)
+    private static string MessageOf(
+        ValueMachine values,
+        ExceptionObject exception,
+        Value messages,
+        int number,
+        bool hasFrames
+    )
     {
         string message = Shortened(
-            ReportedMessage(messages, number) ?? (ArgumentOf(exception) is { } text ? $"{exception.Class.Name}: {Shortened(text)}" : exception.Class.Name));
-        DictObject near = hasFrames && number == 0 && values.Depth > 0 ? values.LocalsOf(values.Depth, HostMeter.Create()) : new DictObject(Meter.Unlimited());
+            ReportedMessage(messages, number)
+                ?? (
+                    ArgumentOf(exception) is { } text
+                        ? $"{exception.Class.Name}: {Shortened(text)}"
+                        : exception.Class.Name
+                )
+        );
+        DictObject near =
+            hasFrames && number == 0 && values.Depth > 0
+                ? values.LocalsOf(values.Depth, HostMeter.Create())
+                : new DictObject(Meter.Unlimited());
         return EscapeControls(message + NameSuggestion.For(values, exception, near));
     }
 
-    private static ExceptionObject? Preceding(ExceptionObject exception) => exception.Cause ?? (exception.SuppressContext ? null : exception.Context);
+    private static ExceptionObject? Preceding(ExceptionObject exception) =>
+        exception.Cause ?? (exception.SuppressContext ? null : exception.Context);
 
-    private static string? ReportedMessage(Value messages, int number) => messages.Ref is ListObject reported && number < reported.Count ? reported[number].String ?? "" : null;
+    private static string? ReportedMessage(Value messages, int number) =>
+        messages.Ref is ListObject reported && number < reported.Count ? reported[number].String ?? "" : null;
 
-    private static string? ArgumentOf(ExceptionObject exception) => exception.Arguments.Items is [{ String: { } text }] ? text : null;
+    private static string? ArgumentOf(ExceptionObject exception) =>
+        exception.Arguments.Items is [{ String: { } text }] ? text : null;
 
-    private static void Append(StringBuilder text, ValueMachine values, ExceptionObject exception, string message, bool isLast)
+    private static void Append(
+        StringBuilder text,
+        ValueMachine values,
+        ExceptionObject exception,
+        string message,
+        bool isLast
+    )
     {
         // A traceback can have any length: raising an exception again adds to it.
         TracedCall[] calls = [.. TracedCall.Of(values, exception, isLast).Take(MaxFrames)];
@@ -151,15 +225,22 @@ public static class PythonTraceback
         for (int index = 0, shown = 0; index < callers.Length; shown++)
         {
             int next = index + 1;
-            while (next < callers.Length && callers[next].IsSameLocation(callers[index])) next++;
+            while (next < callers.Length && callers[next].IsSameLocation(callers[index]))
+                next++;
             if (shown == MaxCalls)
             {
                 text.Append(margin).Append($"   … and {callers.Length - index} more calls\n");
                 return;
             }
-            text.Append(margin).Append("   called by ").Append(callers[index].File).Append(':').Append(callers[index].Position.Line).Append("  ");
+            text.Append(margin)
+                .Append("   called by ")
+                .Append(callers[index].File)
+                .Append(':')
+                .Append(callers[index].Position.Line)
+                .Append("  ");
             text.Append(EscapeControls(Truncate(callers[index].FirstLineOfCode.Trim())));
-            if (next > index + 1) text.Append($"  ({next - index} times)");
+            if (next > index + 1)
+                text.Append($"  ({next - index} times)");
             text.Append('\n');
             index = next;
         }
@@ -169,7 +250,10 @@ public static class PythonTraceback
     {
         string source = Truncate(call.Source);
         int start = Math.Clamp(call.Position.Column - 1, 0, source.Length);
-        int end = Math.Min(call.Position.EndLine == call.Position.Line ? call.Position.EndColumn - 1 : source.Length, source.Length);
+        int end = Math.Min(
+            call.Position.EndLine == call.Position.Line ? call.Position.EndColumn - 1 : source.Length,
+            source.Length
+        );
         // Keep tabs so that the carets line up.
         string before = string.Concat(source[..start].Select(letter => letter == '\t' ? '\t' : ' '));
         return before + new string('^', Math.Max(1, end - start));
@@ -180,18 +264,27 @@ public static class PythonTraceback
     /// <summary>Escapes control characters so that a program's text cannot control the terminal.</summary>
     private static string EscapeControls(string text)
     {
-        if (!text.Any(IsHidden)) return text;
+        if (!text.Any(IsHidden))
+            return text;
         var escaped = new StringBuilder(text.Length);
         foreach (char letter in text)
         {
-            if (!IsHidden(letter)) escaped.Append(letter);
-            else if (letter < 0x100) escaped.Append(CultureInfo.InvariantCulture, $"\\x{(int)letter:x2}");
-            else escaped.Append(CultureInfo.InvariantCulture, $"\\u{(int)letter:x4}");
+            if (!IsHidden(letter))
+                escaped.Append(letter);
+            else if (letter < 0x100)
+                escaped.Append(CultureInfo.InvariantCulture, $"\\x{(int)letter:x2}");
+            else
+                escaped.Append(CultureInfo.InvariantCulture, $"\\u{(int)letter:x4}");
         }
         return escaped.ToString();
     }
 
     /// <summary>Includes bidirectional overrides, which can make text appear different from what it is.</summary>
-    private static bool IsHidden(char letter) => letter is not ('\n' or '\t') && char.IsControl(letter)
-        || letter is (>= '\u200E' and <= '\u200F') or (>= '\u2028' and <= '\u202E') or (>= '\u2066' and <= '\u2069') or '\u061C';
+    private static bool IsHidden(char letter) =>
+        letter is not ('\n' or '\t') && char.IsControl(letter)
+        || letter
+            is (>= '\u200E' and <= '\u200F')
+                or (>= '\u2028' and <= '\u202E')
+                or (>= '\u2066' and <= '\u2069')
+                or '\u061C';
 }

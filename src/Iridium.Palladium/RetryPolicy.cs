@@ -1,8 +1,8 @@
 namespace Iridium.Palladium;
 
 /// <summary>
-/// When a host function that failed is called again. Every attempt has the same <see cref="IdempotencyKey"/>. In a durable program the
-/// delay between attempts is a durable timer, and the program can be passivated or moved during it.
+/// When a host function that failed is called again. Every attempt has the same <see cref="IdempotencyKey"/>. In a
+/// durable program the delay between attempts is a durable timer, and the program can be passivated or moved during it.
 /// </summary>
 public sealed record RetryPolicy
 {
@@ -11,7 +11,15 @@ public sealed record RetryPolicy
     public int MaxAttempts
     {
         get;
-        init => field = value >= 1 ? value : throw new ArgumentOutOfRangeException(nameof(MaxAttempts), value, "There must be at least one attempt.");
+        init =>
+            field =
+                value >= 1
+                    ? value
+                    : throw new ArgumentOutOfRangeException(
+                        nameof(MaxAttempts),
+                        value,
+                        "There must be at least one attempt."
+                    );
     } = 3;
 
     /// <summary>The delay before the second attempt. The default is one second.</summary>
@@ -19,7 +27,15 @@ public sealed record RetryPolicy
     public TimeSpan InitialDelay
     {
         get;
-        init => field = value >= TimeSpan.Zero ? value : throw new ArgumentOutOfRangeException(nameof(InitialDelay), value, "The delay must not be negative.");
+        init =>
+            field =
+                value >= TimeSpan.Zero
+                    ? value
+                    : throw new ArgumentOutOfRangeException(
+                        nameof(InitialDelay),
+                        value,
+                        "The delay must not be negative."
+                    );
     } = TimeSpan.FromSeconds(1);
 
     /// <summary>How many times longer each delay is than the one before. The default is 2.</summary>
@@ -27,7 +43,15 @@ public sealed record RetryPolicy
     public double BackoffFactor
     {
         get;
-        init => field = value >= 1 ? value : throw new ArgumentOutOfRangeException(nameof(BackoffFactor), value, "The factor must be at least 1.");
+        init =>
+            field =
+                value >= 1
+                    ? value
+                    : throw new ArgumentOutOfRangeException(
+                        nameof(BackoffFactor),
+                        value,
+                        "The factor must be at least 1."
+                    );
     } = 2;
 
     /// <summary>The longest delay, unless <see cref="InitialDelay"/> is longer. The default is one hour.</summary>
@@ -35,20 +59,29 @@ public sealed record RetryPolicy
     public TimeSpan MaxDelay
     {
         get;
-        init => field = value >= TimeSpan.Zero ? value : throw new ArgumentOutOfRangeException(nameof(MaxDelay), value, "The delay must not be negative.");
+        init =>
+            field =
+                value >= TimeSpan.Zero
+                    ? value
+                    : throw new ArgumentOutOfRangeException(nameof(MaxDelay), value, "The delay must not be negative.");
     } = TimeSpan.FromHours(1);
 
     /// <summary>
-    /// Decides whether an exception is worth another attempt. A timeout appears as a <see cref="TimeoutException"/>. By default, every
-    /// exception is except a <see cref="HostException"/>, by which the function rejects the call.
+    /// Decides whether an exception is worth another attempt. A timeout appears as a <see cref="TimeoutException"/>. By
+    /// default, every exception is except a <see cref="HostException"/>, by which the function rejects the call.
     /// </summary>
     public Func<Exception, bool> ShouldRetry { get; init; } = static failure => failure is not HostException;
 
     /// <returns>Null if there are no attempts left.</returns>
     internal TimeSpan? DelayAfter(int failedAttempts)
     {
-        if (failedAttempts >= MaxAttempts) return null;
+        if (failedAttempts >= MaxAttempts)
+            return null;
         double longest = Math.Min(Math.Max(MaxDelay.TotalSeconds, InitialDelay.TotalSeconds), 1e9);
-        return InitialDelay == TimeSpan.Zero ? TimeSpan.Zero : TimeSpan.FromSeconds(Math.Min(InitialDelay.TotalSeconds * Math.Pow(BackoffFactor, failedAttempts - 1), longest));
+        return InitialDelay == TimeSpan.Zero
+            ? TimeSpan.Zero
+            : TimeSpan.FromSeconds(
+                Math.Min(InitialDelay.TotalSeconds * Math.Pow(BackoffFactor, failedAttempts - 1), longest)
+            );
     }
 }

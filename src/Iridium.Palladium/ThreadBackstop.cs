@@ -4,11 +4,13 @@ using Iridium.Vm.Execution;
 namespace Iridium.Palladium;
 
 /// <summary>
-/// A backstop that watches the CPU time and the allocations of the thread that runs a machine. Create one for each machine.
+/// A backstop that watches the CPU time and the allocations of the thread that runs a machine. Create one for each
+/// machine.
 /// </summary>
 /// <remarks>
-/// What is charged earns an allowance, at about ten times the highest real price. What is not covered by it is deducted from a
-/// margin, which later slices can refill but not exceed. Time spent in garbage collection or waiting for a core does not count.
+/// What is charged earns an allowance, at about ten times the highest real price. What is not covered by it is deducted
+/// from a margin, which later slices can refill but not exceed. Time spent in garbage collection or waiting for a core
+/// does not count.
 /// </remarks>
 public sealed class ThreadBackstop : IBackstop
 {
@@ -16,7 +18,9 @@ public sealed class ThreadBackstop : IBackstop
     private const long BytesPerFuel = 256;
     private const long BytesPerChargedByte = 8;
 
-    /// <summary>The thread's CPU clock needs a system call, so it is read at most once for each tick of the coarse wall clock.</summary>
+    /// <summary>
+    /// The thread's CPU clock needs a system call, so it is read at most once for each tick of the coarse wall clock.
+    /// </summary>
     [ThreadStatic]
     private static Sample _lastSample;
 
@@ -28,9 +32,13 @@ public sealed class ThreadBackstop : IBackstop
     private long _nanoseconds;
 
     // The parts of the margins that were used up before this slice, and including it.
-    private (long Nanoseconds, long Bytes) _carried, _overdrawn;
+    private (long Nanoseconds, long Bytes) _carried,
+        _overdrawn;
 
-    /// <summary>CPU time that may go uncharged. The default of 3 s leaves room for just-in-time compilation and for loading tables.</summary>
+    /// <summary>
+    /// CPU time that may go uncharged. The default of 3 s leaves room for just-in-time compilation and for loading
+    /// tables.
+    /// </summary>
     public TimeSpan TimeMargin { get; init; } = TimeSpan.FromSeconds(3);
 
     /// <summary>Bytes that may be allocated uncharged. The default is 192 MiB.</summary>
@@ -39,14 +47,22 @@ public sealed class ThreadBackstop : IBackstop
     /// <inheritdoc/>
     public long AllocatedBytes => _allocatedEarlier + _allocated;
 
-    /// <summary>The CPU time of the calling thread. Where the system does not provide it, it stays zero and only memory is watched.</summary>
+    /// <summary>
+    /// The CPU time of the calling thread. Where the system does not provide it, it stays zero and only memory is
+    /// watched.
+    /// </summary>
     internal static TimeSpan ThreadTime
     {
         get
         {
             if (OperatingSystem.IsWindows())
-                return GetThreadTimes(CurrentWindowsThread, out _, out _, out long kernel, out long user) == 0 ? default : new TimeSpan(kernel + user);
-            int clock = OperatingSystem.IsLinux() ? 3 : OperatingSystem.IsMacOS() ? 16 : -1;
+                return GetThreadTimes(CurrentWindowsThread, out _, out _, out long kernel, out long user) == 0
+                    ? default
+                    : new TimeSpan(kernel + user);
+            int clock =
+                OperatingSystem.IsLinux() ? 3
+                : OperatingSystem.IsMacOS() ? 16
+                : -1;
             return clock < 0 || ClockGetTime(clock, out TimeSpec time) != 0
                 ? default
                 : new TimeSpan(time.Seconds * TimeSpan.TicksPerSecond + time.Nanoseconds / TimeSpan.NanosecondsPerTick);
@@ -75,8 +91,10 @@ public sealed class ThreadBackstop : IBackstop
         _allocated = GC.GetAllocatedBytesForCurrentThread() - _allocatedAtStart;
         _overdrawn = (
             _carried.Nanoseconds + _nanoseconds - fuel * NanosecondsPerFuel,
-            _carried.Bytes + _allocated - fuel * BytesPerFuel - bytes * BytesPerChargedByte);
-        if (_overdrawn.Nanoseconds > TimeMargin.Ticks * TimeSpan.NanosecondsPerTick || _overdrawn.Bytes > MemoryMargin) Trip(fuel, bytes);
+            _carried.Bytes + _allocated - fuel * BytesPerFuel - bytes * BytesPerChargedByte
+        );
+        if (_overdrawn.Nanoseconds > TimeMargin.Ticks * TimeSpan.NanosecondsPerTick || _overdrawn.Bytes > MemoryMargin)
+            Trip(fuel, bytes);
     }
 
     private void Trip(long fuel, long bytes)
@@ -84,8 +102,11 @@ public sealed class ThreadBackstop : IBackstop
         string what = _overdrawn.Bytes > MemoryMargin ? "memory" : "CPU time";
         _overdrawn = default;
         throw new HostFailureException(
-            $"The program took far more {what} than it was charged for: its last slice took {_nanoseconds / 1_000_000} ms and allocated "
-            + $"{_allocated} bytes for {fuel} fuel and {bytes} charged bytes. This is a bug in Iridium's metering; please report it.");
+            $"The program took far more {what} than it was charged for: its last slice took "
+                + $"{_nanoseconds / 1_000_000} ms and allocated "
+                + $"{_allocated} bytes for {fuel} fuel and {bytes} charged bytes. "
+                + $"This is a bug in Iridium's metering; please report it."
+        );
     }
 
     private static Sample SampleAt(long tick) =>
@@ -94,7 +115,13 @@ public sealed class ThreadBackstop : IBackstop
     private const nint CurrentWindowsThread = -2;
 
     [DllImport("kernel32")]
-    private static extern int GetThreadTimes(nint thread, out long creation, out long exit, out long kernel, out long user);
+    private static extern int GetThreadTimes(
+        nint thread,
+        out long creation,
+        out long exit,
+        out long kernel,
+        out long user
+    );
 
     [DllImport("libc", EntryPoint = "clock_gettime")]
     private static extern int ClockGetTime(int clock, out TimeSpec time);

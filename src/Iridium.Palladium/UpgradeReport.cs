@@ -2,13 +2,19 @@ using System.Collections.Immutable;
 
 namespace Iridium.Palladium;
 
-/// <summary>What an upgrade did to one program. Names outside the main module are qualified, as in <c>pricing.RATE</c>.</summary>
+/// <summary>
+/// What an upgrade did to one program. Names outside the main module are qualified, as in <c>pricing.RATE</c>.
+/// </summary>
 public sealed record UpgradeReport
 {
-    /// <summary>The functions, classes and constants that differ, such as <c>total()</c> and <c>VAT 0.19 -&gt; 0.2</c>.</summary>
+    /// <summary>
+    /// The functions, classes and constants that differ, such as <c>total()</c> and <c>VAT 0.19 -&gt; 0.2</c>.
+    /// </summary>
     public ImmutableArray<string> Changed { get; init; } = [];
 
-    /// <summary>The new functions, classes and variables, such as <c>apply_coupon()</c> and <c>coupons = []</c>.</summary>
+    /// <summary>
+    /// The new functions, classes and variables, such as <c>apply_coupon()</c> and <c>coupons = []</c>.
+    /// </summary>
     public ImmutableArray<string> Added { get; init; } = [];
 
     /// <summary>The variables that are state, and kept their values.</summary>
@@ -20,15 +26,21 @@ public sealed record UpgradeReport
     /// <summary>The migrations that ran, in order.</summary>
     public ImmutableArray<string> Migrations { get; init; } = [];
 
-    /// <summary>The places where coroutines, generators or a script wait in code that the new version has changed or removed.</summary>
+    /// <summary>
+    /// The places where coroutines, generators or a script wait in code that the new version has changed or removed.
+    /// </summary>
     public ImmutableArray<WaitingCode> OldCode { get; init; } = [];
 
-    /// <summary>Outcomes that are legal but might not be what the author meant. Each is a sentence without a final period.</summary>
+    /// <summary>
+    /// Outcomes that are legal but might not be what the author meant. Each is a sentence without a final period.
+    /// </summary>
     public ImmutableArray<string> Warnings { get; init; } = [];
 }
 
 /// <summary>A suspended call that will finish on the code of an earlier version.</summary>
-/// <param name="Function">The function's qualified name, or <c>&lt;module&gt;</c> for a script's top-level code.</param>
+/// <param name="Function">
+/// The function's qualified name, or <c>&lt;module&gt;</c> for a script's top-level code.
+/// </param>
 /// <param name="File">The source file.</param>
 /// <param name="Line">The line where the call waits, in that version's source.</param>
 /// <param name="Version">The number of that version.</param>

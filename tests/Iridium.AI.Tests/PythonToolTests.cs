@@ -9,33 +9,43 @@ public sealed class PythonToolTests
     private readonly List<string> _calls = [];
     private readonly AIFunction[] _shop;
 
-    public PythonToolTests() => _shop =
-    [
-        AIFunctionFactory.Create(
-            async (string words, int most = 3) =>
-            {
-                await Task.Yield();
-                _calls.Add($"search {words} {most}");
-                return Enumerable.Range(1, most).Select(number => new { id = $"{words}-{number}", price = 10 * number });
-            },
-            "search-articles", "Finds articles."),
-        AIFunctionFactory.Create(
-            (string id, string[] options) =>
-            {
-                _calls.Add($"reserve {id} {string.Join('+', options)}");
-                return id.EndsWith('3') ? throw new InvalidOperationException("sold out") : $"reserved {id}";
-            },
-            "reserve"),
-    ];
+    public PythonToolTests() =>
+        _shop = [
+            AIFunctionFactory.Create(
+                async (string words, int most = 3) =>
+                {
+                    await Task.Yield();
+                    _calls.Add($"search {words} {most}");
+                    return Enumerable
+                        .Range(1, most)
+                        .Select(number => new { id = $"{words}-{number}", price = 10 * number });
+                },
+                "search-articles",
+                "Finds articles."
+            ),
+            AIFunctionFactory.Create(
+                (string id, string[] options) =>
+                {
+                    _calls.Add($"reserve {id} {string.Join('+', options)}");
+                    return id.EndsWith('3') ? throw new InvalidOperationException("sold out") : $"reserved {id}";
+                },
+                "reserve"
+            ),
+        ];
 
     [Fact]
     public async Task A_model_gets_the_output_of_its_script()
     {
         var model = new ScriptedModel(
-            "for article in search_articles('lamp', most=2):\n    if article.price > 10:\n        print(reserve(article.id, ['red']))",
-            "The second lamp is yours.");
+            "for article in search_articles('lamp', most=2):\n    if article.price > 10:\n"
+                + "        print(reserve(article.id, ['red']))",
+            "The second lamp is yours."
+        );
         IChatClient client = model.AsBuilder().UseFunctionInvocation().Build();
-        ChatResponse response = await client.GetResponseAsync("A lamp, please.", new ChatOptions { Tools = [new PythonTool(_shop)] });
+        ChatResponse response = await client.GetResponseAsync(
+            "A lamp, please.",
+            new ChatOptions { Tools = [new PythonTool(_shop)] }
+        );
         Assert.Equal("The second lamp is yours.", response.Text);
         Assert.Equal("reserved lamp-2\n", model.Results.Single());
         Assert.Equal(["search lamp 2", "reserve lamp-2 red"], _calls);
@@ -58,7 +68,8 @@ public sealed class PythonToolTests
     [InlineData("while True: pass", "exceeded the Fuel limit")]
     [InlineData("x = 5", "without output")]
     [InlineData("print('x' * 100000)", "characters left out")]
-    public async Task Failures_are_reported_in_a_form_that_a_model_can_act_on(string script, string expected) => Assert.Contains(expected, await Run(script));
+    public async Task Failures_are_reported_in_a_form_that_a_model_can_act_on(string script, string expected) =>
+        Assert.Contains(expected, await Run(script));
 
     [Theory]
     [InlineData("print(sum(await asyncio.gather(meet(1), meet(2))))")]
@@ -72,13 +83,20 @@ public sealed class PythonToolTests
         AIFunction meet = AIFunctionFactory.Create(
             async (int number) =>
             {
-                if (Interlocked.Increment(ref arrived) == 2) both.SetResult();
+                if (Interlocked.Increment(ref arrived) == 2)
+                    both.SetResult();
                 await both.Task;
                 return number;
             },
-            "meet");
+            "meet"
+        );
 
-        object? told = await new PythonTool([meet]).InvokeAsync(new AIFunctionArguments { ["script"] = $"import asyncio\nasync def main():\n    {statement}\nasyncio.run(main())" });
+        object? told = await new PythonTool([meet]).InvokeAsync(
+            new AIFunctionArguments
+            {
+                ["script"] = $"import asyncio\nasync def main():\n    {statement}\nasyncio.run(main())",
+            }
+        );
 
         Assert.Equal("3\n", $"{told}");
     }
@@ -92,7 +110,8 @@ public sealed class PythonToolTests
         Assert.Contains("def reserve(id: str, options: list[str]) -> Any", description);
     }
 
-    private async Task<string> Run(string script) => $"{await new PythonTool(_shop, new Limits { Fuel = 1_000_000 })
+    private async Task<string> Run(string script) =>
+        $"{await new PythonTool(_shop, new Limits { Fuel = 1_000_000 })
         .InvokeAsync(new AIFunctionArguments { ["script"] = script })}";
 
     /// <summary>Sends one script, and then its final message.</summary>
@@ -101,12 +120,22 @@ public sealed class PythonToolTests
         public List<string> Results { get; } = [];
 
         public Task<ChatResponse> GetResponseAsync(
-            IEnumerable<ChatMessage> messages, ChatOptions? options = null, CancellationToken cancellationToken = default)
+            IEnumerable<ChatMessage> messages,
+            ChatOptions? options = null,
+            CancellationToken cancellationToken = default
+        )
         {
-            FunctionResultContent? result = messages.SelectMany(message => message.Contents).OfType<FunctionResultContent>().LastOrDefault();
+            FunctionResultContent? result = messages
+                .SelectMany(message => message.Contents)
+                .OfType<FunctionResultContent>()
+                .LastOrDefault();
             if (result is null)
             {
-                var call = new FunctionCallContent("1", "python", new Dictionary<string, object?> { ["script"] = script });
+                var call = new FunctionCallContent(
+                    "1",
+                    "python",
+                    new Dictionary<string, object?> { ["script"] = script }
+                );
                 return Task.FromResult(new ChatResponse(new ChatMessage(ChatRole.Assistant, [call])));
             }
             Results.Add($"{result.Result}");
@@ -114,13 +143,13 @@ public sealed class PythonToolTests
         }
 
         public IAsyncEnumerable<ChatResponseUpdate> GetStreamingResponseAsync(
-            IEnumerable<ChatMessage> messages, ChatOptions? options = null, CancellationToken cancellationToken = default) =>
-            throw new NotSupportedException();
+            IEnumerable<ChatMessage> messages,
+            ChatOptions? options = null,
+            CancellationToken cancellationToken = default
+        ) => throw new NotSupportedException();
 
         public object? GetService(Type serviceType, object? serviceKey = null) => null;
 
-        public void Dispose()
-        {
-        }
+        public void Dispose() { }
     }
 }

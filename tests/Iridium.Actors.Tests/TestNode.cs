@@ -38,31 +38,48 @@ internal sealed class TestNode : IAsyncDisposable, ILoggerProvider, ILogger
     /// <param name="store">Null for none.</param>
     /// <param name="alias">Null for a node without remoting and clustering.</param>
     public static async Task<TestNode> StartAsync(
-        string? store, string? alias = null, Action<IridiumOptions>? configure = null, Action<IIridiumBuilder>? build = null, TimeProvider? time = null,
-        string hocon = "", Action<AkkaConfigurationBuilder>? extend = null)
+        string? store,
+        string? alias = null,
+        Action<IridiumOptions>? configure = null,
+        Action<IIridiumBuilder>? build = null,
+        TimeProvider? time = null,
+        string hocon = "",
+        Action<AkkaConfigurationBuilder>? extend = null
+    )
     {
         var node = new TestNode();
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.AddProvider(node);
-        if (time is not null) builder.Services.AddSingleton(time);
+        if (time is not null)
+            builder.Services.AddSingleton(time);
         IIridiumBuilder iridium = builder.Services.AddIridium(options =>
         {
-            (options.Node.Alias, options.Store.Location, options.Limits.CallTimeout) = (alias ?? "local", store ?? "", Patience);
+            (options.Node.Alias, options.Store.Location, options.Limits.CallTimeout) = (
+                alias ?? "local",
+                store ?? "",
+                Patience
+            );
             options.Node.ListTimeout = Patience;
             configure?.Invoke(options);
         });
         build?.Invoke(iridium);
         builder.Services.AddAkka("test", akka =>
         {
-            akka.AddHocon("""
-                akka.loglevel = OFF
-                akka.stdout-loglevel = OFF
-                akka.coordinated-shutdown.run-by-actor-system-terminate = off
-                akka.cluster.failure-detector.acceptable-heartbeat-pause = 3s
-                akka.cluster.split-brain-resolver.stable-after = 60s
-                """, HoconAddMode.Prepend).WithIridium();
-            if (hocon.Length > 0) akka.AddHocon(hocon, HoconAddMode.Prepend);
-            if (alias is not null) akka.WithRemoting("127.0.0.1", 0).WithClustering().WithFastFailover();
+            akka.AddHocon(
+                    """
+                    akka.loglevel = OFF
+                    akka.stdout-loglevel = OFF
+                    akka.coordinated-shutdown.run-by-actor-system-terminate = off
+                    akka.cluster.failure-detector.acceptable-heartbeat-pause = 3s
+                    akka.cluster.split-brain-resolver.stable-after = 60s
+                    """,
+                    HoconAddMode.Prepend
+                )
+                .WithIridium();
+            if (hocon.Length > 0)
+                akka.AddHocon(hocon, HoconAddMode.Prepend);
+            if (alias is not null)
+                akka.WithRemoting("127.0.0.1", 0).WithClustering().WithFastFailover();
             extend?.Invoke(akka);
         });
         node._host = builder.Build();
@@ -75,10 +92,19 @@ internal sealed class TestNode : IAsyncDisposable, ILoggerProvider, ILogger
     {
         await nodes[0].Cluster.StartClusterAsync();
         await Until(() => nodes[0].Services.Session.HasLease || !nodes[0].Services.Session.IsConfigured);
-        foreach (TestNode node in nodes.Skip(1).Where(node => !node.Services.Membership.View.IsMember)) await node.Cluster.JoinAsync("127.0.0.1", nodes[0].Port);
-        await Until(() => nodes.All(node => node.Services.Membership.View is { IsUp: true } view && node.Services.Routes.Entities is not null
-            && (node.Services.Session.HasLease || node.Services.Session.IsProblemLasting)
-            && nodes.All(other => view.Find(other.Services.Id)?.Profile.Revision == other.Services.Membership.View.Self.Profile.Revision)));
+        foreach (TestNode node in nodes.Skip(1).Where(node => !node.Services.Membership.View.IsMember))
+            await node.Cluster.JoinAsync("127.0.0.1", nodes[0].Port);
+        await Until(() =>
+            nodes.All(node =>
+                node.Services.Membership.View is { IsUp: true } view
+                && node.Services.Routes.Entities is not null
+                && (node.Services.Session.HasLease || node.Services.Session.IsProblemLasting)
+                && nodes.All(other =>
+                    view.Find(other.Services.Id)?.Profile.Revision
+                    == other.Services.Membership.View.Self.Profile.Revision
+                )
+            )
+        );
     }
 
     /// <summary>Waits for a condition that no event announces.</summary>
@@ -86,7 +112,8 @@ internal sealed class TestNode : IAsyncDisposable, ILoggerProvider, ILogger
     {
         using var patience = new CancellationTokenSource(Patience);
         using var poll = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
-        while (!await condition()) await poll.WaitForNextTickAsync(patience.Token);
+        while (!await condition())
+            await poll.WaitForNextTickAsync(patience.Token);
     }
 
     public static Task Until(Func<bool> condition) => Until(() => Task.FromResult(condition()));
@@ -102,23 +129,42 @@ internal sealed class TestNode : IAsyncDisposable, ILoggerProvider, ILogger
         where T : notnull => _host.Services.GetRequiredService<T>();
 
     /// <summary>Deploys a module, and returns its singleton.</summary>
-    public async Task<IProgramHandle> DeployAsync(string name, string source, bool isDurable = true, string tenant = ProgramId.DefaultTenant, params (string Name, string Source)[] modules)
+    public async Task<IProgramHandle> DeployAsync(
+        string name,
+        string source,
+        bool isDurable = true,
+        string tenant = ProgramId.DefaultTenant,
+        params (string Name, string Source)[] modules
+    )
     {
         IIridiumClient client = Client.ForTenant(tenant);
-        await client.DeployAsync(name, Compile(source, $"{name}.py", modules), new DeployOptions { IsDurable = isDurable });
+        await client.DeployAsync(
+            name,
+            Compile(source, $"{name}.py", modules),
+            new DeployOptions { IsDurable = isDurable }
+        );
         return client.GetProgram(name);
     }
 
-    public Task<IProgramHandle> SpawnAsync(string source, SpawnOptions? options = null, params (string Name, string Source)[] modules) =>
-        Client.SpawnAsync(ProgramImage.FromScript(Compile(source, "script.py", modules)), options);
+    public Task<IProgramHandle> SpawnAsync(
+        string source,
+        SpawnOptions? options = null,
+        params (string Name, string Source)[] modules
+    ) => Client.SpawnAsync(ProgramImage.FromScript(Compile(source, "script.py", modules)), options);
 
-    public Palladium.PythonScript Compile(string source, string file, params (string Name, string Source)[] modules) => Client.Compile(
-        source, file, name => modules.Where(module => module.Name == name).Select(module => new Palladium.PythonModule(module.Source, $"{name}.py")).FirstOrDefault());
+    public Palladium.PythonScript Compile(string source, string file, params (string Name, string Source)[] modules) =>
+        Client.Compile(source, file, name =>
+            modules
+                .Where(module => module.Name == name)
+                .Select(module => new Palladium.PythonModule(module.Source, $"{name}.py"))
+                .FirstOrDefault()
+        );
 
     /// <summary>Ends the node as a crash would, as far as its store can tell: nothing more is committed.</summary>
     public async Task CrashAsync()
     {
-        if (Get<Actors.Hosting.ConfiguredStore>().Store is { } store) await store.DisposeAsync();
+        if (Get<Actors.Hosting.ConfiguredStore>().Store is { } store)
+            await store.DisposeAsync();
         ((ExtendedActorSystem)System).Abort();
         await System.WhenTerminated.WaitAsync(Patience);
         // Disposing the host waits for the termination, which must not be the task that this continues on.
@@ -128,37 +174,51 @@ internal sealed class TestNode : IAsyncDisposable, ILoggerProvider, ILogger
 
     public async ValueTask DisposeAsync()
     {
-        if (!_isStopped) await _host.StopAsync().WaitAsync(Patience);
+        if (!_isStopped)
+            await _host.StopAsync().WaitAsync(Patience);
         _isStopped = true;
         _host.Dispose();
     }
 
-    ILogger ILoggerProvider.CreateLogger(string categoryName) => categoryName is "Iridium" or ProgramLog.Category ? this : Microsoft.Extensions.Logging.Abstractions.NullLogger.Instance;
+    ILogger ILoggerProvider.CreateLogger(string categoryName) =>
+        categoryName is "Iridium" or ProgramLog.Category
+            ? this
+            : Microsoft.Extensions.Logging.Abstractions.NullLogger.Instance;
 
     IDisposable? ILogger.BeginScope<TState>(TState state) => null;
 
     bool ILogger.IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Warning;
 
-    void ILogger.Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+    void ILogger.Log<TState>(
+        LogLevel logLevel,
+        EventId eventId,
+        TState state,
+        Exception? exception,
+        Func<TState, Exception?, string> formatter
+    )
     {
         Log.Enqueue($"{formatter(state, exception)}{(exception is null ? "" : $" {exception}")}");
     }
 
-    void IDisposable.Dispose()
-    {
-    }
+    void IDisposable.Dispose() { }
 }
 
 internal static class ProgramHandles
 {
-    public static Task<T> Call<T>(this IProgramHandle program, string function, params object?[] arguments) => program.CallAsync<T>(function, arguments);
+    public static Task<T> Call<T>(this IProgramHandle program, string function, params object?[] arguments) =>
+        program.CallAsync<T>(function, arguments);
 
-    public static Task Call(this IProgramHandle program, string function, params object?[] arguments) => program.CallAsync<object?>(function, arguments);
+    public static Task Call(this IProgramHandle program, string function, params object?[] arguments) =>
+        program.CallAsync<object?>(function, arguments);
 
     /// <summary>Returns all that a program prints until it ends.</summary>
     public static async Task<string> OutputAsync(this IProgramHandle program, bool follow = true)
     {
         using var patience = new CancellationTokenSource(TestNode.Patience);
-        return string.Concat((await program.ReadOutputAsync(0, follow, patience.Token).ToListAsync(patience.Token)).Select(chunk => chunk.Text));
+        return string.Concat(
+            (await program.ReadOutputAsync(0, follow, patience.Token).ToListAsync(patience.Token)).Select(chunk =>
+                chunk.Text
+            )
+        );
     }
 }

@@ -4,7 +4,10 @@ using Npgsql;
 
 namespace Iridium.Actors.Tests;
 
-/// <summary>An empty store for one test: a SQLite file, or a schema of its own on the server that <c>scripts/postgres</c> started.</summary>
+/// <summary>
+/// An empty store for one test: a SQLite file, or a schema of its own on the server that <c>scripts/postgres</c>
+/// started.
+/// </summary>
 internal sealed class TestStore : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("iridium-store-");
@@ -15,7 +18,9 @@ internal sealed class TestStore : IDisposable
         if (PostgreSql is null)
         {
             Location = Path.Combine(_folder.FullName, "programs.db");
-            _database = SqliteFactory.Instance.CreateDataSource(new SqliteConnectionStringBuilder { DataSource = Location, Pooling = false }.ToString());
+            _database = SqliteFactory.Instance.CreateDataSource(
+                new SqliteConnectionStringBuilder { DataSource = Location, Pooling = false }.ToString()
+            );
             return;
         }
         Location = $"{PostgreSql};Search Path={Schema};Application Name={Schema}";
@@ -71,28 +76,40 @@ internal sealed class TestStore : IDisposable
 
     /// <summary>Makes writes to the journal fail, until <see cref="MakeRoom"/>.</summary>
     /// <param name="instance">The program whose writes fail; null for all.</param>
-    public void Fill(long? instance = null) => Execute(IsPostgreSql
-        ? $"ALTER TABLE iridium_journal ADD CONSTRAINT disk_is_full CHECK (instance <> {instance?.ToString() ?? "instance"}) NOT VALID"
-        : $"""
-            CREATE TRIGGER disk_is_full BEFORE INSERT ON iridium_journal WHEN NEW.instance = {instance?.ToString() ?? "NEW.instance"}
-            BEGIN SELECT RAISE(ABORT, 'disk_is_full'); END
-            """);
+    public void Fill(long? instance = null) =>
+        Execute(
+            IsPostgreSql
+                ? $"ALTER TABLE iridium_journal ADD CONSTRAINT disk_is_full CHECK (instance <> "
+                    + $"{instance?.ToString() ?? "instance"}) NOT VALID"
+                : $"""
+                CREATE TRIGGER disk_is_full BEFORE INSERT ON iridium_journal WHEN NEW.instance = {instance?.ToString()
+                    ?? "NEW.instance"}
+                BEGIN SELECT RAISE(ABORT, 'disk_is_full'); END
+                """
+        );
 
     /// <summary>Stands in for the time that the lease of a crashed node takes to expire.</summary>
     public void ExpireLeases() => Execute("UPDATE iridium_node SET renewed_at = 0");
 
-    public void MakeRoom() => Execute(IsPostgreSql ? "ALTER TABLE iridium_journal DROP CONSTRAINT disk_is_full" : "DROP TRIGGER disk_is_full");
+    public void MakeRoom() =>
+        Execute(
+            IsPostgreSql ? "ALTER TABLE iridium_journal DROP CONSTRAINT disk_is_full" : "DROP TRIGGER disk_is_full"
+        );
 
     /// <summary>Ends the store's sessions on the PostgreSQL server.</summary>
-    public void Disconnect() => Execute("""
-        SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity
-        WHERE application_name = current_setting('application_name') AND pid <> pg_backend_pid()
-        """);
+    public void Disconnect() =>
+        Execute(
+            """
+            SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity
+            WHERE application_name = current_setting('application_name') AND pid <> pg_backend_pid()
+            """
+        );
 
     public void Dispose()
     {
         // The pools of nodes that were never disposed would use up the server's connections.
-        if (IsPostgreSql) Disconnect();
+        if (IsPostgreSql)
+            Disconnect();
         _database.Dispose();
 
         // A late query could create a file again while the folder is being deleted.

@@ -19,12 +19,15 @@ public sealed class SecuredApplication : TestApplication
     public override async Task InitializeAsync()
     {
         await base.InitializeAsync();
-        Admin = $"Authorization: Bearer {(await SendAsync("POST /tokens", """{"name": "root", "roles": ["admin"]}""")).Is(201)["secret"]}";
+        Admin =
+            $"Authorization: Bearer "
+            + $"{(await SendAsync("POST /tokens", """{"name": "root", "roles": ["admin"]}""")).Is(201)["secret"]}";
     }
 
     /// <returns>The header that presents the token.</returns>
     public async Task<string> CreateTokenAsync(IridiumRoles roles, string? tenant = null) =>
-        $"Authorization: Bearer {(await Application.Services.GetRequiredService<IIridiumTokens>().CreateAsync("test", roles, tenant)).Secret}";
+        $"Authorization: Bearer "
+        + $"{(await Application.Services.GetRequiredService<IIridiumTokens>().CreateAsync("test", roles, tenant)).Secret}";
 }
 
 public sealed class AccessTests(SecuredApplication app) : IClassFixture<SecuredApplication>
@@ -32,10 +35,18 @@ public sealed class AccessTests(SecuredApplication app) : IClassFixture<SecuredA
     private static string LineOf(ApiRoute route, string tenant = "default") =>
         $"{route.Method} {Regex.Replace(route.Pattern.Replace("{tenant}", tenant), @"\{\w+\}", "nobody")}";
 
-    private static async Task AssertRejectedAndAuditedAsync(TestApplication target, int status, string line, params string[] headers)
+    private static async Task AssertRejectedAndAuditedAsync(
+        TestApplication target,
+        int status,
+        string line,
+        params string[] headers
+    )
     {
         (await target.SendAsync(line, null, headers)).Is(status);
-        Assert.Contains($"{line.Replace(" ", " /iridium")} -> {status}", target.Audit.Last(entry => entry.StartsWith("Rejected", StringComparison.Ordinal)));
+        Assert.Contains(
+            $"{line.Replace(" ", " /iridium")} -> {status}",
+            target.Audit.Last(entry => entry.StartsWith("Rejected", StringComparison.Ordinal))
+        );
     }
 
     [Fact]
@@ -57,26 +68,43 @@ public sealed class AccessTests(SecuredApplication app) : IClassFixture<SecuredA
         foreach (ApiRoute route in app.Routes)
         {
             await AssertRejectedAndAuditedAsync(app, 403, LineOf(route, "acme"), bound, "Iridium-Tenant: default");
-            if (route.Pattern.Contains("{tenant}")) await AssertRejectedAndAuditedAsync(app, 403, LineOf(route), bound, "Iridium-Tenant: acme");
+            if (route.Pattern.Contains("{tenant}"))
+                await AssertRejectedAndAuditedAsync(app, 403, LineOf(route), bound, "Iridium-Tenant: acme");
             // The restricted routes are listed again here, so that a row of the table that omits its restriction fails.
-            bool affectsOthers = route.Pattern.Split('/')[1] is "cluster" or "tokens" || route.Pattern.EndsWith("/move", StringComparison.Ordinal)
+            bool affectsOthers =
+                route.Pattern.Split('/')[1] is "cluster" or "tokens"
+                || route.Pattern.EndsWith("/move", StringComparison.Ordinal)
                 || (route.Pattern.StartsWith("/tenants", StringComparison.Ordinal) && route.Method != "GET");
-            if (affectsOthers) await AssertRejectedAndAuditedAsync(app, 403, LineOf(route, "acme"), bound);
+            if (affectsOthers)
+                await AssertRejectedAndAuditedAsync(app, 403, LineOf(route, "acme"), bound);
         }
     }
 
     [Theory]
-    [InlineData(IridiumRoles.Call, "call callSingleton send sendSingleton getResult cancel writeInput writeInputSingleton describeDeployment getDeploymentOpenApi getOpenApi")]
-    [InlineData(IridiumRoles.Deploy, "deploy planDeployment planRollback rollback promote upgrade listVersions getRollout listDeployments describeDeployment getDeploymentOpenApi getStubs getOpenApi")]
+    [InlineData(
+        IridiumRoles.Call,
+        "call callSingleton send sendSingleton getResult cancel writeInput writeInputSingleton "
+            + "describeDeployment getDeploymentOpenApi getOpenApi"
+    )]
+    [InlineData(
+        IridiumRoles.Deploy,
+        "deploy planDeployment planRollback rollback promote upgrade listVersions getRollout listDeployments "
+            + "describeDeployment getDeploymentOpenApi getStubs getOpenApi"
+    )]
     [InlineData(IridiumRoles.Read, null)]
     public async Task Every_route_rejects_and_audits_too_weak_a_role(IridiumRoles role, string? allowed)
     {
         string token = await app.CreateTokenAsync(role);
         foreach (ApiRoute route in app.Routes)
         {
-            bool isAllowed = allowed?.Split(' ').Contains(route.Name) ?? route is { Method: "GET", Name: not ("getResult" or "listTokens") } or { Name: "query" or "querySingleton" };
-            if (isAllowed) Assert.DoesNotContain((await app.SendAsync(LineOf(route), null, token)).Status, new[] { 401, 403 });
-            else await AssertRejectedAndAuditedAsync(app, 403, LineOf(route), token);
+            bool isAllowed = allowed?.Split(' ').Contains(route.Name)
+                ?? route
+                    is { Method: "GET", Name: not ("getResult" or "listTokens") }
+                        or { Name: "query" or "querySingleton" };
+            if (isAllowed)
+                Assert.DoesNotContain((await app.SendAsync(LineOf(route), null, token)).Status, new[] { 401, 403 });
+            else
+                await AssertRejectedAndAuditedAsync(app, 403, LineOf(route), token);
         }
     }
 
@@ -97,7 +125,12 @@ public sealed class AccessTests(SecuredApplication app) : IClassFixture<SecuredA
         string token = await app.CreateTokenAsync(IridiumRoles.Read | IridiumRoles.Call);
         foreach (ApiRoute route in app.Routes)
         {
-            Reply reply = await app.SendAsync(LineOf(route).Replace("nobody", "%3Cscript%3E"), null, token, "Accept: text/html");
+            Reply reply = await app.SendAsync(
+                LineOf(route).Replace("nobody", "%3Cscript%3E"),
+                null,
+                token,
+                "Accept: text/html"
+            );
             Assert.Contains(reply.MediaType, new[] { "application/json", "application/problem+json" });
             Assert.Equal("nosniff", reply.Headers.GetValues("X-Content-Type-Options").Single());
             Assert.StartsWith("default-src 'none'", reply.Headers.GetValues("Content-Security-Policy").Single());
@@ -107,23 +140,54 @@ public sealed class AccessTests(SecuredApplication app) : IClassFixture<SecuredA
     [Fact]
     public async Task A_bound_token_sees_only_its_tenant_and_call_alone_sees_no_traceback()
     {
-        string owner = await app.CreateTokenAsync(IridiumRoles.Deploy | IridiumRoles.Read, "globex"), caller = await app.CreateTokenAsync(IridiumRoles.Call, "globex");
-        (await app.SendAsync("PUT /deployments/vault", """{"source": "pin = 4711\ndef f(): return pin / 0"}""", owner)).Is(201);
+        string owner = await app.CreateTokenAsync(IridiumRoles.Deploy | IridiumRoles.Read, "globex"),
+            caller = await app.CreateTokenAsync(IridiumRoles.Call, "globex");
+        (
+            await app.SendAsync(
+                "PUT /deployments/vault",
+                """{"source": "pin = 4711\ndef f(): return pin / 0"}""",
+                owner
+            )
+        ).Is(201);
 
         Assert.DoesNotContain("4711", (await app.SendAsync("POST /call/vault/f", null, caller)).Is(422).Text);
         (await app.SendAsync("POST /call/cart/echo", null, caller)).Is(404);
         Assert.DoesNotContain("cart", (await app.SendAsync("GET /deployments", null, owner)).Is(200).Text);
-        Assert.Equal("globex", Assert.Single((await app.SendAsync("GET /tenants", null, owner)).Is(200).Json.GetProperty("items").EnumerateArray()).GetProperty("name").GetString());
-        Assert.Contains(app.Audit, entry => Regex.IsMatch(entry, @"^token \w+ \(test\) from 127.0.0.1, tenant globex: PUT /iridium/deployments/vault -> 201 version 1$"));
+        Assert.Equal(
+            "globex",
+            Assert
+                .Single(
+                    (await app.SendAsync("GET /tenants", null, owner))
+                        .Is(200)
+                        .Json.GetProperty("items")
+                        .EnumerateArray()
+                )
+                .GetProperty("name")
+                .GetString()
+        );
+        Assert.Contains(app.Audit, entry =>
+            Regex.IsMatch(
+                entry,
+                @"^token \w+ \(test\) from 127.0.0.1, tenant globex: PUT /iridium/deployments/vault -> 201 version 1$"
+            )
+        );
     }
 
     [Fact]
     public async Task A_revoked_token_is_rejected_at_once()
     {
-        Reply created = (await app.SendAsync("POST /tokens", """{"name": "ci", "roles": ["read"], "expiresIn": "90d"}""", app.Admin)).Is(201);
+        Reply created = (
+            await app.SendAsync("POST /tokens", """{"name": "ci", "roles": ["read"], "expiresIn": "90d"}""", app.Admin)
+        ).Is(201);
         string token = $"Authorization: Bearer {created["secret"]}";
         (await app.SendAsync("GET /deployments", null, token)).Is(200);
-        (await app.SendAsync($"DELETE /tokens/{created.Json.GetProperty("token").GetProperty("id")}", null, app.Admin)).Is(204);
+        (
+            await app.SendAsync(
+                $"DELETE /tokens/{created.Json.GetProperty("token").GetProperty("id")}",
+                null,
+                app.Admin
+            )
+        ).Is(204);
         (await app.SendAsync("GET /deployments", null, token)).Is(401);
         Assert.DoesNotContain(created["secret"], (await app.SendAsync("GET /tokens", null, app.Admin)).Is(200).Text);
     }
@@ -146,56 +210,116 @@ public sealed class AccessTests(SecuredApplication app) : IClassFixture<SecuredA
 
     [Fact]
     public Task Without_configuration_every_route_serves_only_loopback() =>
-        new TestApplication { Services = services => services.AddAuthentication().AddIridiumTokens() }.RunAsync(async open =>
-        {
-            foreach (ApiRoute route in open.Routes)
+        new TestApplication { Services = services => services.AddAuthentication().AddIridiumTokens() }.RunAsync(
+            async open =>
             {
-                foreach (string header in new[] { "Host: rebound.example", "X-Forwarded-For: 127.0.0.1", "Forwarded: for=10.0.0.1", "Origin: null" })
-                    await AssertRejectedAndAuditedAsync(open, 403, LineOf(route), header);
+                foreach (ApiRoute route in open.Routes)
+                {
+                    foreach (
+                        string header in new[]
+                        {
+                            "Host: rebound.example",
+                            "X-Forwarded-For: 127.0.0.1",
+                            "Forwarded: for=10.0.0.1",
+                            "Origin: null",
+                        }
+                    )
+                        await AssertRejectedAndAuditedAsync(open, 403, LineOf(route), header);
+                }
+                Assert.Contains(
+                    "--role admin",
+                    (await open.SendAsync("POST /tokens", """{"name": "app", "roles": ["call"]}""")).Is(409)["detail"]
+                );
+                (await open.SendAsync("GET /deployments", null, "Host: localhost")).Is(200);
             }
-            Assert.Contains("--role admin", (await open.SendAsync("POST /tokens", """{"name": "app", "roles": ["call"]}""")).Is(409)["detail"]);
-            (await open.SendAsync("GET /deployments", null, "Host: localhost")).Is(200);
-        });
+        );
 
     [Theory]
     [InlineData("10.1.2.3", false)]
     [InlineData("::ffff:10.1.2.3", false)]
     [InlineData("::ffff:127.0.0.1", true)]
     [InlineData("::1", true)]
-    public void Only_a_loopback_peer_counts_as_loopback(string address, bool isLoopback) => Assert.Equal(isLoopback, RequestOrigin.WhyNotLoopback(
-        new DefaultHttpContext { Connection = { RemoteIpAddress = IPAddress.Parse(address) }, Request = { Host = new HostString("[::1]:9110") } }) is null);
+    public void Only_a_loopback_peer_counts_as_loopback(string address, bool isLoopback) =>
+        Assert.Equal(
+            isLoopback,
+            RequestOrigin.WhyNotLoopback(
+                new DefaultHttpContext
+                {
+                    Connection = { RemoteIpAddress = IPAddress.Parse(address) },
+                    Request = { Host = new HostString("[::1]:9110") },
+                }
+            )
+                is null
+        );
 
     [Fact]
     public Task The_hosts_own_users_get_roles_from_claims_and_policies()
     {
         var key = new SymmetricSecurityKey(System.Security.Cryptography.RandomNumberGenerator.GetBytes(32));
         DateTime expiry = DateTime.UtcNow.AddHours(1);
-        string Jwt(params (string Type, string Value)[] claims) => "Authorization: Bearer " + new JsonWebTokenHandler().CreateToken(new SecurityTokenDescriptor
-        {
-            NotBefore = expiry.AddHours(-2), Expires = expiry,
-            Issuer = "login", Audience = "shop", Subject = new ClaimsIdentity(claims.Select(claim => new Claim(claim.Type, claim.Value))),
-            SigningCredentials = new SigningCredentials(key, SecurityAlgorithms.HmacSha256),
-        });
+        string Jwt(params (string Type, string Value)[] claims) =>
+            "Authorization: Bearer "
+            + new JsonWebTokenHandler().CreateToken(
+                new SecurityTokenDescriptor
+                {
+                    NotBefore = expiry.AddHours(-2),
+                    Expires = expiry,
+                    Issuer = "login",
+                    Audience = "shop",
+                    Subject = new ClaimsIdentity(claims.Select(claim => new Claim(claim.Type, claim.Value))),
+                    SigningCredentials = new SigningCredentials(key, SecurityAlgorithms.HmacSha256),
+                }
+            );
 
         return new TestApplication
         {
-            Services = services => services
-                .AddAuthorization(options => options.AddPolicy(IridiumAuthorization.AdminPolicy, policy => policy.RequireClaim("team", "operations")))
-                .AddAuthentication().AddJwtBearer(options => options.TokenValidationParameters = new() { ValidIssuer = "login", ValidAudience = "shop", IssuerSigningKey = key }),
+            Services = services =>
+                services
+                    .AddAuthorization(options =>
+                        options.AddPolicy(IridiumAuthorization.AdminPolicy, policy =>
+                            policy.RequireClaim("team", "operations")
+                        )
+                    )
+                    .AddAuthentication()
+                    .AddJwtBearer(options =>
+                        options.TokenValidationParameters = new()
+                        {
+                            ValidIssuer = "login",
+                            ValidAudience = "shop",
+                            IssuerSigningKey = key,
+                        }
+                    ),
             Conventions = api => api.RequireAuthorization(),
         }.RunAsync(async shop =>
         {
             Assert.Equal(401, (await shop.SendAsync("GET /deployments")).Status);
-            Assert.Contains("no role", (await shop.SendAsync("GET /deployments", null, Jwt(("sub", "customer")))).Is(403)["detail"]);
+            Assert.Contains(
+                "no role",
+                (await shop.SendAsync("GET /deployments", null, Jwt(("sub", "customer")))).Is(403)["detail"]
+            );
             (await shop.SendAsync("POST /call/cart/echo", null, Jwt((IridiumAuthorization.RoleClaim, "call")))).Is(200);
-            (await shop.SendAsync("POST /call/cart/echo", null, Jwt((IridiumAuthorization.RoleClaim, "call"), (IridiumAuthorization.TenantClaim, "acme")), "Iridium-Tenant: default")).Is(403);
-            (await shop.SendAsync("DELETE /programs/cart", null, Jwt((IridiumAuthorization.RoleClaim, "admin")))).Is(403);
+            (
+                await shop.SendAsync(
+                    "POST /call/cart/echo",
+                    null,
+                    Jwt((IridiumAuthorization.RoleClaim, "call"), (IridiumAuthorization.TenantClaim, "acme")),
+                    "Iridium-Tenant: default"
+                )
+            ).Is(403);
+            (await shop.SendAsync("DELETE /programs/cart", null, Jwt((IridiumAuthorization.RoleClaim, "admin")))).Is(
+                403
+            );
             (await shop.SendAsync("DELETE /programs/cart", null, Jwt(("team", "operations")))).Is(204);
 
-            // Within the tolerance for clocks, an expired token still opens a stream, and so shows what happens when one expires later.
+            // Within the tolerance for clocks, an expired token still opens a stream, and so shows what happens when
+            // one expires later.
             await shop.Client.GetProgram("cart", "watched").CallAsync<int>("add", ["tea"]);
             expiry = DateTime.UtcNow.AddMinutes(-1);
-            Reply stream = await shop.SendAsync("GET /programs/cart/watched/-/output?follow=true", null, Jwt((IridiumAuthorization.RoleClaim, "read")));
+            Reply stream = await shop.SendAsync(
+                "GET /programs/cart/watched/-/output?follow=true",
+                null,
+                Jwt((IridiumAuthorization.RoleClaim, "read"))
+            );
             Assert.Contains("event: problem", stream.Is(200).Text);
         });
     }

@@ -26,9 +26,14 @@ public sealed class ActorTreeTests : IAsyncLifetime
 
     public Task DisposeAsync() => _system.Terminate().WaitAsync(Timeout);
 
-    private string Tree(string start, int depth) => string.Join('\n', ActorTree
-        .List(((ExtendedActorSystem)_system).Provider.RootGuardian, start, depth)?.Actors
-        .Select(actor => new string(' ', 2 * actor.Depth) + actor.Path.Split('/')[^1]) ?? []);
+    private string Tree(string start, int depth) =>
+        string.Join(
+            '\n',
+            ActorTree
+                .List(((ExtendedActorSystem)_system).Provider.RootGuardian, start, depth)
+                ?.Actors.Select(actor => new string(' ', 2 * actor.Depth) + actor.Path.Split('/')[^1])
+                ?? []
+        );
 
     [Fact]
     public void Children_stand_below_their_parents_in_the_order_of_their_names()

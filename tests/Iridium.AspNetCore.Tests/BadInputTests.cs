@@ -26,9 +26,19 @@ public sealed class BadInputTests(TestApplication app) : IClassFixture<TestAppli
     [InlineData("GET /calls/17", null, 400, "not a call id")]
     [InlineData("GET /programs?status=3", null, 400, "one of running")]
     [InlineData("GET /programs?limit=0", null, 400, "from 1 to 1000")]
-    [InlineData("PUT /tenants/x/limits", """{"maxProgram": 1}""", 400, "at $.maxProgram. Its properties are maxPrograms")]
+    [InlineData(
+        "PUT /tenants/x/limits",
+        """{"maxProgram": 1}""",
+        400,
+        "at $.maxProgram. Its properties are maxPrograms"
+    )]
     [InlineData("PUT /deployments/x", "{}", 400, "source (required)")]
-    [InlineData("PUT /deployments/x", """{"source": "import pay", "modules": {"pay.pyi": "def take(): ..."}}""", 400, "must end in .py")]
+    [InlineData(
+        "PUT /deployments/x",
+        """{"source": "import pay", "modules": {"pay.pyi": "def take(): ..."}}""",
+        400,
+        "must end in .py"
+    )]
     [InlineData("POST /tokens", """{"name": "a", "roles": ["admin"]}""", 409, "AddIridiumTokens")]
     public async Task The_message_says_what_to_change(string line, string? body, int status, string message) =>
         Assert.Contains(message, (await app.SendAsync(line, body)).Is(status)["detail"]);
@@ -38,10 +48,17 @@ public sealed class BadInputTests(TestApplication app) : IClassFixture<TestAppli
     {
         static string Nested(int depth) => new string('[', depth) + new string(']', depth);
         Assert.Equal(Nested(47), (await app.SendAsync("POST /call/cart/x/echo", Nested(48))).Is(200).Text);
-        Assert.Contains("depth of 48", (await app.SendAsync("POST /call/cart/x/echo", Nested(100_000))).Is(400)["detail"]);
-        Assert.Contains("digits", (await app.SendAsync("POST /call/cart/x/echo", $"[{new string('9', 5000)}]")).Is(400)["detail"]);
+        Assert.Contains(
+            "depth of 48",
+            (await app.SendAsync("POST /call/cart/x/echo", Nested(100_000))).Is(400)["detail"]
+        );
+        Assert.Contains(
+            "digits",
+            (await app.SendAsync("POST /call/cart/x/echo", $"[{new string('9', 5000)}]")).Is(400)["detail"]
+        );
 
-        using HttpRequestMessage latin1 = app.Request("POST /call/cart/x/echo"), form = app.Request("POST /call/cart/x/echo");
+        using HttpRequestMessage latin1 = app.Request("POST /call/cart/x/echo"),
+            form = app.Request("POST /call/cart/x/echo");
         latin1.Content = new ByteArrayContent(Encoding.Latin1.GetBytes("[\"é\"]"));
         form.Content = new StringContent("[1]");
         Assert.Contains("UTF-8", (await app.SendAsync(latin1)).Is(400)["detail"]);
@@ -54,23 +71,40 @@ public sealed class BadInputTests(TestApplication app) : IClassFixture<TestAppli
         string[] segments = ["nobody", "%0A", "%FF%25", new string('x', 300), "test"];
         string?[] bodies =
         [
-            null, "null", "[", "[null]", """{"\ud800": 1}""", """{"node": "", "address": ""}""", """{"node": "\u0000"}""", """{"address": "h:99999"}""",
-            """{"line": "\ud800"}""", """{"source": "\u0000", "modules": {"a.py": null}}""", """{"source": "", "arguments": [null]}""",
-            """{"name": "", "roles": [null]}""", """{"maxPrograms": -1}""", """{"maxCallsPerSecond": 1e40}""",
+            null,
+            "null",
+            "[",
+            "[null]",
+            """{"\ud800": 1}""",
+            """{"node": "", "address": ""}""",
+            """{"node": "\u0000"}""",
+            """{"address": "h:99999"}""",
+            """{"line": "\ud800"}""",
+            """{"source": "\u0000", "modules": {"a.py": null}}""",
+            """{"source": "", "arguments": [null]}""",
+            """{"name": "", "roles": [null]}""",
+            """{"maxPrograms": -1}""",
+            """{"maxCallsPerSecond": 1e40}""",
         ];
         foreach (ApiRoute route in app.Routes)
         {
             string LineWith(string segment) => $"{route.Method} {Regex.Replace(route.Pattern, @"\{\w+\}", segment)}";
             List<Reply> replies = [];
-            foreach (string segment in segments) replies.Add(await app.SendAsync(LineWith(segment)));
-            foreach (string? body in route.Handler.Body is null ? [] : bodies) replies.Add(await app.SendAsync(LineWith("nobody"), body));
+            foreach (string segment in segments)
+                replies.Add(await app.SendAsync(LineWith(segment)));
+            foreach (string? body in route.Handler.Body is null ? [] : bodies)
+                replies.Add(await app.SendAsync(LineWith("nobody"), body));
             foreach (ApiParameter parameter in route.Parameters)
             {
                 foreach (string value in new[] { "", "0", "%00", "NaN", "99999999999999999999", new string('x', 300) })
                 {
-                    replies.Add(await (parameter.IsHeader
-                        ? app.SendAsync(LineWith("nobody"), null, $"{parameter.Name}: {value}")
-                        : app.SendAsync($"{LineWith("nobody")}?{parameter.Name}={value}")));
+                    replies.Add(
+                        await (
+                            parameter.IsHeader
+                                ? app.SendAsync(LineWith("nobody"), null, $"{parameter.Name}: {value}")
+                                : app.SendAsync($"{LineWith("nobody")}?{parameter.Name}={value}")
+                        )
+                    );
                 }
             }
             replies.Add(await app.SendAsync(LineWith("nobody"), null, "Iridium-Tenant: a b"));
@@ -79,37 +113,61 @@ public sealed class BadInputTests(TestApplication app) : IClassFixture<TestAppli
     }
 
     [Fact]
-    public Task Bodies_and_requests_in_flight_are_bounded() => new TestApplication
-    {
-        Services = services => services.Configure<IridiumApiOptions>(options =>
-            (options.MaxBodyBytes, options.MaxJsonValues, options.MaxBufferedBytes, options.MaxConcurrentRequestsPerCaller) = (100_000, 1000, 500_000, 2)),
-    }.RunAsync(async small =>
-    {
-        string large = $"[\"{new string('x', 60_000)}\"]";
-        (await small.SendAsync("POST /call/cart/echo", large + new string(' ', 50_000), "Expect: 100-continue")).Is(413);
-        (await small.SendAsync("POST /call/cart/echo", large + new string(' ', 50_000), "Transfer-Encoding: chunked")).Is(413);
-        (await small.SendAsync("POST /call/cart/echo", $"[[{string.Join(',', Enumerable.Repeat(0, 1000))}]]")).Is(413);
+    public Task Bodies_and_requests_in_flight_are_bounded() =>
+        new TestApplication
+        {
+            Services = services =>
+                services.Configure<IridiumApiOptions>(options =>
+                    (
+                        options.MaxBodyBytes,
+                        options.MaxJsonValues,
+                        options.MaxBufferedBytes,
+                        options.MaxConcurrentRequestsPerCaller
+                    ) = (100_000, 1000, 500_000, 2)
+                ),
+        }.RunAsync(async small =>
+        {
+            string large = $"[\"{new string('x', 60_000)}\"]";
+            (await small.SendAsync("POST /call/cart/echo", large + new string(' ', 50_000), "Expect: 100-continue")).Is(
+                413
+            );
+            (
+                await small.SendAsync(
+                    "POST /call/cart/echo",
+                    large + new string(' ', 50_000),
+                    "Transfer-Encoding: chunked"
+                )
+            ).Is(413);
+            (await small.SendAsync("POST /call/cart/echo", $"[[{string.Join(',', Enumerable.Repeat(0, 1000))}]]")).Is(
+                413
+            );
 
-        Task<Reply> first = small.SendAsync("POST /call/cart/1/wait", "[\"first\"]" + new string(' ', 60_000));
-        await small.Gate("first").Entered.Task.WaitAsync(TestApplication.Patience);
-        Assert.Contains("MaxBufferedBytes", (await small.SendAsync("POST /call/cart/echo", large)).Is(429)["detail"]);
+            Task<Reply> first = small.SendAsync("POST /call/cart/1/wait", "[\"first\"]" + new string(' ', 60_000));
+            await small.Gate("first").Entered.Task.WaitAsync(TestApplication.Patience);
+            Assert.Contains(
+                "MaxBufferedBytes",
+                (await small.SendAsync("POST /call/cart/echo", large)).Is(429)["detail"]
+            );
 
-        Task<Reply> second = small.SendAsync("POST /call/cart/2/wait", "[\"second\"]");
-        await small.Gate("second").Entered.Task.WaitAsync(TestApplication.Patience);
-        Assert.NotNull((await small.SendAsync("GET /deployments")).Is(429).Headers.RetryAfter);
+            Task<Reply> second = small.SendAsync("POST /call/cart/2/wait", "[\"second\"]");
+            await small.Gate("second").Entered.Task.WaitAsync(TestApplication.Patience);
+            Assert.NotNull((await small.SendAsync("GET /deployments")).Is(429).Headers.RetryAfter);
 
-        small.Gate("first").Opened.SetResult("");
-        small.Gate("second").Opened.SetResult("");
-        Assert.All(await Task.WhenAll(first, second), reply => reply.Is(200));
-        (await small.SendAsync("POST /call/cart/echo", large)).Is(200);
-    });
+            small.Gate("first").Opened.SetResult("");
+            small.Gate("second").Opened.SetResult("");
+            Assert.All(await Task.WhenAll(first, second), reply => reply.Is(200));
+            (await small.SendAsync("POST /call/cart/echo", large)).Is(200);
+        });
 
     [Fact]
     public void One_caller_cannot_take_the_whole_memory_budget_and_its_admitted_requests_can_grow()
     {
         const long Megabyte = 1 << 20;
         var budget = new MemoryBudget(100 * Megabyte);
-        MemoryBudget.Reservation[] flood = [.. Enumerable.Range(0, 20).Select(_ => budget.For("noisy")).Where(one => one.TryResize(10 * Megabyte))];
+        MemoryBudget.Reservation[] flood =
+        [
+            .. Enumerable.Range(0, 20).Select(_ => budget.For("noisy")).Where(one => one.TryResize(10 * Megabyte)),
+        ];
 
         Assert.Equal(5, flood.Length);
         Assert.True(flood[0].TryResize(30 * Megabyte));
@@ -126,12 +184,26 @@ public sealed class BadInputTests(TestApplication app) : IClassFixture<TestAppli
         var secured = new SecuredApplication();
         await secured.RunAsync(async _ =>
         {
-            string noisy = await secured.CreateTokenAsync(IridiumRoles.Deploy, "noisy"), quiet = await secured.CreateTokenAsync(IridiumRoles.Deploy, "quiet");
-            TcpClient[] stalled = [.. Enumerable.Range(0, 205).Select(_ => new TcpClient("127.0.0.1", new Uri(secured.Api).Port))];
+            string noisy = await secured.CreateTokenAsync(IridiumRoles.Deploy, "noisy"),
+                quiet = await secured.CreateTokenAsync(IridiumRoles.Deploy, "quiet");
+            TcpClient[] stalled =
+            [
+                .. Enumerable.Range(0, 205).Select(_ => new TcpClient("127.0.0.1", new Uri(secured.Api).Port)),
+            ];
             foreach (TcpClient client in stalled)
-                await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes($"PUT /iridium/deployments/x HTTP/1.1\r\nHost: localhost\r\n{noisy}\r\nContent-Length: 10\r\n\r\n{{"));
+                await client
+                    .GetStream()
+                    .WriteAsync(
+                        Encoding.ASCII.GetBytes(
+                            $"PUT /iridium/deployments/x HTTP/1.1\r\nHost: localhost\r\n{noisy}\r\n"
+                                + $"Content-Length: 10\r\n\r\n{{"
+                        )
+                    );
 
-            Task<string?> first = await Task.WhenAny(stalled.Select(client => new StreamReader(client.GetStream()).ReadLineAsync())).WaitAsync(TestApplication.Patience);
+            Task<string?> first = await Task.WhenAny(
+                    stalled.Select(client => new StreamReader(client.GetStream()).ReadLineAsync())
+                )
+                .WaitAsync(TestApplication.Patience);
             Assert.StartsWith("HTTP/1.1 429", await first);
             (await secured.SendAsync("PUT /deployments/x", """{"source": "x = 1"}""", quiet)).Is(201);
             Array.ForEach(stalled, client => client.Dispose());
@@ -139,13 +211,27 @@ public sealed class BadInputTests(TestApplication app) : IClassFixture<TestAppli
     }
 
     [Fact]
-    public Task A_body_that_never_arrives_gets_408() => new TestApplication
-    {
-        Services = services => services.Configure<IridiumApiOptions>(options => options.RequestTimeout = TimeSpan.FromMilliseconds(100)),
-    }.RunAsync(async impatient =>
-    {
-        using var client = new TcpClient("127.0.0.1", new Uri(impatient.Api).Port);
-        await client.GetStream().WriteAsync("POST /iridium/call/cart/echo HTTP/1.1\r\nHost: localhost\r\nContent-Length: 10\r\n\r\n["u8.ToArray());
-        Assert.StartsWith("HTTP/1.1 408", await new StreamReader(client.GetStream()).ReadLineAsync(CancellationToken.None).AsTask().WaitAsync(TestApplication.Patience));
-    });
+    public Task A_body_that_never_arrives_gets_408() =>
+        new TestApplication
+        {
+            Services = services =>
+                services.Configure<IridiumApiOptions>(options =>
+                    options.RequestTimeout = TimeSpan.FromMilliseconds(100)
+                ),
+        }.RunAsync(async impatient =>
+        {
+            using var client = new TcpClient("127.0.0.1", new Uri(impatient.Api).Port);
+            await client
+                .GetStream()
+                .WriteAsync(
+                    "POST /iridium/call/cart/echo HTTP/1.1\r\nHost: localhost\r\nContent-Length: 10\r\n\r\n["u8.ToArray()
+                );
+            Assert.StartsWith(
+                "HTTP/1.1 408",
+                await new StreamReader(client.GetStream())
+                    .ReadLineAsync(CancellationToken.None)
+                    .AsTask()
+                    .WaitAsync(TestApplication.Patience)
+            );
+        });
 }

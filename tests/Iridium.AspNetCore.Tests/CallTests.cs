@@ -5,7 +5,10 @@ public sealed class CallTests(TestApplication app) : IClassFixture<TestApplicati
     [Fact]
     public async Task Arguments_are_named_positional_or_absent()
     {
-        Assert.Equal("2", (await app.SendAsync("POST /call/cart/ada/add", """{"item": "tea", "count": 2}""")).Is(200).Text);
+        Assert.Equal(
+            "2",
+            (await app.SendAsync("POST /call/cart/ada/add", """{"item": "tea", "count": 2}""")).Is(200).Text
+        );
         Assert.Equal("3", (await app.SendAsync("POST /call/cart/ada/add", """["tea"]""")).Is(200).Text);
         Assert.Equal("1", (await app.SendAsync("POST /call/cart/add", """["tea"]""")).Is(200).Text);
         Assert.Equal("null", (await app.SendAsync("POST /call/cart/ada/echo")).Is(200).Text);
@@ -21,15 +24,26 @@ public sealed class CallTests(TestApplication app) : IClassFixture<TestApplicati
     public async Task An_idempotency_key_runs_a_call_once_and_cannot_be_reused_for_another()
     {
         const string Key = "Idempotency-Key: order-17";
-        Assert.Equal("2", (await app.SendAsync("POST /call/cart/once/add", """{"item": "tea", "count": 2}""", Key)).Is(200).Text);
-        Assert.Equal("2", (await app.SendAsync("POST /call/cart/once/add", """{"count": 2, "item": "tea"}""", Key)).Is(200).Text);
-        Assert.EndsWith("idempotency-key-conflict", (await app.SendAsync("POST /call/cart/once/add", """["jam"]""", Key)).Is(409)["type"]);
+        Assert.Equal(
+            "2",
+            (await app.SendAsync("POST /call/cart/once/add", """{"item": "tea", "count": 2}""", Key)).Is(200).Text
+        );
+        Assert.Equal(
+            "2",
+            (await app.SendAsync("POST /call/cart/once/add", """{"count": 2, "item": "tea"}""", Key)).Is(200).Text
+        );
+        Assert.EndsWith(
+            "idempotency-key-conflict",
+            (await app.SendAsync("POST /call/cart/once/add", """["jam"]""", Key)).Is(409)["type"]
+        );
     }
 
     [Fact]
     public async Task An_exception_is_422_with_its_type_message_and_traceback()
     {
-        JsonElement exception = (await app.SendAsync("POST /call/cart/raises/remove", """["tea"]""")).Is(422).Json.GetProperty("exception");
+        JsonElement exception = (await app.SendAsync("POST /call/cart/raises/remove", """["tea"]"""))
+            .Is(422)
+            .Json.GetProperty("exception");
         Assert.Equal("KeyError", exception.GetProperty("type").GetString());
         Assert.Equal("KeyError: 'tea'", exception.GetProperty("message").GetString());
         Assert.Contains("del items[item]", exception.GetProperty("traceback").GetString());
@@ -77,7 +91,10 @@ public sealed class CallTests(TestApplication app) : IClassFixture<TestApplicati
     {
         (await app.SendAsync($"POST /call/cart/{Uri.EscapeDataString(key)}/add", """["tea"]""")).Is(200);
         Assert.Equal(2, await app.Client.GetProgram("cart", key).CallAsync<int>("add", ["tea"]));
-        Assert.Equal($"cart/{key}", (await app.SendAsync($"GET /programs/cart/{Uri.EscapeDataString(key)}")).Is(200)["id"]);
+        Assert.Equal(
+            $"cart/{key}",
+            (await app.SendAsync($"GET /programs/cart/{Uri.EscapeDataString(key)}")).Is(200)["id"]
+        );
     }
 
     [Fact]
@@ -93,7 +110,14 @@ public sealed class CallTests(TestApplication app) : IClassFixture<TestApplicati
         (await app.SendAsync("POST /call/one/a/f", null, Tenant)).Is(403);
         (await app.SendAsync("POST /tenants/small/resume")).Is(204);
         (await app.SendAsync("POST /call/one/a/f", null, Tenant)).Is(200);
-        Assert.Equal(1, (await app.SendAsync("GET /tenants/small")).Is(200).Json.GetProperty("usage").GetProperty("programs").GetInt32());
+        Assert.Equal(
+            1,
+            (await app.SendAsync("GET /tenants/small"))
+                .Is(200)
+                .Json.GetProperty("usage")
+                .GetProperty("programs")
+                .GetInt32()
+        );
         (await app.SendAsync("DELETE /tenants/small")).Is(204);
         (await app.SendAsync("POST /call/one/a/f", null, Tenant)).Is(404);
     }

@@ -11,10 +11,15 @@ public sealed class ManagementTests(TestApplication app) : IClassFixture<TestApp
     [Fact]
     public async Task A_deployment_is_compiled_with_its_modules_and_a_broken_one_changes_nothing()
     {
-        const string Good = """{"source": "from shop.tax import rate\ndef f(): return rate", "modules": {"shop/tax.py": "rate = 19"}}""";
-        const string Broken = """{"source": "import tax\nfrom host import charge\ncharge()", "modules": {"tax.py": "def f(:\n  pass"}}""";
+        const string Good =
+            """{"source": "from shop.tax import rate\ndef f(): return rate", "modules": {"shop/tax.py": "rate = 19"}}""";
+        const string Broken =
+            """{"source": "import tax\nfrom host import charge\ncharge()", "modules": {"tax.py": "def f(:\n  pass"}}""";
         JsonElement errors = (await app.SendAsync("PUT /deployments/taxes", Broken)).Is(400).Json.GetProperty("errors");
-        Assert.Equal(["tax.py", "taxes.py"], errors.EnumerateArray().Select(error => error.GetProperty("file").GetString()).Distinct().Order());
+        Assert.Equal(
+            ["tax.py", "taxes.py"],
+            errors.EnumerateArray().Select(error => error.GetProperty("file").GetString()).Distinct().Order()
+        );
         (await app.SendAsync("GET /deployments/taxes")).Is(404);
 
         (await app.SendAsync("PUT /deployments/taxes", Good)).Is(201);
@@ -30,8 +35,10 @@ public sealed class ManagementTests(TestApplication app) : IClassFixture<TestApp
     [Fact]
     public async Task Programs_are_listed_in_pages_inspected_terminated_and_deleted()
     {
-        foreach (string key in new[] { "page1", "page2", "page3" }) await app.Client.GetProgram("cart", key).CallAsync<int>("add", ["tea"]);
-        static string[] Ids(Reply page) => [.. page.Json.GetProperty("items").EnumerateArray().Select(item => item.GetProperty("id").ToString())];
+        foreach (string key in new[] { "page1", "page2", "page3" })
+            await app.Client.GetProgram("cart", key).CallAsync<int>("add", ["tea"]);
+        static string[] Ids(Reply page) =>
+            [.. page.Json.GetProperty("items").EnumerateArray().Select(item => item.GetProperty("id").ToString())];
         Reply first = (await app.SendAsync("GET /programs?prefix=cart/page&limit=2")).Is(200);
         Reply second = (await app.SendAsync($"GET /programs?prefix=cart/page&limit=2&after={first["next"]}")).Is(200);
         Assert.Equal(["cart/page1", "cart/page2", "cart/page3"], Ids(first).Concat(Ids(second)));
@@ -50,18 +57,36 @@ public sealed class ManagementTests(TestApplication app) : IClassFixture<TestApp
     [Fact]
     public async Task The_history_is_paged_from_the_latest_entry_while_the_program_continues()
     {
-        static string[] Entries(Reply page) => [.. page.Json.GetProperty("items").EnumerateArray().Select(item =>
-            $"{item.GetProperty("kind")} {item.GetProperty("name")}({item.GetProperty("arguments")}) {item.GetProperty("result")}".Trim())];
+        static string[] Entries(Reply page) =>
+            [
+                .. page
+                    .Json.GetProperty("items")
+                    .EnumerateArray()
+                    .Select(item =>
+                        $"{item.GetProperty("kind")} {item.GetProperty("name")}({item.GetProperty("arguments")}) {item.GetProperty("result")}".Trim()
+                    ),
+            ];
         app.Gate("history").Opened.SetResult("open");
         (await app.SendAsync("POST /call/cart/past/add", """["tea"]""")).Is(200);
         (await app.SendAsync("POST /call/cart/past/wait", """["history"]""")).Is(200);
         (await app.SendAsync("POST /call/cart/past/remove", """["milk"]""")).Is(422);
         Reply whole = (await app.SendAsync("GET /programs/cart/past/-/history")).Is(200);
-        Assert.Equal(["call remove('milk')", "call wait('history') 'open'", "hostCall host.wait('history') 'open'", "call add('tea') 1"], Entries(whole)[..4]);
-        Assert.Equal("KeyError", whole.Json.GetProperty("items")[0].GetProperty("failure").GetProperty("type").GetString());
+        Assert.Equal(
+            [
+                "call remove('milk')",
+                "call wait('history') 'open'",
+                "hostCall host.wait('history') 'open'",
+                "call add('tea') 1",
+            ],
+            Entries(whole)[..4]
+        );
+        Assert.Equal(
+            "KeyError",
+            whole.Json.GetProperty("items")[0].GetProperty("failure").GetProperty("type").GetString()
+        );
 
         List<string> paged = [];
-        for (string? after = ""; after is not null;)
+        for (string? after = ""; after is not null; )
         {
             Reply page = (await app.SendAsync($"GET /programs/cart/past/-/history?limit=1{after}")).Is(200);
             paged.AddRange(Entries(page));
@@ -76,14 +101,21 @@ public sealed class ManagementTests(TestApplication app) : IClassFixture<TestApp
     [Fact]
     public async Task Output_is_a_stream_of_events_that_continues_after_the_last_event_id()
     {
-        IProgramHandle script = await app.Client.SpawnAsync(ProgramImage.FromScript(app.Client.Compile("print('name?')\nprint('hello', input())", "greet.py")));
+        IProgramHandle script = await app.Client.SpawnAsync(
+            ProgramImage.FromScript(app.Client.Compile("print('name?')\nprint('hello', input())", "greet.py"))
+        );
         Assert.Contains(script.Id.Name, (await app.SendAsync("GET /scripts")).Is(200).Text);
         string path = $"/programs/{script.Id}/-";
         SseItem<string> prompt = await EventsAsync(app, $"GET {path}/output?follow=true").FirstAsync();
         Assert.StartsWith("name?", TextOf(prompt));
 
         (await app.SendAsync($"POST {path}/input", """{"line": "ada"}""")).Is(204);
-        List<SseItem<string>> rest = await EventsAsync(app, $"GET {path}/output?follow=true", $"Last-Event-ID: {prompt.EventId}").ToListAsync();
+        List<SseItem<string>> rest = await EventsAsync(
+                app,
+                $"GET {path}/output?follow=true",
+                $"Last-Event-ID: {prompt.EventId}"
+            )
+            .ToListAsync();
         Assert.Equal("name?\nhello ada\n", string.Concat(rest.SkipLast(1).Prepend(prompt).Select(TextOf)));
         Assert.Equal("end", rest[^1].EventType);
 
@@ -94,11 +126,19 @@ public sealed class ManagementTests(TestApplication app) : IClassFixture<TestApp
     public async Task The_openapi_documents_are_valid_and_complete()
     {
         OpenApiDocument api = Parse(await app.SendAsync("GET /openapi/v1.json"));
-        Assert.Equal(app.Routes.Select(route => route.Name).Order(), api.Paths.Values.SelectMany(path => path.Operations!.Values).Select(one => one.OperationId).Order());
+        Assert.Equal(
+            app.Routes.Select(route => route.Name).Order(),
+            api.Paths.Values.SelectMany(path => path.Operations!.Values).Select(one => one.OperationId).Order()
+        );
         Assert.Equal(app.Api, api.Servers![0].Url);
 
-        OpenApiOperation add = Parse(await app.SendAsync("GET /deployments/cart/openapi.json")).Paths["/call/cart/{key}/add"].Operations![HttpMethod.Post];
-        Assert.Equal(("callAdd", "Adds an item, and returns how many of it there are."), (add.OperationId, add.Description));
+        OpenApiOperation add = Parse(await app.SendAsync("GET /deployments/cart/openapi.json"))
+            .Paths["/call/cart/{key}/add"]
+            .Operations![HttpMethod.Post];
+        Assert.Equal(
+            ("callAdd", "Adds an item, and returns how many of it there are."),
+            (add.OperationId, add.Description)
+        );
         IOpenApiSchema arguments = add.RequestBody!.Content!["application/json"].Schema!;
         Assert.Equal(["item"], arguments.Required!);
         Assert.Equal(JsonSchemaType.Integer, arguments.Properties!["count"].Type);
@@ -113,12 +153,15 @@ public sealed class ManagementTests(TestApplication app) : IClassFixture<TestApp
     }
 
     [Fact]
-    public async Task Stubs_describe_the_applications_host_functions() => Assert.Contains("def wait(gate: str)", (await app.SendAsync("GET /stubs")).Is(200).Text);
+    public async Task Stubs_describe_the_applications_host_functions() =>
+        Assert.Contains("def wait(gate: str)", (await app.SendAsync("GET /stubs")).Is(200).Text);
 
     [Fact]
     public async Task The_actor_tree_lists_parents_before_their_children()
     {
-        JsonElement actors = (await app.SendAsync("GET /cluster/actors?path=/user/iridium&depth=1")).Is(200).Json.GetProperty("actors");
+        JsonElement actors = (await app.SendAsync("GET /cluster/actors?path=/user/iridium&depth=1"))
+            .Is(200)
+            .Json.GetProperty("actors");
         Assert.Equal("""{"path":"/user/iridium","depth":0}""", actors[0].GetRawText());
         Assert.Contains("""{"path":"/user/iridium/node","depth":1}""", actors.GetRawText());
         Assert.DoesNotContain("\"depth\":2", actors.GetRawText());
@@ -132,16 +175,34 @@ public sealed class ManagementTests(TestApplication app) : IClassFixture<TestApp
             string address = (await node.SendAsync("GET /cluster")).Is(200)["address"];
             (await node.SendAsync("POST /cluster/down", """{"node": "nobody"}""")).Is(404);
             (await node.SendAsync("POST /cluster/join", $$"""{"address": "{{address}}"}""")).Is(200);
-            await EventsAsync(node, "GET /cluster/events").FirstAsync(item => item.Data.Contains($"\"change\":\"up\",\"address\":\"{address}\""));
-            Assert.True(Assert.Single((await node.SendAsync("GET /cluster")).Is(200).Json.GetProperty("members").EnumerateArray()).GetProperty("isSelf").GetBoolean());
+            await EventsAsync(node, "GET /cluster/events")
+                .FirstAsync(item => item.Data.Contains($"\"change\":\"up\",\"address\":\"{address}\""));
+            Assert.True(
+                Assert
+                    .Single((await node.SendAsync("GET /cluster")).Is(200).Json.GetProperty("members").EnumerateArray())
+                    .GetProperty("isSelf")
+                    .GetBoolean()
+            );
         });
 
-    private static async IAsyncEnumerable<SseItem<string>> EventsAsync(TestApplication target, string line, params string[] headers)
+    private static async IAsyncEnumerable<SseItem<string>> EventsAsync(
+        TestApplication target,
+        string line,
+        params string[] headers
+    )
     {
         using var patience = new CancellationTokenSource(TestApplication.Patience);
         using HttpRequestMessage request = target.Request(line, null, headers);
-        using HttpResponseMessage response = await target.Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+        using HttpResponseMessage response = await target.Http.SendAsync(
+            request,
+            HttpCompletionOption.ResponseHeadersRead
+        );
         Assert.Equal("text/event-stream", response.Content.Headers.ContentType?.MediaType);
-        await foreach (SseItem<string> item in SseParser.Create(await response.Content.ReadAsStreamAsync()).EnumerateAsync(patience.Token)) yield return item;
+        await foreach (
+            SseItem<string> item in SseParser
+                .Create(await response.Content.ReadAsStreamAsync())
+                .EnumerateAsync(patience.Token)
+        )
+            yield return item;
     }
 }

@@ -19,12 +19,15 @@ public sealed record Reply(int Status, string Text, HttpResponseHeaders Headers,
     public Reply Is(int status)
     {
         Assert.True(Status == status, $"Expected {status}, but got {Status}: {Text}");
-        if (status >= 400) Assert.Equal(("application/problem+json", $"{status}"), (MediaType, this["status"]));
+        if (status >= 400)
+            Assert.Equal(("application/problem+json", $"{status}"), (MediaType, this["status"]));
         return this;
     }
 }
 
-/// <summary>An ASP.NET Core application on loopback, with a real node and an in-memory store. It is also a class fixture.</summary>
+/// <summary>
+/// An ASP.NET Core application on loopback, with a real node and an in-memory store. It is also a class fixture.
+/// </summary>
 public class TestApplication : IAsyncLifetime, ILoggerProvider
 {
     public const string Cart = """"
@@ -65,7 +68,10 @@ public class TestApplication : IAsyncLifetime, ILoggerProvider
 
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
 
-    private readonly ConcurrentDictionary<string, (TaskCompletionSource Entered, TaskCompletionSource<string> Opened)> _gates = new();
+    private readonly ConcurrentDictionary<
+        string,
+        (TaskCompletionSource Entered, TaskCompletionSource<string> Opened)
+    > _gates = new();
 
     public Action<IServiceCollection> Services { get; init; } = _ => { };
 
@@ -75,7 +81,8 @@ public class TestApplication : IAsyncLifetime, ILoggerProvider
 
     public WebApplication Application { get; private set; } = null!;
 
-    public HttpClient Http { get; } = new(new SocketsHttpHandler { UseProxy = false, Expect100ContinueTimeout = Patience }) { Timeout = Patience };
+    public HttpClient Http { get; } =
+        new(new SocketsHttpHandler { UseProxy = false, Expect100ContinueTimeout = Patience }) { Timeout = Patience };
 
     public ConcurrentQueue<string> Audit { get; } = new();
 
@@ -83,26 +90,44 @@ public class TestApplication : IAsyncLifetime, ILoggerProvider
 
     public string Api => $"{Application.Urls.Single()}/iridium";
 
-    /// <summary>The routes that ASP.NET Core has mapped, so that a test covers every route that is ever added.</summary>
-    internal IEnumerable<ApiRoute> Routes => ((IEndpointRouteBuilder)Application).DataSources.SelectMany(source => source.Endpoints).OfType<RouteEndpoint>()
-        .Where(endpoint => endpoint.RoutePattern.RawText!.StartsWith("/iridium/", StringComparison.Ordinal) && !endpoint.RoutePattern.RawText.Contains('*'))
-        .Select(endpoint => endpoint.Metadata.GetRequiredMetadata<ApiRoute>());
+    /// <summary>
+    /// The routes that ASP.NET Core has mapped, so that a test covers every route that is ever added.
+    /// </summary>
+    internal IEnumerable<ApiRoute> Routes =>
+        ((IEndpointRouteBuilder)Application)
+            .DataSources.SelectMany(source => source.Endpoints)
+            .OfType<RouteEndpoint>()
+            .Where(endpoint =>
+                endpoint.RoutePattern.RawText!.StartsWith("/iridium/", StringComparison.Ordinal)
+                && !endpoint.RoutePattern.RawText.Contains('*')
+            )
+            .Select(endpoint => endpoint.Metadata.GetRequiredMetadata<ApiRoute>());
 
     /// <summary>A place at which the cart's function <c>wait</c> waits until the test opens it.</summary>
     public (TaskCompletionSource Entered, TaskCompletionSource<string> Opened) Gate(string name) =>
-        _gates.GetOrAdd(name, _ => (new(TaskCreationOptions.RunContinuationsAsynchronously), new(TaskCreationOptions.RunContinuationsAsynchronously)));
+        _gates.GetOrAdd(name, _ =>
+            (
+                new(TaskCreationOptions.RunContinuationsAsynchronously),
+                new(TaskCreationOptions.RunContinuationsAsynchronously)
+            )
+        );
 
     public virtual async Task InitializeAsync()
     {
         WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Logging.ClearProviders().AddProvider(this);
-        builder.Services.AddIridium(_ => { }).UseInMemoryStore().AddHostFunctions(host => host.Add("wait", (string gate) =>
-        {
-            Gate(gate).Entered.TrySetResult();
-            return Gate(gate).Opened.Task;
-        }));
-        builder.Services.AddAkka("test", akka => Akka(akka.ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory()).WithIridium()));
+        builder
+            .Services.AddIridium(_ => { })
+            .UseInMemoryStore()
+            .AddHostFunctions(host => host.Add("wait", (string gate) =>
+                {
+                    Gate(gate).Entered.TrySetResult();
+                    return Gate(gate).Opened.Task;
+                }));
+        builder.Services.AddAkka("test", akka =>
+            Akka(akka.ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory()).WithIridium())
+        );
         builder.Services.AddHealthChecks().AddIridium();
         Services(builder.Services);
         Application = builder.Build();
@@ -146,31 +171,48 @@ public class TestApplication : IAsyncLifetime, ILoggerProvider
     public async Task<Reply> SendAsync(HttpRequestMessage request)
     {
         using HttpResponseMessage response = await Http.SendAsync(request);
-        return new Reply((int)response.StatusCode, await response.Content.ReadAsStringAsync(), response.Headers, response.Content.Headers.ContentType?.MediaType);
+        return new Reply(
+            (int)response.StatusCode,
+            await response.Content.ReadAsStringAsync(),
+            response.Headers,
+            response.Content.Headers.ContentType?.MediaType
+        );
     }
 
     public HttpRequestMessage Request(string line, string? json = null, params string[] headers)
     {
         var request = new HttpRequestMessage(new HttpMethod(line.Split(' ')[0]), Api + line.Split(' ')[1]);
-        if (json is not null) request.Content = new StringContent(json, Encoding.UTF8, "application/json");
-        foreach (string[] header in headers.Select(header => header.Split(": ", 2))) request.Headers.TryAddWithoutValidation(header[0], header[1]);
+        if (json is not null)
+            request.Content = new StringContent(json, Encoding.UTF8, "application/json");
+        foreach (string[] header in headers.Select(header => header.Split(": ", 2)))
+            request.Headers.TryAddWithoutValidation(header[0], header[1]);
         return request;
     }
 
-    ILogger ILoggerProvider.CreateLogger(string categoryName) => new Logger(categoryName == IridiumAuthorization.AuditCategory ? Audit : null);
+    ILogger ILoggerProvider.CreateLogger(string categoryName) =>
+        new Logger(categoryName == IridiumAuthorization.AuditCategory ? Audit : null);
 
     void IDisposable.Dispose() => GC.SuppressFinalize(this);
 
     private sealed class Logger(ConcurrentQueue<string>? audit) : ILogger
     {
-        public IDisposable? BeginScope<TState>(TState state) where TState : notnull => null;
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
 
         public bool IsEnabled(LogLevel logLevel) => audit is not null || logLevel >= LogLevel.Error;
 
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+        public void Log<TState>(
+            LogLevel logLevel,
+            EventId eventId,
+            TState state,
+            Exception? exception,
+            Func<TState, Exception?, string> formatter
+        )
         {
-            if (audit is not null) audit.Enqueue(formatter(state, exception));
-            else if (IsEnabled(logLevel)) Console.Error.WriteLine($"{formatter(state, exception)} {exception}");
+            if (audit is not null)
+                audit.Enqueue(formatter(state, exception));
+            else if (IsEnabled(logLevel))
+                Console.Error.WriteLine($"{formatter(state, exception)} {exception}");
         }
     }
 }

@@ -14,7 +14,8 @@ internal sealed class ActivePrograms : IDisposable
     {
         _listener.InstrumentPublished = (instrument, listener) =>
         {
-            if (instrument is { Meter.Name: "Iridium", Name: "iridium.program.active" }) listener.EnableMeasurementEvents(instrument);
+            if (instrument is { Meter.Name: "Iridium", Name: "iridium.program.active" })
+                listener.EnableMeasurementEvents(instrument);
         };
         _listener.SetMeasurementEventCallback<long>((_, change, _, _) => Add(change));
         _listener.Start();
@@ -23,7 +24,10 @@ internal sealed class ActivePrograms : IDisposable
     /// <summary>Completes when no program is active.</summary>
     public Task WhenNone()
     {
-        lock (_lock) return _count == 0 ? Task.CompletedTask : (_none ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+        lock (_lock)
+            return _count == 0
+                ? Task.CompletedTask
+                : (_none ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
     }
 
     public void Dispose() => _listener.Dispose();
@@ -32,7 +36,8 @@ internal sealed class ActivePrograms : IDisposable
     {
         lock (_lock)
         {
-            if ((_count += change) > 0) return;
+            if ((_count += change) > 0)
+                return;
             _none?.SetResult();
             _none = null;
         }

@@ -22,17 +22,29 @@ internal sealed class BenchmarkNode : IDisposable
 
     /// <param name="seed">The node to join; null starts a new cluster.</param>
     /// <param name="hocon">Further settings of the actor system.</param>
-    public BenchmarkNode(Action<IridiumOptions> configure, BenchmarkNode? seed = null, string hocon = "", IProgramOutputSink? output = null)
+    public BenchmarkNode(
+        Action<IridiumOptions> configure,
+        BenchmarkNode? seed = null,
+        string hocon = "",
+        IProgramOutputSink? output = null
+    )
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
         builder.Services.AddIridium(configure);
-        if (output is not null) builder.Services.AddSingleton(output);
-        builder.Services.AddAkka("bench", akka => akka.AddHocon($"{Settings}\n{hocon}", HoconAddMode.Prepend).WithIridium());
+        if (output is not null)
+            builder.Services.AddSingleton(output);
+        builder.Services.AddAkka("bench", akka =>
+            akka.AddHocon($"{Settings}\n{hocon}", HoconAddMode.Prepend).WithIridium()
+        );
         _host = builder.Build();
         _host.Start();
         (seed is null ? Members.StartClusterAsync() : Members.JoinAsync("127.0.0.1", seed.Address.Port!.Value)).Wait();
         Members.WaitUntilReadyAsync().Wait();
-        while (seed?.Members.GetMembersAsync().Result.Any(member => member.Alias == Members.Alias && member.Status == "Up") == false) Thread.Yield();
+        while (
+            seed?.Members.GetMembersAsync().Result.Any(member => member.Alias == Members.Alias && member.Status == "Up")
+            == false
+        )
+            Thread.Yield();
     }
 
     public ActorSystem System => _host.Services.GetRequiredService<ActorSystem>();

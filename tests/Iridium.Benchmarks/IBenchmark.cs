@@ -14,13 +14,19 @@ internal interface IBenchmark
 }
 
 /// <param name="Rounds">How often each contender runs, in turn with the others.</param>
-/// <param name="Filter">Only figures whose name contains one of these comma-separated texts are measured; null for all.</param>
+/// <param name="Filter">
+/// Only figures whose name contains one of these comma-separated texts are measured; null for all.
+/// </param>
 internal sealed record BenchmarkOptions(string Verb, int Rounds, bool NdJson, string? Filter)
 {
-    /// <summary>A factor for the number of instances and the length of rounds, or for the size of a Python program's workload.</summary>
+    /// <summary>
+    /// A factor for the number of instances and the length of rounds, or for the size of a Python program's workload.
+    /// </summary>
     public double Scale { get; init; } = 1;
 
-    /// <summary>Whether Python is timed in CPU time instead of elapsed time, which is less noisy on a busy machine.</summary>
+    /// <summary>
+    /// Whether Python is timed in CPU time instead of elapsed time, which is less noisy on a busy machine.
+    /// </summary>
     public bool CpuTime { get; init; }
 
     /// <summary>The CPython to compare with; null to search the path.</summary>
@@ -29,12 +35,15 @@ internal sealed record BenchmarkOptions(string Verb, int Rounds, bool NdJson, st
     /// <summary>The <c>iridium</c> executable for cold runs; null for <c>scripts/iridium</c>.</summary>
     public string? Tool { get; init; }
 
-    /// <summary>A file of single operations to time instead of <c>Palladium/operations.py</c>, in the same format.</summary>
+    /// <summary>
+    /// A file of single operations to time instead of <c>Palladium/operations.py</c>, in the same format.
+    /// </summary>
     public string? Operations { get; init; }
 
     public int Scaled(int count) => Math.Max(1, (int)(count * Scale));
 
-    public bool Wants(string name) => Filter is null || Filter.Split(',').Any(part => name.Contains(part, StringComparison.OrdinalIgnoreCase));
+    public bool Wants(string name) =>
+        Filter is null || Filter.Split(',').Any(part => name.Contains(part, StringComparison.OrdinalIgnoreCase));
 
     public static BenchmarkOptions? Parse(string[] args, out string? complaint)
     {
@@ -81,7 +90,8 @@ internal sealed record BenchmarkOptions(string Verb, int Rounds, bool NdJson, st
                     return null;
             }
         }
-        if (options.Verb == "") complaint = "Say which benchmark to run.";
+        if (options.Verb == "")
+            complaint = "Say which benchmark to run.";
         return options.Verb == "" ? null : options;
     }
 }

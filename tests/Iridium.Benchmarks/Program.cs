@@ -4,13 +4,16 @@ using Iridium.Benchmarks.Palladium;
 
 // dotnet run -c Release --project tests/Iridium.Benchmarks -- VERB [--rounds N] [--scale X] [--output ndjson]
 //
-// Every performance claim is a line that this program printed. Iridium and its baseline run in turn, because machines are noisy
-// and only ratios within one run are reliable. Each verb is a class that implements IBenchmark.
+// Every performance claim is a line that this program printed. Iridium and its baseline run in turn, because machines
+// are noisy and only ratios within one run are reliable. Each verb is a class that implements IBenchmark.
 
-if (args is [CounterServer.Verb, var settings]) return await CounterServer.RunAsync(settings);
-if (args is [RuleBenchmark.FirstCallsVerb, var engine, var form, var clock]) return RuleBenchmark.PrintFirstCalls(engine, form, clock);
+if (args is [CounterServer.Verb, var settings])
+    return await CounterServer.RunAsync(settings);
+if (args is [RuleBenchmark.FirstCallsVerb, var engine, var form, var clock])
+    return RuleBenchmark.PrintFirstCalls(engine, form, clock);
 
-IBenchmark[] benchmarks = typeof(IBenchmark).Assembly.GetTypes()
+IBenchmark[] benchmarks = typeof(IBenchmark)
+    .Assembly.GetTypes()
     .Where(type => type is { IsAbstract: false } && type.IsAssignableTo(typeof(IBenchmark)))
     .Select(type => (IBenchmark)Activator.CreateInstance(type)!)
     .OrderBy(benchmark => benchmark.Verb, StringComparer.Ordinal)
@@ -22,10 +25,12 @@ if (options is null || chosen is null)
 {
     complaint ??= $"There is no benchmark '{options!.Verb}'.";
     Console.Error.WriteLine($"error: {complaint}");
-    Console.Error.WriteLine("usage: Iridium.Benchmarks VERB [--rounds N] [--scale X] [--output table|ndjson] [--filter TEXT[,TEXT]]");
+    Console.Error.WriteLine(
+        "usage: Iridium.Benchmarks VERB [--rounds N] [--scale X] [--output table|ndjson] [--filter TEXT[,TEXT]]"
+    );
     Console.Error.WriteLine("       for palladium: [--cpu-time] [--python PATH] [--tool PATH] [--operations FILE]");
     foreach (IBenchmark benchmark in benchmarks)
-        Console.Error.WriteLine($"  {benchmark.Verb,-10} {benchmark.Summary}");
+        Console.Error.WriteLine($"  {benchmark.Verb, -10} {benchmark.Summary}");
     return 2;
 }
 

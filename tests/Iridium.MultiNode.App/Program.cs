@@ -1,5 +1,5 @@
-// An application that hosts Iridium as the README describes, for tests on real processes. It reads one command per line and
-// replies with "= <JSON>" or "! <exception>: <message>".
+// An application that hosts Iridium as the README describes, for tests on real processes. It reads one command per line
+// and replies with "= <JSON>" or "! <exception>: <message>".
 //     --Iridium:Node:Alias <name> --Iridium:Store:Location <store> [--port <port> --seed <port>]
 
 using System.Diagnostics;
@@ -15,13 +15,18 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
 HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new() { Args = args });
-builder.Services.AddIridium(builder.Configuration.GetSection("Iridium")).AddHostFunctions(functions => functions
-    .Add("report", (string text) => Console.WriteLine($"report: {text}"))
-    .Add("crash", () => Process.GetCurrentProcess().Kill()));
+builder
+    .Services.AddIridium(builder.Configuration.GetSection("Iridium"))
+    .AddHostFunctions(functions =>
+        functions
+            .Add("report", (string text) => Console.WriteLine($"report: {text}"))
+            .Add("crash", () => Process.GetCurrentProcess().Kill())
+    );
 builder.Services.AddAkka("shop", akka =>
 {
     akka.ConfigureLoggers(loggers => loggers.LogLevel = Akka.Event.LogLevel.WarningLevel).WithIridium();
-    if (builder.Configuration["seed"] is not { } seed) return;
+    if (builder.Configuration["seed"] is not { } seed)
+        return;
     akka.WithRemoting("127.0.0.1", builder.Configuration.GetValue<int>("port"))
         .WithClustering(new ClusterOptions { SeedNodes = [$"akka.tcp://shop@127.0.0.1:{seed}"] })
         .WithFastFailover();
@@ -34,7 +39,8 @@ var json = new JsonSerializerOptions { Converters = { new JsonStringEnumConverte
 IAsyncEnumerable<NodeEvent> events = cluster.SubscribeAsync();
 _ = Task.Run(async () =>
 {
-    await foreach (NodeEvent nodeEvent in events) Console.WriteLine(nodeEvent);
+    await foreach (NodeEvent nodeEvent in events)
+        Console.WriteLine(nodeEvent);
 });
 
 while (await Task.Run(Console.ReadLine) is { } line)
@@ -57,22 +63,32 @@ async Task<object?> ExecuteAsync(string[] words)
         case ["ready"]:
             await cluster.WaitUntilReadyAsync();
             return null;
-        case ["status"]: return cluster.Status;
+        case ["status"]:
+            return cluster.Status;
         case ["deploy", var name, var file]:
-            return await client.DeployAsync(name, client.Compile(File.ReadAllText(file), Path.GetFileName(file), module =>
-                Path.Combine(Path.GetDirectoryName(file)!, $"{module}.py") is var path && File.Exists(path)
-                    ? new PythonModule(File.ReadAllText(path), $"{module}.py") : null));
+            return await client.DeployAsync(
+                name,
+                client.Compile(File.ReadAllText(file), Path.GetFileName(file), module =>
+                    Path.Combine(Path.GetDirectoryName(file)!, $"{module}.py") is var path && File.Exists(path)
+                        ? new PythonModule(File.ReadAllText(path), $"{module}.py")
+                        : null
+                )
+            );
         case ["start", var program, var node]:
             await HandleOf(program).StartAsync(node);
             return null;
         case ["call", var program, var function, var arguments]:
-            return await HandleOf(program).CallAsync<JsonElement>(function, JsonSerializer.Deserialize<object?[]>(arguments)!);
-        case ["describe", var program]: return await HandleOf(program).DescribeAsync();
+            return await HandleOf(program)
+                .CallAsync<JsonElement>(function, JsonSerializer.Deserialize<object?[]>(arguments)!);
+        case ["describe", var program]:
+            return await HandleOf(program).DescribeAsync();
         case ["skip", var program]:
             await HandleOf(program).ResumeAsync(skip: true);
             return null;
-        default: throw new ArgumentException($"Unknown command: {string.Join(' ', words)}");
+        default:
+            throw new ArgumentException($"Unknown command: {string.Join(' ', words)}");
     }
 }
 
-IProgramHandle HandleOf(string name) => name.Split('/') is [var deployment, var key] ? client.GetProgram(deployment, key) : client.GetProgram(name);
+IProgramHandle HandleOf(string name) =>
+    name.Split('/') is [var deployment, var key] ? client.GetProgram(deployment, key) : client.GetProgram(name);

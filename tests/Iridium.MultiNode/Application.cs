@@ -27,6 +27,8 @@ internal sealed class Application(NodeProcess process)
     {
         await process.Type(command);
         Match reply = await process.Says("^([=!]) (.*)");
-        return reply.Groups[1].Value == "=" ? (JsonElement.Parse(reply.Groups[2].Value), null) : (default, reply.Groups[2].Value);
+        return reply.Groups[1].Value == "="
+            ? (JsonElement.Parse(reply.Groups[2].Value), null)
+            : (default, reply.Groups[2].Value);
     }
 }

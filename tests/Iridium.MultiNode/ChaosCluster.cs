@@ -4,10 +4,18 @@ using Microsoft.Data.Sqlite;
 
 namespace Iridium.MultiNode;
 
-/// <summary>Three nodes and their store, with the faults that can be injected. The first node is never harmed: tests observe through it.</summary>
+/// <summary>
+/// Three nodes and their store, with the faults that can be injected. The first node is never harmed: tests observe
+/// through it.
+/// </summary>
 /// <param name="start">Starts a node from its alias, extra HOCON and arguments.</param>
 /// <param name="note">Adds a line to the timeline.</param>
-internal sealed class ChaosCluster(Func<string, string, string[], NodeProcess> start, Func<int> freePort, string sqliteFile, Action<string> note)
+internal sealed class ChaosCluster(
+    Func<string, string, string[], NodeProcess> start,
+    Func<int> freePort,
+    string sqliteFile,
+    Action<string> note
+)
 {
     public static readonly string? Postgres = Environment.GetEnvironmentVariable("IRIDIUM_POSTGRES");
 
@@ -19,7 +27,9 @@ internal sealed class ChaosCluster(Func<string, string, string[], NodeProcess> s
 
     public NodeProcess[] Nodes { get; } = new NodeProcess[3];
 
-    /// <summary>Starts the observer last, so that the first faults can hit the oldest node, which runs the cluster's singletons.</summary>
+    /// <summary>
+    /// Starts the observer last, so that the first faults can hit the oldest node, which runs the cluster's singletons.
+    /// </summary>
     public async Task Form()
     {
         await Start(1, through: null);
@@ -28,24 +38,32 @@ internal sealed class ChaosCluster(Func<string, string, string[], NodeProcess> s
         await Heal();
     }
 
-    /// <summary>Restarts the nodes that have exited, until the cluster has been healthy for longer than it takes to detect a failure.</summary>
+    /// <summary>
+    /// Restarts the nodes that have exited, until the cluster has been healthy for longer than it takes to detect a
+    /// failure.
+    /// </summary>
     public async Task Heal()
     {
         using var checks = new PeriodicTimer(TimeSpan.FromMilliseconds(250));
         long began = Stopwatch.GetTimestamp();
-        for (int healthy = 0; healthy < 8 && await checks.WaitForNextTickAsync();)
+        for (int healthy = 0; healthy < 8 && await checks.WaitForNextTickAsync(); )
         {
             for (int index = 1; index < Nodes.Length; index++)
             {
-                if (!Nodes[index].HasExited) continue;
+                if (!Nodes[index].HasExited)
+                    continue;
                 int code = await Nodes[index].Exits();
                 note($"{Nodes[index].Name} exited with code {code} and restarts");
                 // SIGTERM, removal from the cluster, and SIGKILL. Anything else is a crash of the node's own.
                 Assert.Contains(code, (int[])[0, 8, 137]);
                 await Start(index, through: 0);
             }
-            string members = JsonElement.Parse(await Send(HttpMethod.Get, "cluster")).GetProperty("members").GetRawText();
-            bool isHealthy = members.AsSpan().Count("\"address\"") == Nodes.Length
+            string members = JsonElement
+                .Parse(await Send(HttpMethod.Get, "cluster"))
+                .GetProperty("members")
+                .GetRawText();
+            bool isHealthy =
+                members.AsSpan().Count("\"address\"") == Nodes.Length
                 && members.AsSpan().Count("\"up\",\"isReachable\":true") == Nodes.Length;
             healthy = isHealthy ? healthy + 1 : 0;
             Assert.True(Stopwatch.GetElapsedTime(began) < 2 * NodeProcess.Timeout, members);
@@ -55,9 +73,12 @@ internal sealed class ChaosCluster(Func<string, string, string[], NodeProcess> s
     public async Task<long> Call(string program, string function) =>
         JsonElement.Parse(await Send(HttpMethod.Post, $"call/{program}/{function}")).GetInt64();
 
-    public Task Partition(NodeProcess node, TimeSpan duration) => _network.Cut(_publicPorts[Array.IndexOf(Nodes, node)], Task.Delay(duration));
+    public Task Partition(NodeProcess node, TimeSpan duration) =>
+        _network.Cut(_publicPorts[Array.IndexOf(Nodes, node)], Task.Delay(duration));
 
-    /// <summary>Crashes and restarts PostgreSQL. SQLite has no server, so another writer holds its lock instead.</summary>
+    /// <summary>
+    /// Crashes and restarts PostgreSQL. SQLite has no server, so another writer holds its lock instead.
+    /// </summary>
     public async Task InterruptStore(TimeSpan duration)
     {
         if (Postgres is null)
@@ -76,7 +97,9 @@ internal sealed class ChaosCluster(Func<string, string, string[], NodeProcess> s
     private static async Task ControlPostgres(string action)
     {
         string script = Environment.GetEnvironmentVariable("IRIDIUM_POSTGRES_CONTROL")
-            ?? throw new InvalidOperationException("IRIDIUM_POSTGRES_CONTROL is not set. Run the test through scripts/postgres.");
+            ?? throw new InvalidOperationException(
+                "IRIDIUM_POSTGRES_CONTROL is not set. Run the test through scripts/postgres."
+            );
         using Process shell = Process.Start(script, [action]);
         await shell.WaitForExitAsync();
         Assert.Equal(0, shell.ExitCode);
@@ -86,7 +109,9 @@ internal sealed class ChaosCluster(Func<string, string, string[], NodeProcess> s
     {
         (int port, int publicPort) = (freePort(), _publicPorts[index] = freePort());
         // No caller may time out, because the outcome of its call would be unknown.
-        NodeProcess node = Nodes[index] = start($"node{index + 1}", $$"""
+        NodeProcess node = Nodes[index] = start(
+            $"node{index + 1}",
+            $$"""
             iridium.node { join-timeout = 60s, list-timeout = 10s }
             iridium.shell.request-timeout = 60s
             iridium.limits { call-timeout = 150s, host-call-timeout = 150s }
@@ -95,9 +120,11 @@ internal sealed class ChaosCluster(Func<string, string, string[], NodeProcess> s
             akka.remote.dot-netty.tcp.public-port = {{publicPort}}
             """,
             [
-                $"--server-bind-port={port}", $"--http-port={(index == 0 ? _httpPort : 0)}",
+                $"--server-bind-port={port}",
+                $"--http-port={(index == 0 ? _httpPort : 0)}",
                 through is { } member ? $"--join=127.0.0.1:{_publicPorts[member]}" : "--start-cluster",
-            ]);
+            ]
+        );
         _ = Task.Run(() => _network.Serve(publicPort, port, node.Ended));
         await node.Says("Welcome");
     }

@@ -6,14 +6,16 @@ using Xunit.Abstractions;
 namespace Iridium.MultiNode;
 
 /// <summary>
-/// Nodes are killed, paused, partitioned and starved of memory at random, and the store is interrupted, while durable scripts print and
-/// services are called and upgraded. No line or call may be lost, duplicated or changed. <c>scripts/chaos</c> runs this for any length of time.
+/// Nodes are killed, paused, partitioned and starved of memory at random, and the store is interrupted, while durable
+/// scripts print and services are called and upgraded. No line or call may be lost, duplicated or changed.
+/// <c>scripts/chaos</c> runs this for any length of time.
 /// </summary>
 [Trait("Category", "Long")]
 [Collection(nameof(Alone))]
 public sealed class ChaosStories : NodeStories
 {
-    private const int Accounts = 4, BallastPrograms = 5;
+    private const int Accounts = 4,
+        BallastPrograms = 5;
 
     private const string BusyCounter = """
         .data
@@ -46,7 +48,10 @@ public sealed class ChaosStories : NodeStories
             print(count, line)
         """;
 
-    /// <summary>Every hundredth call also sends to another program, sets a timer, and calls a host function. Every tenth is a workflow.</summary>
+    /// <summary>
+    /// Every hundredth call also sends to another program, sets a timer, and calls a host function. Every tenth is a
+    /// workflow.
+    /// </summary>
     private const string Account = """
         import asyncio, kv
         from iridium import call, find, info, migration, send
@@ -98,64 +103,98 @@ public sealed class ChaosStories : NodeStories
         _random = new Random(_seed);
         LimitHeap();
         _cluster = new ChaosCluster(
-            (alias, hocon, words) => StartBare(alias, [$"--node-alias={alias}", $"--config={File($"{alias}.conf", hocon)}", .. words]),
-            FreePort, SqliteFile, Note);
+            (alias, hocon, words) =>
+                StartBare(alias, [$"--node-alias={alias}", $"--config={File($"{alias}.conf", hocon)}", .. words]),
+            FreePort,
+            SqliteFile,
+            Note
+        );
     }
 
-    private enum Fault { Terminate, Kill, Partition, Pause, MemoryPressure, StoreOutage }
+    private enum Fault
+    {
+        Terminate,
+        Kill,
+        Partition,
+        Pause,
+        MemoryPressure,
+        StoreOutage,
+    }
 
     private NodeProcess Observer => _cluster.Nodes[0];
 
     private TimeSpan Elapsed => Stopwatch.GetElapsedTime(_began);
 
     [Fact]
-    public Task Under_all_faults_scripts_and_services_behave_as_in_an_undisturbed_run() => InCluster(async () =>
-    {
-        int scripts = (int)Setting("CHAOS_PROGRAMS", _isLowCpu ? 40 : 300), relays = scripts / 2;
-        (string relay, string sleeper, string busy) = (File("relay.py", Relay), File("sleeper.py", Sleeper), File("busy.iasm", BusyCounter));
-        for (int index = 0; index < scripts; index++)
+    public Task Under_all_faults_scripts_and_services_behave_as_in_an_undisturbed_run() =>
+        InCluster(async () =>
         {
-            string name = index < relays ? $"relay{index}" : $"counter{index}";
-            await Observer.Type($"!spawn {(index < relays ? relay : index == scripts - 1 && !_isLowCpu ? busy : sleeper)} --durable --name {name}");
-            await Observer.Says($"Spawned {name} on ");
-        }
-        await StartServices("ballast", Services.Ballast, BallastPrograms);
+            int scripts = (int)Setting("CHAOS_PROGRAMS", _isLowCpu ? 40 : 300),
+                relays = scripts / 2;
+            (string relay, string sleeper, string busy) = (
+                File("relay.py", Relay),
+                File("sleeper.py", Sleeper),
+                File("busy.iasm", BusyCounter)
+            );
+            for (int index = 0; index < scripts; index++)
+            {
+                string name = index < relays ? $"relay{index}" : $"counter{index}";
+                await Observer.Type(
+                    $"!spawn {(index < relays ? relay : index == scripts - 1 && !_isLowCpu ? busy : sleeper)} "
+                        + $"--durable --name {name}"
+                );
+                await Observer.Says($"Spawned {name} on ");
+            }
+            await StartServices("ballast", Services.Ballast, BallastPrograms);
 
-        // Every kind occurs once before any is repeated.
-        var faults = new Queue<Fault>();
-        int passed = 0;
-        await WithCalls(callers: 2 * Accounts, pause: TimeSpan.FromMilliseconds(_isLowCpu ? 400 : 20), node =>
-        {
-            if (faults.Count == 0) faults = new(Enum.GetValues<Fault>().Append(Fault.Kill).OrderBy(_ => _random.Next()));
-            return Inject(faults.Dequeue(), node);
-        }, async stop => passed = await PassLineAround(relays, stop));
+            // Every kind occurs once before any is repeated.
+            var faults = new Queue<Fault>();
+            int passed = 0;
+            await WithCalls(
+                callers: 2 * Accounts,
+                pause: TimeSpan.FromMilliseconds(_isLowCpu ? 400 : 20),
+                node =>
+                {
+                    if (faults.Count == 0)
+                        faults = new(Enum.GetValues<Fault>().Append(Fault.Kill).OrderBy(_ => _random.Next()));
+                    return Inject(faults.Dequeue(), node);
+                },
+                async stop => passed = await PassLineAround(relays, stop)
+            );
 
-        HashSet<string> counting = [];
-        for (TimeSpan until = Elapsed + NodeProcess.Timeout; counting.Count < scripts - relays && Elapsed < until;)
-            counting.Add((await Observer.Says(@"^counter\d+ \|")).Value);
-        Assert.Equal(scripts - relays, counting.Count);
-        CheckOutput(scripts, relays, passed);
-    });
+            HashSet<string> counting = [];
+            for (TimeSpan until = Elapsed + NodeProcess.Timeout; counting.Count < scripts - relays && Elapsed < until; )
+                counting.Add((await Observer.Says(@"^counter\d+ \|")).Value);
+            Assert.Equal(scripts - relays, counting.Count);
+            CheckOutput(scripts, relays, passed);
+        });
 
     [Fact]
-    public Task Under_a_flood_of_calls_each_runs_once_and_no_reply_is_revoked() => InCluster(() => WithCalls(200, TimeSpan.Zero, async node =>
-    {
-        for (int account = 0; account < Accounts; account += 1 + _random.Next(2))
-        {
-            await Observer.Type($"!move account{account} {node.Name}");
-            await Observer.Type("!symbols");
-            await Observer.Says("^>>> !symbols");
-        }
-        for (int moment = _calls + _random.Next(10_000); _calls < moment;) await _cluster.Call("account0", "audit");
-        await Inject(Fault.Kill, node);
-    }));
+    public Task Under_a_flood_of_calls_each_runs_once_and_no_reply_is_revoked() =>
+        InCluster(() => WithCalls(200, TimeSpan.Zero, async node =>
+            {
+                for (int account = 0; account < Accounts; account += 1 + _random.Next(2))
+                {
+                    await Observer.Type($"!move account{account} {node.Name}");
+                    await Observer.Type("!symbols");
+                    await Observer.Says("^>>> !symbols");
+                }
+                for (int moment = _calls + _random.Next(10_000); _calls < moment; )
+                    await _cluster.Call("account0", "audit");
+                await Inject(Fault.Kill, node);
+            }));
 
     private static double Setting(string name, double otherwise) =>
-        System.Environment.GetEnvironmentVariable(name) is { Length: > 0 } text ? double.Parse(text, CultureInfo.InvariantCulture) : otherwise;
+        System.Environment.GetEnvironmentVariable(name) is { Length: > 0 } text
+            ? double.Parse(text, CultureInfo.InvariantCulture)
+            : otherwise;
 
     private async Task InCluster(Func<Task> story)
     {
-        Note($"seed {_seed}, {_minutes} minutes on {(ChaosCluster.Postgres is null ? "SQLite" : "PostgreSQL")}; --seed {_seed} repeats the choices");
+        Note(
+            $"seed {_seed}, {_minutes} minutes on {(ChaosCluster.Postgres is null ? "SQLite" : "PostgreSQL")}; "
+                + $"--seed {_seed} repeats the choices"
+        );
         try
         {
             await _cluster.Form();
@@ -181,10 +220,18 @@ public sealed class ChaosStories : NodeStories
 
     /// <summary>Injects one fault after another while the accounts are called, and then checks every reply.</summary>
     /// <param name="pause">Between a caller's calls. It limits the load.</param>
-    private async Task WithCalls(int callers, TimeSpan pause, Func<NodeProcess, Task> inject, Func<CancellationToken, Task>? otherWork = null)
+    private async Task WithCalls(
+        int callers,
+        TimeSpan pause,
+        Func<NodeProcess, Task> inject,
+        Func<CancellationToken, Task>? otherWork = null
+    )
     {
         using var stop = new CancellationTokenSource();
-        Task<List<long>>[] replies = [.. Enumerable.Range(0, callers).Select(caller => Task.Run(() => CallRepeatedly(caller % Accounts)))];
+        Task<List<long>>[] replies =
+        [
+            .. Enumerable.Range(0, callers).Select(caller => Task.Run(() => CallRepeatedly(caller % Accounts))),
+        ];
         Task[] work = otherWork is null ? [.. replies] : [.. replies, Task.Run(() => otherWork(stop.Token))];
         // Before the stop, work ends only by failing.
         Task failure = Task.WhenAny(work).Unwrap();
@@ -206,30 +253,47 @@ public sealed class ChaosStories : NodeStories
         await Task.WhenAll(work);
         await CheckCalls(await Task.WhenAll(replies));
         await CheckUpgrades();
-        Note($"{faults} faults; {_calls} calls, each of which ran once; {_deploys} upgrades of each account, whose migrations ran once");
+        Note(
+            $"{faults} faults; {_calls} calls, each of which ran once; {_deploys} upgrades of each account, "
+                + $"whose migrations ran once"
+        );
 
         async Task<List<long>> CallRepeatedly(int account)
         {
             List<long> totals = [];
             for (; !stop.IsCancellationRequested; Interlocked.Increment(ref _calls))
             {
-                totals.Add(await _cluster.Call($"account{account}", totals.Count % 10 == 9 ? "add_in_workflow" : "add"));
+                totals.Add(
+                    await _cluster.Call($"account{account}", totals.Count % 10 == 9 ? "add_in_workflow" : "add")
+                );
                 await Task.Delay(pause);
             }
             return totals;
         }
     }
 
-    /// <summary>Has the observer deploy the accounts' next version, with one more migration. It does not wait, so the next fault races with it.</summary>
+    /// <summary>
+    /// Has the observer deploy the accounts' next version, with one more migration. It does not wait, so the next fault
+    /// races with it.
+    /// </summary>
     private async Task Deploy()
     {
         _deploys++;
-        IEnumerable<string> migrations = Enumerable.Range(0, _deploys).Select(index => $"\n@migration\ndef step{index}(old): migrated.append({index})");
-        string file = File($"account-{_deploys}.py", $"{Account.Replace("steps(): return 0", $"steps(): return {_deploys}")}{string.Concat(migrations)}");
-        for (int account = 0; account < Accounts; account++) await Observer.Type($"!start {file} --name account{account}");
+        IEnumerable<string> migrations = Enumerable
+            .Range(0, _deploys)
+            .Select(index => $"\n@migration\ndef step{index}(old): migrated.append({index})");
+        string file = File(
+            $"account-{_deploys}.py",
+            $"{Account.Replace("steps(): return 0", $"steps(): return {_deploys}")}{string.Concat(migrations)}"
+        );
+        for (int account = 0; account < Accounts; account++)
+            await Observer.Type($"!start {file} --name account{account}");
     }
 
-    /// <summary>A deploy can fail during an outage of the store, so the last one is repeated. The account then goes straight to it.</summary>
+    /// <summary>
+    /// A deploy can fail during an outage of the store, so the last one is repeated. The account then goes straight to
+    /// it.
+    /// </summary>
     private async Task CheckUpgrades()
     {
         await Deploy();
@@ -249,21 +313,32 @@ public sealed class ChaosStories : NodeStories
     {
         for (int passed = 0; ; passed++)
         {
-            if (stop.IsCancellationRequested && passed % relays == 0) return passed;
+            if (stop.IsCancellationRequested && passed % relays == 0)
+                return passed;
             string relay = $"relay{passed % relays}";
             await Observer.Type($"!send {relay} line {passed}");
             await Observer.Says($@"^{relay} \| {passed / relays + 1} line {passed}$");
-            if (_isLowCpu) await Task.Delay(100, CancellationToken.None);
+            if (_isLowCpu)
+                await Task.Delay(100, CancellationToken.None);
         }
     }
 
     private async Task Inject(Fault fault, NodeProcess node)
     {
-        // Most outages are near the time after which a node is removed. A paused node can hold SQLite's lock, which must be released
-        // before the story's own waits time out.
-        var duration = TimeSpan.FromSeconds(_random.Next(3, _minutes < 5 || _random.Next(6) > 0 ? 13 : ChaosCluster.Postgres is null ? 31 : 41));
+        // Most outages are near the time after which a node is removed. A paused node can hold SQLite's lock, which
+        // must be released before the story's own waits time out.
+        var duration = TimeSpan.FromSeconds(
+            _random.Next(
+                3,
+                _minutes < 5 || _random.Next(6) > 0 ? 13
+                    : ChaosCluster.Postgres is null ? 31
+                    : 41
+            )
+        );
         string target = fault is Fault.StoreOutage or Fault.MemoryPressure ? "" : $" {node.Name}";
-        Note($"{fault}{target}{(fault is Fault.Partition or Fault.Pause or Fault.StoreOutage ? $" for {duration.TotalSeconds} s" : "")}");
+        Note(
+            $"{fault}{target}{(fault is Fault.Partition or Fault.Pause or Fault.StoreOutage ? $" for {duration.TotalSeconds} s" : "")}"
+        );
         switch (fault)
         {
             case Fault.Terminate:
@@ -293,17 +368,25 @@ public sealed class ChaosStories : NodeStories
                 break;
         }
 
-        async Task GrowBallast() => Assert.All(
-            await Task.WhenAll(Enumerable.Range(0, BallastPrograms).Select(index => _cluster.Call($"ballast{index}", "grow"))),
-            intact => Assert.Equal(500, intact));
+        async Task GrowBallast() =>
+            Assert.All(
+                await Task.WhenAll(
+                    Enumerable.Range(0, BallastPrograms).Select(index => _cluster.Call($"ballast{index}", "grow"))
+                ),
+                intact => Assert.Equal(500, intact)
+            );
     }
 
     private async Task CheckCalls(List<long>[] replies)
     {
-        long expected = 0, audit;
+        long expected = 0,
+            audit;
         for (int account = 0; account < Accounts; account++)
         {
-            long[] totals = [.. replies.Where((_, caller) => caller % Accounts == account).SelectMany(one => one).Order()];
+            long[] totals =
+            [
+                .. replies.Where((_, caller) => caller % Accounts == account).SelectMany(one => one).Order(),
+            ];
             Assert.Equal(Enumerable.Range(1, totals.Length).Select(total => (long)total), totals);
             expected += 3 * (totals.Length / 100);
         }
@@ -315,14 +398,19 @@ public sealed class ChaosStories : NodeStories
 
     private void CheckOutput(int scripts, int relays, int passed)
     {
-        ILookup<string, string> seen = Observer.All(@"^((?:relay|counter)\d+ \| .*)$")
-            .Select(line => line.Split(" | ", 2)).ToLookup(parts => parts[0], parts => parts[1]);
+        ILookup<string, string> seen = Observer
+            .All(@"^((?:relay|counter)\d+ \| .*)$")
+            .Select(line => line.Split(" | ", 2))
+            .ToLookup(parts => parts[0], parts => parts[1]);
         for (int index = 0; index < scripts; index++)
         {
             string name = index < relays ? $"relay{index}" : $"counter{index}";
-            IEnumerable<string> undisturbed = index < relays
-                ? Enumerable.Range(0, passed / relays).Select(round => $"{round + 1} line {round * relays + index}")
-                : Enumerable.Range(1, seen[name].Count()).Select(number => number.ToString(CultureInfo.InvariantCulture));
+            IEnumerable<string> undisturbed =
+                index < relays
+                    ? Enumerable.Range(0, passed / relays).Select(round => $"{round + 1} line {round * relays + index}")
+                    : Enumerable
+                        .Range(1, seen[name].Count())
+                        .Select(number => number.ToString(CultureInfo.InvariantCulture));
             Assert.Equal(undisturbed, seen[name]);
         }
         Note($"{seen.Sum(lines => lines.Count())} lines of {scripts} scripts, none missing, duplicated or changed");
@@ -330,10 +418,11 @@ public sealed class ChaosStories : NodeStories
 
     private void Note(string what)
     {
-        string line = string.Create(CultureInfo.InvariantCulture, $"{Elapsed.TotalSeconds,8:0.0} s  {what}");
+        string line = string.Create(CultureInfo.InvariantCulture, $"{Elapsed.TotalSeconds, 8:0.0} s  {what}");
         _timeline.Enqueue(line);
         // The test runner shows output only at the end.
         if (System.Environment.GetEnvironmentVariable("CHAOS_LOG") is { Length: > 0 } log)
-            lock (_timeline) System.IO.File.AppendAllLines(log, [line]);
+            lock (_timeline)
+                System.IO.File.AppendAllLines(log, [line]);
     }
 }

@@ -24,8 +24,12 @@ public sealed class ClockStories(ITestOutputHelper output) : NodeStories(output)
             return measured, time.monotonic() - began
         """;
 
-    private static readonly string? Library = !Directory.Exists("/usr/lib") ? null : Directory.GetDirectories("/usr/lib")
-        .Select(folder => Path.Combine(folder, "faketime", "libfaketimeMT.so.1")).FirstOrDefault(System.IO.File.Exists);
+    private static readonly string? Library = !Directory.Exists("/usr/lib")
+        ? null
+        : Directory
+            .GetDirectories("/usr/lib")
+            .Select(folder => Path.Combine(folder, "faketime", "libfaketimeMT.so.1"))
+            .FirstOrDefault(System.IO.File.Exists);
 
     [FakeTimeFact]
     public async Task A_node_whose_clock_was_set_back_opens_its_store_and_measures_intervals()
@@ -50,7 +54,8 @@ public sealed class ClockStories(ITestOutputHelper output) : NodeStories(output)
         {
             string program = $"clock/{owner.Process.Name}";
             await nodes[0].Start(program, owner);
-            foreach ((int index, Application caller) in nodes.Index()) await Measure(caller, index + 1, program);
+            foreach ((int index, Application caller) in nodes.Index())
+                await Measure(caller, index + 1, program);
         }
 
         // The timer is set by the clock that is ahead, and fires on a node whose clock is hours behind it.
@@ -79,6 +84,7 @@ public sealed class ClockStories(ITestOutputHelper output) : NodeStories(output)
 
     private sealed class FakeTimeFactAttribute : FactAttribute
     {
-        public FakeTimeFactAttribute() => Skip = Library is null ? "libfaketime is not installed: apt install libfaketime" : null;
+        public FakeTimeFactAttribute() =>
+            Skip = Library is null ? "libfaketime is not installed: apt install libfaketime" : null;
     }
 }

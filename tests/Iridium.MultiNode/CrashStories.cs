@@ -38,7 +38,8 @@ public sealed class CrashStories(ITestOutputHelper output) : NodeStories(output)
         NodeProcess again = Start("node2", address, $"--join=127.0.0.1:{port}");
 
         await nodes[0].SaysAll("node2/1 endless.iasm was lost", "node2 (was removed|left)", "Hello from node2");
-        foreach (NodeProcess node in new[] { again, nodes[2] }) await node.Lists("node1", "node2", "node3");
+        foreach (NodeProcess node in new[] { again, nodes[2] })
+            await node.Lists("node1", "node2", "node3");
         await nodes[0].Type($"!spawn {Endless} --on node2");
         // A script number of the previous process must not name a new script.
         Assert.NotEqual("1", (await nodes[0].Says(@"Spawned node2/(\d+) endless.iasm")).Groups[1].Value);
@@ -60,7 +61,8 @@ public sealed class CrashStories(ITestOutputHelper output) : NodeStories(output)
         await node3.Lists("node3", "seed2");
 
         NodeProcess again = Start("seed1", ports[0], "--config", config);
-        foreach (NodeProcess node in new[] { again, seed2, node3 }) await node.Lists("node3", "seed1", "seed2");
+        foreach (NodeProcess node in new[] { again, seed2, node3 })
+            await node.Lists("node3", "seed1", "seed2");
     }
 
     [Trait("Category", "Long")]
@@ -70,11 +72,13 @@ public sealed class CrashStories(ITestOutputHelper output) : NodeStories(output)
         string config = Seeds(out int[] ports);
         NodeProcess[] StartAll() => [.. ports.Select((port, n) => Start($"seed{n + 1}", port, "--config", config))];
         NodeProcess[] former = StartAll();
-        foreach (NodeProcess node in former) await node.Lists("seed1", "seed2");
+        foreach (NodeProcess node in former)
+            await node.Lists("seed1", "seed2");
 
         await Task.WhenAll(former.Select(node => node.Kill()));
 
-        foreach (NodeProcess node in StartAll()) await node.Lists("seed1", "seed2");
+        foreach (NodeProcess node in StartAll())
+            await node.Lists("seed1", "seed2");
     }
 
     /// <summary>A service manager restarts the node with the same arguments, including --start-cluster.</summary>
@@ -85,7 +89,8 @@ public sealed class CrashStories(ITestOutputHelper output) : NodeStories(output)
         (NodeProcess[] nodes, int port) = await Form("node1", "node2", "node3");
         await nodes[0].Kill();
         NodeProcess again = Start("node1", port, "--start-cluster");
-        foreach (NodeProcess node in new[] { again, nodes[1], nodes[2] }) await node.Lists("node1", "node2", "node3");
+        foreach (NodeProcess node in new[] { again, nodes[1], nodes[2] })
+            await node.Lists("node1", "node2", "node3");
     }
 
     private string Seeds(out int[] ports)

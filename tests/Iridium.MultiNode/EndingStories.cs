@@ -54,7 +54,8 @@ public sealed class EndingStories(ITestOutputHelper output) : NodeStories(output
 
         await dev.Kill();
 
-        foreach (string port in ports) await IsFree(int.Parse(port)).WaitAsync(NodeProcess.Timeout);
+        foreach (string port in ports)
+            await IsFree(int.Parse(port)).WaitAsync(NodeProcess.Timeout);
     }
 
     [Trait("Category", "Long")]
@@ -65,12 +66,17 @@ public sealed class EndingStories(ITestOutputHelper output) : NodeStories(output
         string commands = (await dev.Says(@"The HTTP endpoint is at (\S+)\.")).Groups[1].Value;
         await dev.Says("Hello from node2");
         await using NodeProcess pbm = NodeProcess.Start(
-            "pbm", ["pbm", commands, "cluster", "leave", "-a", "node2"], Environment);
+            "pbm",
+            ["pbm", commands, "cluster", "leave", "-a", "node2"],
+            Environment
+        );
         await dev.Says("node2 exited with code 0");
         Assert.Equal(0, await dev.EndInput());
     }
 
-    /// <summary>Completes when connections to a port are refused. An accepted connection lasts until the listener exits.</summary>
+    /// <summary>
+    /// Completes when connections to a port are refused. An accepted connection lasts until the listener exits.
+    /// </summary>
     private static async Task IsFree(int port)
     {
         byte[] nothing = new byte[64];
@@ -80,7 +86,8 @@ public sealed class EndingStories(ITestOutputHelper output) : NodeStories(output
             try
             {
                 await line.ConnectAsync(IPAddress.Loopback, port);
-                while (await line.GetStream().ReadAsync(nothing) > 0) continue;
+                while (await line.GetStream().ReadAsync(nothing) > 0)
+                    continue;
             }
             catch (SocketException refused) when (refused.SocketErrorCode == SocketError.ConnectionRefused)
             {

@@ -11,8 +11,8 @@ public sealed class FailureDetectionStories(ITestOutputHelper output) : NodeStor
     private const string Removal = "was removed|was downed|removed this node";
 
     /// <summary>
-    /// A silent node is kept for at least this long, so an earlier removal shows that the cluster recognized a dead process. It is
-    /// four times what failover takes on an idle machine, which the <c>failover</c> benchmark measures.
+    /// A silent node is kept for at least this long, so an earlier removal shows that the cluster recognized a dead
+    /// process. It is four times what failover takes on an idle machine, which the <c>failover</c> benchmark measures.
     /// </summary>
     private const int ToleratedPauseSeconds = 5;
 
@@ -26,7 +26,9 @@ public sealed class FailureDetectionStories(ITestOutputHelper output) : NodeStor
         Assert.InRange(Stopwatch.GetElapsedTime(killed).TotalSeconds, 0, ToleratedPauseSeconds);
     }
 
-    /// <summary>The applications differ from Akka.NET's defaults only by <c>WithFastFailover()</c>. Node 0 is the oldest.</summary>
+    /// <summary>
+    /// The applications differ from Akka.NET's defaults only by <c>WithFastFailover()</c>. Node 0 is the oldest.
+    /// </summary>
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
@@ -46,7 +48,8 @@ public sealed class FailureDetectionStories(ITestOutputHelper output) : NodeStor
 
         long began = Stopwatch.GetTimestamp();
         await nodes[killed].Process.Kill();
-        foreach (string counter in counters) Assert.Equal(2, await caller.Call<int>(counter, "add", 1));
+        foreach (string counter in counters)
+            Assert.Equal(2, await caller.Call<int>(counter, "add", 1));
 
         TimeSpan elapsed = Stopwatch.GetElapsedTime(began);
         Output.WriteLine($"All {counters.Length} programs replied {elapsed.TotalSeconds:0.00} s after the kill.");
@@ -58,10 +61,14 @@ public sealed class FailureDetectionStories(ITestOutputHelper output) : NodeStor
     {
         (NodeProcess[] nodes, _) = await Form("node1", "node2", "node3");
         await nodes[1].Send("STOP");
-        await Task.WhenAll(nodes[0].Says("node2 is unreachable"), Task.Delay(TimeSpan.FromSeconds(ToleratedPauseSeconds)));
+        await Task.WhenAll(
+            nodes[0].Says("node2 is unreachable"),
+            Task.Delay(TimeSpan.FromSeconds(ToleratedPauseSeconds))
+        );
         await nodes[1].Send("CONT");
         await nodes[0].Says("node2 is reachable again");
-        foreach (NodeProcess node in nodes) await node.Lists("node1", "node2", "node3");
+        foreach (NodeProcess node in nodes)
+            await node.Lists("node1", "node2", "node3");
         Assert.Equal(0, nodes.Sum(node => node.Count(Removal)));
     }
 
@@ -83,10 +90,12 @@ public sealed class FailureDetectionStories(ITestOutputHelper output) : NodeStor
     public async Task No_node_is_removed_while_programs_take_all_processors()
     {
         (NodeProcess[] nodes, _) = await Form("node1", "node2", "node3");
-        foreach (int n in Enumerable.Range(0, 30)) await nodes[0].Type($"!spawn {Endless} --on node{n % 3 + 1}");
+        foreach (int n in Enumerable.Range(0, 30))
+            await nodes[0].Type($"!spawn {Endless} --on node{n % 3 + 1}");
         await nodes[0].Says("Spawned node3/10 ");
         await Task.Delay(TimeSpan.FromSeconds(30));
-        foreach (NodeProcess node in nodes) await node.Lists("node1", "node2", "node3");
+        foreach (NodeProcess node in nodes)
+            await node.Lists("node1", "node2", "node3");
         Assert.Equal(0, nodes.Sum(node => node.Count(Removal)));
     }
 }

@@ -60,7 +60,10 @@ public sealed class JoiningStories(ITestOutputHelper output) : NodeStories(outpu
         }
     }
 
-    /// <summary>One node is rejected in the handshake. The other joins through its seed nodes, and detects the conflict as a member.</summary>
+    /// <summary>
+    /// One node is rejected in the handshake. The other joins through its seed nodes, and detects the conflict as a
+    /// member.
+    /// </summary>
     [Trait("Category", "Long")]
     [Fact]
     public async Task A_second_node_with_a_taken_alias_names_the_holder_and_ends_and_the_first_is_undisturbed()
@@ -69,9 +72,18 @@ public sealed class JoiningStories(ITestOutputHelper output) : NodeStories(outpu
         string holder = $"akka.tcp://iridium@127.0.0.1:{port}";
         // It retries for the whole join-timeout, because the holder could be its previous incarnation.
         NodeProcess asks = Start(
-            "node1", "--daemon-mode", $"--join=127.0.0.1:{port}", "--config", File("usual.conf", ""));
+            "node1",
+            "--daemon-mode",
+            $"--join=127.0.0.1:{port}",
+            "--config",
+            File("usual.conf", "")
+        );
         NodeProcess member = Start(
-            "node1", "--daemon-mode", "--config", File("seed.conf", $"akka.cluster.seed-nodes = [\"{holder}\"]"));
+            "node1",
+            "--daemon-mode",
+            "--config",
+            File("seed.conf", $"akka.cluster.seed-nodes = [\"{holder}\"]")
+        );
         foreach (NodeProcess second in new[] { asks, member })
         {
             await second.Says(holder.Replace(".", @"\."));
@@ -92,9 +104,13 @@ public sealed class JoiningStories(ITestOutputHelper output) : NodeStories(outpu
 
         // Without an explicit port, at most one of two nodes gets the default, and each reports its own.
         NodeProcess[] nodes =
-            [StartBare("a", "--daemon-mode", "--output=json"), StartBare("b", "--daemon-mode", "--output=json")];
+        [
+            StartBare("a", "--daemon-mode", "--output=json"),
+            StartBare("b", "--daemon-mode", "--output=json"),
+        ];
         string[] ports = await Task.WhenAll(
-            nodes.Select(async node => (await node.Says("\"cluster\":\"127.0.0.1:(\\d+)\"")).Groups[1].Value));
+            nodes.Select(async node => (await node.Says("\"cluster\":\"127.0.0.1:(\\d+)\"")).Groups[1].Value)
+        );
         Assert.NotEqual(ports[0], ports[1]);
     }
 }

@@ -31,7 +31,8 @@ public sealed class MemoryStories : NodeStories
         await nodes[0].Deploy("ledger", File("ledger.py", Ledger));
         await nodes[0].Start("ledger", nodes[1]);
         await Fill(nodes[0]);
-        for (int number = 1; number <= 5; number++) Assert.Equal(number, await nodes[0].Call<int>("ledger", "book", number));
+        for (int number = 1; number <= 5; number++)
+            Assert.Equal(number, await nodes[0].Call<int>("ledger", "book", number));
         Assert.Equal("node2", (await nodes[0].Execute("describe ledger")).GetProperty("Node").GetString());
 
         await nodes[1].Process.Kill();
@@ -63,7 +64,9 @@ public sealed class MemoryStories : NodeStories
     public async Task A_program_that_starts_many_large_ones_cannot_push_its_node_over_the_budget()
     {
         const int Children = 20;
-        File("child.py", """
+        File(
+            "child.py",
+            """
             from host import report
             from iridium import send
             held = []
@@ -72,22 +75,30 @@ public sealed class MemoryStories : NodeStories
                 send(grow, number, after=5)
                 while len(held) < 500: held.append(str(len(held)) + "x" * 50_000)
                 report(f"grown {number}.")
-            """);
+            """
+        );
         Application node = await StartApplication("node1");
         await node.Deploy("counter", File("counter.py", Services.Counter));
-        await node.Deploy("poison", File("poison.py", """
-            import child
-            from iridium import send, start
+        await node.Deploy(
+            "poison",
+            File(
+                "poison.py",
+                """
+                import child
+                from iridium import send, start
 
-            def go(count):
-                for number, one in enumerate([start(child) for i in range(count)]): send(one.grow, number, after=2)
-            """));
+                def go(count):
+                    for number, one in enumerate([start(child) for i in range(count)]): send(one.grow, number, after=2)
+                """
+            )
+        );
         await node.Call<object>("poison", "go", Children);
 
         // The second round shows that the node also stays within its budget while it recovers them all.
         for (int round = 1; round <= 2; round++)
         {
-            if (round == 2) node = await StartApplication("node1");
+            if (round == 2)
+                node = await StartApplication("node1");
             await node.Process.SaysAll([.. Enumerable.Range(0, Children).Select(number => $@"grown {number}\.")]);
             Assert.Equal(round, await node.Call<int>("counter", "add", 1));
             Output.WriteLine($"Peak resident memory: {node.Process.PeakMemoryBytes >> 20} MiB");

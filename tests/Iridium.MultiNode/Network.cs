@@ -4,7 +4,9 @@ using Google.Protobuf;
 
 namespace Iridium.MultiNode;
 
-/// <summary>A network between real nodes that can be partitioned. Each node advertises a proxy's port as its own.</summary>
+/// <summary>
+/// A network between real nodes that can be partitioned. Each node advertises a proxy's port as its own.
+/// </summary>
 internal sealed class Network
 {
     private volatile Outage _outage = new(0, Task.CompletedTask);
@@ -14,7 +16,9 @@ internal sealed class Network
     /// <summary>Isolates the node with this public port until the task completes.</summary>
     public Task Cut(int port, Task until) => (_outage = new Outage(port, until)).Healed;
 
-    /// <summary>Forwards connections until the node exits. Then they are refused, as its host would refuse them.</summary>
+    /// <summary>
+    /// Forwards connections until the node exits. Then they are refused, as its host would refuse them.
+    /// </summary>
     public async Task Serve(int publicPort, int port, Task ended)
     {
         using var listener = new TcpListener(IPAddress.Loopback, publicPort);
@@ -26,7 +30,8 @@ internal sealed class Network
     // A failure here closes both connections, which the nodes handle.
     private async Task Connect(TcpClient accepted, int publicPort, int port)
     {
-        using TcpClient from = accepted, to = new() { NoDelay = true };
+        using TcpClient from = accepted,
+            to = new() { NoDelay = true };
         from.NoDelay = true;
         byte[] length = new byte[sizeof(int)];
         await from.GetStream().ReadExactlyAsync(length);
@@ -41,8 +46,10 @@ internal sealed class Network
         await Task.WhenAny(Copy(from.GetStream(), to.GetStream()), Copy(to.GetStream(), from.GetStream()));
         await Open();
 
-        Task Open() => _outage is var outage && (outage.Port == origin || outage.Port == publicPort)
-            ? outage.Healed : Task.CompletedTask;
+        Task Open() =>
+            _outage is var outage && (outage.Port == origin || outage.Port == publicPort)
+                ? outage.Healed
+                : Task.CompletedTask;
 
         async Task Copy(Stream source, Stream target)
         {

@@ -5,8 +5,8 @@ using System.Text.RegularExpressions;
 namespace Iridium.MultiNode;
 
 /// <summary>
-/// A real node process, driven through its standard input and output. Tests wait for lines of output, never for time to pass.
-/// A wait that fails reports the transcript.
+/// A real node process, driven through its standard input and output. Tests wait for lines of output, never for time to
+/// pass. A wait that fails reports the transcript.
 /// </summary>
 internal sealed class NodeProcess : IAsyncDisposable
 {
@@ -63,7 +63,11 @@ internal sealed class NodeProcess : IAsyncDisposable
 
     /// <param name="environment">Replaces all inherited <c>IRIDIUM_</c> variables.</param>
     public static NodeProcess Start(
-        string name, string[] words, IReadOnlyDictionary<string, string> environment, string executable = "iridium")
+        string name,
+        string[] words,
+        IReadOnlyDictionary<string, string> environment,
+        string executable = "iridium"
+    )
     {
         var start = new ProcessStartInfo(Path.Combine(AppContext.BaseDirectory, executable), words)
         {
@@ -72,12 +76,16 @@ internal sealed class NodeProcess : IAsyncDisposable
             RedirectStandardError = true,
             StandardInputEncoding = new UTF8Encoding(false),
         };
-        foreach (string variable in start.Environment.Keys.Where(
-            k => k.StartsWith("IRIDIUM_", StringComparison.Ordinal)).ToArray())
+        foreach (
+            string variable in start
+                .Environment.Keys.Where(k => k.StartsWith("IRIDIUM_", StringComparison.Ordinal))
+                .ToArray()
+        )
             start.Environment.Remove(variable);
         // Profile-guided compilation does not pay off in a process that runs for seconds.
         start.Environment["DOTNET_TieredPGO"] = "0";
-        foreach ((string variable, string value) in environment) start.Environment[variable] = value;
+        foreach ((string variable, string value) in environment)
+            start.Environment[variable] = value;
         return new NodeProcess(name, Process.Start(start)!);
     }
 
@@ -99,13 +107,15 @@ internal sealed class NodeProcess : IAsyncDisposable
             {
                 for (; _seen < _lines.Count; _seen++)
                 {
-                    if (wanted.Match(_lines[_seen]) is not { Success: true } match) continue;
+                    if (wanted.Match(_lines[_seen]) is not { Success: true } match)
+                        continue;
                     _seen++;
                     return match;
                 }
                 more = _more.Task;
             }
-            if (_reading.IsCompleted && more == _more.Task) throw Failure(pattern, "has ended");
+            if (_reading.IsCompleted && more == _more.Task)
+                throw Failure(pattern, "has ended");
             try
             {
                 await more.WaitAsync(timeout.Token);
@@ -117,10 +127,14 @@ internal sealed class NodeProcess : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits until a program has called the test application's host function <c>report</c>. This skips no lines for other waits.</summary>
+    /// <summary>
+    /// Waits until a program has called the test application's host function <c>report</c>. This skips no lines for
+    /// other waits.
+    /// </summary>
     public async Task Reports(string text)
     {
-        for (Task more = _more.Task; Count($"^report: {text}$") == 0; more = _more.Task) await more.WaitAsync(Timeout);
+        for (Task more = _more.Task; Count($"^report: {text}$") == 0; more = _more.Task)
+            await more.WaitAsync(Timeout);
     }
 
     /// <summary>The cluster port, which a node prints at its start if it chose a free one.</summary>
@@ -142,13 +156,21 @@ internal sealed class NodeProcess : IAsyncDisposable
     public string[] All(string pattern)
     {
         lock (_lock)
-            return [.. _lines.Select(line => Regex.Match(line, pattern)).Where(match => match.Success).Select(m => m.Groups[1].Value)];
+            return
+            [
+                .. _lines
+                    .Select(line => Regex.Match(line, pattern))
+                    .Where(match => match.Success)
+                    .Select(m => m.Groups[1].Value),
+            ];
     }
 
     /// <summary>The number of matching lines so far.</summary>
     public int Count(string pattern) => All(pattern).Length;
 
-    /// <summary>Waits until exactly these members are Up and reachable. It lists them again after each membership event.</summary>
+    /// <summary>
+    /// Waits until exactly these members are Up and reachable. It lists them again after each membership event.
+    /// </summary>
     public async Task Lists(params string[] aliases)
     {
         const string change = "  akka.";
@@ -164,11 +186,15 @@ internal sealed class NodeProcess : IAsyncDisposable
             while ((await Says(".*")).Value is var line && !line.StartsWith(">>> !symbols", StringComparison.Ordinal))
             {
                 Match row = Regex.Match(line, @"^(\S+) +akka\.\S+ +(\S+) .* reachable");
-                if (row.Success) members.Add($"{row.Groups[1].Value} {row.Groups[2].Value}");
-                else hasChanged |= line.Contains(change, StringComparison.Ordinal);
+                if (row.Success)
+                    members.Add($"{row.Groups[1].Value} {row.Groups[2].Value}");
+                else
+                    hasChanged |= line.Contains(change, StringComparison.Ordinal);
             }
-            if (members.Order(StringComparer.Ordinal).SequenceEqual(expected)) return;
-            if (!hasChanged) await Says(change);
+            if (members.Order(StringComparer.Ordinal).SequenceEqual(expected))
+                return;
+            if (!hasChanged)
+                await Says(change);
         }
     }
 
@@ -212,14 +238,16 @@ internal sealed class NodeProcess : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        if (!_process.HasExited) await Kill();
+        if (!_process.HasExited)
+            await Kill();
         await _reading.WaitAsync(Timeout);
         _process.Dispose();
     }
 
     private async Task Read(StreamReader from, string mark)
     {
-        while (await from.ReadLineAsync() is { } line) Add(mark + line);
+        while (await from.ReadLineAsync() is { } line)
+            Add(mark + line);
         Add($"{mark}(closed)");
     }
 

@@ -4,7 +4,9 @@ using Xunit.Abstractions;
 
 namespace Iridium.MultiNode;
 
-/// <summary>Gives each story its own nodes and folder, removes them afterwards, and reports the nodes' transcripts.</summary>
+/// <summary>
+/// Gives each story its own nodes and folder, removes them afterwards, and reports the nodes' transcripts.
+/// </summary>
 public abstract class NodeStories(ITestOutputHelper output) : IAsyncLifetime
 {
     private static int _lastPort = Random.Shared.Next(20_000, 30_000);
@@ -33,13 +35,17 @@ public abstract class NodeStories(ITestOutputHelper output) : IAsyncLifetime
     private protected virtual string HeartbeatPause => "1s";
 
     /// <summary>The environment variables of the nodes that are started next.</summary>
-    private protected Dictionary<string, string> Environment => field ??= new()
-    {
-        ["IRIDIUM_CONFIG"] = File("timeouts.conf", $$"""
-            iridium { node { join-timeout = 60s, list-timeout = 60s }, shell.request-timeout = 60s }
-            akka.cluster.failure-detector.acceptable-heartbeat-pause = {{HeartbeatPause}}
-            """),
-    };
+    private protected Dictionary<string, string> Environment =>
+        field ??= new()
+        {
+            ["IRIDIUM_CONFIG"] = File(
+                "timeouts.conf",
+                $$"""
+                iridium { node { join-timeout = 60s, list-timeout = 60s }, shell.request-timeout = 60s }
+                akka.cluster.failure-detector.acceptable-heartbeat-pause = {{HeartbeatPause}}
+                """
+            ),
+        };
 
     /// <summary>The store that the story's nodes share.</summary>
     private protected string SqliteFile => Path.Combine(_folder.FullName, "programs.db");
@@ -64,8 +70,8 @@ public abstract class NodeStories(ITestOutputHelper output) : IAsyncLifetime
     /// <summary>A node with a shell, on any free port unless one is named.</summary>
     private protected NodeProcess Start(string alias, params string[] words) => Start(alias, 0, words);
 
-    private protected NodeProcess Start(string alias, int port, params string[] words) => StartBare(
-        alias, [$"--node-alias={alias}", $"--server-bind-port={port}", "--http-port=0", .. words]);
+    private protected NodeProcess Start(string alias, int port, params string[] words) =>
+        StartBare(alias, [$"--node-alias={alias}", $"--server-bind-port={port}", "--http-port=0", .. words]);
 
     /// <summary>The tool with only these arguments and the story's data folder.</summary>
     private protected NodeProcess StartBare(string name, params string[] words) =>
@@ -102,22 +108,30 @@ public abstract class NodeStories(ITestOutputHelper output) : IAsyncLifetime
         return nodes;
     }
 
-    /// <summary>Forms a cluster in which all nodes know each other, and returns it with the first node's port.</summary>
+    /// <summary>
+    /// Forms a cluster in which all nodes know each other, and returns it with the first node's port.
+    /// </summary>
     private protected async Task<(NodeProcess[] Nodes, int Port)> Form(params string[] aliases)
     {
         int port = FreePort();
         NodeProcess first = Start(aliases[0], port, "--start-cluster");
         await first.Says("Welcome");
         NodeProcess[] nodes =
-            [first, .. aliases[1..].Select(alias => Start(alias, FreePort(), $"--join=127.0.0.1:{port}"))];
-        await first.SaysAll(
-            [.. aliases.Select(alias => alias == aliases[0] ? $"{alias} joined" : $"Hello from {alias}")]);
-        foreach (NodeProcess node in nodes[1..]) await node.Lists(aliases);
+        [
+            first,
+            .. aliases[1..].Select(alias => Start(alias, FreePort(), $"--join=127.0.0.1:{port}")),
+        ];
+        await first.SaysAll([
+            .. aliases.Select(alias => alias == aliases[0] ? $"{alias} joined" : $"Hello from {alias}"),
+        ]);
+        foreach (NodeProcess node in nodes[1..])
+            await node.Lists(aliases);
         return (nodes, port);
     }
 
     /// <summary>
-    /// Returns a free port below the ephemeral range, for when it must be known before a node starts or stay free while it is dead.
+    /// Returns a free port below the ephemeral range, for when it must be known before a node starts or stay free while
+    /// it is dead.
     /// </summary>
     private protected static int FreePort()
     {

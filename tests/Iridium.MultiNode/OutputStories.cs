@@ -10,7 +10,9 @@ public sealed class OutputStories(ITestOutputHelper output) : NodeStories(output
     [Fact]
     public async Task Ten_thousand_lines_of_a_program_elsewhere_arrive_whole_and_in_order()
     {
-        string counter = File("counter.iasm", """
+        string counter = File(
+            "counter.iasm",
+            """
             .data
             line: .asciiz '\n'
             .code
@@ -21,11 +23,15 @@ public sealed class OutputStories(ITestOutputHelper output) : NodeStories(output
             neq $0 $1
             djmpe @again
             hlt
-            """);
-        string fast = File("fast.conf", """
+            """
+        );
+        string fast = File(
+            "fast.conf",
+            """
             include "timeouts.conf"
             iridium { shell.max-lines-per-second = 100000, vm.output { rate = 1000000, burst = 1000000 } }
-            """);
+            """
+        );
         NodeProcess node1 = Start("node1", "--start-cluster", "--config", fast);
         Start("node2", "--config", fast, $"--join=127.0.0.1:{await node1.Port()}");
         await node1.Says("Hello from node2");

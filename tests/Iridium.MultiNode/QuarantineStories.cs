@@ -13,7 +13,10 @@ public sealed class QuarantineStories(ITestOutputHelper output) : NodeStories(ou
     {
         Application node = await StartApplication("node1");
         await node.Deploy("counter", File("counter.py", Services.Counter));
-        await node.Deploy("bomb", File("bomb.py", "from host import crash\ndef explode(): crash()\ndef ping(): return 'alive'"));
+        await node.Deploy(
+            "bomb",
+            File("bomb.py", "from host import crash\ndef explode(): crash()\ndef ping(): return 'alive'")
+        );
         await node.Call<int>("counter", "add", 5);
         await node.Process.Type("call bomb explode []");
         await node.Process.Exits();
@@ -27,8 +30,7 @@ public sealed class QuarantineStories(ITestOutputHelper output) : NodeStories(ou
             node = LaunchApplication("node1");
             await node.Process.Type("call bomb ping []");
             outcome = (await node.Process.Says(@"^[=!] .*|^\(closed\)")).Value;
-        }
-        while (outcome == "(closed)");
+        } while (outcome == "(closed)");
 
         Assert.StartsWith("! ProgramFaultedException", outcome);
         Assert.Equal("Faulted", (await node.Execute("describe bomb")).GetProperty("Status").GetString());
@@ -44,7 +46,8 @@ public sealed class QuarantineStories(ITestOutputHelper output) : NodeStories(ou
         {
             Application node = await StartApplication("node1");
             await node.Deploy("counter", File("counter.py", Services.Counter));
-            foreach (string counter in (string[])["counter/a", "counter/b"]) Assert.Equal(round, await node.Call<int>(counter, "add", 1));
+            foreach (string counter in (string[])["counter/a", "counter/b"])
+                Assert.Equal(round, await node.Call<int>(counter, "add", 1));
             await node.Process.Kill();
         }
     }

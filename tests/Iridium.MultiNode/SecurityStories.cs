@@ -47,7 +47,11 @@ public sealed class SecurityStories(ITestOutputHelper output) : NodeStories(outp
         await node1.Type("!start_cluster");
         await node1.Says("Started cluster server!");
         NodeProcess node2 = Start(
-            "node2", "--config", Tls("node2", authority, now.AddDays(1)), $"--join=127.0.0.1:{port}");
+            "node2",
+            "--config",
+            Tls("node2", authority, now.AddDays(1)),
+            $"--join=127.0.0.1:{port}"
+        );
         await node1.Says("Hello from node2");
 
         NodeProcess[] outsiders =
@@ -57,15 +61,18 @@ public sealed class SecurityStories(ITestOutputHelper output) : NodeStories(outp
             Start("expired", "--config", Tls("expired", authority, now.AddMinutes(-1), ShortTimeout)),
         ];
         NodeProcess unlucky = Start("unlucky", "--config", Tls("unlucky", authority, now.AddDays(1), ShortTimeout));
-        foreach (NodeProcess node in outsiders) await node.Type($"!join_cluster 127.0.0.1 {port}");
+        foreach (NodeProcess node in outsiders)
+            await node.Type($"!join_cluster 127.0.0.1 {port}");
 
         // Akka.Remote's own transport stops a node whose peer dies during the handshake.
         using var dying = new TcpListener(IPAddress.Loopback, 0);
         dying.Start();
         await unlucky.Type($"!join_cluster 127.0.0.1 {((IPEndPoint)dying.LocalEndpoint).Port}");
-        using (Socket handshake = await dying.AcceptSocketAsync().WaitAsync(NodeProcess.Timeout)) await handshake.ReceiveAsync(new byte[4096]);
+        using (Socket handshake = await dying.AcceptSocketAsync().WaitAsync(NodeProcess.Timeout))
+            await handshake.ReceiveAsync(new byte[4096]);
 
-        foreach (NodeProcess node in outsiders.Append(unlucky)) await node.Says("Could not connect to cluster!");
+        foreach (NodeProcess node in outsiders.Append(unlucky))
+            await node.Says("Could not connect to cluster!");
         Assert.Equal(0, await unlucky.EndInput());
         await node2.Lists("node1", "node2");
     }
@@ -73,13 +80,20 @@ public sealed class SecurityStories(ITestOutputHelper output) : NodeStories(outp
     private const string ShortTimeout = "iridium.node.join-timeout = 3s";
 
     private string Tls(
-        string name, TestAuthority authority, DateTimeOffset until, string more = "include \"timeouts.conf\"")
+        string name,
+        TestAuthority authority,
+        DateTimeOffset until,
+        string more = "include \"timeouts.conf\""
+    )
     {
         string path = File($"{name}.pfx", "");
         System.IO.File.WriteAllBytes(path, authority.Issue(name, until));
-        return File($"{name}.conf", $$"""
+        return File(
+            $"{name}.conf",
+            $$"""
             {{more}}
             akka.remote.dot-netty.tcp { enable-ssl = on, ssl.certificate { path = "{{path}}", password = "{{TestAuthority.Password}}" } }
-            """);
+            """
+        );
     }
 }

@@ -10,7 +10,8 @@ internal sealed class TemporaryFolder : IDisposable
     public string File(string name, string? text = null)
     {
         string path = System.IO.Path.Combine(Path, name);
-        if (text is not null) System.IO.File.WriteAllText(path, text);
+        if (text is not null)
+            System.IO.File.WriteAllText(path, text);
         return path;
     }
 

@@ -52,7 +52,9 @@ public sealed class PythonInterfaceTests
         """;
 
     private static PythonScript Compile(string source) =>
-        PythonScript.Compile(Imports + source, "shop.py", name => name == "models" ? new PythonModule(Models, "models.py") : null);
+        PythonScript.Compile(Imports + source, "shop.py", name =>
+            name == "models" ? new PythonModule(Models, "models.py") : null
+        );
 
     private static T Call<T>(string source, string arguments)
     {
@@ -68,7 +70,11 @@ public sealed class PythonInterfaceTests
     [InlineData("Decimal", "0.10", "Decimal('0.10')")]
     [InlineData("Decimal", "\"19.99\"", "Decimal('19.99')")]
     [InlineData("bytes", "\"aGk=\"", "b'hi'")]
-    [InlineData("dt.datetime", "\"2030-01-31T09:30:00Z\"", "datetime.datetime(2030, 1, 31, 9, 30, tzinfo=datetime.timezone.utc)")]
+    [InlineData(
+        "dt.datetime",
+        "\"2030-01-31T09:30:00Z\"",
+        "datetime.datetime(2030, 1, 31, 9, 30, tzinfo=datetime.timezone.utc)"
+    )]
     [InlineData("dt.time", "\"09:30\"", "datetime.time(9, 30)")]
     [InlineData("dt.timedelta", "\"1.00:00:30\"", "datetime.timedelta(days=1, seconds=30)")]
     [InlineData("UUID", "\"00000000-0000-0000-0000-00000000002a\"", "UUID('00000000-0000-0000-0000-00000000002a')")]
@@ -81,8 +87,12 @@ public sealed class PythonInterfaceTests
     [InlineData("frozenset[Item]", """[{"name": "tea"}]""", "frozenset({Item(name='tea', price=Decimal('0'))})")]
     [InlineData("Point", "[3]", "Point(x=3, y=0)")]
     [InlineData("Row", """{"day": "2030-01-31"}""", "{'day': datetime.date(2030, 1, 31)}")]
-    [InlineData("Order", """{"items": [], "parent": {"items": [{"name": "tea", "price": 2}]}}""",
-        "Order(items=[], parent=Order(items=[Item(name='tea', price=Decimal('2'))], parent=None, tags=set(), count=1), tags=set(), count=0)")]
+    [InlineData(
+        "Order",
+        """{"items": [], "parent": {"items": [{"name": "tea", "price": 2}]}}""",
+        "Order(items=[], parent=Order(items=[Item(name='tea', price=Decimal('2'))], parent=None, tags=set(), "
+            + "count=1), tags=set(), count=0)"
+    )]
     [InlineData("Loop", "[[[]]]", "[[[]]]")]
     [InlineData("object", """{"a": [1]}""", "{'a': [1]}")]
     public void An_argument_is_converted_by_its_hint(string hint, string json, string expected) =>
@@ -93,7 +103,11 @@ public sealed class PythonInterfaceTests
     [InlineData("x: int | None", "[1.5]", "f() argument 'x' must be an integer or null, not 1.5.")]
     [InlineData("x: Size", "[\"m\"]", "f() argument 'x' must be one of \"s\", \"l\", not \"m\".")]
     [InlineData("x: dt.date", "[\"2030-02-31\"]", "must be a date such as")]
-    [InlineData("x: Order | None", """[{"items": [{"name": 1}]}]""", "f() argument 'x.items[0].name' must be a string, not 1.")]
+    [InlineData(
+        "x: Order | None",
+        """[{"items": [{"name": 1}]}]""",
+        "f() argument 'x.items[0].name' must be a string, not 1."
+    )]
     [InlineData("x: Item", "[{}]", "'x.name' is missing; Item requires it")]
     [InlineData("x: Item", """[{"nam": ""}]""", "'x.nam' is not a field of Item, which has name, price")]
     [InlineData("x, y=1", "[]", "f() is missing the required argument 'x'. Its signature is f(x, y=1).")]
@@ -103,14 +117,24 @@ public sealed class PythonInterfaceTests
     [InlineData("x", "5", "must be an object of named arguments or an array")]
     [InlineData("x", "[\"\\ud800\"]", "cannot be passed")]
     public void A_mismatch_names_the_argument(string parameters, string arguments, string expected) =>
-        Assert.Contains(expected, Assert.Throws<ArgumentException>(() => Call<object>($"def f({parameters}): pass", arguments)).Message);
+        Assert.Contains(
+            expected,
+            Assert.Throws<ArgumentException>(() => Call<object>($"def f({parameters}): pass", arguments)).Message
+        );
 
     [Theory]
-    [InlineData("def f(a, /, b, *c: float, d: Size, **e: Decimal): return repr((a, b, c, d.name, e))",
-        """{"0": 1, "1": 2, "2": 3, "d": "s", "z": 4}""", "(1, 2, (3.0,), 'SMALL', {'z': Decimal('4')})")]
+    [InlineData(
+        "def f(a, /, b, *c: float, d: Size, **e: Decimal): return repr((a, b, c, d.name, e))",
+        """{"0": 1, "1": 2, "2": 3, "d": "s", "z": 4}""",
+        "(1, 2, (3.0,), 'SMALL', {'z': Decimal('4')})"
+    )]
     [InlineData("def f(a, /, b: int = None): return repr((a, b))", """{"b": null, "a": 1}""", "(1, None)")]
     [InlineData("async def f(a: Item): return a.name", """[{"name": "tea"}]""", "tea")]
-    [InlineData("def supply(g): return functools.partial(g, 'db')\n@supply\ndef f(db: str, n: int): return db * n", "[2]", "dbdb")]
+    [InlineData(
+        "def supply(g): return functools.partial(g, 'db')\n@supply\ndef f(db: str, n: int): return db * n",
+        "[2]",
+        "dbdb"
+    )]
     [InlineData("def f(a: int): pass\nf = lambda a: a", "[\"rebound\"]", "rebound")]
     public void Arguments_reach_every_kind_of_parameter(string source, string arguments, string expected) =>
         Assert.Equal(expected, Call<string>(source, arguments));
@@ -118,22 +142,27 @@ public sealed class PythonInterfaceTests
     [Fact]
     public void Functions_are_described_by_their_hints_and_docstrings()
     {
-        PythonInterface shop = PythonInterface.Read(Compile(""""
-            def add(item: Item,
-                    count: int = 1, note: str | None = None) -> Size:
-                """Adds an item.
+        PythonInterface shop = PythonInterface.Read(
+            Compile(
+                """"
+                def add(item: Item,
+                        count: int = 1, note: str | None = None) -> Size:
+                    """Adds an item.
 
-                Twice if asked.
-                """
-            def _private(): pass
-            """").Image);
+                    Twice if asked.
+                    """
+                def _private(): pass
+                """"
+            ).Image
+        );
 
         PythonFunction add = Assert.Single(shop.Functions);
         Assert.Equal("add(item: Item, count: int = 1, note: str | None = None) -> Size", add.Signature);
         Assert.Equal("Adds an item.\n\nTwice if asked.", add.Documentation);
         Assert.Equal(
             """{"type":"object","properties":{"item":{"$ref":"#/components/schemas/Item"},"count":{"type":"integer","format":"int64","default":1},"note":{"type":["string","null"]}},"additionalProperties":false,"required":["item"]}""",
-            add.GetArgumentsSchema().ToJsonString());
+            add.GetArgumentsSchema().ToJsonString()
+        );
         Assert.Equal("""{"type":"string","enum":["s","l"]}""", shop.GetClassSchemas()["Size"]!.ToJsonString());
         Assert.Equal(["shop.py", "models.py"], shop.Modules.Select(module => module.File));
     }
@@ -141,7 +170,9 @@ public sealed class PythonInterfaceTests
     [Fact]
     public void Aliases_that_expand_exponentially_are_cut_short()
     {
-        string aliases = string.Concat(Enumerable.Range(1, 60).Select(n => $"type A{n} = tuple[A{n - 1}, A{n - 1}, A{n - 1}, A{n - 1}]\n"));
+        string aliases = string.Concat(
+            Enumerable.Range(1, 60).Select(n => $"type A{n} = tuple[A{n - 1}, A{n - 1}, A{n - 1}, A{n - 1}]\n")
+        );
         PythonInterface read = PythonInterface.Read(Compile($"type A0 = int\n{aliases}def f(x: A60): pass").Image);
         Assert.Throws<ArgumentException>(() => read.Bind("f", JsonElement.Parse("[1]")));
     }

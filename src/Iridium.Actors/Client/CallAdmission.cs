@@ -5,12 +5,13 @@ using Iridium.Actors.Node;
 namespace Iridium.Actors.Client;
 
 /// <summary>
-/// Admits one tenant's calls and lines on this node. It applies the tenant's limits before anything is sent, so a rejected call never takes
-/// effect, and makes callers wait, in order for each program, while too many calls are in flight.
+/// Admits one tenant's calls and lines on this node. It applies the tenant's limits before anything is sent, so a
+/// rejected call never takes effect, and makes callers wait, in order for each program, while too many calls are in
+/// flight.
 /// </summary>
 /// <remarks>
-/// Half of the tenant's permits are shared freely. The other half is a reserve, of which one program can hold a quarter, so that a burst of
-/// calls to a blocked program does not stop the tenant's other programs.
+/// Half of the tenant's permits are shared freely. The other half is a reserve, of which one program can hold a
+/// quarter, so that a burst of calls to a blocked program does not stop the tenant's other programs.
 /// </remarks>
 internal sealed class CallAdmission(string name, ClientContext context)
 {
@@ -20,7 +21,9 @@ internal sealed class CallAdmission(string name, ClientContext context)
     private readonly Permits _shared = new(context.Options.Limits.MaxPendingCalls / 2);
     private readonly Permits _reserve = new(context.Options.Limits.MaxPendingCalls / 2);
 
-    /// <summary>The programs whose calls wait, use the reserve, or have timed out undelivered. It is empty in normal operation.</summary>
+    /// <summary>
+    /// The programs whose calls wait, use the reserve, or have timed out undelivered. It is empty in normal operation.
+    /// </summary>
     private readonly Dictionary<ProgramId, Backlog> _backlogs = [];
 
     private volatile bool _hasBacklogs;
@@ -34,21 +37,34 @@ internal sealed class CallAdmission(string name, ClientContext context)
     /// <exception cref="QuotaExceededException">The tenant has too much stored.</exception>
     public static void Check(Tenant tenant)
     {
-        if (tenant.IsSuspended) throw new TenantSuspendedException($"Tenant {tenant.Name} is suspended. Resume it to run its programs.");
+        if (tenant.IsSuspended)
+            throw new TenantSuspendedException($"Tenant {tenant.Name} is suspended. Resume it to run its programs.");
         if (tenant.StoredBytes > tenant.Limits.MaxStoredBytes)
         {
             throw new QuotaExceededException(
-                $"Tenant {tenant.Name} stores {tenant.StoredBytes:N0} bytes; its limit is {tenant.Limits.MaxStoredBytes:N0} (MaxStoredBytes). Delete programs, or raise the limit.");
+                $"Tenant {tenant.Name} stores {tenant.StoredBytes:N0} bytes; its limit is "
+                    + $"{tenant.Limits.MaxStoredBytes:N0} (MaxStoredBytes). Delete programs, or raise the limit."
+            );
         }
     }
 
     /// <summary>Admits a request and submits it to the outbox.</summary>
     /// <param name="timeout">How long to wait for room.</param>
-    public ValueTask<NodeServices> SubmitAsync(PendingRequest request, int bytes, TimeSpan timeout, CancellationToken cancellationToken)
+    public ValueTask<NodeServices> SubmitAsync(
+        PendingRequest request,
+        int bytes,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    )
     {
         int permits = PermitsFor(bytes);
-        if (cancellationToken.IsCancellationRequested || HasBacklog(request.Program) || context.Node.Current is not { HasStopped: false, Session.Store: not null } node
-            || node.Tenants.FindCurrent(name) is not { } tenant || _shared.TryAcquire(permits) is not { } lease)
+        if (
+            cancellationToken.IsCancellationRequested
+            || HasBacklog(request.Program)
+            || context.Node.Current is not { HasStopped: false, Session.Store: not null } node
+            || node.Tenants.FindCurrent(name) is not { } tenant
+            || _shared.TryAcquire(permits) is not { } lease
+        )
         {
             return new(SubmitInOrderAsync(request, permits, timeout, cancellationToken));
         }
@@ -57,7 +73,9 @@ internal sealed class CallAdmission(string name, ClientContext context)
         return new(node);
     }
 
-    /// <summary>Counts a request against its program until it is delivered, because its caller has stopped waiting.</summary>
+    /// <summary>
+    /// Counts a request against its program until it is delivered, because its caller has stopped waiting.
+    /// </summary>
     public async Task AbandonAsync(PendingRequest request, int bytes)
     {
         using Backlog backlog = Enter(request.Program);
@@ -68,23 +86,36 @@ internal sealed class CallAdmission(string name, ClientContext context)
 
     private int PermitsFor(int bytes) => Math.Min(1 + bytes / BytesPerPermit, MaxPermits);
 
-    private async Task<NodeServices> SubmitInOrderAsync(PendingRequest request, int permits, TimeSpan timeout, CancellationToken cancellationToken)
+    private async Task<NodeServices> SubmitInOrderAsync(
+        PendingRequest request,
+        int permits,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    )
     {
         using Backlog backlog = Enter(request.Program);
         if (request.IsOrdered && backlog.Abandoned > MaxPermits / 4)
         {
             throw new QuotaExceededException(
-                $"Too many calls that timed out still wait to be delivered to '{request.Program}' (a quarter of iridium.limits.max-pending-calls). "
-                + "The call was not sent. Describe the program to see what it waits for.", TimeSpan.FromSeconds(1));
+                $"Too many calls that timed out still wait to be delivered to '{request.Program}' (a quarter "
+                    + $"of iridium.limits.max-pending-calls). "
+                    + "The call was not sent. Describe the program to see what it waits for.",
+                TimeSpan.FromSeconds(1)
+            );
         }
-        if (!await backlog.Order.WaitAsync(timeout, cancellationToken).ConfigureAwait(false)) throw Overloaded(request.Program);
+        if (!await backlog.Order.WaitAsync(timeout, cancellationToken).ConfigureAwait(false))
+            throw Overloaded(request.Program);
         try
         {
             NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
             // An unnamed script must not depend on the store.
-            if (request.Program.Node is null && node.Session is { Store: null, Problem: null }) await node.Session.RefreshAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
-            Tenant tenant = request.Program.Node is null ? await node.Tenants.GetAsync(name).ConfigureAwait(false) : node.Tenants[name];
-            request.Permit = _shared.TryAcquire(permits) ?? await WaitForReserveAsync(backlog, permits, timeout, cancellationToken).ConfigureAwait(false);
+            if (request.Program.Node is null && node.Session is { Store: null, Problem: null })
+                await node.Session.RefreshAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+            Tenant tenant = request.Program.Node is null
+                ? await node.Tenants.GetAsync(name).ConfigureAwait(false)
+                : node.Tenants[name];
+            request.Permit = _shared.TryAcquire(permits)
+                ?? await WaitForReserveAsync(backlog, permits, timeout, cancellationToken).ConfigureAwait(false);
             Submit(request, node, tenant);
             return node;
         }
@@ -99,11 +130,15 @@ internal sealed class CallAdmission(string name, ClientContext context)
         try
         {
             // A tenant that stores too much must still be able to look at its programs.
-            if (request.IsOrdered || tenant.IsSuspended) Check(tenant);
+            if (request.IsOrdered || tenant.IsSuspended)
+                Check(tenant);
             if (tenant.CallRate is { } rate && !rate.TryTake())
             {
                 throw new QuotaExceededException(
-                    $"Tenant {name} is over its limit of {rate.Rate:N0} calls per second on this node (MaxCallsPerSecond).", TimeSpan.FromSeconds(1 / rate.Rate));
+                    $"Tenant {name} is over its limit of {rate.Rate:N0} calls per second on this node "
+                        + $"(MaxCallsPerSecond).",
+                    TimeSpan.FromSeconds(1 / rate.Rate)
+                );
             }
         }
         catch (IridiumException)
@@ -114,7 +149,12 @@ internal sealed class CallAdmission(string name, ClientContext context)
         node.Outbox.Submit(request);
     }
 
-    private async Task<IDisposable> WaitForReserveAsync(Backlog backlog, int permits, TimeSpan timeout, CancellationToken cancellationToken)
+    private async Task<IDisposable> WaitForReserveAsync(
+        Backlog backlog,
+        int permits,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    )
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         patience.CancelAfter(timeout);
@@ -135,8 +175,10 @@ internal sealed class CallAdmission(string name, ClientContext context)
 
     private bool HasBacklog(ProgramId program)
     {
-        if (!_hasBacklogs) return false;
-        lock (_backlogs) return _backlogs.ContainsKey(program);
+        if (!_hasBacklogs)
+            return false;
+        lock (_backlogs)
+            return _backlogs.ContainsKey(program);
     }
 
     /// <summary>Returns a program's backlog, which exists until everyone who has entered it has disposed it.</summary>
@@ -144,7 +186,8 @@ internal sealed class CallAdmission(string name, ClientContext context)
     {
         lock (_backlogs)
         {
-            if (!_backlogs.TryGetValue(program, out Backlog? backlog)) _backlogs.Add(program, backlog = new Backlog(program, this));
+            if (!_backlogs.TryGetValue(program, out Backlog? backlog))
+                _backlogs.Add(program, backlog = new Backlog(program, this));
             backlog.Users++;
             _hasBacklogs = true;
             return backlog;
@@ -155,14 +198,18 @@ internal sealed class CallAdmission(string name, ClientContext context)
     {
         lock (_backlogs)
         {
-            if (--backlog.Users == 0) _backlogs.Remove(backlog.Program);
+            if (--backlog.Users == 0)
+                _backlogs.Remove(backlog.Program);
             _hasBacklogs = _backlogs.Count > 0;
         }
     }
 
-    private QuotaExceededException Overloaded(ProgramId program) => new(
-        $"Tenant {name} has too many calls in flight on this node, in total or to '{program}' (iridium.limits.max-pending-calls). The call was not sent.",
-        TimeSpan.FromSeconds(1));
+    private QuotaExceededException Overloaded(ProgramId program) =>
+        new(
+            $"Tenant {name} has too many calls in flight on this node, in total or to '{program}' "
+                + $"(iridium.limits.max-pending-calls). The call was not sent.",
+            TimeSpan.FromSeconds(1)
+        );
 
     private sealed class Backlog(ProgramId program, CallAdmission admission) : IDisposable
     {
@@ -182,17 +229,23 @@ internal sealed class CallAdmission(string name, ClientContext context)
         public void Dispose() => admission.Leave(this);
     }
 
-    /// <summary>A number of permits. A request for more takes them all, so that a call of any size can be sent.</summary>
+    /// <summary>
+    /// A number of permits. A request for more takes them all, so that a call of any size can be sent.
+    /// </summary>
     private sealed class Permits(int count)
     {
         private readonly int _count = Math.Max(1, count);
-        private readonly ConcurrencyLimiter _limiter = new(new ConcurrencyLimiterOptions { PermitLimit = Math.Max(1, count), QueueLimit = int.MaxValue });
+        private readonly ConcurrencyLimiter _limiter = new(
+            new ConcurrencyLimiterOptions { PermitLimit = Math.Max(1, count), QueueLimit = int.MaxValue }
+        );
 
         public bool IsUnused => _limiter.IdleDuration is not null;
 
-        public IDisposable? TryAcquire(int permits) => _limiter.AttemptAcquire(Math.Min(permits, _count)) is { IsAcquired: true } lease ? lease : null;
+        public IDisposable? TryAcquire(int permits) =>
+            _limiter.AttemptAcquire(Math.Min(permits, _count)) is { IsAcquired: true } lease ? lease : null;
 
-        public ValueTask<RateLimitLease> AcquireAsync(int permits, CancellationToken cancellationToken) => _limiter.AcquireAsync(Math.Min(permits, _count), cancellationToken);
+        public ValueTask<RateLimitLease> AcquireAsync(int permits, CancellationToken cancellationToken) =>
+            _limiter.AcquireAsync(Math.Min(permits, _count), cancellationToken);
     }
 
     private sealed class Leases(params IDisposable[] leases) : IDisposable
@@ -201,7 +254,8 @@ internal sealed class CallAdmission(string name, ClientContext context)
 
         public void Dispose()
         {
-            foreach (IDisposable lease in Interlocked.Exchange(ref _leases, null) ?? []) lease.Dispose();
+            foreach (IDisposable lease in Interlocked.Exchange(ref _leases, null) ?? [])
+                lease.Dispose();
         }
     }
 }

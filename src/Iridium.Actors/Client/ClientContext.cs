@@ -12,7 +12,9 @@ namespace Iridium.Actors.Client;
 /// <summary>What all clients and handles of one node share.</summary>
 internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions options, HostFunctions host)
 {
-    /// <summary>Callers can name any number of tenants, so idle admissions are dropped each time that this many have been added.</summary>
+    /// <summary>
+    /// Callers can name any number of tenants, so idle admissions are dropped each time that this many have been added.
+    /// </summary>
     private const int AdmissionsPerSweep = 10_000;
 
     private readonly ConcurrentDictionary<string, CallAdmission> _admissions = [];
@@ -26,10 +28,12 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
 
     public CallAdmission AdmissionOf(string tenant)
     {
-        if (_admissions.TryGetValue(tenant, out CallAdmission? known)) return known;
+        if (_admissions.TryGetValue(tenant, out CallAdmission? known))
+            return known;
         if (Interlocked.Increment(ref _admissionsAdded) % AdmissionsPerSweep == 0)
         {
-            foreach (KeyValuePair<string, CallAdmission> idle in _admissions.Where(entry => entry.Value.IsIdle)) _admissions.TryRemove(idle);
+            foreach (KeyValuePair<string, CallAdmission> idle in _admissions.Where(entry => entry.Value.IsIdle))
+                _admissions.TryRemove(idle);
         }
         return _admissions.GetOrAdd(tenant, static (name, context) => new CallAdmission(name, context), this);
     }
@@ -38,37 +42,69 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
     public async ValueTask<(NodeServices Node, IProgramStore Store)> GetStoreAsync(CancellationToken cancellationToken)
     {
         NodeServices node = await accessor.GetAsync(cancellationToken).ConfigureAwait(false);
-        return (node, node.Session.Store ?? await node.Session.GetAsync().AsTask().WaitAsync(cancellationToken).ConfigureAwait(false));
+        return (
+            node,
+            node.Session.Store
+                ?? await node.Session.GetAsync().AsTask().WaitAsync(cancellationToken).ConfigureAwait(false)
+        );
     }
 
     /// <summary>Sends a request that changes nothing or can be repeated, and throws if it fails.</summary>
-    public async Task<IResponse> RequestAsync(ProgramId program, IRequest request, CancellationToken cancellationToken, TimeSpan? timeout = null)
+    public async Task<IResponse> RequestAsync(
+        ProgramId program,
+        IRequest request,
+        CancellationToken cancellationToken,
+        TimeSpan? timeout = null
+    )
     {
         NodeServices node = await accessor.GetAsync(cancellationToken).ConfigureAwait(false);
-        return (await node.Outbox.SendAsync(program, request, timeout ?? options.Limits.CallTimeout, cancellationToken).ConfigureAwait(false)).ThrowIfFailed();
+        return (
+            await node
+                .Outbox.SendAsync(program, request, timeout ?? options.Limits.CallTimeout, cancellationToken)
+                .ConfigureAwait(false)
+        ).ThrowIfFailed();
     }
 
     /// <summary>Sends a request to every node, this one included.</summary>
     /// <returns>Each node with its response, which is null if it did not reply in time.</returns>
-    public async Task<(Peer Node, IResponse? Response)[]> BroadcastAsync(string tenant, INodeRequest request, CancellationToken cancellationToken, Func<Peer, TimeSpan>? timeout = null)
+    public async Task<(Peer Node, IResponse? Response)[]> BroadcastAsync(
+        string tenant,
+        INodeRequest request,
+        CancellationToken cancellationToken,
+        Func<Peer, TimeSpan>? timeout = null
+    )
     {
         NodeServices node = await accessor.GetAsync(cancellationToken).ConfigureAwait(false);
-        return await Task.WhenAll(node.Membership.View.Nodes.DistinctBy(peer => peer.Profile.Alias).Select(async peer =>
-        {
-            try
-            {
-                IResponse response = await node.Outbox.SendToNodeAsync(
-                    peer.Profile.Alias, tenant, request, timeout?.Invoke(peer) ?? options.Node.ListTimeout, cancellationToken).ConfigureAwait(false);
-                return (peer, response is Failed ? null : response);
-            }
-            catch (IridiumTimeoutException)
-            {
-                return (peer, (IResponse?)null);
-            }
-        })).ConfigureAwait(false);
+        return await Task.WhenAll(
+                node.Membership.View.Nodes.DistinctBy(peer => peer.Profile.Alias)
+                    .Select(async peer =>
+                    {
+                        try
+                        {
+                            IResponse response = await node
+                                .Outbox.SendToNodeAsync(
+                                    peer.Profile.Alias,
+                                    tenant,
+                                    request,
+                                    timeout?.Invoke(peer) ?? options.Node.ListTimeout,
+                                    cancellationToken
+                                )
+                                .ConfigureAwait(false);
+                            return (peer, response is Failed ? null : response);
+                        }
+                        catch (IridiumTimeoutException)
+                        {
+                            return (peer, (IResponse?)null);
+                        }
+                    })
+            )
+            .ConfigureAwait(false);
     }
 
-    /// <summary>Stops the activations of programs that were deleted. A node that misses the message is fenced at its next commit.</summary>
+    /// <summary>
+    /// Stops the activations of programs that were deleted. A node that misses the message is fenced at its next
+    /// commit.
+    /// </summary>
     public async Task EvictAsync(string tenant, Evict evict, CancellationToken cancellationToken)
     {
         await BroadcastAsync(tenant, evict, cancellationToken, _ => options.Limits.CallTimeout).ConfigureAwait(false);
@@ -85,7 +121,13 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
             CheckSize("The arguments are", bytes.Length);
             return bytes;
         }
-        catch (Exception unsendable) when (unsendable is ProgramError or NotSupportedException or InvalidOperationException or System.Text.Json.JsonException)
+        catch (Exception unsendable)
+            when (unsendable
+                    is ProgramError
+                        or NotSupportedException
+                        or InvalidOperationException
+                        or System.Text.Json.JsonException
+            )
         {
             string reason = unsendable is ProgramError rejected ? DataWriter.ReasonOf(rejected) : unsendable.Message;
             throw new ArgumentException($"An argument cannot be sent: {reason}", nameof(arguments), unsendable);
@@ -95,7 +137,8 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
     /// <summary>Validates a program's arguments or environment variables, and returns them.</summary>
     public IReadOnlyList<string> CheckStrings(IReadOnlyList<string> strings, string parameter)
     {
-        if (strings is null || strings.Contains(null)) throw new ArgumentException("Arguments and environment variables must not be null.", parameter);
+        if (strings is null || strings.Contains(null))
+            throw new ArgumentException("Arguments and environment variables must not be null.", parameter);
         CheckSize("The arguments are", strings.Sum(text => (long)text.Length));
         return strings;
     }
@@ -103,7 +146,10 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
     public void CheckSize(string subject, long bytes)
     {
         if (bytes > options.Limits.MaxPayloadBytes)
-            throw new PayloadTooLargeException($"{subject} {bytes:N0} bytes; the limit is {options.Limits.MaxPayloadBytes:N0} (iridium.limits.max-payload-bytes).");
+            throw new PayloadTooLargeException(
+                $"{subject} {bytes:N0} bytes; the limit is {options.Limits.MaxPayloadBytes:N0} "
+                    + $"(iridium.limits.max-payload-bytes)."
+            );
     }
 
     /// <exception cref="InvalidResultException">The result does not fit the type.</exception>
@@ -111,7 +157,9 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
     {
         try
         {
-            return host.Writer.Write<T>(DataReader.ToHostValue(((Returned)response.ThrowIfFailed()).Value, isPublic: true));
+            return host.Writer.Write<T>(
+                DataReader.ToHostValue(((Returned)response.ThrowIfFailed()).Value, isPublic: true)
+            );
         }
         catch (InvalidCastException mismatch)
         {

@@ -10,22 +10,42 @@ namespace Iridium.Actors.Client;
 /// <summary>A version that has been compiled and checked, but not stored.</summary>
 /// <param name="Current">The deployment as it was read; null if it is new.</param>
 /// <param name="Previous">The code of its latest version.</param>
-internal sealed record Candidate(ProgramVersion Code, ReadOnlyMemory<byte> Image, Rollout? Current, ProgramVersion? Previous)
+internal sealed record Candidate(
+    ProgramVersion Code,
+    ReadOnlyMemory<byte> Image,
+    Rollout? Current,
+    ProgramVersion? Previous
+)
 {
     public Template Template => Code.Template;
 
     public bool IsUnchanged => Template.RolledBackTo == 0 && Previous?.Template.IsEquivalentTo(Template) == true;
 }
 
-/// <summary>Adds versions to one deployment: it checks a version, runs its plan, stores it, and announces it to all nodes.</summary>
-internal sealed class Deployer(string tenant, string name, ClientContext context, NodeServices node, IProgramStore store)
+/// <summary>
+/// Adds versions to one deployment: it checks a version, runs its plan, stores it, and announces it to all nodes.
+/// </summary>
+internal sealed class Deployer(
+    string tenant,
+    string name,
+    ClientContext context,
+    NodeServices node,
+    IProgramStore store
+)
 {
     private const int MaxReplayCalls = 10_000;
 
-    /// <summary>How many active instances a deploy waits for, if they have yet to run a migration that it drops.</summary>
+    /// <summary>
+    /// How many active instances a deploy waits for, if they have yet to run a migration that it drops.
+    /// </summary>
     private const int MaxAwaitedInstances = 200;
 
-    public static async Task<Deployer> OpenAsync(string tenant, string name, ClientContext context, CancellationToken cancellationToken)
+    public static async Task<Deployer> OpenAsync(
+        string tenant,
+        string name,
+        ClientContext context,
+        CancellationToken cancellationToken
+    )
     {
         (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         return new Deployer(tenant, name, context, node, store);
@@ -34,9 +54,18 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
     public static async Task<Deployment> DescribeAsync(NodeServices node, DeploymentRecord record)
     {
         Template template = await node.Catalog.GetTemplateAsync(record.Template.Hex).ConfigureAwait(false);
-        return new Deployment(record.Tenant, record.Name, record.Version, template.File, template.ProgramKind, template.IsDurable, record.DeployedAt)
+        return new Deployment(
+            record.Tenant,
+            record.Name,
+            record.Version,
+            template.File,
+            template.ProgramKind,
+            template.IsDurable,
+            record.DeployedAt
+        )
         {
-            Canary = record.Canary, RolledBackTo = template.RolledBackTo > 0 ? template.RolledBackTo : null,
+            Canary = record.Canary,
+            RolledBackTo = template.RolledBackTo > 0 ? template.RolledBackTo : null,
         };
     }
 
@@ -45,109 +74,230 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
         await Rollout.ReadAsync(store, tenant, name).WaitAsync(cancellationToken).ConfigureAwait(false)
         ?? throw new ProgramNotFoundException($"There is no deployment '{name}'.");
 
-    /// <param name="script">The settings of a durable script; null for a service, or to keep the deployment's settings.</param>
-    public async Task<Candidate> PrepareAsync(ProgramImage image, DeployOptions options, Template? script, CancellationToken cancellationToken) =>
-        await PrepareAsync(image, options, script, await Rollout.ReadAsync(store, tenant, name).WaitAsync(cancellationToken).ConfigureAwait(false)).ConfigureAwait(false);
+    /// <param name="script">
+    /// The settings of a durable script; null for a service, or to keep the deployment's settings.
+    /// </param>
+    public async Task<Candidate> PrepareAsync(
+        ProgramImage image,
+        DeployOptions options,
+        Template? script,
+        CancellationToken cancellationToken
+    ) =>
+        await PrepareAsync(
+                image,
+                options,
+                script,
+                await Rollout.ReadAsync(store, tenant, name).WaitAsync(cancellationToken).ConfigureAwait(false)
+            )
+            .ConfigureAwait(false);
 
     public async Task<Candidate> PrepareRollbackAsync(DeployOptions options, CancellationToken cancellationToken)
     {
         Rollout current = await ReadAsync(cancellationToken).ConfigureAwait(false);
-        DeploymentRecord earlier = (current.Latest.Canary is null ? await store.FindDeploymentAsync(tenant, name, current.Latest.Version - 1).ConfigureAwait(false) : current.Stable)
-            ?? throw new DeploymentRejectedException($"'{name}' has only one version, so there is nothing to roll back to.");
+        DeploymentRecord earlier = (
+            current.Latest.Canary is null
+                ? await store.FindDeploymentAsync(tenant, name, current.Latest.Version - 1).ConfigureAwait(false)
+                : current.Stable
+        )
+            ?? throw new DeploymentRejectedException(
+                $"'{name}' has only one version, so there is nothing to roll back to."
+            );
         Template template = await node.Catalog.GetTemplateAsync(earlier.Template.Hex).ConfigureAwait(false);
         var image = new ProgramImage(template.File, await store.GetBlobAsync(earlier.Image).ConfigureAwait(false));
         return await PrepareAsync(image, options, template, current, earlier.Version).ConfigureAwait(false);
     }
 
-    public async Task<DeploymentPlan> PlanAsync(Candidate candidate, DeployOptions options, CancellationToken cancellationToken)
+    public async Task<DeploymentPlan> PlanAsync(
+        Candidate candidate,
+        DeployOptions options,
+        CancellationToken cancellationToken
+    )
     {
         int from = candidate.Current?.Latest.Version ?? 0;
-        if (candidate.IsUnchanged) return new DeploymentPlan(name, from, from);
+        if (candidate.IsUnchanged)
+            return new DeploymentPlan(name, from, from);
         await CheckMigrationsAsync(candidate, cancellationToken).ConfigureAwait(false);
-        return await new Planner(tenant, context, node, store, candidate, options).RunAsync(cancellationToken).ConfigureAwait(false);
+        return await new Planner(tenant, context, node, store, candidate, options)
+            .RunAsync(cancellationToken)
+            .ConfigureAwait(false);
     }
 
-    public async Task<Deployment> DeployAsync(Candidate candidate, DeployOptions options, CancellationToken cancellationToken)
+    public async Task<Deployment> DeployAsync(
+        Candidate candidate,
+        DeployOptions options,
+        CancellationToken cancellationToken
+    )
     {
-        if (candidate.IsUnchanged) return await SetCanaryAsync(candidate.Current!.Latest, options.CanaryPercent, cancellationToken).ConfigureAwait(false);
+        if (candidate.IsUnchanged)
+            return await SetCanaryAsync(candidate.Current!.Latest, options.CanaryPercent, cancellationToken)
+                .ConfigureAwait(false);
         DeploymentPlan? plan = null;
-        if (options.SkipPlan) await CheckMigrationsAsync(candidate, cancellationToken).ConfigureAwait(false);
-        else plan = await PlanAsync(candidate, options, cancellationToken).ConfigureAwait(false);
+        if (options.SkipPlan)
+            await CheckMigrationsAsync(candidate, cancellationToken).ConfigureAwait(false);
+        else
+            plan = await PlanAsync(candidate, options, cancellationToken).ConfigureAwait(false);
         if (plan is { Rejections: [var first, ..] } && !options.Force)
         {
             throw new DeploymentRejectedException(
-                $"{plan.Rejected:N0} of {plan.Tried:N0} instances would reject version {plan.ToVersion} of '{name}', so nothing was deployed. {first.Program}: {first.Reason}", plan);
+                $"{plan.Rejected:N0} of {plan.Tried:N0} instances would reject version {plan.ToVersion} of "
+                    + $"'{name}', so nothing was deployed. {first.Program}: {first.Reason}",
+                plan
+            );
         }
         if (plan is { StartFailure: { } failure } && !options.Force)
-            throw new DeploymentRejectedException($"A new instance of '{name}' could not start, so nothing was deployed. {failure}", plan);
+            throw new DeploymentRejectedException(
+                $"A new instance of '{name}' could not start, so nothing was deployed. {failure}",
+                plan
+            );
         Template template = candidate.Template;
         var record = new DeploymentRecord(
-            tenant, name, template.Version, await node.Catalog.PutAsync(template, candidate.Image).ConfigureAwait(false), new BlobHash(template.Image), node.Clock.Now)
+            tenant,
+            name,
+            template.Version,
+            await node.Catalog.PutAsync(template, candidate.Image).ConfigureAwait(false),
+            new BlobHash(template.Image),
+            node.Clock.Now
+        )
         {
-            Canary = options.CanaryPercent is { } percent ? new Canary(percent, candidate.Current!.Stable.Version) : null,
+            Canary = options.CanaryPercent is { } percent
+                ? new Canary(percent, candidate.Current!.Stable.Version)
+                : null,
         };
         cancellationToken.ThrowIfCancellationRequested();
-        if (!await store.AddDeploymentAsync(record).ConfigureAwait(false)) return await OnOvertakenAsync(record, template, cancellationToken).ConfigureAwait(false);
-        if (record.Version > 1) await AnnounceAsync(cancellationToken).ConfigureAwait(false);
-        return await DescribeAsync(node, record).ConfigureAwait(false) with { IsNew = true, Plan = record.Version > 1 ? plan : null };
+        if (!await store.AddDeploymentAsync(record).ConfigureAwait(false))
+            return await OnOvertakenAsync(record, template, cancellationToken).ConfigureAwait(false);
+        if (record.Version > 1)
+            await AnnounceAsync(cancellationToken).ConfigureAwait(false);
+        return await DescribeAsync(node, record).ConfigureAwait(false) with
+        {
+            IsNew = true,
+            Plan = record.Version > 1 ? plan : null,
+        };
     }
 
-    /// <summary>Resizes or promotes a canary. It announces the version even if nothing changes, because an earlier attempt may have failed before it did.</summary>
-    public async Task<Deployment> SetCanaryAsync(DeploymentRecord latest, int? percent, CancellationToken cancellationToken)
+    /// <summary>
+    /// Resizes or promotes a canary. It announces the version even if nothing changes, because an earlier attempt may
+    /// have failed before it did.
+    /// </summary>
+    public async Task<Deployment> SetCanaryAsync(
+        DeploymentRecord latest,
+        int? percent,
+        CancellationToken cancellationToken
+    )
     {
         if (latest.Canary is null && percent is not null)
-            throw new DeploymentRejectedException($"Version {latest.Version} of '{name}' has this source, and all keys have it already, so it cannot be a canary.");
-        if (latest.Canary?.Percent != percent && !await store.SetCanaryAsync(latest, percent).ConfigureAwait(false)) throw Overtaken();
-        if (latest.Version > 1) await AnnounceAsync(cancellationToken).ConfigureAwait(false);
-        return await DescribeAsync(node, latest with { Canary = percent is { } share ? latest.Canary! with { Percent = share } : null }).ConfigureAwait(false);
+            throw new DeploymentRejectedException(
+                $"Version {latest.Version} of '{name}' has this source, and all keys have it already, so it "
+                    + $"cannot be a canary."
+            );
+        if (latest.Canary?.Percent != percent && !await store.SetCanaryAsync(latest, percent).ConfigureAwait(false))
+            throw Overtaken();
+        if (latest.Version > 1)
+            await AnnounceAsync(cancellationToken).ConfigureAwait(false);
+        return await DescribeAsync(
+                node,
+                latest with
+                {
+                    Canary = percent is { } share ? latest.Canary! with { Percent = share } : null,
+                }
+            )
+            .ConfigureAwait(false);
     }
 
-    /// <summary>Waits until every member has offered its active programs the stored versions, or has been removed.</summary>
+    /// <summary>
+    /// Waits until every member has offered its active programs the stored versions, or has been removed.
+    /// </summary>
     public async Task AnnounceAsync(CancellationToken cancellationToken)
     {
-        await Task.WhenAll(node.Membership.View.Nodes.Select(async peer =>
-        {
-            while (node.Membership.View.Find(peer.Profile.Id) is not null)
-            {
-                try
+        await Task.WhenAll(
+                node.Membership.View.Nodes.Select(async peer =>
                 {
-                    if (await node.Outbox.SendToNodeAsync(peer.Profile.Alias, tenant, new RefreshDeployment(name), context.Options.Node.ListTimeout, cancellationToken)
-                        .ConfigureAwait(false) is Done) return;
-                }
-                catch (IridiumTimeoutException)
-                {
-                    // The member is slow or unreachable, and may still serve calls on the previous version.
-                }
-                if (node.HasStopped) throw new NodeUnavailableException($"This node stopped before all members had acknowledged the version of '{name}'. It is deployed.");
-                await Task.Delay(StoreSession.RetryInterval, cancellationToken).ConfigureAwait(false);
-            }
-        })).ConfigureAwait(false);
+                    while (node.Membership.View.Find(peer.Profile.Id) is not null)
+                    {
+                        try
+                        {
+                            if (
+                                await node
+                                    .Outbox.SendToNodeAsync(
+                                        peer.Profile.Alias,
+                                        tenant,
+                                        new RefreshDeployment(name),
+                                        context.Options.Node.ListTimeout,
+                                        cancellationToken
+                                    )
+                                    .ConfigureAwait(false) is Done
+                            )
+                                return;
+                        }
+                        catch (IridiumTimeoutException)
+                        {
+                            // The member is slow or unreachable, and may still serve calls on the previous version.
+                        }
+                        if (node.HasStopped)
+                            throw new NodeUnavailableException(
+                                $"This node stopped before all members had acknowledged the version of "
+                                    + $"'{name}'. It is deployed."
+                            );
+                        await Task.Delay(StoreSession.RetryInterval, cancellationToken).ConfigureAwait(false);
+                    }
+                })
+            )
+            .ConfigureAwait(false);
     }
 
     private static void Validate(DeployOptions options)
     {
-        if (options.CanaryPercent is < 1 or > 99) throw new ArgumentException("A canary must be from 1 to 99 percent.", nameof(options));
-        if (options.PlanInstances < 1) throw new ArgumentException("A plan must try at least one instance.", nameof(options));
-        if (options.ReplayCalls is < 0 or > MaxReplayCalls) throw new ArgumentException($"A plan replays from 0 to {MaxReplayCalls:N0} calls of each instance.", nameof(options));
+        if (options.CanaryPercent is < 1 or > 99)
+            throw new ArgumentException("A canary must be from 1 to 99 percent.", nameof(options));
+        if (options.PlanInstances < 1)
+            throw new ArgumentException("A plan must try at least one instance.", nameof(options));
+        if (options.ReplayCalls is < 0 or > MaxReplayCalls)
+            throw new ArgumentException(
+                $"A plan replays from 0 to {MaxReplayCalls:N0} calls of each instance.",
+                nameof(options)
+            );
     }
 
-    /// <param name="settings">A template whose settings the version takes; null for those of the current version.</param>
-    private async Task<Candidate> PrepareAsync(ProgramImage image, DeployOptions options, Template? settings, Rollout? current, int rolledBackTo = 0)
+    /// <param name="settings">
+    /// A template whose settings the version takes; null for those of the current version.
+    /// </param>
+    private async Task<Candidate> PrepareAsync(
+        ProgramImage image,
+        DeployOptions options,
+        Template? settings,
+        Rollout? current,
+        int rolledBackTo = 0
+    )
     {
         Validate(options);
         CallAdmission.Check(await node.Tenants.GetAsync(tenant).ConfigureAwait(false));
         int version = current?.Latest.Version ?? 0;
-        if (options.ExpectedVersion is { } expected && expected != version) throw Overtaken();
-        ProgramVersion? previous = current is null ? null : await node.Catalog.GetVersionAsync(current.Latest.Template.Hex).ConfigureAwait(false);
+        if (options.ExpectedVersion is { } expected && expected != version)
+            throw Overtaken();
+        ProgramVersion? previous = current is null
+            ? null
+            : await node.Catalog.GetVersionAsync(current.Latest.Template.Hex).ConfigureAwait(false);
         settings ??= previous?.Template ?? new Template { Kind = (int)ProgramKind.Service, IsDurable = true };
         (VerifiedImage verified, string hash) = node.Catalog.Verify(image.Bytes);
         var template = Template.For(verified, hash, image.File, settings.ProgramKind);
-        (template.IsDurable, template.Restart, template.IsInputClosed) = (options.IsDurable ?? settings.IsDurable, settings.Restart, settings.IsInputClosed);
-        (template.Deployment, template.Version, template.Prunes, template.RolledBackTo) = (name, version + 1, options.Prune, rolledBackTo);
-        template.Arguments.AddRange(options.Arguments is { } arguments ? context.CheckStrings(arguments, nameof(options)) : settings.Arguments);
+        (template.IsDurable, template.Restart, template.IsInputClosed) = (
+            options.IsDurable ?? settings.IsDurable,
+            settings.Restart,
+            settings.IsInputClosed
+        );
+        (template.Deployment, template.Version, template.Prunes, template.RolledBackTo) = (
+            name,
+            version + 1,
+            options.Prune,
+            rolledBackTo
+        );
+        template.Arguments.AddRange(
+            options.Arguments is { } arguments ? context.CheckStrings(arguments, nameof(options)) : settings.Arguments
+        );
         template.Environment.AddRange(settings.Environment);
         var candidate = new Candidate(new ProgramVersion(template, verified), image.Bytes, current, previous);
-        if (!candidate.IsUnchanged && await FindObstacleAsync(candidate, options).ConfigureAwait(false) is { } obstacle) throw new DeploymentRejectedException(obstacle);
+        if (!candidate.IsUnchanged && await FindObstacleAsync(candidate, options).ConfigureAwait(false) is { } obstacle)
+            throw new DeploymentRejectedException(obstacle);
         return candidate;
     }
 
@@ -156,57 +306,127 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
         const string Advice = "Choose another name, or delete it first.";
         if (candidate.Previous is not (var previous, var image))
         {
-            return options.CanaryPercent is not null ? $"'{name}' has no version yet that the other keys could stay on. Deploy the first version without a canary."
-                : await store.FindProgramAsync(new ProgramId(tenant, name)).ConfigureAwait(false) is { } namesake && namesake.Origin.Deployment != name
-                    ? $"The name '{name}' is taken by a program that another one started. {Advice}" : null;
+            return options.CanaryPercent is not null
+                    ? $"'{name}' has no version yet that the other keys could stay on. "
+                        + $"Deploy the first version without a canary."
+                : await store.FindProgramAsync(new ProgramId(tenant, name)).ConfigureAwait(false) is { } namesake
+                && namesake.Origin.Deployment != name
+                    ? $"The name '{name}' is taken by a program that another one started. {Advice}"
+                : null;
         }
-        return previous.ProgramKind != candidate.Template.ProgramKind ? $"The name '{name}' is taken by a service, which cannot become a script. {Advice}"
-            : previous.IsDurable != candidate.Template.IsDurable ? $"The instances of '{name}' are {(previous.IsDurable ? "durable" : "in memory only")}, which an upgrade cannot change. {Advice}"
-            : image.Version != InstructionSet.ValueVersion || candidate.Code.Image.Version != InstructionSet.ValueVersion ? $"The name '{name}' is taken by a program with other source or options, and only Python can be upgraded. {Advice}"
+        return previous.ProgramKind != candidate.Template.ProgramKind
+                ? $"The name '{name}' is taken by a service, which cannot become a script. {Advice}"
+            : previous.IsDurable != candidate.Template.IsDurable
+                ? $"The instances of '{name}' are {(previous.IsDurable ? "durable" : "in memory only")}, which "
+                    + $"an upgrade cannot change. {Advice}"
+            : image.Version != InstructionSet.ValueVersion
+            || candidate.Code.Image.Version != InstructionSet.ValueVersion
+                ? $"The name '{name}' is taken by a program with other source or options, and only Python can be "
+                    + $"upgraded. {Advice}"
             : null;
     }
 
-    /// <summary>An instance that is behind goes straight to the latest version, so that must still have the migrations which it has not run.</summary>
+    /// <summary>
+    /// An instance that is behind goes straight to the latest version, so that must still have the migrations which it
+    /// has not run.
+    /// </summary>
     private async Task CheckMigrationsAsync(Candidate candidate, CancellationToken cancellationToken)
     {
-        if (candidate.Current is null || candidate.Template.RolledBackTo > 0) return;
-        Template stable = await node.Catalog.GetTemplateAsync(candidate.Current.Stable.Template.Hex).ConfigureAwait(false);
-        string[] dropped = [.. candidate.Previous!.Template.Migrations.Union(stable.Migrations).Except(candidate.Template.Migrations)];
-        if (dropped.Length == 0) return;
-        foreach (int version in await store.ListUsedVersionsAsync(tenant, name).WaitAsync(cancellationToken).ConfigureAwait(false))
+        if (candidate.Current is null || candidate.Template.RolledBackTo > 0)
+            return;
+        Template stable = await node
+            .Catalog.GetTemplateAsync(candidate.Current.Stable.Template.Hex)
+            .ConfigureAwait(false);
+        string[] dropped =
+        [
+            .. candidate.Previous!.Template.Migrations.Union(stable.Migrations).Except(candidate.Template.Migrations),
+        ];
+        if (dropped.Length == 0)
+            return;
+        foreach (
+            int version in await store
+                .ListUsedVersionsAsync(tenant, name)
+                .WaitAsync(cancellationToken)
+                .ConfigureAwait(false)
+        )
         {
-            if (await store.FindDeploymentAsync(tenant, name, version).ConfigureAwait(false) is not { } record
-                || dropped.Except((await node.Catalog.GetTemplateAsync(record.Template.Hex).ConfigureAwait(false)).Migrations).FirstOrDefault() is not { } missed
-                || await FindStragglerAsync(version, cancellationToken).ConfigureAwait(false) is not { } straggler) continue;
+            if (
+                await store.FindDeploymentAsync(tenant, name, version).ConfigureAwait(false) is not { } record
+                || dropped
+                    .Except((await node.Catalog.GetTemplateAsync(record.Template.Hex).ConfigureAwait(false)).Migrations)
+                    .FirstOrDefault()
+                    is not { } missed
+                || await FindStragglerAsync(version, cancellationToken).ConfigureAwait(false) is not { } straggler
+            )
+                continue;
             throw new DeploymentRejectedException(
-                $"The new source drops the migration {missed}(), which {straggler.Id} has not run: it is still on version {version}. Nothing was deployed. "
-                + $"Keep the migration until every instance has run it; `iridium upgrade {name}` upgrades the passivated ones.");
+                $"The new source drops the migration {missed}(), which {straggler.Id} has not run: it is still "
+                    + $"on version {version}. Nothing was deployed. "
+                    + $"Keep the migration until every instance has run it; `iridium upgrade {name}` upgrades "
+                    + $"the passivated ones."
+            );
         }
     }
 
-    /// <summary>Returns an instance that is on a version. Active ones are given time to upgrade first, because the previous deploy did not wait for them.</summary>
+    /// <summary>
+    /// Returns an instance that is on a version. Active ones are given time to upgrade first, because the previous
+    /// deploy did not wait for them.
+    /// </summary>
     private async Task<ProgramRecord?> FindStragglerAsync(int version, CancellationToken cancellationToken)
     {
-        IReadOnlyList<ProgramRecord> active = await ListAsync(ProgramStatus.Running, MaxAwaitedInstances).ConfigureAwait(false);
-        await Task.WhenAll(active.Where(program => program.State.HeldVersion == 0).Select(
-            program => node.Outbox.SendAsync(program.Id, new Upgrade(), context.Options.Node.ListTimeout, cancellationToken)).ToArray<Task>())
+        IReadOnlyList<ProgramRecord> active = await ListAsync(ProgramStatus.Running, MaxAwaitedInstances)
+            .ConfigureAwait(false);
+        await Task.WhenAll(
+                active
+                    .Where(program => program.State.HeldVersion == 0)
+                    .Select(program =>
+                        node.Outbox.SendAsync(
+                            program.Id,
+                            new Upgrade(),
+                            context.Options.Node.ListTimeout,
+                            cancellationToken
+                        )
+                    )
+                    .ToArray<Task>()
+            )
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         foreach (ProgramStatus status in Planner.LiveStatuses)
         {
-            if (await ListAsync(status, 1).ConfigureAwait(false) is [var found]) return found;
+            if (await ListAsync(status, 1).ConfigureAwait(false) is [var found])
+                return found;
         }
         return null;
 
         Task<IReadOnlyList<ProgramRecord>> ListAsync(ProgramStatus status, int limit) =>
-            store.ListProgramsAsync(tenant, new ProgramQuery { Deployment = name, Version = version, Status = status }, limit).WaitAsync(cancellationToken);
+            store
+                .ListProgramsAsync(
+                    tenant,
+                    new ProgramQuery
+                    {
+                        Deployment = name,
+                        Version = version,
+                        Status = status,
+                    },
+                    limit
+                )
+                .WaitAsync(cancellationToken);
     }
 
     /// <summary>Several processes that start together deploy the same source, which is not a conflict.</summary>
-    private async Task<Deployment> OnOvertakenAsync(DeploymentRecord record, Template template, CancellationToken cancellationToken) =>
-        await store.FindDeploymentAsync(tenant, name).ConfigureAwait(false) is { } winner && winner.Canary == record.Canary
+    private async Task<Deployment> OnOvertakenAsync(
+        DeploymentRecord record,
+        Template template,
+        CancellationToken cancellationToken
+    ) =>
+        await store.FindDeploymentAsync(tenant, name).ConfigureAwait(false) is { } winner
+        && winner.Canary == record.Canary
         && (await node.Catalog.GetTemplateAsync(winner.Template.Hex).ConfigureAwait(false)).IsEquivalentTo(template)
-            ? await SetCanaryAsync(winner, winner.Canary?.Percent, cancellationToken).ConfigureAwait(false) : throw Overtaken();
+            ? await SetCanaryAsync(winner, winner.Canary?.Percent, cancellationToken).ConfigureAwait(false)
+            : throw Overtaken();
 
     private DeploymentRejectedException Overtaken() =>
-        new($"Another deploy changed '{name}' first, so this one changed nothing. Look at the current version, and deploy again.");
+        new(
+            $"Another deploy changed '{name}' first, so this one changed nothing. "
+                + $"Look at the current version, and deploy again."
+        );
 }

@@ -8,7 +8,11 @@ namespace Iridium.Actors.Client;
 internal sealed class InstanceHistory(ProgramContext context, StoredHistory stored)
 {
     /// <summary>A snapshot, or null for the program's start, and the entries that follow it.</summary>
-    public sealed record Span(ReadOnlyMemory<byte>? Snapshot, long SequenceNr, IReadOnlyList<ReadOnlyMemory<byte>> Entries);
+    public sealed record Span(
+        ReadOnlyMemory<byte>? Snapshot,
+        long SequenceNr,
+        IReadOnlyList<ReadOnlyMemory<byte>> Entries
+    );
 
     public ProgramContext Context => context;
 
@@ -17,40 +21,84 @@ internal sealed class InstanceHistory(ProgramContext context, StoredHistory stor
     /// <summary>What recovery would read; null if the program has been deleted.</summary>
     public Span? Latest => UpTo(long.MaxValue);
 
-    public static async Task<InstanceHistory> LoadAsync(NodeServices node, IProgramStore store, ProgramRecord program) =>
-        await OfAsync(node, program, await store.LoadHistoryAsync(program.Instance).ConfigureAwait(false)).ConfigureAwait(false);
+    public static async Task<InstanceHistory> LoadAsync(
+        NodeServices node,
+        IProgramStore store,
+        ProgramRecord program
+    ) =>
+        await OfAsync(node, program, await store.LoadHistoryAsync(program.Instance).ConfigureAwait(false))
+            .ConfigureAwait(false);
 
     public static async Task<InstanceHistory> OfAsync(NodeServices node, ProgramRecord program, StoredHistory stored)
     {
-        IEnumerable<Identity?> identities = stored.Snapshots.Select(snapshot => SnapshotHeader.Parser.WithDiscardUnknownFields(true).ParseFrom(snapshot.Data.Span).Identity)
-            .Append(stored.Entries is [{ SequenceNr: 1 } first, ..] ? JournalEntry.Parser.ParseFrom(first.Data.Span).Events.FirstOrDefault()?.Created : null);
+        IEnumerable<Identity?> identities = stored
+            .Snapshots.Select(snapshot =>
+                SnapshotHeader.Parser.WithDiscardUnknownFields(true).ParseFrom(snapshot.Data.Span).Identity
+            )
+            .Append(
+                stored.Entries is [{ SequenceNr: 1 } first, ..]
+                    ? JournalEntry.Parser.ParseFrom(first.Data.Span).Events.FirstOrDefault()?.Created
+                    : null
+            );
         Dictionary<string, ProgramVersion> versions = [];
-        foreach (string hash in identities.OfType<Identity>().Select(identity => identity.Template).Append(program.Origin.Template.Hex).Distinct())
+        foreach (
+            string hash in identities
+                .OfType<Identity>()
+                .Select(identity => identity.Template)
+                .Append(program.Origin.Template.Hex)
+                .Distinct()
+        )
             versions[hash] = await node.Catalog.GetVersionAsync(hash).ConfigureAwait(false);
         (Template template, Vm.Image.VerifiedImage image) = versions[program.Origin.Template.Hex];
-        return new InstanceHistory(new ProgramContext(program.Id, template, image, node.Host, node.Options) { OtherVersions = versions }, stored);
+        return new InstanceHistory(
+            new ProgramContext(program.Id, template, image, node.Host, node.Options) { OtherVersions = versions },
+            stored
+        );
     }
 
     /// <summary>Returns what leads to the state after an entry; null if that is not retained.</summary>
     /// <param name="snapshotAt">The latest sequence number that the snapshot may have, if that is earlier.</param>
     public Span? UpTo(long sequenceNr, long snapshotAt = long.MaxValue)
     {
-        StoredEntry? snapshot = stored.Snapshots.Where(one => one.SequenceNr <= Math.Min(sequenceNr, snapshotAt)).Cast<StoredEntry?>().LastOrDefault();
+        StoredEntry? snapshot = stored
+            .Snapshots.Where(one => one.SequenceNr <= Math.Min(sequenceNr, snapshotAt))
+            .Cast<StoredEntry?>()
+            .LastOrDefault();
         long start = snapshot?.SequenceNr ?? 0;
-        long end = Math.Min(sequenceNr, Math.Max(stored.Entries is [.., var last] ? last.SequenceNr : 0, stored.Snapshots is [.., var latest] ? latest.SequenceNr : 0));
-        ReadOnlyMemory<byte>[] entries = [.. stored.Entries.Where(entry => entry.SequenceNr > start && entry.SequenceNr <= end).Select(entry => entry.Data)];
-        return entries.Length == end - start && (snapshot is not null || end > 0) ? new Span(snapshot?.Data, start, entries) : null;
+        long end = Math.Min(
+            sequenceNr,
+            Math.Max(
+                stored.Entries is [.., var last] ? last.SequenceNr : 0,
+                stored.Snapshots is [.., var latest] ? latest.SequenceNr : 0
+            )
+        );
+        ReadOnlyMemory<byte>[] entries =
+        [
+            .. stored
+                .Entries.Where(entry => entry.SequenceNr > start && entry.SequenceNr <= end)
+                .Select(entry => entry.Data),
+        ];
+        return entries.Length == end - start && (snapshot is not null || end > 0)
+            ? new Span(snapshot?.Data, start, entries)
+            : null;
     }
 
-    /// <summary>Returns the shortest span with this many calls, or the longest since the program's latest upgrade or restore.</summary>
+    /// <summary>
+    /// Returns the shortest span with this many calls, or the longest since the program's latest upgrade or restore.
+    /// </summary>
     public Span Recent(int calls)
     {
         Span recent = Latest!;
-        while (Events(recent).Count(UpgradeTrial.IsCall) < calls && recent.Snapshot is not null && UpTo(long.MaxValue, recent.SequenceNr - 1) is { } longer
-            && !Events(longer).Any(happened => happened is { Upgraded: not null } or { Restored: not null }))
+        while (
+            Events(recent).Count(UpgradeTrial.IsCall) < calls
+            && recent.Snapshot is not null
+            && UpTo(long.MaxValue, recent.SequenceNr - 1) is { } longer
+            && !Events(longer).Any(happened => happened is { Upgraded: not null } or { Restored: not null })
+        )
             recent = longer;
         return recent;
 
-        static IEnumerable<ProgramEvent> Events(Span span) => span.Entries.SelectMany(entry => JournalEntry.Parser.ParseFrom(entry.Span).Events);
+        static IEnumerable<ProgramEvent> Events(Span span) =>
+            span.Entries.SelectMany(entry => JournalEntry.Parser.ParseFrom(entry.Span).Events);
     }
 }

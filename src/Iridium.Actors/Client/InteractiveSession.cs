@@ -12,14 +12,24 @@ internal sealed class InteractiveSession(IActorRef vm, IProgramHandle program) :
 
     public IProgramHandle Program => program;
 
-    public Task<int?> EvaluateAsync(Func<Machine?> prepare, IReadOnlyList<string> arguments, CancellationToken cancellationToken = default)
+    public Task<int?> EvaluateAsync(
+        Func<Machine?> prepare,
+        IReadOnlyList<string> arguments,
+        CancellationToken cancellationToken = default
+    )
     {
         ArgumentNullException.ThrowIfNull(prepare);
         ArgumentNullException.ThrowIfNull(arguments);
         return RunAsync<int?>(
-            runtime => IsEvaluating(runtime) ? throw new InvalidOperationException("An evaluation is running. Wait for its exit, or interrupt it.")
-                : prepare() is { } machine ? runtime.Evaluate(machine, [.. arguments]) : null,
-            cancellationToken);
+            runtime =>
+                IsEvaluating(runtime)
+                    ? throw new InvalidOperationException(
+                        "An evaluation is running. Wait for its exit, or interrupt it."
+                    )
+                : prepare() is { } machine ? runtime.Evaluate(machine, [.. arguments])
+                : null,
+            cancellationToken
+        );
     }
 
     public Task<T> InvokeAsync<T>(Func<bool, T> callback, CancellationToken cancellationToken = default)
@@ -28,11 +38,15 @@ internal sealed class InteractiveSession(IActorRef vm, IProgramHandle program) :
         return RunAsync(runtime => callback(IsEvaluating(runtime)), cancellationToken);
     }
 
-    public Task InterruptAsync(CancellationToken cancellationToken = default) => RunAsync(runtime =>
-    {
-        runtime.Interrupt();
-        return true;
-    }, cancellationToken);
+    public Task InterruptAsync(CancellationToken cancellationToken = default) =>
+        RunAsync(
+            runtime =>
+            {
+                runtime.Interrupt();
+                return true;
+            },
+            cancellationToken
+        );
 
     public async ValueTask DisposeAsync()
     {
@@ -46,7 +60,8 @@ internal sealed class InteractiveSession(IActorRef vm, IProgramHandle program) :
         }
     }
 
-    private static bool IsEvaluating(ProgramRuntime runtime) => runtime.Execution is { Current: not null, RunExit: null };
+    private static bool IsEvaluating(ProgramRuntime runtime) =>
+        runtime.Execution is { Current: not null, RunExit: null };
 
     private Task<T> RunAsync<T>(Func<ProgramRuntime, T> callback, CancellationToken cancellationToken)
     {
@@ -55,15 +70,21 @@ internal sealed class InteractiveSession(IActorRef vm, IProgramHandle program) :
         {
             try
             {
-                result.SetResult(runtime is null or { Execution.HasEnded: true } ? throw new ProgramEndedException("The session has ended.") : callback(runtime));
+                result.SetResult(
+                    runtime is null or { Execution.HasEnded: true }
+                        ? throw new ProgramEndedException("The session has ended.")
+                        : callback(runtime)
+                );
             }
             catch (Exception failure)
             {
                 result.SetException(failure);
             }
         });
-        if (_stopped.IsCompleted) interact.Callback(null);
-        else vm.Tell(interact, ActorRefs.NoSender);
+        if (_stopped.IsCompleted)
+            interact.Callback(null);
+        else
+            vm.Tell(interact, ActorRefs.NoSender);
         return result.Task.WaitAsync(cancellationToken);
     }
 }

@@ -25,25 +25,45 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         return new IridiumClient(tenant, context);
     }
 
-    public PythonScript Compile(string source, string file, Func<string, PythonModule?>? findModule = null, CancellationToken cancellationToken = default)
+    public PythonScript Compile(
+        string source,
+        string file,
+        Func<string, PythonModule?>? findModule = null,
+        CancellationToken cancellationToken = default
+    )
     {
         ArgumentNullException.ThrowIfNull(source);
         ArgumentNullException.ThrowIfNull(file);
         return PythonScript.Compile(source, file, findModule, context.Host, cancellationToken: cancellationToken);
     }
 
-    public async Task<Deployment> DeployAsync(string name, PythonScript script, DeployOptions? options = null, CancellationToken cancellationToken = default)
+    public async Task<Deployment> DeployAsync(
+        string name,
+        PythonScript script,
+        DeployOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
     {
         Names.ValidateDeployment(name, nameof(name));
-        return await DeployAsync(name, ProgramImage.FromScript(script), options ?? new DeployOptions(), null, cancellationToken).ConfigureAwait(false);
+        return await DeployAsync(
+                name,
+                ProgramImage.FromScript(script),
+                options ?? new DeployOptions(),
+                null,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
     }
 
     public async Task<Deployment?> GetDeploymentAsync(string name, CancellationToken cancellationToken = default)
     {
         Names.ValidateDeployment(name, nameof(name));
         (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        return await store.FindDeploymentAsync(tenant, name).WaitAsync(cancellationToken).ConfigureAwait(false) is { } record
-            ? await Deployer.DescribeAsync(node, record).ConfigureAwait(false) : null;
+        return
+            await store.FindDeploymentAsync(tenant, name).WaitAsync(cancellationToken).ConfigureAwait(false)
+                is { } record
+            ? await Deployer.DescribeAsync(node, record).ConfigureAwait(false)
+            : null;
     }
 
     public IDeploymentHandle GetDeploymentHandle(string name)
@@ -52,14 +72,21 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         return new DeploymentHandle(tenant, name, context);
     }
 
-    public async IAsyncEnumerable<Deployment> ListDeploymentsAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public async IAsyncEnumerable<Deployment> ListDeploymentsAsync(
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
     {
         (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        for (string? after = null; ;)
+        for (string? after = null; ; )
         {
-            IReadOnlyList<DeploymentRecord> page = await store.ListDeploymentsAsync(tenant, after, Page).WaitAsync(cancellationToken).ConfigureAwait(false);
-            foreach (DeploymentRecord record in page) yield return await Deployer.DescribeAsync(node, record).ConfigureAwait(false);
-            if (page.Count < Page) yield break;
+            IReadOnlyList<DeploymentRecord> page = await store
+                .ListDeploymentsAsync(tenant, after, Page)
+                .WaitAsync(cancellationToken)
+                .ConfigureAwait(false);
+            foreach (DeploymentRecord record in page)
+                yield return await Deployer.DescribeAsync(node, record).ConfigureAwait(false);
+            if (page.Count < Page)
+                yield break;
             after = page[^1].Name;
         }
     }
@@ -74,42 +101,70 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         async Task<bool> DeleteAsync()
         {
             bool existed = await store.DeleteDeploymentAsync(tenant, name).ConfigureAwait(false);
-            if (existed) await context.EvictAsync(tenant, new Evict(Deployment: name), CancellationToken.None).ConfigureAwait(false);
+            if (existed)
+                await context
+                    .EvictAsync(tenant, new Evict(Deployment: name), CancellationToken.None)
+                    .ConfigureAwait(false);
             return existed;
         }
     }
 
-    public IProgramHandle GetProgram(string deployment, string key = "") => new ProgramHandle(ProgramId.Create(tenant, deployment, key), context);
+    public IProgramHandle GetProgram(string deployment, string key = "") =>
+        new ProgramHandle(ProgramId.Create(tenant, deployment, key), context);
 
     public IProgramHandle GetProgram(ProgramId id)
     {
         ArgumentNullException.ThrowIfNull(id);
-        return id.Tenant == tenant ? new ProgramHandle(id, context)
-            : throw new ArgumentException($"The program belongs to tenant {id.Tenant}, and this client to {tenant}. Use ForTenant.", nameof(id));
+        return id.Tenant == tenant
+            ? new ProgramHandle(id, context)
+            : throw new ArgumentException(
+                $"The program belongs to tenant {id.Tenant}, and this client to {tenant}. Use ForTenant.",
+                nameof(id)
+            );
     }
 
     public T GetProxy<T>(string deployment, string key = "")
         where T : class => ProgramProxy.Create<T>(GetProgram(deployment, key));
 
-    public async Task<IProgramHandle> SpawnAsync(ProgramImage image, SpawnOptions? options = null, CancellationToken cancellationToken = default)
+    public async Task<IProgramHandle> SpawnAsync(
+        ProgramImage image,
+        SpawnOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
     {
         ArgumentNullException.ThrowIfNull(image);
         ArgumentNullException.ThrowIfNull(image.File, nameof(image));
         options ??= new SpawnOptions();
-        if (options.Node is not null) NodeAlias.Validate(options.Node, nameof(options));
-        if (!Enum.IsDefined(options.Restart)) throw new ArgumentOutOfRangeException(nameof(options), "The restart policy is not defined.");
+        if (options.Node is not null)
+            NodeAlias.Validate(options.Node, nameof(options));
+        if (!Enum.IsDefined(options.Restart))
+            throw new ArgumentOutOfRangeException(nameof(options), "The restart policy is not defined.");
         var settings = new Template
         {
-            File = image.File, Kind = (int)ProgramKind.Script, IsDurable = options.Name is not null, Restart = (int)options.Restart, IsInputClosed = options.IsInputClosed,
-            Arguments = { context.CheckStrings(options.Arguments, nameof(options)) }, Environment = { context.CheckStrings(options.Environment, nameof(options)) },
+            File = image.File,
+            Kind = (int)ProgramKind.Script,
+            IsDurable = options.Name is not null,
+            Restart = (int)options.Restart,
+            IsInputClosed = options.IsInputClosed,
+            Arguments = { context.CheckStrings(options.Arguments, nameof(options)) },
+            Environment = { context.CheckStrings(options.Environment, nameof(options)) },
         };
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
-        if (options.Node is { } alias && node.Membership.View.Find(alias) is null) throw new NodeUnavailableException($"There is no node {alias} in the cluster.");
-        if (options.Name is { } name) return await SpawnDurableAsync(name, image, settings, options.Node, cancellationToken).ConfigureAwait(false);
+        if (options.Node is { } alias && node.Membership.View.Find(alias) is null)
+            throw new NodeUnavailableException($"There is no node {alias} in the cluster.");
+        if (options.Name is { } name)
+            return await SpawnDurableAsync(name, image, settings, options.Node, cancellationToken)
+                .ConfigureAwait(false);
         context.CheckSize("The image is", image.Bytes.Length);
         CallAdmission.Check(await node.Tenants.GetAsync(tenant).ConfigureAwait(false));
-        var spawned = (Spawned)await context.RequestAsync(
-            new ProgramId(tenant, "", options.Node ?? node.Alias), new Spawn(settings.ToByteArray(), image.Bytes.ToArray()), cancellationToken).ConfigureAwait(false);
+        var spawned = (Spawned)
+            await context
+                .RequestAsync(
+                    new ProgramId(tenant, "", options.Node ?? node.Alias),
+                    new Spawn(settings.ToByteArray(), image.Bytes.ToArray()),
+                    cancellationToken
+                )
+                .ConfigureAwait(false);
         return new ProgramHandle(spawned.Program, context);
     }
 
@@ -117,18 +172,31 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     {
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
         // The request is not cancelled, because the VM would be left without an owner.
-        var child = await node.Routes.LocalNode.Ask<NodeActor.Child>(new NodeActor.OpenSession(tenant), context.Options.Limits.CallTimeout, CancellationToken.None).ConfigureAwait(false);
+        var child = await node
+            .Routes.LocalNode.Ask<NodeActor.Child>(
+                new NodeActor.OpenSession(tenant),
+                context.Options.Limits.CallTimeout,
+                CancellationToken.None
+            )
+            .ConfigureAwait(false);
         return new InteractiveSession(child.Actor, new ProgramHandle(child.Activation.Id, context));
     }
 
     public async Task<T> GetResultAsync<T>(CallId id, CancellationToken cancellationToken = default) =>
-        context.Deserialize<T>(await RequestResultAsync(id, key => new GetResult(key, Waits: true), cancellationToken).ConfigureAwait(false));
+        context.Deserialize<T>(
+            await RequestResultAsync(id, key => new GetResult(key, Waits: true), cancellationToken)
+                .ConfigureAwait(false)
+        );
 
     public async Task<bool> IsCompletedAsync(CallId id, CancellationToken cancellationToken = default) =>
-        await RequestResultAsync(id, key => new GetResult(key, Waits: false), cancellationToken).ConfigureAwait(false) switch
+        await RequestResultAsync(id, key => new GetResult(key, Waits: false), cancellationToken)
+            .ConfigureAwait(false) switch
         {
             Accepted or Failed { Kind: FailureKind.Faulted, Type: "" } => false,
-            Failed { Kind: FailureKind.CallNotFound or FailureKind.NodeUnavailable or FailureKind.StoreUnavailable } failure => throw failure.ToException(),
+            Failed
+            {
+                Kind: FailureKind.CallNotFound or FailureKind.NodeUnavailable or FailureKind.StoreUnavailable
+            } failure => throw failure.ToException(),
             _ => true,
         };
 
@@ -136,50 +204,93 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         await RequestResultAsync(id, key => new CancelCall(key), cancellationToken).ConfigureAwait(false) switch
         {
             Accepted or Failed { Type: CallResult.Cancelled } => true,
-            Returned or Failed { Kind: FailureKind.Raised or FailureKind.Limit or FailureKind.MissingFunction or FailureKind.Ended } => false,
+            Returned
+            or Failed
+            {
+                Kind: FailureKind.Raised or FailureKind.Limit or FailureKind.MissingFunction or FailureKind.Ended
+            } => false,
             Failed { Kind: FailureKind.Faulted, Type.Length: > 0 } => false,
             var failure => throw ((Failed)failure).ToException(),
         };
 
-    public IAsyncEnumerable<ProgramDescription> ListProgramsAsync(ProgramQuery? query = null, CancellationToken cancellationToken = default)
+    public IAsyncEnumerable<ProgramDescription> ListProgramsAsync(
+        ProgramQuery? query = null,
+        CancellationToken cancellationToken = default
+    )
     {
         query ??= new ProgramQuery();
-        if (query is { Version: not null, Deployment: null }) throw new ArgumentException("A filter by version needs a deployment.", nameof(query));
-        if (query is { HasRejectedUpgrade: true, Deployment: null }) throw new ArgumentException("A filter by rejected upgrades needs a deployment.", nameof(query));
-        if (query.Deployment is not null) Names.ValidateDeployment(query.Deployment, nameof(query));
-        if ($"{query.NamePrefix}{query.After}".Any(char.IsControl)) throw new ArgumentException("Names do not contain control characters.", nameof(query));
+        if (query is { Version: not null, Deployment: null })
+            throw new ArgumentException("A filter by version needs a deployment.", nameof(query));
+        if (query is { HasRejectedUpgrade: true, Deployment: null })
+            throw new ArgumentException("A filter by rejected upgrades needs a deployment.", nameof(query));
+        if (query.Deployment is not null)
+            Names.ValidateDeployment(query.Deployment, nameof(query));
+        if ($"{query.NamePrefix}{query.After}".Any(char.IsControl))
+            throw new ArgumentException("Names do not contain control characters.", nameof(query));
         return new ProgramLister(tenant, context).ListAsync(query, cancellationToken);
     }
 
     public async Task<IReadOnlyList<NodeActivity>> GetActivityAsync(CancellationToken cancellationToken = default) =>
-        [.. (await context.BroadcastAsync(tenant, new GetActivity(), cancellationToken, _ => TimeSpan.FromSeconds(1)).ConfigureAwait(false))
-            .Select(one => one.Response).OfType<RecentActivity>().Select(recent => recent.Activity)];
+        [
+            .. (
+                await context
+                    .BroadcastAsync(tenant, new GetActivity(), cancellationToken, _ => TimeSpan.FromSeconds(1))
+                    .ConfigureAwait(false)
+            )
+                .Select(one => one.Response)
+                .OfType<RecentActivity>()
+                .Select(recent => recent.Activity),
+        ];
 
     public async Task<ScriptList> ListScriptsAsync(CancellationToken cancellationToken = default)
     {
-        (Peer Node, IResponse? Response)[] responses = await context.BroadcastAsync(tenant, new ListScripts(), cancellationToken).ConfigureAwait(false);
+        (Peer Node, IResponse? Response)[] responses = await context
+            .BroadcastAsync(tenant, new ListScripts(), cancellationToken)
+            .ConfigureAwait(false);
         Array.Sort(responses, (one, other) => string.CompareOrdinal(one.Node.Profile.Alias, other.Node.Profile.Alias));
         return new ScriptList(
             [.. responses.SelectMany(one => (one.Response as Descriptions)?.Programs ?? [])],
-            [.. responses.Where(one => one.Response is null).Select(one => one.Node.Profile.Alias)]);
+            [.. responses.Where(one => one.Response is null).Select(one => one.Node.Profile.Alias)]
+        );
     }
 
-    private async Task<IResponse> RequestResultAsync(CallId id, Func<string, IRequest> requestFor, CancellationToken cancellationToken)
+    private async Task<IResponse> RequestResultAsync(
+        CallId id,
+        Func<string, IRequest> requestFor,
+        CancellationToken cancellationToken
+    )
     {
         ArgumentNullException.ThrowIfNull(id);
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
         var program = new ProgramId(tenant, id.Program);
         // A stored result needs no activation, and is there even if the program cannot run.
-        if (node.Session.Store is { } store && await store.FindProgramAsync(program).WaitAsync(cancellationToken).ConfigureAwait(false) is { } record
-            && await store.FindResultAsync(record.Instance, id.Key, node.Clock.Now).ConfigureAwait(false) is { } stored)
+        if (
+            node.Session.Store is { } store
+            && await store.FindProgramAsync(program).WaitAsync(cancellationToken).ConfigureAwait(false) is { } record
+            && await store.FindResultAsync(record.Instance, id.Key, node.Clock.Now).ConfigureAwait(false) is { } stored
+        )
             return CallResult.Parser.ParseFrom(stored.Data.Span).ToResponse();
         IRequest request = requestFor(id.Key);
-        IResponse response = await node.Outbox.SendAsync(
-            program, request, request is GetResult { Waits: true } ? Timeout.InfiniteTimeSpan : context.Options.Limits.CallTimeout, cancellationToken).ConfigureAwait(false);
-        return response is Failed { Kind: FailureKind.NotFound } ? new Failed(FailureKind.CallNotFound, $"There is no such call: the program '{program}' does not exist.") : response;
+        IResponse response = await node
+            .Outbox.SendAsync(
+                program,
+                request,
+                request is GetResult { Waits: true } ? Timeout.InfiniteTimeSpan : context.Options.Limits.CallTimeout,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return response is Failed { Kind: FailureKind.NotFound }
+            ? new Failed(FailureKind.CallNotFound, $"There is no such call: the program '{program}' does not exist.")
+            : response;
     }
 
-    private async Task<IProgramHandle> SpawnDurableAsync(string name, ProgramImage image, Template settings, string? node, CancellationToken cancellationToken)
+    private async Task<IProgramHandle> SpawnDurableAsync(
+        string name,
+        ProgramImage image,
+        Template settings,
+        string? node,
+        CancellationToken cancellationToken
+    )
     {
         IProgramHandle handle = GetProgram(name);
         await DeployAsync(name, image, new DeployOptions(), settings, cancellationToken).ConfigureAwait(false);
@@ -188,10 +299,18 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     }
 
     /// <param name="script">The settings of a durable script; otherwise null.</param>
-    private async Task<Deployment> DeployAsync(string name, ProgramImage image, DeployOptions options, Template? script, CancellationToken cancellationToken)
+    private async Task<Deployment> DeployAsync(
+        string name,
+        ProgramImage image,
+        DeployOptions options,
+        Template? script,
+        CancellationToken cancellationToken
+    )
     {
         Deployer deployer = await Deployer.OpenAsync(tenant, name, context, cancellationToken).ConfigureAwait(false);
-        Candidate candidate = await deployer.PrepareAsync(image, options, script, cancellationToken).ConfigureAwait(false);
+        Candidate candidate = await deployer
+            .PrepareAsync(image, options, script, cancellationToken)
+            .ConfigureAwait(false);
         return await deployer.DeployAsync(candidate, options, cancellationToken).ConfigureAwait(false);
     }
 }

@@ -29,11 +29,19 @@ internal sealed class IridiumCluster : IIridiumCluster
     {
         get
         {
-            if (_context.Node.Current is not { } node) return new NodeStatus(false, "The node has not started.", 0, 0, 0);
-            // The warm-up starts with the first readiness check, so that a node which is never checked does not pay for it.
+            if (_context.Node.Current is not { } node)
+                return new NodeStatus(false, "The node has not started.", 0, 0, 0);
+            // The warm-up starts with the first readiness check, so that a node which is never checked does not pay for
+            // it.
             Task warmUp = _warmUp.Value;
             string? reason = WhyNotReady(node) ?? (warmUp.IsCompleted ? null : "The node is warming up.");
-            return new NodeStatus(reason is null, reason, node.Memory.Programs, node.Memory.UsedBytes, node.Memory.BudgetBytes);
+            return new NodeStatus(
+                reason is null,
+                reason,
+                node.Memory.Programs,
+                node.Memory.UsedBytes,
+                node.Memory.BudgetBytes
+            );
         }
     }
 
@@ -41,13 +49,18 @@ internal sealed class IridiumCluster : IIridiumCluster
     public static string? WhyNotReady(NodeServices node)
     {
         (StoreSession session, ClusterView view) = (node.Session, node.Membership.View);
-        if (node.HasStopped || view.Self.IsLeaving) return "The node is shutting down.";
-        if (view.AliasHolder is { } holder) return $"The alias {node.Alias} is taken by {holder}.";
+        if (node.HasStopped || view.Self.IsLeaving)
+            return "The node is shutting down.";
+        if (view.AliasHolder is { } holder)
+            return $"The alias {node.Alias} is taken by {holder}.";
         if (!session.IsStandalone && (!view.IsUp || node.Routes.Entities is null))
             return $"The node has not joined its cluster yet. {node.Membership.JoinProblem ?? (session.IsConfigured ? session.Problem : null)}".TrimEnd();
-        if (!session.IsConfigured) return null;
-        if (session.Problem is { } problem) return problem;
-        if (session.Store is null || (!session.HasLease && (!session.IsStandalone || session.IsDemanded))) return "The node is opening its store.";
+        if (!session.IsConfigured)
+            return null;
+        if (session.Problem is { } problem)
+            return problem;
+        if (session.Store is null || (!session.HasLease && (!session.IsStandalone || session.IsDemanded)))
+            return "The node is opening its store.";
         return session.HasLease && !view.Self.Profile.AcceptsNamedPrograms ? "The node is drained." : null;
     }
 
@@ -57,16 +70,20 @@ internal sealed class IridiumCluster : IIridiumCluster
         // Readiness depends on several components, and a short poll is simpler than a notification from each.
         while (!Status.IsReady)
         {
-            if (node.HasStopped) throw new NodeUnavailableException("This node has shut down.");
+            if (node.HasStopped)
+                throw new NodeUnavailableException("This node has shut down.");
             await Task.Delay(ReadinessInterval, cancellationToken).ConfigureAwait(false);
         }
     }
 
     public async Task<ImmutableArray<ClusterMember>> GetMembersAsync(CancellationToken cancellationToken = default) =>
-        await (await _context.Node.GetAsync(cancellationToken).ConfigureAwait(false)).Membership.GetMembersAsync(cancellationToken).ConfigureAwait(false);
+        await (await _context.Node.GetAsync(cancellationToken).ConfigureAwait(false))
+            .Membership.GetMembersAsync(cancellationToken)
+            .ConfigureAwait(false);
 
     public IAsyncEnumerable<NodeEvent> SubscribeAsync(CancellationToken cancellationToken = default) =>
-        _context.Node.Current?.Membership.SubscribeAsync(cancellationToken) ?? SubscribeWhenStartedAsync(cancellationToken);
+        _context.Node.Current?.Membership.SubscribeAsync(cancellationToken)
+        ?? SubscribeWhenStartedAsync(cancellationToken);
 
     public Task<JoinResult> StartClusterAsync(CancellationToken cancellationToken = default) =>
         EnterClusterAsync(membership => membership.StartClusterAsync(cancellationToken), cancellationToken);
@@ -81,28 +98,54 @@ internal sealed class IridiumCluster : IIridiumCluster
     {
         NodeAlias.Validate(node, nameof(node));
         ClusterView view = (await _context.Node.GetAsync(cancellationToken).ConfigureAwait(false)).Membership.View;
-        if (view.Find(node) is not null && !view.Nodes.Any(peer => peer.Profile.Alias != node && peer is { IsAvailable: true, Profile.AcceptsNamedPrograms: true }))
+        if (
+            view.Find(node) is not null
+            && !view.Nodes.Any(peer =>
+                peer.Profile.Alias != node && peer is { IsAvailable: true, Profile.AcceptsNamedPrograms: true }
+            )
+        )
             throw new NodeUnavailableException($"No other node can take the programs of {node}.");
-        await _context.RequestAsync(new ProgramId(ProgramId.DefaultTenant, "", node), new Drain(), cancellationToken).ConfigureAwait(false);
+        await _context
+            .RequestAsync(new ProgramId(ProgramId.DefaultTenant, "", node), new Drain(), cancellationToken)
+            .ConfigureAwait(false);
     }
 
-    private async IAsyncEnumerable<NodeEvent> SubscribeWhenStartedAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    private async IAsyncEnumerable<NodeEvent> SubscribeWhenStartedAsync(
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         NodeServices node = await _context.Node.Started.WaitAsync(cancellationToken).ConfigureAwait(false);
-        await foreach (NodeEvent happened in node.Membership.SubscribeAsync(cancellationToken).ConfigureAwait(false)) yield return happened;
+        await foreach (NodeEvent happened in node.Membership.SubscribeAsync(cancellationToken).ConfigureAwait(false))
+            yield return happened;
     }
 
-    /// <summary>A node that has run on its own first hands its programs and its lease back to the store, which the cluster may share.</summary>
-    private async Task<JoinResult> EnterClusterAsync(Func<Membership, Task<JoinResult>> enter, CancellationToken cancellationToken)
+    /// <summary>
+    /// A node that has run on its own first hands its programs and its lease back to the store, which the cluster may
+    /// share.
+    /// </summary>
+    private async Task<JoinResult> EnterClusterAsync(
+        Func<Membership, Task<JoinResult>> enter,
+        CancellationToken cancellationToken
+    )
     {
         NodeServices node = await _context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
-        if (!await _joining.WaitAsync(0, cancellationToken).ConfigureAwait(false)) throw new JoinFailedException(JoinFailure.Busy, node.Alias);
+        if (!await _joining.WaitAsync(0, cancellationToken).ConfigureAwait(false))
+            throw new JoinFailedException(JoinFailure.Busy, node.Alias);
         bool wasStandalone = node.Membership.HasClustering && node.Session.IsStandalone;
         try
         {
             if (wasStandalone)
             {
-                if (await node.Routes.LocalNode.Ask<IResponse>(new NodeActor.Vacate(IsStopping: false), Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false) is Failed service)
+                if (
+                    await node
+                        .Routes.LocalNode.Ask<IResponse>(
+                            new NodeActor.Vacate(IsStopping: false),
+                            Timeout.InfiniteTimeSpan,
+                            cancellationToken
+                        )
+                        .ConfigureAwait(false)
+                    is Failed service
+                )
                     throw new JoinFailedException(JoinFailure.InMemoryServices, service.Message);
                 await node.Session.SuspendAsync().ConfigureAwait(false);
             }
@@ -110,7 +153,8 @@ internal sealed class IridiumCluster : IIridiumCluster
         }
         finally
         {
-            if (wasStandalone) node.Session.Resume();
+            if (wasStandalone)
+                node.Session.Resume();
             _joining.Release();
         }
     }

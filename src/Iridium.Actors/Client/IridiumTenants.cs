@@ -15,17 +15,30 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
         Names.ValidateTenant(tenant, nameof(tenant));
         (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         return await store.FindTenantAsync(tenant).WaitAsync(cancellationToken).ConfigureAwait(false) is { } stored
-            ? await WithLiveUsageAsync(stored, cancellationToken).ConfigureAwait(false) : null;
+            ? await WithLiveUsageAsync(stored, cancellationToken).ConfigureAwait(false)
+            : null;
     }
 
-    public async IAsyncEnumerable<TenantDescription> ListAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public async IAsyncEnumerable<TenantDescription> ListAsync(
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
     {
         (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        for (string? after = null; ;)
+        for (string? after = null; ; )
         {
-            IReadOnlyList<TenantDescription> page = await store.ListTenantsAsync(after, Page).WaitAsync(cancellationToken).ConfigureAwait(false);
-            foreach (TenantDescription tenant in await Task.WhenAll(page.Select(stored => WithLiveUsageAsync(stored, cancellationToken))).ConfigureAwait(false)) yield return tenant;
-            if (page.Count < Page) yield break;
+            IReadOnlyList<TenantDescription> page = await store
+                .ListTenantsAsync(after, Page)
+                .WaitAsync(cancellationToken)
+                .ConfigureAwait(false);
+            foreach (
+                TenantDescription tenant in await Task.WhenAll(
+                        page.Select(stored => WithLiveUsageAsync(stored, cancellationToken))
+                    )
+                    .ConfigureAwait(false)
+            )
+                yield return tenant;
+            if (page.Count < Page)
+                yield break;
             after = page[^1].Name;
         }
     }
@@ -36,20 +49,29 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
         foreach (System.Reflection.PropertyInfo limit in typeof(TenantLimits).GetProperties())
         {
             if (limit.GetValue(limits) is long and <= 0 or int and <= 0)
-                throw new ArgumentException($"{limit.Name} must be above zero, or null for its default. To stop a tenant, suspend it.", nameof(limits));
+                throw new ArgumentException(
+                    $"{limit.Name} must be above zero, or null for its default. To stop a tenant, suspend it.",
+                    nameof(limits)
+                );
         }
         if (limits.MaxProgramMemoryBytes < MemoryBudget.BaseBytes || limits.MaxMemoryBytes < MemoryBudget.BaseBytes)
-            throw new ArgumentException($"A limit on memory must be at least {MemoryBudget.BaseBytes:N0} bytes.", nameof(limits));
+            throw new ArgumentException(
+                $"A limit on memory must be at least {MemoryBudget.BaseBytes:N0} bytes.",
+                nameof(limits)
+            );
         return UpdateAsync(tenant, limits, null, cancellationToken);
     }
 
-    public Task SuspendAsync(string tenant, CancellationToken cancellationToken = default) => UpdateAsync(tenant, null, isSuspended: true, cancellationToken);
+    public Task SuspendAsync(string tenant, CancellationToken cancellationToken = default) =>
+        UpdateAsync(tenant, null, isSuspended: true, cancellationToken);
 
-    public Task ResumeAsync(string tenant, CancellationToken cancellationToken = default) => UpdateAsync(tenant, null, isSuspended: false, cancellationToken);
+    public Task ResumeAsync(string tenant, CancellationToken cancellationToken = default) =>
+        UpdateAsync(tenant, null, isSuspended: false, cancellationToken);
 
     public async Task<bool> DeleteAsync(string tenant, CancellationToken cancellationToken = default)
     {
-        if (await GetAsync(tenant, cancellationToken).ConfigureAwait(false) is null) return false;
+        if (await GetAsync(tenant, cancellationToken).ConfigureAwait(false) is null)
+            return false;
         (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         // Suspended, its programs cannot create others while they are being deleted.
         await SuspendAsync(tenant, cancellationToken).ConfigureAwait(false);
@@ -65,22 +87,44 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
         }
     }
 
-    private async Task UpdateAsync(string tenant, TenantLimits? limits, bool? isSuspended, CancellationToken cancellationToken)
+    private async Task UpdateAsync(
+        string tenant,
+        TenantLimits? limits,
+        bool? isSuspended,
+        CancellationToken cancellationToken
+    )
     {
         Names.ValidateTenant(tenant, nameof(tenant));
         (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         await store.UpdateTenantAsync(tenant, limits, isSuspended).WaitAsync(cancellationToken).ConfigureAwait(false);
-        await context.BroadcastAsync(tenant, new RefreshTenant(), cancellationToken, _ => context.Options.Limits.CallTimeout).ConfigureAwait(false);
+        await context
+            .BroadcastAsync(tenant, new RefreshTenant(), cancellationToken, _ => context.Options.Limits.CallTimeout)
+            .ConfigureAwait(false);
     }
 
-    /// <remarks>The store is read first, so work that is committed in between is missed by this reading rather than counted twice.</remarks>
-    private async Task<TenantDescription> WithLiveUsageAsync(TenantDescription stored, CancellationToken cancellationToken)
+    /// <remarks>
+    /// The store is read first, so work that is committed in between is missed by this reading rather than counted
+    /// twice.
+    /// </remarks>
+    private async Task<TenantDescription> WithLiveUsageAsync(
+        TenantDescription stored,
+        CancellationToken cancellationToken
+    )
     {
-        Usage[] unrecorded = [.. (await context.BroadcastAsync(stored.Name, new GetUsage(), cancellationToken).ConfigureAwait(false)).Select(one => one.Response).OfType<Usage>()];
+        Usage[] unrecorded =
+        [
+            .. (await context.BroadcastAsync(stored.Name, new GetUsage(), cancellationToken).ConfigureAwait(false))
+                .Select(one => one.Response)
+                .OfType<Usage>(),
+        ];
         return stored with
         {
             EffectiveLimits = Tenant.EffectiveLimitsOf(stored.Name, stored.Limits, context.Options),
-            Usage = stored.Usage with { Calls = stored.Usage.Calls + unrecorded.Sum(usage => usage.Calls), Fuel = stored.Usage.Fuel + unrecorded.Sum(usage => usage.Fuel) },
+            Usage = stored.Usage with
+            {
+                Calls = stored.Usage.Calls + unrecorded.Sum(usage => usage.Calls),
+                Fuel = stored.Usage.Fuel + unrecorded.Sum(usage => usage.Fuel),
+            },
         };
     }
 }

@@ -5,50 +5,88 @@ using Iridium.Actors.Persistence;
 
 namespace Iridium.Actors.Client;
 
-/// <summary>Access tokens in the store. A secret is the prefix, the token's id, an underscore, and 256 random bits.</summary>
-/// <remarks>A secret cannot be guessed, so a fast hash without a salt protects it as well as a password hash would.</remarks>
+/// <summary>
+/// Access tokens in the store. A secret is the prefix, the token's id, an underscore, and 256 random bits.
+/// </summary>
+/// <remarks>
+/// A secret cannot be guessed, so a fast hash without a salt protects it as well as a password hash would.
+/// </remarks>
 /// <param name="store">Null on a node without a store.</param>
 internal sealed class IridiumTokens(IProgramStore? store, TimeProvider time) : IIridiumTokens
 {
     private const int IdLength = 16;
     private const int KeyLength = 64;
     private const int PageSize = 200;
-    private const IridiumRoles AllRoles = IridiumRoles.Read | IridiumRoles.Call | IridiumRoles.Deploy | IridiumRoles.Admin;
+    private const IridiumRoles AllRoles =
+        IridiumRoles.Read | IridiumRoles.Call | IridiumRoles.Deploy | IridiumRoles.Admin;
 
     public async Task<IssuedToken> CreateAsync(
-        string name, IridiumRoles roles, string? tenant = null, TimeSpan? lifetime = null, CancellationToken cancellationToken = default)
+        string name,
+        IridiumRoles roles,
+        string? tenant = null,
+        TimeSpan? lifetime = null,
+        CancellationToken cancellationToken = default
+    )
     {
         Names.ValidateNonEmpty(name, nameof(name), "token's name");
-        if (tenant is not null) Names.ValidateTenant(tenant, nameof(tenant));
+        if (tenant is not null)
+            Names.ValidateTenant(tenant, nameof(tenant));
         if (roles == IridiumRoles.None || (roles & ~AllRoles) != 0)
-            throw new ArgumentException("A token needs at least one of the roles read, call, deploy and admin.", nameof(roles));
-        if (lifetime <= TimeSpan.Zero) throw new ArgumentException("A token's lifetime must be above zero.", nameof(lifetime));
-        if (store is null) throw new StoreUnavailableException("Tokens are kept in the store, and this node has none. Call UseSqlite() or UsePostgreSql().");
+            throw new ArgumentException(
+                "A token needs at least one of the roles read, call, deploy and admin.",
+                nameof(roles)
+            );
+        if (lifetime <= TimeSpan.Zero)
+            throw new ArgumentException("A token's lifetime must be above zero.", nameof(lifetime));
+        if (store is null)
+            throw new StoreUnavailableException(
+                "Tokens are kept in the store, and this node has none. Call UseSqlite() or UsePostgreSql()."
+            );
 
         string id = RandomNumberGenerator.GetHexString(IdLength, lowercase: true);
-        string secret = $"{IssuedToken.SecretPrefix}{id}_{RandomNumberGenerator.GetHexString(KeyLength, lowercase: true)}";
+        string secret =
+            $"{IssuedToken.SecretPrefix}{id}_{RandomNumberGenerator.GetHexString(KeyLength, lowercase: true)}";
         DateTimeOffset now = time.GetUtcNow();
         var token = new AccessToken(id, name, roles, tenant, now, now + lifetime, IsRevoked: false);
-        await store.AddTokenAsync(new TokenRecord(token, Hash(secret))).WaitAsync(cancellationToken).ConfigureAwait(false);
+        await store
+            .AddTokenAsync(new TokenRecord(token, Hash(secret)))
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
         return new IssuedToken(token, secret);
     }
 
     public async Task<AccessToken?> ValidateAsync(string secret, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(secret);
-        if (secret.Length != IssuedToken.SecretPrefix.Length + IdLength + 1 + KeyLength) return null;
-        TokenRecord? record = await FindAsync(secret.Substring(IssuedToken.SecretPrefix.Length, IdLength), cancellationToken).ConfigureAwait(false);
-        return record is { Token: { IsRevoked: false } token } && !(token.ExpiresAt <= time.GetUtcNow())
-            && CryptographicOperations.FixedTimeEquals(record.SecretHash, Hash(secret)) ? token : null;
+        if (secret.Length != IssuedToken.SecretPrefix.Length + IdLength + 1 + KeyLength)
+            return null;
+        TokenRecord? record = await FindAsync(
+                secret.Substring(IssuedToken.SecretPrefix.Length, IdLength),
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return
+            record is { Token: { IsRevoked: false } token }
+            && !(token.ExpiresAt <= time.GetUtcNow())
+            && CryptographicOperations.FixedTimeEquals(record.SecretHash, Hash(secret))
+            ? token
+            : null;
     }
 
-    public async IAsyncEnumerable<AccessToken> ListAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public async IAsyncEnumerable<AccessToken> ListAsync(
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
     {
-        for (string? after = null; store is not null;)
+        for (string? after = null; store is not null; )
         {
-            IReadOnlyList<TokenRecord> page = await store.ListTokensAsync(after, PageSize).WaitAsync(cancellationToken).ConfigureAwait(false);
-            foreach (TokenRecord record in page) yield return record.Token;
-            if (page.Count < PageSize) yield break;
+            IReadOnlyList<TokenRecord> page = await store
+                .ListTokensAsync(after, PageSize)
+                .WaitAsync(cancellationToken)
+                .ConfigureAwait(false);
+            foreach (TokenRecord record in page)
+                yield return record.Token;
+            if (page.Count < PageSize)
+                yield break;
             after = page[^1].Token.Id;
         }
     }
@@ -56,14 +94,16 @@ internal sealed class IridiumTokens(IProgramStore? store, TimeProvider time) : I
     public async Task<bool> RevokeAsync(string id, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(id);
-        if (await FindAsync(id, cancellationToken).ConfigureAwait(false) is null) return false;
+        if (await FindAsync(id, cancellationToken).ConfigureAwait(false) is null)
+            return false;
         await store!.RevokeTokenAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false);
         return true;
     }
 
-    private Task<TokenRecord?> FindAsync(string id, CancellationToken cancellationToken) => store is not null && id.All(char.IsAsciiHexDigitLower)
-        ? store.FindTokenAsync(id).WaitAsync(cancellationToken)
-        : Task.FromResult<TokenRecord?>(null);
+    private Task<TokenRecord?> FindAsync(string id, CancellationToken cancellationToken) =>
+        store is not null && id.All(char.IsAsciiHexDigitLower)
+            ? store.FindTokenAsync(id).WaitAsync(cancellationToken)
+            : Task.FromResult<TokenRecord?>(null);
 
     private static byte[] Hash(string secret) => SHA256.HashData(Encoding.UTF8.GetBytes(secret));
 }

@@ -6,25 +6,50 @@ using Iridium.Actors.Protocol;
 
 namespace Iridium.Actors.Client;
 
-/// <summary>Reads one program's output by offset: from the store as far as it is no longer in memory, and then by polling its VmActor.</summary>
+/// <summary>
+/// Reads one program's output by offset: from the store as far as it is no longer in memory, and then by polling its
+/// VmActor.
+/// </summary>
 internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
 {
     private const int StorePage = 64 << 10;
 
-    public async IAsyncEnumerable<OutputChunk> ReadAsync(long offset, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<OutputChunk> ReadAsync(
+        long offset,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
-        if (id.Node is null && node.Session.Store is { } store && await store.FindProgramAsync(id).ConfigureAwait(false) is { State.Owner: null } passivated)
+        if (
+            id.Node is null
+            && node.Session.Store is { } store
+            && await store.FindProgramAsync(id).ConfigureAwait(false) is { State.Owner: null } passivated
+        )
         {
-            await foreach (OutputChunk chunk in ReadStoredAsync(node, passivated.Instance, offset, long.MaxValue, cancellationToken).ConfigureAwait(false)) yield return chunk;
+            await foreach (
+                OutputChunk chunk in ReadStoredAsync(
+                        node,
+                        passivated.Instance,
+                        offset,
+                        long.MaxValue,
+                        cancellationToken
+                    )
+                    .ConfigureAwait(false)
+            )
+                yield return chunk;
             yield break;
         }
-        for (long end = long.MaxValue; offset < end;)
+        for (long end = long.MaxValue; offset < end; )
         {
-            var updates = (Updates)await context.RequestAsync(id, new ReadUpdates(0, offset, int.MaxValue, 0, 0, 0), cancellationToken).ConfigureAwait(false);
+            var updates = (Updates)
+                await context
+                    .RequestAsync(id, new ReadUpdates(0, offset, int.MaxValue, 0, 0, 0), cancellationToken)
+                    .ConfigureAwait(false);
             // A program that keeps printing must not keep the subscriber forever.
             end = updates.Output.IsEmpty ? 0 : Math.Min(end, updates.End);
-            await foreach (OutputChunk chunk in OutputOf(node, updates, offset, cancellationToken).ConfigureAwait(false))
+            await foreach (
+                OutputChunk chunk in OutputOf(node, updates, offset, cancellationToken).ConfigureAwait(false)
+            )
             {
                 offset = chunk.End;
                 yield return chunk;
@@ -32,7 +57,10 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
         }
     }
 
-    public async IAsyncEnumerable<ProgramUpdate> FollowAsync(long offset, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<ProgramUpdate> FollowAsync(
+        long offset,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
         var cursor = new ReadUpdates(Random.Shared.NextInt64(1, long.MaxValue), offset, 0, 0, 0, 0);
@@ -41,79 +69,144 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
         {
             while (last is not { IsFinal: true })
             {
-                IResponse response = await node.Outbox.SendAsync(id, cursor, Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false);
+                IResponse response = await node
+                    .Outbox.SendAsync(id, cursor, Timeout.InfiniteTimeSpan, cancellationToken)
+                    .ConfigureAwait(false);
                 if (response is not Updates updates || updates.StoredAs != (last ?? updates).StoredAs)
                 {
-                    yield return new ProgramExited(await ExitOfAsync(node, response, last, cancellationToken).ConfigureAwait(false));
+                    yield return new ProgramExited(
+                        await ExitOfAsync(node, response, last, cancellationToken).ConfigureAwait(false)
+                    );
                     last = null;
                     yield break;
                 }
-                if (updates.Node != cursor.Node) yield return updates.Owner;
-                if (last is not null && updates.Run > Math.Max(1, cursor.Run) && updates.Restarts) yield return new ProgramRestarted(updates.Run);
-                await foreach (OutputChunk chunk in OutputOf(node, updates, cursor.Offset, cancellationToken).ConfigureAwait(false)) yield return chunk;
-                if (updates.InputRequest != 0 && updates.InputRequest != cursor.InputRequest) yield return new InputRequested();
+                if (updates.Node != cursor.Node)
+                    yield return updates.Owner;
+                if (last is not null && updates.Run > Math.Max(1, cursor.Run) && updates.Restarts)
+                    yield return new ProgramRestarted(updates.Run);
+                await foreach (
+                    OutputChunk chunk in OutputOf(node, updates, cursor.Offset, cancellationToken).ConfigureAwait(false)
+                )
+                    yield return chunk;
+                if (updates.InputRequest != 0 && updates.InputRequest != cursor.InputRequest)
+                    yield return new InputRequested();
                 last = updates;
-                if (updates.Exit is { } exit) yield return new ProgramExited(exit);
+                if (updates.Exit is { } exit)
+                    yield return new ProgramExited(exit);
                 cursor = cursor with
                 {
-                    Offset = Math.Max(cursor.Offset, updates.Output.IsEmpty ? updates.Start : updates.Output[^1].End), Exits = updates.Exit?.Run ?? cursor.Exits,
-                    Run = Math.Max(cursor.Run, updates.Run), InputRequest = updates.InputRequest == 0 ? cursor.InputRequest : updates.InputRequest, Node = updates.Node,
+                    Offset = Math.Max(cursor.Offset, updates.Output.IsEmpty ? updates.Start : updates.Output[^1].End),
+                    Exits = updates.Exit?.Run ?? cursor.Exits,
+                    Run = Math.Max(cursor.Run, updates.Run),
+                    InputRequest = updates.InputRequest == 0 ? cursor.InputRequest : updates.InputRequest,
+                    Node = updates.Node,
                 };
             }
         }
         finally
         {
             // The program would otherwise wait for this subscriber until its lease expires.
-            if (last is not null && !node.HasStopped) node.Outbox.Submit(new PendingRequest(id, new Unsubscribe(cursor.Subscriber)) { FailsWhenBusy = true });
+            if (last is not null && !node.HasStopped)
+                node.Outbox.Submit(new PendingRequest(id, new Unsubscribe(cursor.Subscriber)) { FailsWhenBusy = true });
         }
     }
 
     /// <summary>Explains why a program has stopped replying to polls.</summary>
-    private async Task<ProgramExit> ExitOfAsync(NodeServices node, IResponse response, Updates? last, CancellationToken cancellationToken)
+    private async Task<ProgramExit> ExitOfAsync(
+        NodeServices node,
+        IResponse response,
+        Updates? last,
+        CancellationToken cancellationToken
+    )
     {
         int run = Math.Max(1, last?.Run ?? 1);
-        if (response is Failed failure && (node.HasStopped || failure.Kind switch
-        {
-            FailureKind.Ended => false,
-            FailureKind.NotFound => last is null,
-            // An unnamed script is lost with its node, even if that happens before the first poll.
-            FailureKind.NodeUnavailable => id.Node is null,
-            _ => true,
-        })) throw failure.ToException();
-        if (id.Node is not null) return new ProgramExit(ProgramStatus.Lost, 0, last?.Fuel ?? 0, run);
-        return node.Session.Store is { } store && await store.FindProgramAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false) is { State: { Status: >= ProgramStatus.Completed } state }
-            ? new ProgramExit(state.Status, state.ExitCode, state.Fuel, state.Restarts + 1) : new ProgramExit(ProgramStatus.Terminated, 0, last?.Fuel ?? 0, run);
+        if (
+            response is Failed failure
+            && (
+                node.HasStopped
+                || failure.Kind switch
+                {
+                    FailureKind.Ended => false,
+                    FailureKind.NotFound => last is null,
+                    // An unnamed script is lost with its node, even if that happens before the first poll.
+                    FailureKind.NodeUnavailable => id.Node is null,
+                    _ => true,
+                }
+            )
+        )
+            throw failure.ToException();
+        if (id.Node is not null)
+            return new ProgramExit(ProgramStatus.Lost, 0, last?.Fuel ?? 0, run);
+        return
+            node.Session.Store is { } store
+            && await store.FindProgramAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false)
+                is { State: { Status: >= ProgramStatus.Completed } state }
+            ? new ProgramExit(state.Status, state.ExitCode, state.Fuel, state.Restarts + 1)
+            : new ProgramExit(ProgramStatus.Terminated, 0, last?.Fuel ?? 0, run);
     }
 
-    private static async IAsyncEnumerable<OutputChunk> OutputOf(NodeServices node, Updates updates, long offset, [EnumeratorCancellation] CancellationToken cancellationToken)
+    private static async IAsyncEnumerable<OutputChunk> OutputOf(
+        NodeServices node,
+        Updates updates,
+        long offset,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         if (updates.StoredAs != 0 && offset < updates.Start)
         {
-            await foreach (OutputChunk chunk in ReadStoredAsync(node, updates.StoredAs, offset, updates.Start, cancellationToken).ConfigureAwait(false)) yield return chunk;
+            await foreach (
+                OutputChunk chunk in ReadStoredAsync(node, updates.StoredAs, offset, updates.Start, cancellationToken)
+                    .ConfigureAwait(false)
+            )
+                yield return chunk;
         }
-        foreach (OutputChunk chunk in updates.Output) yield return Clip(chunk, offset, long.MaxValue);
+        foreach (OutputChunk chunk in updates.Output)
+            yield return Clip(chunk, offset, long.MaxValue);
     }
 
     private static async IAsyncEnumerable<OutputChunk> ReadStoredAsync(
-        NodeServices node, long instance, long offset, long end, [EnumeratorCancellation] CancellationToken cancellationToken)
+        NodeServices node,
+        long instance,
+        long offset,
+        long end,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         while (offset < end && node.Session.Store is { } store)
         {
-            IReadOnlyList<OutputChunk> page = await ReadPageAsync(store, instance, offset, isFollowing: end < long.MaxValue, cancellationToken).ConfigureAwait(false);
-            if (page.Count == 0) yield break;
-            foreach (OutputChunk chunk in page.Where(chunk => chunk.Offset < end)) yield return Clip(chunk, offset, end);
+            IReadOnlyList<OutputChunk> page = await ReadPageAsync(
+                    store,
+                    instance,
+                    offset,
+                    isFollowing: end < long.MaxValue,
+                    cancellationToken
+                )
+                .ConfigureAwait(false);
+            if (page.Count == 0)
+                yield break;
+            foreach (OutputChunk chunk in page.Where(chunk => chunk.Offset < end))
+                yield return Clip(chunk, offset, end);
             offset = page[^1].End;
         }
     }
 
     /// <param name="isFollowing">Whether to wait through an outage of the store, as the program does.</param>
-    private static async Task<IReadOnlyList<OutputChunk>> ReadPageAsync(IProgramStore store, long instance, long offset, bool isFollowing, CancellationToken cancellationToken)
+    private static async Task<IReadOnlyList<OutputChunk>> ReadPageAsync(
+        IProgramStore store,
+        long instance,
+        long offset,
+        bool isFollowing,
+        CancellationToken cancellationToken
+    )
     {
         while (true)
         {
             try
             {
-                return await store.ReadOutputAsync(instance, offset, StorePage).WaitAsync(cancellationToken).ConfigureAwait(false);
+                return await store
+                    .ReadOutputAsync(instance, offset, StorePage)
+                    .WaitAsync(cancellationToken)
+                    .ConfigureAwait(false);
             }
             catch (StoreUnavailableException) when (isFollowing)
             {
@@ -125,6 +218,12 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
     private static OutputChunk Clip(OutputChunk chunk, long from, long to)
     {
         (from, to) = (Math.Max(from, chunk.Offset), Math.Min(to, chunk.End));
-        return from == chunk.Offset && to == chunk.End ? chunk : chunk with { Offset = from, Text = chunk.Text[(int)(from - chunk.Offset)..(int)(to - chunk.Offset)] };
+        return from == chunk.Offset && to == chunk.End
+            ? chunk
+            : chunk with
+            {
+                Offset = from,
+                Text = chunk.Text[(int)(from - chunk.Offset)..(int)(to - chunk.Offset)],
+            };
     }
 }

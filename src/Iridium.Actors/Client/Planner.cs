@@ -7,26 +7,45 @@ using Iridium.Actors.Runtime;
 
 namespace Iridium.Actors.Client;
 
-/// <summary>Makes the plan of one version: it picks instances, copies them from the store or their nodes, and tries the upgrade on each.</summary>
-internal sealed class Planner(string tenant, ClientContext context, NodeServices node, IProgramStore store, Candidate candidate, DeployOptions options)
+/// <summary>
+/// Makes the plan of one version: it picks instances, copies them from the store or their nodes, and tries the upgrade
+/// on each.
+/// </summary>
+internal sealed class Planner(
+    string tenant,
+    ClientContext context,
+    NodeServices node,
+    IProgramStore store,
+    Candidate candidate,
+    DeployOptions options
+)
 {
     /// <summary>The catalog rows of each version that a sample is drawn from.</summary>
     private const int MaxCandidates = 5000;
 
-    /// <summary>The heaps that a trial holds at once: the copy, the merged one, the upgraded one, and the replay's.</summary>
+    /// <summary>
+    /// The heaps that a trial holds at once: the copy, the merged one, the upgraded one, and the replay's.
+    /// </summary>
     private const int CopiesPerTrial = 4;
 
-    /// <summary>A copy takes as much memory as its program, and a core. All plans of a process take turns, one instance at a time.</summary>
+    /// <summary>
+    /// A copy takes as much memory as its program, and a core. All plans of a process take turns, one instance at a
+    /// time.
+    /// </summary>
     private static readonly SemaphoreSlim Turn = new(1);
 
     /// <summary>The stored statuses of programs that have not ended.</summary>
-    public static ImmutableArray<ProgramStatus> LiveStatuses { get; } = [ProgramStatus.Running, ProgramStatus.Passivated, ProgramStatus.Stalled, ProgramStatus.Faulted];
+    public static ImmutableArray<ProgramStatus> LiveStatuses { get; } =
+    [ProgramStatus.Running, ProgramStatus.Passivated, ProgramStatus.Stalled, ProgramStatus.Faulted];
 
     private string Name => candidate.Template.Deployment;
 
     public async Task<DeploymentPlan> RunAsync(CancellationToken cancellationToken)
     {
-        IReadOnlyList<VersionUsage> versions = await store.CountInstancesAsync(tenant, Name, 0).WaitAsync(cancellationToken).ConfigureAwait(false);
+        IReadOnlyList<VersionUsage> versions = await store
+            .CountInstancesAsync(tenant, Name, 0)
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
         var plan = new PlanBuilder(candidate, versions.Sum(version => version.Instances));
         (long completed, long total) = (0, Math.Min(options.PlanInstances, plan.Instances));
         RecordedLimits limits = (await node.Tenants.GetAsync(tenant).ConfigureAwait(false)).ProgramLimits;
@@ -36,49 +55,84 @@ internal sealed class Planner(string tenant, ClientContext context, NodeServices
             {
                 try
                 {
-                    await WithinLimitsAsync(plan, CopiesPerTrial * program.State.MemoryBytes, () => TryAsync(program, plan, cancellationToken), cancellationToken).ConfigureAwait(false);
+                    await WithinLimitsAsync(
+                            plan,
+                            CopiesPerTrial * program.State.MemoryBytes,
+                            () => TryAsync(program, plan, cancellationToken),
+                            cancellationToken
+                        )
+                        .ConfigureAwait(false);
                 }
-                catch (Exception unreadable) when (unreadable is InvalidDataException or ReplayDivergenceException or IridiumTimeoutException)
+                catch (Exception unreadable)
+                    when (unreadable is InvalidDataException or ReplayDivergenceException or IridiumTimeoutException)
                 {
                     plan.Skip(program.Id, unreadable.Message);
                 }
                 options.Progress?.Report(new RolloutProgress(++completed, total));
-                // An endless top level or migration would take a call's fuel from every copy, only to say the same again.
-                if (plan.FuelOfRejections >= limits.CallFuel) break;
+                // An endless top level or migration would take a call's fuel from every copy, only to say the same
+                // again.
+                if (plan.FuelOfRejections >= limits.CallFuel)
+                    break;
             }
             if (plan.Rejected == 0 && candidate.Template.ProgramKind == ProgramKind.Service)
-                await WithinLimitsAsync(plan, bytes: null, () => TryNewInstanceAsync(plan, limits, cancellationToken), cancellationToken).ConfigureAwait(false);
+                await WithinLimitsAsync(
+                        plan,
+                        bytes: null,
+                        () => TryNewInstanceAsync(plan, limits, cancellationToken),
+                        cancellationToken
+                    )
+                    .ConfigureAwait(false);
         }
         finally
         {
-            if (plan.Fuel > 0) await store.AddUsageAsync(tenant, 0, plan.Fuel).ConfigureAwait(false);
+            if (plan.Fuel > 0)
+                await store.AddUsageAsync(tenant, 0, plan.Fuel).ConfigureAwait(false);
         }
         return plan.Build();
     }
 
     /// <summary>Runs a trial when the tenant has the fuel and the memory for it, as an instance would.</summary>
-    /// <param name="bytes">Null for a new instance, so that a deploy does not wait for the memory that programs hold. Only one runs at a time.</param>
-    private async Task WithinLimitsAsync(PlanBuilder plan, long? bytes, Func<Task> trial, CancellationToken cancellationToken)
+    /// <param name="bytes">
+    /// Null for a new instance, so that a deploy does not wait for the memory that programs hold. Only one runs at a
+    /// time.
+    /// </param>
+    private async Task WithinLimitsAsync(
+        PlanBuilder plan,
+        long? bytes,
+        Func<Task> trial,
+        CancellationToken cancellationToken
+    )
     {
         Tenant owner = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
         CallAdmission.Check(owner);
-        if (owner.FuelRate?.Delay is { Ticks: > 0 } delay) await Task.Delay(delay, cancellationToken).ConfigureAwait(false);
+        if (owner.FuelRate?.Delay is { Ticks: > 0 } delay)
+            await Task.Delay(delay, cancellationToken).ConfigureAwait(false);
         var granted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var memory = new MemoryBudget.Reservation(owner.Memory, isDurable: true, _ => granted.TrySetResult()) { IsCopy = true };
+        var memory = new MemoryBudget.Reservation(owner.Memory, isDurable: true, _ => granted.TrySetResult())
+        {
+            IsCopy = true,
+        };
         (long before, bool hasTurn) = (plan.Fuel, false);
         try
         {
-            if (bytes is { } wanted && !node.Memory.TryAdmit(memory, wanted)) await granted.Task.WaitAsync(context.Options.Limits.CallTimeout, cancellationToken).ConfigureAwait(false);
+            if (bytes is { } wanted && !node.Memory.TryAdmit(memory, wanted))
+                await granted
+                    .Task.WaitAsync(context.Options.Limits.CallTimeout, cancellationToken)
+                    .ConfigureAwait(false);
             hasTurn = await Turn.WaitAsync(Timeout.Infinite, cancellationToken).ConfigureAwait(false);
             await trial().ConfigureAwait(false);
         }
         catch (TimeoutException) when (!hasTurn)
         {
-            throw new DeploymentRejectedException($"The plan for '{Name}' got no memory for its copies, so nothing was deployed. Raise the tenant's or the node's limit, or skip the plan.");
+            throw new DeploymentRejectedException(
+                $"The plan for '{Name}' got no memory for its copies, so nothing was deployed. "
+                    + $"Raise the tenant's or the node's limit, or skip the plan."
+            );
         }
         finally
         {
-            if (hasTurn) Turn.Release();
+            if (hasTurn)
+                Turn.Release();
             node.Memory.Release(memory);
             owner.FuelRate?.Spend(plan.Fuel - before);
         }
@@ -86,8 +140,20 @@ internal sealed class Planner(string tenant, ClientContext context, NodeServices
 
     private async Task TryNewInstanceAsync(PlanBuilder plan, RecordedLimits limits, CancellationToken cancellationToken)
     {
-        var program = new ProgramContext(new ProgramId(tenant, Name), candidate.Template, candidate.Code.Image, node.Host, node.Options);
-        var trial = new UpgradeTrial(program, new UpgradeOffer(candidate.Code, []), node.Engine, node.Clock.Now, cancellationToken);
+        var program = new ProgramContext(
+            new ProgramId(tenant, Name),
+            candidate.Template,
+            candidate.Code.Image,
+            node.Host,
+            node.Options
+        );
+        var trial = new UpgradeTrial(
+            program,
+            new UpgradeOffer(candidate.Code, []),
+            node.Engine,
+            node.Clock.Now,
+            cancellationToken
+        );
         try
         {
             plan.StartFailure = await Task.Run(() => trial.Initialize(limits), cancellationToken).ConfigureAwait(false);
@@ -98,31 +164,66 @@ internal sealed class Planner(string tenant, ClientContext context, NodeServices
         }
     }
 
-    private IAsyncEnumerable<ProgramRecord> PickAsync(IReadOnlyList<VersionUsage> versions, CancellationToken cancellationToken)
+    private IAsyncEnumerable<ProgramRecord> PickAsync(
+        IReadOnlyList<VersionUsage> versions,
+        CancellationToken cancellationToken
+    )
     {
         IAsyncEnumerable<ProgramRecord> Read(int? version) =>
-            store.ReadProgramsAsync(tenant, new ProgramQuery { Deployment = Name, Version = version }, cancellationToken).Where(program =>
-                program.State.Status < ProgramStatus.Completed && (options.CanaryPercent is not { } percent || Rollout.IsInCanary(program.Id, percent)));
+            store
+                .ReadProgramsAsync(tenant, new ProgramQuery { Deployment = Name, Version = version }, cancellationToken)
+                .Where(program =>
+                    program.State.Status < ProgramStatus.Completed
+                    && (options.CanaryPercent is not { } percent || Rollout.IsInCanary(program.Id, percent))
+                );
 
-        if (options.PlanInstances >= versions.Sum(version => version.Instances)) return Read(null);
-        // Instances that differ in their code, their status, their timers or their amount of use take turns, so that rare kinds are tried too.
-        return versions.ToAsyncEnumerable().SelectMany(version => Read(version.Version).Take(Math.Max(MaxCandidates, options.PlanInstances)))
-            .GroupBy(program => (program.Origin.Template, program.State.Status, program.State.WakeAt is null, program.State.HeldVersion, BitOperations.Log2((ulong)program.State.Fuel)))
-            .SelectMany(kind => kind.Shuffle().Index()).OrderBy(one => one.Index).Take(options.PlanInstances).Select(one => one.Item);
+        if (options.PlanInstances >= versions.Sum(version => version.Instances))
+            return Read(null);
+        // Instances that differ in their code, their status, their timers or their amount of use take turns, so that
+        // rare kinds are tried too.
+        return versions
+            .ToAsyncEnumerable()
+            .SelectMany(version => Read(version.Version).Take(Math.Max(MaxCandidates, options.PlanInstances)))
+            .GroupBy(program =>
+                (
+                    program.Origin.Template,
+                    program.State.Status,
+                    program.State.WakeAt is null,
+                    program.State.HeldVersion,
+                    BitOperations.Log2((ulong)program.State.Fuel)
+                )
+            )
+            .SelectMany(kind => kind.Shuffle().Index())
+            .OrderBy(one => one.Index)
+            .Take(options.PlanInstances)
+            .Select(one => one.Item);
     }
 
     private async Task TryAsync(ProgramRecord program, PlanBuilder plan, CancellationToken cancellationToken)
     {
         InstanceHistory history;
-        if (program.Origin.IsDurable) history = await InstanceHistory.LoadAsync(node, store, program).WaitAsync(cancellationToken).ConfigureAwait(false);
-        else if (await node.Outbox.SendAsync(program.Id, new CopyState(), context.Options.Limits.CallTimeout, cancellationToken).ConfigureAwait(false) is StateCopied copied)
-            history = await InstanceHistory.OfAsync(node, program, new StoredHistory([new StoredEntry(0, default, copied.Snapshot)], [])).ConfigureAwait(false);
-        else return;
+        if (program.Origin.IsDurable)
+            history = await InstanceHistory
+                .LoadAsync(node, store, program)
+                .WaitAsync(cancellationToken)
+                .ConfigureAwait(false);
+        else if (
+            await node
+                .Outbox.SendAsync(program.Id, new CopyState(), context.Options.Limits.CallTimeout, cancellationToken)
+                .ConfigureAwait(false)
+            is StateCopied copied
+        )
+            history = await InstanceHistory
+                .OfAsync(node, program, new StoredHistory([new StoredEntry(0, default, copied.Snapshot)], []))
+                .ConfigureAwait(false);
+        else
+            return;
         UpgradeOffer offer = await UpgradeSource.OfferAsync(node, program.Id, candidate.Code).ConfigureAwait(false);
         var trial = new UpgradeTrial(history.Context, offer, node.Engine, node.Clock.Now, cancellationToken);
         try
         {
-            await Task.Run(() => plan.Try(trial, history, options.ReplayCalls), cancellationToken).ConfigureAwait(false);
+            await Task.Run(() => plan.Try(trial, history, options.ReplayCalls), cancellationToken)
+                .ConfigureAwait(false);
         }
         finally
         {

@@ -23,23 +23,61 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
 
     public async Task StartAsync(string? node = null, CancellationToken cancellationToken = default)
     {
-        if (node is not null) await RequireNodeAsync(node, cancellationToken).ConfigureAwait(false);
+        if (node is not null)
+            await RequireNodeAsync(node, cancellationToken).ConfigureAwait(false);
         var request = new PendingRequest(id, new Invoke("", [], CallMode.Call)) { Creation = new Creation(null, node) };
-        (await DeliverAsync(request, 0, context.Options.Limits.CallTimeout, cancellationToken).ConfigureAwait(false)).ThrowIfFailed();
+        (
+            await DeliverAsync(request, 0, context.Options.Limits.CallTimeout, cancellationToken).ConfigureAwait(false)
+        ).ThrowIfFailed();
     }
 
-    public Task<T> CallAsync<T>(string function, IReadOnlyList<object?> arguments, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        InvokeAsync(function, arguments, options, CallMode.Call, static (client, _, response) => client.Deserialize<T>(response), cancellationToken);
+    public Task<T> CallAsync<T>(
+        string function,
+        IReadOnlyList<object?> arguments,
+        CallOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) =>
+        InvokeAsync(
+            function,
+            arguments,
+            options,
+            CallMode.Call,
+            static (client, _, response) => client.Deserialize<T>(response),
+            cancellationToken
+        );
 
-    public Task<CallId> SendAsync(string function, IReadOnlyList<object?> arguments, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        InvokeAsync(function, arguments, options, CallMode.Send, static (_, request, _) => request.CallId, cancellationToken);
+    public Task<CallId> SendAsync(
+        string function,
+        IReadOnlyList<object?> arguments,
+        CallOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) =>
+        InvokeAsync(
+            function,
+            arguments,
+            options,
+            CallMode.Send,
+            static (_, request, _) => request.CallId,
+            cancellationToken
+        );
 
     public async Task<T> QueryAsync<T>(string expression, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(expression);
         if (expression.Length > QueryCompiler.MaxCharacters)
-            throw new PayloadTooLargeException($"The query has {expression.Length:N0} characters; the limit is {QueryCompiler.MaxCharacters:N0}. Move it into a function of the program.");
-        return context.Deserialize<T>(await DeliverAsync(new PendingRequest(id, new Query(expression)), expression.Length, TimeoutOf(null), cancellationToken).ConfigureAwait(false));
+            throw new PayloadTooLargeException(
+                $"The query has {expression.Length:N0} characters; the limit is "
+                    + $"{QueryCompiler.MaxCharacters:N0}. Move it into a function of the program."
+            );
+        return context.Deserialize<T>(
+            await DeliverAsync(
+                    new PendingRequest(id, new Query(expression)),
+                    expression.Length,
+                    TimeoutOf(null),
+                    cancellationToken
+                )
+                .ConfigureAwait(false)
+        );
     }
 
     public Task WriteLineAsync(string line, CancellationToken cancellationToken = default)
@@ -51,42 +89,76 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
 
     public Task CloseInputAsync(CancellationToken cancellationToken = default) => WriteAsync(null, cancellationToken);
 
-    public IAsyncEnumerable<OutputChunk> ReadOutputAsync(long offset = 0, bool follow = false, CancellationToken cancellationToken = default)
+    public IAsyncEnumerable<OutputChunk> ReadOutputAsync(
+        long offset = 0,
+        bool follow = false,
+        CancellationToken cancellationToken = default
+    )
     {
         ArgumentOutOfRangeException.ThrowIfNegative(offset);
-        return follow ? SubscribeAsync(offset, cancellationToken).OfType<OutputChunk>() : new OutputSubscriber(id, context).ReadAsync(offset, cancellationToken);
+        return follow
+            ? SubscribeAsync(offset, cancellationToken).OfType<OutputChunk>()
+            : new OutputSubscriber(id, context).ReadAsync(offset, cancellationToken);
     }
 
-    public IAsyncEnumerable<ProgramUpdate> SubscribeAsync(long offset = 0, CancellationToken cancellationToken = default)
+    public IAsyncEnumerable<ProgramUpdate> SubscribeAsync(
+        long offset = 0,
+        CancellationToken cancellationToken = default
+    )
     {
         ArgumentOutOfRangeException.ThrowIfNegative(offset);
         return new OutputSubscriber(id, context).FollowAsync(offset, cancellationToken);
     }
 
     public async Task<ProgramExit> WaitForExitAsync(CancellationToken cancellationToken = default) =>
-        (await SubscribeAsync(long.MaxValue, cancellationToken).OfType<ProgramExited>().LastAsync(cancellationToken).ConfigureAwait(false)).Exit;
+        (
+            await SubscribeAsync(long.MaxValue, cancellationToken)
+                .OfType<ProgramExited>()
+                .LastAsync(cancellationToken)
+                .ConfigureAwait(false)
+        ).Exit;
 
     public async Task<ProgramDescription> DescribeAsync(CancellationToken cancellationToken = default)
     {
-        if (id.Node is null) return (await new ProgramLister(id.Tenant, context).DescribeAsync([await FindAsync(cancellationToken).ConfigureAwait(false)], cancellationToken).ConfigureAwait(false))[0];
-        var found = (Descriptions)await context.RequestAsync(new ProgramId(id.Tenant, "", id.Node), new Describe([id]), cancellationToken).ConfigureAwait(false);
+        if (id.Node is null)
+            return (
+                await new ProgramLister(id.Tenant, context)
+                    .DescribeAsync([await FindAsync(cancellationToken).ConfigureAwait(false)], cancellationToken)
+                    .ConfigureAwait(false)
+            )[0];
+        var found = (Descriptions)
+            await context
+                .RequestAsync(new ProgramId(id.Tenant, "", id.Node), new Describe([id]), cancellationToken)
+                .ConfigureAwait(false);
         return found.Programs.FirstOrDefault() ?? throw NotFound();
     }
 
-    public async Task<ProgramInspection> InspectAsync(int traceInstructions = 0, CancellationToken cancellationToken = default)
+    public async Task<ProgramInspection> InspectAsync(
+        int traceInstructions = 0,
+        CancellationToken cancellationToken = default
+    )
     {
         ArgumentOutOfRangeException.ThrowIfNegative(traceInstructions);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(traceInstructions, ProgramInspector.MaxTrace);
-        return ((Inspected)await context.RequestAsync(id, new Inspect(traceInstructions), cancellationToken).ConfigureAwait(false)).Inspection;
+        return (
+            (Inspected)
+                await context.RequestAsync(id, new Inspect(traceInstructions), cancellationToken).ConfigureAwait(false)
+        ).Inspection;
     }
 
-    public async Task<IReadOnlyList<ProgramVariable>> GetVariablesAsync(CancellationToken cancellationToken = default) =>
-        (await InspectAsync(0, cancellationToken).ConfigureAwait(false)).Variables;
+    public async Task<IReadOnlyList<ProgramVariable>> GetVariablesAsync(
+        CancellationToken cancellationToken = default
+    ) => (await InspectAsync(0, cancellationToken).ConfigureAwait(false)).Variables;
 
-    public async Task<VariablePage> BrowseVariablesAsync(VariableQuery query, CancellationToken cancellationToken = default)
+    public async Task<VariablePage> BrowseVariablesAsync(
+        VariableQuery query,
+        CancellationToken cancellationToken = default
+    )
     {
         ArgumentNullException.ThrowIfNull(query?.Path, nameof(query));
-        return ((Variables)await context.RequestAsync(id, new ReadVariables(query), cancellationToken).ConfigureAwait(false)).Page;
+        return (
+            (Variables)await context.RequestAsync(id, new ReadVariables(query), cancellationToken).ConfigureAwait(false)
+        ).Page;
     }
 
     public async Task<IProgramHistory> OpenHistoryAsync(CancellationToken cancellationToken = default)
@@ -96,9 +168,20 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         long reached = (await DescribeAsync(cancellationToken).ConfigureAwait(false)).Fuel;
         try
         {
-            InstanceHistory history = await InstanceHistory.LoadAsync(node, store, record).WaitAsync(cancellationToken).ConfigureAwait(false);
-            List<HistorySegment> segments = HistorySegment.Split(history.Context, [.. history.Stored.Snapshots.Select(ItemOf)], [.. history.Stored.Entries.Select(ItemOf)]);
-            return await Task.Run(() => new ProgramHistory(segments, node.Engine, reached, node.Timelines, record.Instance), cancellationToken).ConfigureAwait(false);
+            InstanceHistory history = await InstanceHistory
+                .LoadAsync(node, store, record)
+                .WaitAsync(cancellationToken)
+                .ConfigureAwait(false);
+            List<HistorySegment> segments = HistorySegment.Split(
+                history.Context,
+                [.. history.Stored.Snapshots.Select(ItemOf)],
+                [.. history.Stored.Entries.Select(ItemOf)]
+            );
+            return await Task.Run(
+                    () => new ProgramHistory(segments, node.Engine, reached, node.Timelines, record.Instance),
+                    cancellationToken
+                )
+                .ConfigureAwait(false);
         }
         catch (Exception unreadable) when (unreadable is InvalidDataException or ReplayDivergenceException)
         {
@@ -112,10 +195,19 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
     {
         Cluster.Peer target = await RequireNodeAsync(node, cancellationToken).ConfigureAwait(false);
         ProgramRecord record = await FindDurableAsync("can move", cancellationToken).ConfigureAwait(false);
-        if (record.State.Status >= ProgramStatus.Completed) throw new ProgramEndedException(Executor.EndedMessage(id, record.State.Status));
+        if (record.State.Status >= ProgramStatus.Completed)
+            throw new ProgramEndedException(Executor.EndedMessage(id, record.State.Status));
         (NodeServices self, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        if (!self.Session.IsStandalone && !Placement.CanHost(target, await self.Catalog.GetTemplateAsync(record.Origin.Template.Hex).ConfigureAwait(false)))
-            throw new NodeUnavailableException($"Node {node} cannot host '{id}': it is drained, has another store, or lacks a host function.");
+        if (
+            !self.Session.IsStandalone
+            && !Placement.CanHost(
+                target,
+                await self.Catalog.GetTemplateAsync(record.Origin.Template.Hex).ConfigureAwait(false)
+            )
+        )
+            throw new NodeUnavailableException(
+                $"Node {node} cannot host '{id}': it is drained, has another store, or lacks a host function."
+            );
         await store.SetPreferredNodeAsync(record.Instance, node).WaitAsync(cancellationToken).ConfigureAwait(false);
         await context.RequestAsync(id, new MoveTo(node), cancellationToken).ConfigureAwait(false);
     }
@@ -124,7 +216,12 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
     {
         ProgramRecord record = await FindDurableAsync("can be faulted", cancellationToken).ConfigureAwait(false);
         (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        if (record.State.Status != ProgramStatus.Faulted || !await store.OverwriteAsync(record, Quarantine.Resume(record.State, skip, node.Clock.Now)).ConfigureAwait(false))
+        if (
+            record.State.Status != ProgramStatus.Faulted
+            || !await store
+                .OverwriteAsync(record, Quarantine.Resume(record.State, skip, node.Clock.Now))
+                .ConfigureAwait(false)
+        )
             throw new ProgramRejectedException($"The program '{id}' is not faulted, so there is nothing to resume.");
     }
 
@@ -133,22 +230,33 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         ArgumentNullException.ThrowIfNull(point);
         ProgramRecord record = await FindDurableAsync("can be restored", cancellationToken).ConfigureAwait(false);
         (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        await new Restorer(id, context, node, store).RestoreAsync(record, point, cancellationToken).ConfigureAwait(false);
+        await new Restorer(id, context, node, store)
+            .RestoreAsync(record, point, cancellationToken)
+            .ConfigureAwait(false);
     }
 
     public async Task TerminateAsync(CancellationToken cancellationToken = default)
     {
-        if (id.Node is null && await TerminateInCatalogAsync(cancellationToken).ConfigureAwait(false)) return;
+        if (id.Node is null && await TerminateInCatalogAsync(cancellationToken).ConfigureAwait(false))
+            return;
         await context.RequestAsync(id, new Terminate(), cancellationToken).ConfigureAwait(false);
     }
 
     public async Task<bool> DeleteAsync(CancellationToken cancellationToken = default)
     {
-        if (id.Node is not null) throw new ProgramRejectedException($"{id} is an unnamed script, which has no stored data. Terminate it instead.");
+        if (id.Node is not null)
+            throw new ProgramRejectedException(
+                $"{id} is an unnamed script, which has no stored data. Terminate it instead."
+            );
         (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        if (await store.FindProgramAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false) is not { } record
-            || await store.DeleteProgramAsync(record.Instance).ConfigureAwait(false) is null) return false;
-        await context.EvictAsync(id.Tenant, new Evict(id.Name, record.Instance), cancellationToken).ConfigureAwait(false);
+        if (
+            await store.FindProgramAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false) is not { } record
+            || await store.DeleteProgramAsync(record.Instance).ConfigureAwait(false) is null
+        )
+            return false;
+        await context
+            .EvictAsync(id.Tenant, new Evict(id.Name, record.Instance), cancellationToken)
+            .ConfigureAwait(false);
         return true;
     }
 
@@ -158,18 +266,41 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
     private async Task<bool> TerminateInCatalogAsync(CancellationToken cancellationToken)
     {
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
-        if (node.Session.Store is not { } store || await store.FindProgramAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false) is not { State.Owner: null } record) return false;
-        bool cannotRun = record.State.Status is ProgramStatus.Faulted or ProgramStatus.Stalled
-            || (record.State.Status == ProgramStatus.Passivated && (await node.Tenants.GetAsync(id.Tenant).ConfigureAwait(false)).IsSuspended);
-        return cannotRun && await store.OverwriteAsync(record, record.State with
-        {
-            Status = ProgramStatus.Terminated, EndedAt = node.Clock.Now, WakeAt = null, Detail = "terminated while it could not run",
-        }).ConfigureAwait(false);
+        if (
+            node.Session.Store is not { } store
+            || await store.FindProgramAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false)
+                is not { State.Owner: null } record
+        )
+            return false;
+        bool cannotRun =
+            record.State.Status is ProgramStatus.Faulted or ProgramStatus.Stalled
+            || (
+                record.State.Status == ProgramStatus.Passivated
+                && (await node.Tenants.GetAsync(id.Tenant).ConfigureAwait(false)).IsSuspended
+            );
+        return cannotRun
+            && await store
+                .OverwriteAsync(
+                    record,
+                    record.State with
+                    {
+                        Status = ProgramStatus.Terminated,
+                        EndedAt = node.Clock.Now,
+                        WakeAt = null,
+                        Detail = "terminated while it could not run",
+                    }
+                )
+                .ConfigureAwait(false);
     }
 
     private async Task<T> InvokeAsync<T>(
-        string function, IReadOnlyList<object?> arguments, CallOptions? options, CallMode mode, Func<ClientContext, PendingRequest, IResponse, T> result,
-        CancellationToken cancellationToken)
+        string function,
+        IReadOnlyList<object?> arguments,
+        CallOptions? options,
+        CallMode mode,
+        Func<ClientContext, PendingRequest, IResponse, T> result,
+        CancellationToken cancellationToken
+    )
     {
         Names.ValidateNonEmpty(function, nameof(function), "function's name");
         long began = Stopwatch.GetTimestamp();
@@ -179,7 +310,13 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         {
             Invoke invoke = InvokeOf(function, arguments, options, mode);
             var request = new PendingRequest(id, invoke);
-            IResponse response = await DeliverAsync(request, invoke.Arguments.Length, TimeoutOf(options), cancellationToken).ConfigureAwait(false);
+            IResponse response = await DeliverAsync(
+                    request,
+                    invoke.Arguments.Length,
+                    TimeoutOf(options),
+                    cancellationToken
+                )
+                .ConfigureAwait(false);
             return result(context, request, response.ThrowIfFailed());
         }
         catch (Exception failure)
@@ -190,40 +327,71 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         finally
         {
             Telemetry.EndCall(span, id, function, began, error);
-            if (context.Node.Current is { } node) node.Tenants[id.Tenant].Activity.AddLatency(Stopwatch.GetElapsedTime(began), node.Clock.Now);
+            if (context.Node.Current is { } node)
+                node.Tenants[id.Tenant].Activity.AddLatency(Stopwatch.GetElapsedTime(began), node.Clock.Now);
         }
     }
 
     private Invoke InvokeOf(string function, IReadOnlyList<object?> arguments, CallOptions? options, CallMode mode)
     {
         ArgumentNullException.ThrowIfNull(arguments);
-        if (options?.IdempotencyKey is { } key) Names.ValidateNonEmpty(key, nameof(options), "idempotency key");
+        if (options?.IdempotencyKey is { } key)
+            Names.ValidateNonEmpty(key, nameof(options), "idempotency key");
         TimeSpan delay = options?.Delay ?? TimeSpan.Zero;
-        if (delay < TimeSpan.Zero || delay > MaxDelay) throw new ArgumentOutOfRangeException(nameof(options), "The delay must be between zero and 100 years.");
+        if (delay < TimeSpan.Zero || delay > MaxDelay)
+            throw new ArgumentOutOfRangeException(nameof(options), "The delay must be between zero and 100 years.");
         return new Invoke(function, context.Serialize(arguments, options?.NamedArguments), mode)
         {
-            IdempotencyKey = options?.IdempotencyKey, DelayMilliseconds = (long)Math.Ceiling(delay.TotalMilliseconds), TraceParent = Telemetry.TraceParent,
+            IdempotencyKey = options?.IdempotencyKey,
+            DelayMilliseconds = (long)Math.Ceiling(delay.TotalMilliseconds),
+            TraceParent = Telemetry.TraceParent,
         };
     }
 
-    private TimeSpan TimeoutOf(CallOptions? options) => (options?.Timeout ?? context.Options.Limits.CallTimeout) switch
-    {
-        var timeout when timeout == Timeout.InfiniteTimeSpan || timeout > MaxTimeout => Timeout.InfiniteTimeSpan,
-        { Ticks: > 0 } timeout => timeout,
-        _ => throw new ArgumentOutOfRangeException(nameof(options), "The timeout must be above zero, or Timeout.InfiniteTimeSpan."),
-    };
+    private TimeSpan TimeoutOf(CallOptions? options) =>
+        (options?.Timeout ?? context.Options.Limits.CallTimeout) switch
+        {
+            var timeout when timeout == Timeout.InfiniteTimeSpan || timeout > MaxTimeout => Timeout.InfiniteTimeSpan,
+            { Ticks: > 0 } timeout => timeout,
+            _ => throw new ArgumentOutOfRangeException(
+                nameof(options),
+                "The timeout must be above zero, or Timeout.InfiniteTimeSpan."
+            ),
+        };
 
-    private async Task WriteAsync(string? line, CancellationToken cancellationToken) => (await DeliverAsync(
-        new PendingRequest(id, new WriteLine(line)), line?.Length ?? 0, TimeoutOf(null), cancellationToken).ConfigureAwait(false)).ThrowIfFailed();
+    private async Task WriteAsync(string? line, CancellationToken cancellationToken) =>
+        (
+            await DeliverAsync(
+                    new PendingRequest(id, new WriteLine(line)),
+                    line?.Length ?? 0,
+                    TimeoutOf(null),
+                    cancellationToken
+                )
+                .ConfigureAwait(false)
+        ).ThrowIfFailed();
 
-    /// <summary>Submits a call, line or query and waits for its response. If the wait ends first, a call or line is still delivered.</summary>
-    private async Task<IResponse> DeliverAsync(PendingRequest request, int bytes, TimeSpan timeout, CancellationToken cancellationToken)
+    /// <summary>
+    /// Submits a call, line or query and waits for its response. If the wait ends first, a call or line is still
+    /// delivered.
+    /// </summary>
+    private async Task<IResponse> DeliverAsync(
+        PendingRequest request,
+        int bytes,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    )
     {
         long began = Stopwatch.GetTimestamp();
-        NodeServices node = await context.AdmissionOf(id.Tenant).SubmitAsync(request, bytes, timeout, cancellationToken).ConfigureAwait(false);
+        NodeServices node = await context
+            .AdmissionOf(id.Tenant)
+            .SubmitAsync(request, bytes, timeout, cancellationToken)
+            .ConfigureAwait(false);
         try
         {
-            TimeSpan left = timeout == Timeout.InfiniteTimeSpan ? timeout : TimeSpan.FromTicks(Math.Max(0, (timeout - Stopwatch.GetElapsedTime(began)).Ticks));
+            TimeSpan left =
+                timeout == Timeout.InfiniteTimeSpan
+                    ? timeout
+                    : TimeSpan.FromTicks(Math.Max(0, (timeout - Stopwatch.GetElapsedTime(began)).Ticks));
             return await request.Response.WaitAsync(left, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception ended) when (ended is TimeoutException or OperationCanceledException)
@@ -234,19 +402,31 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
                 node.Outbox.Detach(request);
                 _ = context.AdmissionOf(id.Tenant).AbandonAsync(request, bytes);
             }
-            else node.Outbox.Withdraw(request);
-            if (ended is OperationCanceledException) throw;
-            string waited = $"{function}'{id}' did not reply within {timeout.TotalSeconds:0.###} s{(request.BusyReason is { } reason ? $": {reason.TrimEnd('.')}" : "")}.";
+            else
+                node.Outbox.Withdraw(request);
+            if (ended is OperationCanceledException)
+                throw;
+            string waited =
+                $"{function}'{id}' did not reply within {timeout.TotalSeconds:0.###} "
+                + $"s{(request.BusyReason is { } reason ? $": {reason.TrimEnd('.')}" : "")}.";
             throw request.Body switch
             {
-                Invoke => new CallTimeoutException($"{waited} The outcome is unknown: the call was not aborted, and may still run. Its id is {request.CallId}.", request.CallId),
+                Invoke => new CallTimeoutException(
+                    $"{waited} The outcome is unknown: the call was not aborted, and may still run. "
+                        + $"Its id is {request.CallId}.",
+                    request.CallId
+                ),
                 Query => new IridiumTimeoutException($"{waited} A query waits while a call is computing; try again."),
                 _ => new IridiumTimeoutException($"{waited} The outcome is unknown: the line may still be delivered."),
             };
         }
     }
 
-    private async Task<Cluster.Peer> RequireNodeAsync(string alias, CancellationToken cancellationToken, [CallerArgumentExpression(nameof(alias))] string parameter = "")
+    private async Task<Cluster.Peer> RequireNodeAsync(
+        string alias,
+        CancellationToken cancellationToken,
+        [CallerArgumentExpression(nameof(alias))] string parameter = ""
+    )
     {
         NodeAlias.Validate(alias, parameter);
         return (await context.Node.GetAsync(cancellationToken).ConfigureAwait(false)).Membership.View.Find(alias) switch
@@ -265,7 +445,8 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
 
     private async Task<ProgramRecord> FindDurableAsync(string ability, CancellationToken cancellationToken) =>
         id.Node is null && await FindAsync(cancellationToken).ConfigureAwait(false) is { Origin.IsDurable: true } record
-            ? record : throw new ProgramRejectedException($"'{id}' is in memory only, and only durable programs {ability}.");
+            ? record
+            : throw new ProgramRejectedException($"'{id}' is in memory only, and only durable programs {ability}.");
 
     private ProgramNotFoundException NotFound() => new($"There is no program '{id}'.");
 }

@@ -11,16 +11,31 @@ internal class ProgramProxy : DispatchProxy
 
     private IProgramHandle _program = null!;
 
-    private delegate Task Caller(IProgramHandle program, string function, List<object?> arguments, CallOptions? options, CancellationToken cancellationToken);
+    private delegate Task Caller(
+        IProgramHandle program,
+        string function,
+        List<object?> arguments,
+        CallOptions? options,
+        CancellationToken cancellationToken
+    );
 
     private sealed record Function(string Name, Type[] Parameters, Caller Call);
 
-    /// <exception cref="ArgumentException"><typeparamref name="T"/> is not an interface whose methods return tasks.</exception>
+    /// <exception cref="ArgumentException">
+    /// <typeparamref name="T"/> is not an interface whose methods return tasks.
+    /// </exception>
     public static T Create<T>(IProgramHandle program)
         where T : class
     {
-        if (!typeof(T).IsInterface) throw new ArgumentException($"{typeof(T).Name} must be an interface.", nameof(T));
-        foreach (MethodInfo method in typeof(T).GetInterfaces().Append(typeof(T)).SelectMany(type => type.GetMethods()).Where(method => !method.IsGenericMethod))
+        if (!typeof(T).IsInterface)
+            throw new ArgumentException($"{typeof(T).Name} must be an interface.", nameof(T));
+        foreach (
+            MethodInfo method in typeof(T)
+                .GetInterfaces()
+                .Append(typeof(T))
+                .SelectMany(type => type.GetMethods())
+                .Where(method => !method.IsGenericMethod)
+        )
             Functions.GetOrAdd(method, Bind);
         T proxy = Create<T, ProgramProxy>();
         ((ProgramProxy)(object)proxy)._program = program;
@@ -33,24 +48,45 @@ internal class ProgramProxy : DispatchProxy
         (List<object?> arguments, CallOptions? options, CancellationToken cancellationToken) = ([], null, default);
         for (int index = 0; index < function.Parameters.Length; index++)
         {
-            if (function.Parameters[index] == typeof(CancellationToken)) cancellationToken = (CancellationToken)args![index]!;
-            else if (function.Parameters[index] == typeof(CallOptions)) options = (CallOptions?)args![index];
-            else arguments.Add(args![index]);
+            if (function.Parameters[index] == typeof(CancellationToken))
+                cancellationToken = (CancellationToken)args![index]!;
+            else if (function.Parameters[index] == typeof(CallOptions))
+                options = (CallOptions?)args![index];
+            else
+                arguments.Add(args![index]);
         }
         return function.Call(_program, function.Name, arguments, options, cancellationToken);
     }
 
     private static Function Bind(MethodInfo method)
     {
-        Type result = method.ReturnType == typeof(Task) ? typeof(object)
-            : method.ReturnType is { IsGenericType: true } task && task.GetGenericTypeDefinition() == typeof(Task<>) ? task.GenericTypeArguments[0]
-            : throw new ArgumentException($"{method.DeclaringType!.Name}.{method.Name} must return Task or Task<T>, because the program may be on another node.");
-        string name = method.Name.Length > "Async".Length && method.Name.EndsWith("Async", StringComparison.Ordinal) ? method.Name[..^"Async".Length] : method.Name;
+        Type result =
+            method.ReturnType == typeof(Task) ? typeof(object)
+            : method.ReturnType is { IsGenericType: true } task && task.GetGenericTypeDefinition() == typeof(Task<>)
+                ? task.GenericTypeArguments[0]
+            : throw new ArgumentException(
+                $"{method.DeclaringType!.Name}.{method.Name} must return Task or Task<T>, because the program "
+                    + $"may be on another node."
+            );
+        string name =
+            method.Name.Length > "Async".Length && method.Name.EndsWith("Async", StringComparison.Ordinal)
+                ? method.Name[..^"Async".Length]
+                : method.Name;
         return new Function(
-            JsonNamingPolicy.SnakeCaseLower.ConvertName(name), [.. method.GetParameters().Select(parameter => parameter.ParameterType)],
-            typeof(ProgramProxy).GetMethod(nameof(CallAsync), BindingFlags.Static | BindingFlags.NonPublic)!.MakeGenericMethod(result).CreateDelegate<Caller>());
+            JsonNamingPolicy.SnakeCaseLower.ConvertName(name),
+            [.. method.GetParameters().Select(parameter => parameter.ParameterType)],
+            typeof(ProgramProxy)
+                .GetMethod(nameof(CallAsync), BindingFlags.Static | BindingFlags.NonPublic)!
+                .MakeGenericMethod(result)
+                .CreateDelegate<Caller>()
+        );
     }
 
-    private static Task<T> CallAsync<T>(IProgramHandle program, string function, List<object?> arguments, CallOptions? options, CancellationToken cancellationToken) =>
-        program.CallAsync<T>(function, arguments, options, cancellationToken);
+    private static Task<T> CallAsync<T>(
+        IProgramHandle program,
+        string function,
+        List<object?> arguments,
+        CallOptions? options,
+        CancellationToken cancellationToken
+    ) => program.CallAsync<T>(function, arguments, options, cancellationToken);
 }

@@ -6,7 +6,10 @@ using Iridium.Actors.Runtime;
 
 namespace Iridium.Actors.Client;
 
-/// <summary>Returns a durable program to a point in its history. It works on the store alone, so that it can also help a program that cannot be activated.</summary>
+/// <summary>
+/// Returns a durable program to a point in its history. It works on the store alone, so that it can also help a program
+/// that cannot be activated.
+/// </summary>
 internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices node, IProgramStore store)
 {
     private const int SliceFuel = 1_000_000;
@@ -19,51 +22,102 @@ internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices
         CallAdmission.Check(await node.Tenants.GetAsync(id.Tenant).ConfigureAwait(false));
         try
         {
-            InstanceHistory history = await InstanceHistory.LoadAsync(node, store, program).WaitAsync(cancellationToken).ConfigureAwait(false);
-            (ProgramSnapshot past, long number) = await Task.Run(() => StateAt(history, point, cancellationToken), cancellationToken).ConfigureAwait(false);
-            (ProgramRecord fenced, CatalogState earlier) = await FenceAsync(program.Instance, cancellationToken).ConfigureAwait(false);
+            InstanceHistory history = await InstanceHistory
+                .LoadAsync(node, store, program)
+                .WaitAsync(cancellationToken)
+                .ConfigureAwait(false);
+            (ProgramSnapshot past, long number) = await Task.Run(
+                    () => StateAt(history, point, cancellationToken),
+                    cancellationToken
+                )
+                .ConfigureAwait(false);
+            (ProgramRecord fenced, CatalogState earlier) = await FenceAsync(program.Instance, cancellationToken)
+                .ConfigureAwait(false);
             try
             {
-                await context.BroadcastAsync(id.Tenant, new Release(id.Name), CancellationToken.None).ConfigureAwait(false);
+                await context
+                    .BroadcastAsync(id.Tenant, new Release(id.Name), CancellationToken.None)
+                    .ConfigureAwait(false);
                 await CommitAsync(fenced, past, number).ConfigureAwait(false);
             }
             catch (InvalidDataException)
             {
-                await store.OverwriteAsync(fenced, fenced.State with { Detail = earlier.Detail, WakeAt = node.Clock.Now }).ConfigureAwait(false);
+                await store
+                    .OverwriteAsync(fenced, fenced.State with { Detail = earlier.Detail, WakeAt = node.Clock.Now })
+                    .ConfigureAwait(false);
                 throw;
             }
         }
         catch (Exception unreadable) when (unreadable is InvalidDataException or ReplayDivergenceException)
         {
-            throw new ProgramRejectedException($"The history of '{id}' cannot be replayed, so nothing was changed. {unreadable.Message}");
+            throw new ProgramRejectedException(
+                $"The history of '{id}' cannot be replayed, so nothing was changed. {unreadable.Message}"
+            );
         }
     }
 
-    private (ProgramSnapshot State, long Number) StateAt(InstanceHistory history, RestorePoint point, CancellationToken cancellationToken)
+    private (ProgramSnapshot State, long Number) StateAt(
+        InstanceHistory history,
+        RestorePoint point,
+        CancellationToken cancellationToken
+    )
     {
         IReadOnlyList<StoredEntry> entries = history.Stored.Entries;
         bool isBeforeUpgrade = point == RestorePoint.BeforeUpgrade;
-        long number = point.EventNumber ?? (isBeforeUpgrade
-            ? entries.LastOrDefault(entry => JournalEntry.Parser.ParseFrom(entry.Data.Span).Events.Any(happened => happened.Upgraded is not null)).SequenceNr
-            : entries.Concat(history.Stored.Snapshots).Where(entry => entry.Timestamp <= point.Time).Select(entry => entry.SequenceNr).DefaultIfEmpty().Max());
+        long number = point.EventNumber
+            ?? (
+                isBeforeUpgrade
+                    ? entries
+                        .LastOrDefault(entry =>
+                            JournalEntry
+                                .Parser.ParseFrom(entry.Data.Span)
+                                .Events.Any(happened => happened.Upgraded is not null)
+                        )
+                        .SequenceNr
+                    : entries
+                        .Concat(history.Stored.Snapshots)
+                        .Where(entry => entry.Timestamp <= point.Time)
+                        .Select(entry => entry.SequenceNr)
+                        .DefaultIfEmpty()
+                        .Max()
+            );
         long last = entries.Concat(history.Stored.Snapshots).Select(entry => entry.SequenceNr).DefaultIfEmpty().Max();
         if (number == 0 || number > last || history.UpTo(number, isBeforeUpgrade ? number - 1 : number) is not { } span)
         {
-            StoredEntry first = entries is [{ SequenceNr: 1 } created, ..] ? created : history.Stored.Snapshots.FirstOrDefault();
-            throw new ProgramRejectedException($"The retained history of '{id}' has no {(isBeforeUpgrade ? "upgrade" : $"point {point}")}. "
-                + $"It has events from {first.SequenceNr} ({first.Timestamp.UtcDateTime:O}) to {last} (iridium.store.history-retention, iridium.store.max-history-bytes).");
+            StoredEntry first = entries is [{ SequenceNr: 1 } created, ..]
+                ? created
+                : history.Stored.Snapshots.FirstOrDefault();
+            throw new ProgramRejectedException(
+                $"The retained history of '{id}' has no {(isBeforeUpgrade ? "upgrade" : $"point {point}")}. "
+                    + $"It has events from {first.SequenceNr} ({first.Timestamp.UtcDateTime:O}) to {last} "
+                    + $"(iridium.store.history-retention, iridium.store.max-history-bytes)."
+            );
         }
         ReadOnlyMemory<byte>[] replayed = [.. span.Entries];
         if (isBeforeUpgrade)
         {
             JournalEntry upgrade = JournalEntry.Parser.ParseFrom(replayed[^1].Span);
-            replayed[^1] = new JournalEntry { Events = { upgrade.Events.TakeWhile(happened => happened.Upgraded is null) }, Progress = upgrade.Progress }.ToByteArray();
+            replayed[^1] = new JournalEntry
+            {
+                Events = { upgrade.Events.TakeWhile(happened => happened.Upgraded is null) },
+                Progress = upgrade.Progress,
+            }.ToByteArray();
         }
-        ProgramRuntime copy = ProgramRuntime.Recover(history.Context, span.Snapshot, span.SequenceNr, replayed, storedOutputEnd: long.MaxValue / 2);
+        ProgramRuntime copy = ProgramRuntime.Recover(
+            history.Context,
+            span.Snapshot,
+            span.SequenceNr,
+            replayed,
+            storedOutputEnd: long.MaxValue / 2
+        );
         Replay(copy, cancellationToken);
         // The calls that an event has accepted belong to it, unless they ran only after the upgrade.
         long start = copy.Execution.Fuel;
-        while ((!isBeforeUpgrade || copy.Execution.Current!.IsRunning) && copy.Execution.Fuel - start < copy.Limits.CallFuel && copy.RunCopy(node.Engine, SliceFuel))
+        while (
+            (!isBeforeUpgrade || copy.Execution.Current!.IsRunning)
+            && copy.Execution.Fuel - start < copy.Limits.CallFuel
+            && copy.RunCopy(node.Engine, SliceFuel)
+        )
             cancellationToken.ThrowIfCancellationRequested();
         return copy.Execution.HasEnded
             ? throw new ProgramRejectedException($"'{id}' had ended at {point}. Choose an earlier point.")
@@ -72,18 +126,28 @@ internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices
 
     private void Replay(ProgramRuntime copy, CancellationToken cancellationToken)
     {
-        while (copy.IsRecovering && copy.RunCopy(node.Engine, SliceFuel)) cancellationToken.ThrowIfCancellationRequested();
+        while (copy.IsRecovering && copy.RunCopy(node.Engine, SliceFuel))
+            cancellationToken.ThrowIfCancellationRequested();
     }
 
     /// <summary>Takes the program's row from its activation, if it has one, and keeps others from starting.</summary>
-    private async Task<(ProgramRecord Fenced, CatalogState Earlier)> FenceAsync(long instance, CancellationToken cancellationToken)
+    private async Task<(ProgramRecord Fenced, CatalogState Earlier)> FenceAsync(
+        long instance,
+        CancellationToken cancellationToken
+    )
     {
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            if (await store.FindProgramAsync(id).ConfigureAwait(false) is not { } record || record.Instance != instance) throw Interfered();
-            CatalogState state = ActivationFailure.Interrupted(record.State, node.Clock.Now + Exclusion) with { Owner = null, Detail = Placement.RestoringDetail };
-            if (await store.OverwriteAsync(record, state).ConfigureAwait(false)) return (record with { Epoch = record.Epoch + 1, State = state }, record.State);
+            if (await store.FindProgramAsync(id).ConfigureAwait(false) is not { } record || record.Instance != instance)
+                throw Interfered();
+            CatalogState state = ActivationFailure.Interrupted(record.State, node.Clock.Now + Exclusion) with
+            {
+                Owner = null,
+                Detail = Placement.RestoringDetail,
+            };
+            if (await store.OverwriteAsync(record, state).ConfigureAwait(false))
+                return (record with { Epoch = record.Epoch + 1, State = state }, record.State);
         }
     }
 
@@ -91,12 +155,21 @@ internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices
     {
         StoredProgram stored = await store.LoadAsync(fenced.Instance).ConfigureAwait(false);
         ProgramRecord current = await store.FindProgramAsync(id).ConfigureAwait(false) ?? throw Interfered();
-        (Template template, Vm.Image.VerifiedImage image) = await node.Catalog.GetVersionAsync(current.Origin.Template.Hex).ConfigureAwait(false);
+        (Template template, Vm.Image.VerifiedImage image) = await node
+            .Catalog.GetVersionAsync(current.Origin.Template.Hex)
+            .ConfigureAwait(false);
         Template restored = await node.Catalog.GetTemplateAsync(past.Identity.Template).ConfigureAwait(false);
-        int latest = restored.Deployment.Length == 0 ? 0 : (await store.FindDeploymentAsync(id.Tenant, restored.Deployment).ConfigureAwait(false))?.Version ?? 0;
+        int latest =
+            restored.Deployment.Length == 0
+                ? 0
+                : (await store.FindDeploymentAsync(id.Tenant, restored.Deployment).ConfigureAwait(false))?.Version ?? 0;
         ProgramRuntime present = ProgramRuntime.Recover(
-            new ProgramContext(id, template, image, node.Host, node.Options), stored.Snapshot?.Data, stored.Snapshot?.SequenceNr ?? 0,
-            stored.Entries.Select(entry => entry.Data), stored.OutputEnd);
+            new ProgramContext(id, template, image, node.Host, node.Options),
+            stored.Snapshot?.Data,
+            stored.Snapshot?.SequenceNr ?? 0,
+            stored.Entries.Select(entry => entry.Data),
+            stored.OutputEnd
+        );
         try
         {
             Replay(present, CancellationToken.None);
@@ -106,18 +179,40 @@ internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices
             // A restore is a way out of this. The calls that the replay did not reach fail as pending ones do.
         }
         DateTimeOffset now = node.Clock.Now;
-        RuntimeCommit taken = present.RestoreTo(past, new VersionChange { From = template.Version, To = restored.Version, Point = number }, now);
-        ProgramRecord record = fenced with { Epoch = fenced.Epoch + 1, Origin = Activation.OriginOf(restored, restored.Hash, fenced.Origin.CreatedAt) };
+        RuntimeCommit taken = present.RestoreTo(
+            past,
+            new VersionChange
+            {
+                From = template.Version,
+                To = restored.Version,
+                Point = number,
+            },
+            now
+        );
+        ProgramRecord record = fenced with
+        {
+            Epoch = fenced.Epoch + 1,
+            Origin = Activation.OriginOf(restored, restored.Hash, fenced.Origin.CreatedAt),
+        };
         ProgramCommit commit = ProgramJournal.CommitOf(record, CommitKind.Activate, taken, now, node.Options.Store) with
         {
             OriginBlobs = [],
             State = fenced.State with
             {
-                Status = ProgramStatus.Passivated, Detail = null, WakeAt = now, EndedAt = null, ExitCode = 0, Crashes = null, HeldVersion = latest, Rejection = null,
+                Status = ProgramStatus.Passivated,
+                Detail = null,
+                WakeAt = now,
+                EndedAt = null,
+                ExitCode = 0,
+                Crashes = null,
+                HeldVersion = latest,
+                Rejection = null,
             },
         };
-        if (await store.CommitAsync(commit).ConfigureAwait(false) != CommitOutcome.Committed) throw Interfered();
+        if (await store.CommitAsync(commit).ConfigureAwait(false) != CommitOutcome.Committed)
+            throw Interfered();
     }
 
-    private ProgramRejectedException Interfered() => new($"'{id}' was deleted, restored or activated by someone else meanwhile, so this restore changed nothing.");
+    private ProgramRejectedException Interfered() =>
+        new($"'{id}' was deleted, restored or activated by someone else meanwhile, so this restore changed nothing.");
 }

@@ -4,7 +4,9 @@ using Iridium.Actors.Protocol;
 
 namespace Iridium.Actors.Cluster;
 
-/// <summary>An immutable picture of the cluster, as this node sees it. Each new one is also published on the event stream.</summary>
+/// <summary>
+/// An immutable picture of the cluster, as this node sees it. Each new one is also published on the event stream.
+/// </summary>
 /// <param name="Self">This node. It is reachable, and its address is local without clustering.</param>
 internal sealed record ClusterView(Peer Self)
 {
@@ -40,7 +42,13 @@ internal sealed record ClusterView(Peer Self)
 /// <summary>An Iridium node of the cluster.</summary>
 /// <param name="Guardian">Its <c>/user/iridium</c> actor.</param>
 /// <param name="IsLeaving">Whether its status is Leaving, Exiting or Down.</param>
-internal sealed record Peer(NodeProfile Profile, Address Address, IActorRef Guardian, bool IsReachable = true, bool IsLeaving = false)
+internal sealed record Peer(
+    NodeProfile Profile,
+    Address Address,
+    IActorRef Guardian,
+    bool IsReachable = true,
+    bool IsLeaving = false
+)
 {
     public bool IsAvailable => IsReachable && !IsLeaving;
 }

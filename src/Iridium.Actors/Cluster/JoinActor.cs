@@ -11,8 +11,8 @@ namespace Iridium.Actors.Cluster;
 ///   Hello, repeated --HelloAck--> Cluster.Join, repeated --this node is a member--> stopped by the parent
 ///     |--HelloRejected, connection refused, timeout--> Failed; nothing was changed
 /// </code>
-/// A peer that is not an Iridium node has no guardian to reply. Identify detects that, and the peer is joined without a handshake.
-/// The join is repeated because the first attempt of a restarted node only removes its previous incarnation.
+/// A peer that is not an Iridium node has no guardian to reply. Identify detects that, and the peer is joined without a
+/// handshake. The join is repeated because the first attempt of a restarted node only removes its previous incarnation.
 /// </remarks>
 internal sealed class JoinActor : ReceiveActor, IWithTimers
 {
@@ -65,8 +65,10 @@ internal sealed class JoinActor : ReceiveActor, IWithTimers
         Context.System.EventStream.Subscribe(Self, typeof(AssociationErrorEvent));
         Timers.StartPeriodicTimer("retry", new Retry(), _options.HelloInterval);
         Timers.StartSingleTimer("timeout", new TimedOut(), _options.JoinTimeout);
-        if (_isExact) Self.Tell(new PeersFound([AddressHost]));
-        else PeerHosts.FindAsync(_host).PipeTo(Self, success: hosts => new PeersFound(hosts));
+        if (_isExact)
+            Self.Tell(new PeersFound([AddressHost]));
+        else
+            PeerHosts.FindAsync(_host).PipeTo(Self, success: hosts => new PeersFound(hosts));
     }
 
     protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);
@@ -87,7 +89,11 @@ internal sealed class JoinActor : ReceiveActor, IWithTimers
         {
             // The most likely name gets half of the time, because a busy machine can take seconds to reply.
             Timers.StartPeriodicTimer(
-                "next", new TryNext(), _options.JoinTimeout / 2, _options.JoinTimeout / 2 / _peers.Count);
+                "next",
+                new TryNext(),
+                _options.JoinTimeout / 2,
+                _options.JoinTimeout / 2 / _peers.Count
+            );
             SendHello(_peers.Peek());
         }
     }
@@ -107,7 +113,8 @@ internal sealed class JoinActor : ReceiveActor, IWithTimers
             return;
         }
         // An address that refused the connection may accept it now: two nodes are often started together.
-        foreach (Address peer in _peers.Take(1).Union(_refused)) SendHello(peer);
+        foreach (Address peer in _peers.Take(1).Union(_refused))
+            SendHello(peer);
     }
 
     private void OnTryNext()
@@ -119,7 +126,8 @@ internal sealed class JoinActor : ReceiveActor, IWithTimers
     // An unreachable address has no guardian either. Only a reply from /user proves that an actor system is there.
     private void OnIdentity(ActorIdentity identity)
     {
-        if (_accepted is not null) return;
+        if (_accepted is not null)
+            return;
         bool isSystem = SystemProbe.Equals(identity.MessageId);
         if (identity.Subject is not null && isSystem)
         {
@@ -134,8 +142,10 @@ internal sealed class JoinActor : ReceiveActor, IWithTimers
 
     private void Join(Address peer)
     {
-        // A busy peer may have used most of the time to reply, and giving up now would abandon a join that is about to succeed.
-        if (_accepted is null) Timers.StartSingleTimer("timeout", new TimedOut(), _options.JoinTimeout);
+        // A busy peer may have used most of the time to reply, and giving up now would abandon a join that is about to
+        // succeed.
+        if (_accepted is null)
+            Timers.StartSingleTimer("timeout", new TimedOut(), _options.JoinTimeout);
         _accepted = peer;
         Context.Parent.Tell(new Accepted(peer));
         _cluster.Join(peer);
@@ -146,15 +156,20 @@ internal sealed class JoinActor : ReceiveActor, IWithTimers
 
     private void OnConnectionError(AssociationErrorEvent error)
     {
-        if (_accepted is not null || !_peers.Contains(error.RemoteAddress)) return;
-        if (!_refused.Add(error.RemoteAddress)) return;
-        if (_refused.Count == _peers.Count) Fail(JoinFailure.CannotConnect, Endpoint + Describe(error.Cause));
-        else if (_peers.Peek().Equals(error.RemoteAddress)) SendHelloToNext();
+        if (_accepted is not null || !_peers.Contains(error.RemoteAddress))
+            return;
+        if (!_refused.Add(error.RemoteAddress))
+            return;
+        if (_refused.Count == _peers.Count)
+            Fail(JoinFailure.CannotConnect, Endpoint + Describe(error.Cause));
+        else if (_peers.Peek().Equals(error.RemoteAddress))
+            SendHelloToNext();
     }
 
     private void SendHelloToNext()
     {
-        while (_refused.Contains(_peers.Peek())) _peers.Enqueue(_peers.Dequeue());
+        while (_refused.Contains(_peers.Peek()))
+            _peers.Enqueue(_peers.Dequeue());
         SendHello(_peers.Peek());
     }
 
@@ -169,8 +184,10 @@ internal sealed class JoinActor : ReceiveActor, IWithTimers
     {
         for (; cause is not null; cause = cause.InnerException)
         {
-            if (Mentions("refused")) return " (connection refused)";
-            if (Mentions("unreachable") || Mentions("no route")) return " (no route to that host)";
+            if (Mentions("refused"))
+                return " (connection refused)";
+            if (Mentions("unreachable") || Mentions("no route"))
+                return " (no route to that host)";
         }
         return "";
 

@@ -27,11 +27,18 @@ internal sealed class Membership
         _system = system;
         IActorRefProvider provider = ((ExtendedActorSystem)system).Provider;
         HasClustering = provider is IClusterActorRefProvider;
-        Alias = options.Alias.Length > 0 ? options.Alias
-            : NodeAlias.FromRoles(HasClustering ? Akka.Cluster.Cluster.Get(system).SelfRoles : []) ?? AliasOf(provider.DefaultAddress);
+        Alias =
+            options.Alias.Length > 0
+                ? options.Alias
+                : NodeAlias.FromRoles(HasClustering ? Akka.Cluster.Cluster.Get(system).SelfRoles : [])
+                    ?? AliasOf(provider.DefaultAddress);
         long id = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))) & long.MaxValue | 1;
-        _view = new ClusterView(new Peer(new NodeProfile(id, Alias, hostFunctions), provider.DefaultAddress, ActorRefs.Nobody));
-        Props = HasClustering ? Props.Create(() => new MembershipActor(this, options)) : Props.Create(() => new StandaloneMembershipActor(this));
+        _view = new ClusterView(
+            new Peer(new NodeProfile(id, Alias, hostFunctions), provider.DefaultAddress, ActorRefs.Nobody)
+        );
+        Props = HasClustering
+            ? Props.Create(() => new MembershipActor(this, options))
+            : Props.Create(() => new StandaloneMembershipActor(this));
         system.WhenTerminated.ContinueWith(_ => Events.Complete(), TaskScheduler.Default);
     }
 
@@ -42,7 +49,10 @@ internal sealed class Membership
     /// <summary>The current view. Its <c>Self.Guardian</c> is Nobody until the actor has started.</summary>
     public ClusterView View => _view;
 
-    /// <summary>The actor that the guardian creates as its child, and to which it forwards each <see cref="IMembershipMessage"/>.</summary>
+    /// <summary>
+    /// The actor that the guardian creates as its child, and to which it forwards each
+    /// <see cref="IMembershipMessage"/>.
+    /// </summary>
     public Props Props { get; }
 
     /// <summary>Why a node that looks for its cluster has not joined it; null if no reason is known.</summary>
@@ -52,28 +62,37 @@ internal sealed class Membership
 
     public static ActorPath GuardianAt(Address address) => new RootActorPath(address) / "user" / GuardianName;
 
-    /// <summary>Changes what this node advertises. <see cref="View"/> has the change on return; the other members get it at least once.</summary>
+    /// <summary>
+    /// Changes what this node advertises. <see cref="View"/> has the change on return; the other members get it at
+    /// least once.
+    /// </summary>
     public void UpdateProfile(Func<NodeProfile, NodeProfile> change)
     {
         lock (_lock)
         {
             Peer before = _view.Self;
             NodeProfile profile = change(before.Profile);
-            if (profile == before.Profile) return;
+            if (profile == before.Profile)
+                return;
             Publish(WithSelf(_view, before with { Profile = profile with { Revision = before.Profile.Revision + 1 } }));
         }
-        if (HasClustering && _actor.Task.IsCompletedSuccessfully) _actor.Task.Result.Tell(new MembershipActor.SendHello(), ActorRefs.NoSender);
+        if (HasClustering && _actor.Task.IsCompletedSuccessfully)
+            _actor.Task.Result.Tell(new MembershipActor.SendHello(), ActorRefs.NoSender);
     }
 
     /// <inheritdoc cref="IIridiumCluster.GetMembersAsync"/>
     public Task<ImmutableArray<ClusterMember>> GetMembersAsync(CancellationToken cancellationToken = default)
     {
-        if (cancellationToken.IsCancellationRequested) return Task.FromCanceled<ImmutableArray<ClusterMember>>(cancellationToken);
-        lock (_lock) return Task.FromResult(_members);
+        if (cancellationToken.IsCancellationRequested)
+            return Task.FromCanceled<ImmutableArray<ClusterMember>>(cancellationToken);
+        lock (_lock)
+            return Task.FromResult(_members);
     }
 
     /// <summary>Forms a cluster of one, and returns when this node is its member.</summary>
-    /// <exception cref="JoinFailedException">The node has no cluster endpoint, is leaving, or is joining another cluster.</exception>
+    /// <exception cref="JoinFailedException">
+    /// The node has no cluster endpoint, is leaving, or is joining another cluster.
+    /// </exception>
     public Task<JoinResult> StartClusterAsync(CancellationToken cancellationToken = default) =>
         RequestAsync(new MembershipActor.StartCluster(), cancellationToken);
 
@@ -85,19 +104,25 @@ internal sealed class Membership
     /// <summary>Joins the cluster of a node whose own address is known.</summary>
     /// <exception cref="JoinFailedException">The node did not join.</exception>
     public Task<JoinResult> JoinAsync(Address peer, CancellationToken cancellationToken) =>
-        RequestAsync(new MembershipActor.JoinCluster(peer.Host!.Trim('[', ']'), peer.Port!.Value, IsExact: true), cancellationToken);
+        RequestAsync(
+            new MembershipActor.JoinCluster(peer.Host!.Trim('[', ']'), peer.Port!.Value, IsExact: true),
+            cancellationToken
+        );
 
     /// <inheritdoc cref="IIridiumCluster.SubscribeAsync"/>
-    public IAsyncEnumerable<NodeEvent> SubscribeAsync(CancellationToken cancellationToken = default) => Events.SubscribeAsync(cancellationToken);
+    public IAsyncEnumerable<NodeEvent> SubscribeAsync(CancellationToken cancellationToken = default) =>
+        Events.SubscribeAsync(cancellationToken);
 
     /// <summary>Sets the <see cref="StoreUnavailable"/> condition, or clears it with null.</summary>
-    public void SetStoreProblem(string? reason) => Events.SetCondition(reason is null ? null : new StoreUnavailable(reason));
+    public void SetStoreProblem(string? reason) =>
+        Events.SetCondition(reason is null ? null : new StoreUnavailable(reason));
 
     /// <summary>Called by the actor when it starts.</summary>
     internal void Attach(IActorRef actor, IActorRef guardian)
     {
         _actor.TrySetResult(actor);
-        lock (_lock) Publish(WithSelf(_view, _view.Self with { Guardian = guardian }));
+        lock (_lock)
+            Publish(WithSelf(_view, _view.Self with { Guardian = guardian }));
     }
 
     /// <summary>Called by the actor after each change of the cluster.</summary>
@@ -119,7 +144,11 @@ internal sealed class Membership
     }
 
     private static ClusterView WithSelf(ClusterView view, Peer self) =>
-        view with { Self = self, Nodes = [.. view.Nodes.Select(node => node.Profile.Id == self.Profile.Id ? self : node)] };
+        view with
+        {
+            Self = self,
+            Nodes = [.. view.Nodes.Select(node => node.Profile.Id == self.Profile.Id ? self : node)],
+        };
 
     private static string AliasOf(Address address)
     {
@@ -136,12 +165,15 @@ internal sealed class Membership
 
     private async Task<JoinResult> RequestAsync(object request, CancellationToken cancellationToken)
     {
-        if (!HasClustering) throw new JoinFailedException(JoinFailure.NoEndpoint, Alias);
+        if (!HasClustering)
+            throw new JoinFailedException(JoinFailure.NoEndpoint, Alias);
         Task<object> reply = AskAsync();
         if (await Task.WhenAny(reply, _system.WhenTerminated).ConfigureAwait(false) != reply)
             throw new JoinFailedException(JoinFailure.Leaving, Alias);
         object result = await reply.ConfigureAwait(false);
-        return result is JoinActor.Failed failed ? throw new JoinFailedException(failed.Reason, failed.Detail) : (JoinResult)result;
+        return result is JoinActor.Failed failed
+            ? throw new JoinFailedException(failed.Reason, failed.Detail)
+            : (JoinResult)result;
 
         async Task<object> AskAsync()
         {

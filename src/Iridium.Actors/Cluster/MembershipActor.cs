@@ -6,8 +6,8 @@ using Iridium.Actors.Protocol;
 namespace Iridium.Actors.Cluster;
 
 /// <summary>
-/// Tracks the cluster's members, exchanges profiles with them by Hello and HelloAck, and detects alias conflicts. It publishes each
-/// view before the event that describes the change, so a subscriber can rely on what an event says.
+/// Tracks the cluster's members, exchanges profiles with them by Hello and HelloAck, and detects alias conflicts. It
+/// publishes each view before the event that describes the change, so a subscriber can rely on what an event says.
 /// </summary>
 internal sealed class MembershipActor : ReceiveActor, IWithTimers
 {
@@ -42,7 +42,9 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
 
     public sealed record StartCluster;
 
-    /// <param name="IsExact">Whether the peer is known to call itself <paramref name="Host"/>, so that no other name is tried.</param>
+    /// <param name="IsExact">
+    /// Whether the peer is known to call itself <paramref name="Host"/>, so that no other name is tried.
+    /// </param>
     public sealed record JoinCluster(string Host, int Port, bool IsExact = false);
 
     /// <summary>Sends Hello to the members that have not acknowledged the current profile.</summary>
@@ -67,8 +69,12 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
     {
         _membership.Attach(Self, Context.Parent);
         _cluster.Subscribe(
-            Self, ClusterEvent.SubscriptionInitialStateMode.InitialStateAsEvents,
-            typeof(ClusterEvent.IMemberEvent), typeof(ClusterEvent.IReachabilityEvent), typeof(ClusterEvent.LeaderChanged));
+            Self,
+            ClusterEvent.SubscriptionInitialStateMode.InitialStateAsEvents,
+            typeof(ClusterEvent.IMemberEvent),
+            typeof(ClusterEvent.IReachabilityEvent),
+            typeof(ClusterEvent.LeaderChanged)
+        );
         Timers.StartPeriodicTimer("hello", new SendHello(), _options.HelloInterval);
     }
 
@@ -80,8 +86,10 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
 
     private void OnStartCluster()
     {
-        if (_members.IsMember) Sender.Tell(new JoinResult($"{_cluster.SelfAddress}", WasMember: true));
-        else if (CheckCanJoin() is { } reason) Sender.Tell(new JoinActor.Failed(reason, Alias));
+        if (_members.IsMember)
+            Sender.Tell(new JoinResult($"{_cluster.SelfAddress}", WasMember: true));
+        else if (CheckCanJoin() is { } reason)
+            Sender.Tell(new JoinActor.Failed(reason, Alias));
         else
         {
             _join = new PendingJoin(Sender, Joiner: null, _cluster.SelfAddress);
@@ -97,7 +105,9 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
             Sender.Tell(new JoinActor.Failed(reason, $"{join.Host}:{join.Port}"));
             return;
         }
-        IActorRef joiner = Context.ActorOf(Props.Create(() => new JoinActor(_options, Profile, join.Host, join.Port, join.IsExact)));
+        IActorRef joiner = Context.ActorOf(
+            Props.Create(() => new JoinActor(_options, Profile, join.Host, join.Port, join.IsExact))
+        );
         _join = new PendingJoin(Sender, joiner, Through: null);
     }
 
@@ -110,15 +120,20 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
     private void CompleteJoin(object reply)
     {
         _join?.ReplyTo.Tell(reply);
-        if (_join?.Joiner is { } joiner) Context.Stop(joiner);
+        if (_join?.Joiner is { } joiner)
+            Context.Stop(joiner);
         _join = null;
     }
 
     // The guardian is the sender of Hello and HelloAck, so that the other node gets its reference.
     private void OnHello(Hello hello)
     {
-        if (hello.Profile is not { } profile) return;
-        if (hello.IsJoining && JoinPolicy.Check(profile.Alias, Sender.Path.Address, Alias, _members.Known(), IsLeaving) is { } rejected)
+        if (hello.Profile is not { } profile)
+            return;
+        if (
+            hello.IsJoining
+            && JoinPolicy.Check(profile.Alias, Sender.Path.Address, Alias, _members.Known(), IsLeaving) is { } rejected
+        )
             Sender.Tell(rejected, Context.Parent);
         else if (hello.IsJoining || RecordProfile(profile, hello.Uid) is not null)
             Sender.Tell(new HelloAck(Profile, Uid, profile.Id, profile.Revision), Context.Parent);
@@ -130,20 +145,27 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
             _members.Acknowledge(member, ack.AcknowledgedRevision);
     }
 
-    /// <returns>The sender as a member; null if gossip has not reported it yet, in which case it repeats its Hello.</returns>
+    /// <returns>
+    /// The sender as a member; null if gossip has not reported it yet, in which case it repeats its Hello.
+    /// </returns>
     private Member? RecordProfile(NodeProfile? profile, long uid)
     {
-        if (profile is not { HostFunctions.IsDefault: false } || !NodeAlias.IsValid(profile.Alias)) return null;
-        if (_members.Find(Sender.Path.Address, uid) is not { } member) return null;
+        if (profile is not { HostFunctions.IsDefault: false } || !NodeAlias.IsValid(profile.Alias))
+            return null;
+        if (_members.Find(Sender.Path.Address, uid) is not { } member)
+            return null;
         bool isFirst = !_members.HasProfile(member);
-        if (_members.SetProfile(member, profile, Sender)) UpdateView();
-        if (isFirst) Publish(MemberChange.Hello, member);
+        if (_members.SetProfile(member, profile, Sender))
+            UpdateView();
+        if (isFirst)
+            Publish(MemberChange.Hello, member);
         return member;
     }
 
     private void OnSendHello()
     {
-        if (_cluster.IsTerminated) return;
+        if (_cluster.IsTerminated)
+            return;
         var hello = new Hello(Profile, Uid, IsJoining: false);
         foreach (Address address in _members.AwaitingHello(hello.Profile.Revision))
             Context.ActorSelection(Membership.GuardianAt(address)).Tell(hello, Context.Parent);
@@ -153,31 +175,42 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
     {
         Member member = memberEvent.Member;
         bool isSelf = member.UniqueAddress.Equals(_cluster.SelfUniqueAddress);
-        // When this node shuts down, Akka.Cluster reports all members as removed, although the others are still running.
-        if (!isSelf && memberEvent is ClusterEvent.MemberRemoved && _cluster.IsTerminated) return;
+        // When this node shuts down, Akka.Cluster reports all members as removed, although the others are still
+        // running.
+        if (!isSelf && memberEvent is ClusterEvent.MemberRemoved && _cluster.IsTerminated)
+            return;
         MemberChanged? changed =
-            _members.StatusOf(member.UniqueAddress) != member.Status && ChangeOf(memberEvent) is { } change ? Describe(change, member) : null;
+            _members.StatusOf(member.UniqueAddress) != member.Status && ChangeOf(memberEvent) is { } change
+                ? Describe(change, member)
+                : null;
         long? removedId = null;
         if (memberEvent is ClusterEvent.MemberRemoved)
         {
             removedId = _members.Remove(member.UniqueAddress);
             Timers.Cancel(member.UniqueAddress);
         }
-        else _members.Set(member);
+        else
+            _members.Set(member);
         _isLeaving |= isSelf && KnownMember.IsLeaving(member.Status);
         UpdateView(removedId);
-        if (_join is not null && _members.IsMember) CompleteJoin(new JoinResult($"{_join.Through ?? member.Address}", WasMember: false));
-        if (changed is not null) _membership.Events.Publish(changed);
+        if (_join is not null && _members.IsMember)
+            CompleteJoin(new JoinResult($"{_join.Through ?? member.Address}", WasMember: false));
+        if (changed is not null)
+            _membership.Events.Publish(changed);
         OnSendHello();
     }
 
     private void OnReachability(Member member, bool isReachable)
     {
-        if (!_members.SetReachable(member.UniqueAddress, isReachable)) return;
+        if (!_members.SetReachable(member.UniqueAddress, isReachable))
+            return;
         UpdateView();
-        if (!isReachable) Timers.StartSingleTimer(member.UniqueAddress, new StillUnreachable(member), UnreachableEventDelay);
-        else if (Timers.IsTimerActive(member.UniqueAddress)) Timers.Cancel(member.UniqueAddress);
-        else Publish(MemberChange.Reachable, member);
+        if (!isReachable)
+            Timers.StartSingleTimer(member.UniqueAddress, new StillUnreachable(member), UnreachableEventDelay);
+        else if (Timers.IsTimerActive(member.UniqueAddress))
+            Timers.Cancel(member.UniqueAddress);
+        else
+            Publish(MemberChange.Reachable, member);
     }
 
     private void OnLeaderChanged(ClusterEvent.LeaderChanged changed)
@@ -190,7 +223,11 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
     {
         string? holder = IsLeaving ? null : AliasConflict.LosesTo(Alias, _members.Known())?.Address.ToString();
         if (holder is not null && _membership.View.AliasHolder is null)
-            _log.Error("The alias {0} is taken by {1}, so this node accepts no programs. Restart it with another alias.", Alias, holder);
+            _log.Error(
+                "The alias {0} is taken by {1}, so this node accepts no programs. Restart it with another alias.",
+                Alias,
+                holder
+            );
         _membership.Update(Change, _members.Describe(), removedId);
         _membership.Events.SetCondition(holder is null ? null : new AliasTaken(Alias, holder));
 
@@ -209,16 +246,17 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
         }
     }
 
-    private static MemberChange? ChangeOf(ClusterEvent.IMemberEvent memberEvent) => memberEvent switch
-    {
-        ClusterEvent.MemberJoined => MemberChange.Joining,
-        ClusterEvent.MemberUp => MemberChange.Joined,
-        ClusterEvent.MemberLeft => MemberChange.Leaving,
-        ClusterEvent.MemberDowned => MemberChange.Downed,
-        ClusterEvent.MemberRemoved { PreviousStatus: MemberStatus.Down } => MemberChange.Removed,
-        ClusterEvent.MemberRemoved => MemberChange.Left,
-        _ => null,
-    };
+    private static MemberChange? ChangeOf(ClusterEvent.IMemberEvent memberEvent) =>
+        memberEvent switch
+        {
+            ClusterEvent.MemberJoined => MemberChange.Joining,
+            ClusterEvent.MemberUp => MemberChange.Joined,
+            ClusterEvent.MemberLeft => MemberChange.Leaving,
+            ClusterEvent.MemberDowned => MemberChange.Downed,
+            ClusterEvent.MemberRemoved { PreviousStatus: MemberStatus.Down } => MemberChange.Removed,
+            ClusterEvent.MemberRemoved => MemberChange.Left,
+            _ => null,
+        };
 
     private void Publish(MemberChange change, Member member) => _membership.Events.Publish(Describe(change, member));
 

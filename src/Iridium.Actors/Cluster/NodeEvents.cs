@@ -3,7 +3,9 @@ using System.Threading.Channels;
 
 namespace Iridium.Actors.Cluster;
 
-/// <summary>Delivers a node's events to its subscribers, and remembers the conditions that currently hold. Thread-safe.</summary>
+/// <summary>
+/// Delivers a node's events to its subscribers, and remembers the conditions that currently hold. Thread-safe.
+/// </summary>
 internal sealed class NodeEvents
 {
     private const int MaxBufferedEvents = 1000;
@@ -16,7 +18,8 @@ internal sealed class NodeEvents
     public void Publish(NodeEvent nodeEvent)
     {
         lock (_lock)
-            foreach (Channel<NodeEvent> subscriber in _subscribers) subscriber.Writer.TryWrite(nodeEvent);
+            foreach (Channel<NodeEvent> subscriber in _subscribers)
+                subscriber.Writer.TryWrite(nodeEvent);
     }
 
     /// <summary>Sets or clears a condition, and publishes it if it is new.</summary>
@@ -25,8 +28,10 @@ internal sealed class NodeEvents
     {
         lock (_lock)
         {
-            if (condition is null) _conditions.Remove(typeof(T));
-            else if (!condition.Equals(_conditions.GetValueOrDefault(typeof(T)))) Publish(_conditions[typeof(T)] = condition);
+            if (condition is null)
+                _conditions.Remove(typeof(T));
+            else if (!condition.Equals(_conditions.GetValueOrDefault(typeof(T))))
+                Publish(_conditions[typeof(T)] = condition);
         }
     }
 
@@ -36,29 +41,38 @@ internal sealed class NodeEvents
         lock (_lock)
         {
             _isComplete = true;
-            foreach (Channel<NodeEvent> subscriber in _subscribers) subscriber.Writer.TryComplete();
+            foreach (Channel<NodeEvent> subscriber in _subscribers)
+                subscriber.Writer.TryComplete();
         }
     }
 
     /// <inheritdoc cref="IIridiumCluster.SubscribeAsync"/>
     public IAsyncEnumerable<NodeEvent> SubscribeAsync(CancellationToken cancellationToken)
     {
-        var channel = Channel.CreateBounded<NodeEvent>(new BoundedChannelOptions(MaxBufferedEvents) { FullMode = BoundedChannelFullMode.DropOldest });
+        var channel = Channel.CreateBounded<NodeEvent>(
+            new BoundedChannelOptions(MaxBufferedEvents) { FullMode = BoundedChannelFullMode.DropOldest }
+        );
         lock (_lock)
         {
-            foreach (NodeEvent condition in _conditions.Values) channel.Writer.TryWrite(condition);
-            if (_isComplete) channel.Writer.Complete();
+            foreach (NodeEvent condition in _conditions.Values)
+                channel.Writer.TryWrite(condition);
+            if (_isComplete)
+                channel.Writer.Complete();
             _subscribers.Add(channel);
         }
         return ReadAsync(channel, cancellationToken.Register(() => Unsubscribe(channel)), cancellationToken);
     }
 
     private async IAsyncEnumerable<NodeEvent> ReadAsync(
-        Channel<NodeEvent> channel, CancellationTokenRegistration registration, [EnumeratorCancellation] CancellationToken cancellationToken)
+        Channel<NodeEvent> channel,
+        CancellationTokenRegistration registration,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         try
         {
-            await foreach (NodeEvent nodeEvent in channel.Reader.ReadAllAsync(cancellationToken).ConfigureAwait(false)) yield return nodeEvent;
+            await foreach (NodeEvent nodeEvent in channel.Reader.ReadAllAsync(cancellationToken).ConfigureAwait(false))
+                yield return nodeEvent;
         }
         finally
         {
@@ -69,6 +83,7 @@ internal sealed class NodeEvents
 
     private void Unsubscribe(Channel<NodeEvent> channel)
     {
-        lock (_lock) _subscribers.Remove(channel);
+        lock (_lock)
+            _subscribers.Remove(channel);
     }
 }

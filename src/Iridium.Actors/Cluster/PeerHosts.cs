@@ -5,8 +5,9 @@ using System.Net.Sockets;
 namespace Iridium.Actors.Cluster;
 
 /// <summary>
-/// Finds the host names that a peer may have been configured with. Akka.NET accepts only messages with exactly its own address, so a
-/// node that calls itself <c>127.0.0.1</c> ignores those for <c>localhost</c>. A join therefore tries the candidates in turn.
+/// Finds the host names that a peer may have been configured with. Akka.NET accepts only messages with exactly its own
+/// address, so a node that calls itself <c>127.0.0.1</c> ignores those for <c>localhost</c>. A join therefore tries the
+/// candidates in turn.
 /// </summary>
 internal static class PeerHosts
 {
@@ -18,10 +19,10 @@ internal static class PeerHosts
     {
         string typed = host.Trim('[', ']');
         IPAddress[] addresses = await ResolveAsync(typed);
-        if (addresses.Length == 0) return [];
+        if (addresses.Length == 0)
+            return [];
         string machine = Dns.GetHostName();
-        bool isLocal = addresses.Any(IPAddress.IsLoopback)
-            || (await ResolveAsync(machine)).Intersect(addresses).Any();
+        bool isLocal = addresses.Any(IPAddress.IsLoopback) || (await ResolveAsync(machine)).Intersect(addresses).Any();
         string[] names = isLocal
             ? [$"{IPAddress.Loopback}", $"[{IPAddress.IPv6Loopback}]", "localhost", machine]
             : await Task.WhenAll(addresses.Select(ReverseLookupAsync));
@@ -41,7 +42,8 @@ internal static class PeerHosts
 
     private static async Task<IPAddress[]> ResolveAsync(string host)
     {
-        if (IPAddress.TryParse(host, out IPAddress? address)) return [address];
+        if (IPAddress.TryParse(host, out IPAddress? address))
+            return [address];
         try
         {
             return await Dns.GetHostAddressesAsync(host);

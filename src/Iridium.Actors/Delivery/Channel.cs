@@ -1,8 +1,8 @@
 namespace Iridium.Actors.Delivery;
 
 /// <summary>
-/// The calls and lines of one sender to one program, in order. It is a go-back-N window: each request names its predecessor, and after a
-/// loss everything that was not accepted is transmitted again.
+/// The calls and lines of one sender to one program, in order. It is a go-back-N window: each request names its
+/// predecessor, and after a loss everything that was not accepted is transmitted again.
 /// </summary>
 internal sealed class Channel
 {
@@ -30,14 +30,19 @@ internal sealed class Channel
 
     public void Add(PendingRequest request)
     {
-        (request.Channel, request.InChannel, request.InUnaccepted) = (this, _all.AddLast(request), _unaccepted.AddLast(request));
+        (request.Channel, request.InChannel, request.InUnaccepted) = (
+            this,
+            _all.AddLast(request),
+            _unaccepted.AddLast(request)
+        );
         _nextToSend ??= request.InUnaccepted;
     }
 
     /// <summary>Returns the next request to transmit, if the window has room.</summary>
     public PendingRequest? TakeNext()
     {
-        if (IsPaused || _inFlight == Window || _nextToSend is not { } next) return null;
+        if (IsPaused || _inFlight == Window || _nextToSend is not { } next)
+            return null;
         (_nextToSend, next.Value.IsInFlight) = (next.Next, true);
         _inFlight++;
         return next.Value;
@@ -45,9 +50,12 @@ internal sealed class Channel
 
     public void Accepted(PendingRequest request)
     {
-        if (request.InUnaccepted is not { } node) return;
-        if (request.IsInFlight) _inFlight--;
-        if (_nextToSend == node) _nextToSend = node.Next;
+        if (request.InUnaccepted is not { } node)
+            return;
+        if (request.IsInFlight)
+            _inFlight--;
+        if (_nextToSend == node)
+            _nextToSend = node.Next;
         _unaccepted.Remove(node);
         request.InUnaccepted = null;
     }
@@ -57,12 +65,14 @@ internal sealed class Channel
         bool timedThePause = IsPaused && request == FirstUnaccepted;
         Accepted(request);
         _all.Remove(request.InChannel!);
-        if (timedThePause || IsEmpty) Rewind(pause: false);
+        if (timedThePause || IsEmpty)
+            Rewind(pause: false);
     }
 
     public void Rewind(bool pause)
     {
-        for (LinkedListNode<PendingRequest>? node = _unaccepted.First; node != _nextToSend; node = node.Next) node!.Value.IsInFlight = false;
+        for (LinkedListNode<PendingRequest>? node = _unaccepted.First; node != _nextToSend; node = node.Next)
+            node!.Value.IsInFlight = false;
         (_nextToSend, _inFlight, IsPaused) = (_unaccepted.First, 0, pause);
     }
 }

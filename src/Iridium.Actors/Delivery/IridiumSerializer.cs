@@ -8,17 +8,24 @@ using Iridium.Actors.Protocol;
 namespace Iridium.Actors.Delivery;
 
 /// <summary>
-/// Serializes Iridium's messages with Hyperion. It is used for no other messages, and creates no object outside <see cref="MessageTypes"/>,
-/// whatever type a peer names.
+/// Serializes Iridium's messages with Hyperion. It is used for no other messages, and creates no object outside
+/// <see cref="MessageTypes"/>, whatever type a peer names.
 /// </summary>
-/// <remarks>A checksum follows each message, because Hyperion allocates whatever a corrupt length asks for, which can stall a node for seconds.</remarks>
+/// <remarks>
+/// A checksum follows each message, because Hyperion allocates whatever a corrupt length asks for, which can stall a
+/// node for seconds.
+/// </remarks>
 internal sealed class IridiumSerializer(ExtendedActorSystem system) : Serializer(system)
 {
     public const int Id = 4077;
 
     // Creating it takes a tenth of a second, which a node without peers need not spend.
-    private readonly Lazy<HyperionSerializer> _hyperion = new(() => new HyperionSerializer(
-        system, HyperionSerializerSettings.Default.WithPreserveObjectReference(false).WithTypeFilter(MessageTypes.Instance)));
+    private readonly Lazy<HyperionSerializer> _hyperion = new(() =>
+        new HyperionSerializer(
+            system,
+            HyperionSerializerSettings.Default.WithPreserveObjectReference(false).WithTypeFilter(MessageTypes.Instance)
+        )
+    );
 
     public override int Identifier => Id;
 
@@ -28,14 +35,18 @@ internal sealed class IridiumSerializer(ExtendedActorSystem system) : Serializer
     {
         int length = message.Length;
         Array.Resize(ref message, length + sizeof(ulong));
-        BinaryPrimitives.WriteUInt64LittleEndian(message.AsSpan(length), XxHash3.HashToUInt64(message.AsSpan(0, length)));
+        BinaryPrimitives.WriteUInt64LittleEndian(
+            message.AsSpan(length),
+            XxHash3.HashToUInt64(message.AsSpan(0, length))
+        );
         return message;
     }
 
     public override byte[] ToBinary(object obj)
     {
         byte[] bytes = AppendChecksum(_hyperion.Value.ToBinary(obj));
-        if (bytes.Length <= LargeBodies.MaxInlineBytes) return bytes;
+        if (bytes.Length <= LargeBodies.MaxInlineBytes)
+            return bytes;
         return obj switch
         {
             Request request => ToBinary(request with { Body = LargeBodies.Of(system).Offer(bytes) }),
@@ -47,20 +58,27 @@ internal sealed class IridiumSerializer(ExtendedActorSystem system) : Serializer
     /// <exception cref="SerializationException">The bytes are not a complete message of Iridium's.</exception>
     public override object FromBinary(byte[] bytes, Type type)
     {
-        if (bytes.Length < sizeof(ulong) || BinaryPrimitives.ReadUInt64LittleEndian(bytes.AsSpan(^sizeof(ulong))) != XxHash3.HashToUInt64(bytes.AsSpan(..^sizeof(ulong))))
+        if (
+            bytes.Length < sizeof(ulong)
+            || BinaryPrimitives.ReadUInt64LittleEndian(bytes.AsSpan(^sizeof(ulong)))
+                != XxHash3.HashToUInt64(bytes.AsSpan(..^sizeof(ulong)))
+        )
             throw new SerializationException("A message is corrupt: its checksum does not match.");
         object message;
         try
         {
             message = _hyperion.Value.FromBinary(bytes, type);
         }
-        // Hyperion throws whatever corrupt bytes lead it to, and Akka.Remote closes the connection for most other exceptions.
+        // Hyperion throws whatever corrupt bytes lead it to, and Akka.Remote closes the connection for most other
+        // exceptions.
         catch (Exception corrupt) when (corrupt is not SerializationException)
         {
             throw new SerializationException($"A message could not be read: {corrupt.Message}", corrupt);
         }
         return message is IIridiumMessage && MessageTypes.Instance.IsComplete(message)
             ? message
-            : throw new SerializationException($"A message of type {message?.GetType()} is incomplete, or is not one of Iridium's.");
+            : throw new SerializationException(
+                $"A message of type {message?.GetType()} is incomplete, or is not one of Iridium's."
+            );
     }
 }

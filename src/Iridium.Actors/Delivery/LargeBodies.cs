@@ -6,8 +6,9 @@ using Iridium.Actors.Protocol;
 namespace Iridium.Actors.Delivery;
 
 /// <summary>
-/// Transfers messages that exceed Akka.Remote's frame. The sender keeps the bytes for a while and the recipient fetches them in pieces, so
-/// heartbeats are never stuck behind them and no store is needed. An offer that is lost is made again when the request is repeated.
+/// Transfers messages that exceed Akka.Remote's frame. The sender keeps the bytes for a while and the recipient fetches
+/// them in pieces, so heartbeats are never stuck behind them and no store is needed. An offer that is lost is made
+/// again when the request is repeated.
 /// </summary>
 internal sealed class LargeBodies(ExtendedActorSystem system)
 {
@@ -31,7 +32,8 @@ internal sealed class LargeBodies(ExtendedActorSystem system)
     private readonly OrderedDictionary<Guid, (byte[] Bytes, long Expires)> _offers = [];
     private long _bytes;
 
-    public static LargeBodies Of(ActorSystem system) => Instances.GetValue(system, static key => new LargeBodies((ExtendedActorSystem)key));
+    public static LargeBodies Of(ActorSystem system) =>
+        Instances.GetValue(system, static key => new LargeBodies((ExtendedActorSystem)key));
 
     public LargeBody Offer(byte[] message)
     {
@@ -49,9 +51,14 @@ internal sealed class LargeBodies(ExtendedActorSystem system)
     {
         lock (_offers)
         {
-            if (!_offers.TryGetValue(fetch.Id, out (byte[] Bytes, long) offer) || (uint)fetch.Offset >= offer.Bytes.Length) return new Piece([]);
+            if (
+                !_offers.TryGetValue(fetch.Id, out (byte[] Bytes, long) offer)
+                || (uint)fetch.Offset >= offer.Bytes.Length
+            )
+                return new Piece([]);
             int end = Math.Min(offer.Bytes.Length, fetch.Offset + MaxInlineBytes);
-            if (end == offer.Bytes.Length) Remove(fetch.Id);
+            if (end == offer.Bytes.Length)
+                Remove(fetch.Id);
             return new Piece(offer.Bytes[fetch.Offset..end]);
         }
     }
@@ -60,7 +67,11 @@ internal sealed class LargeBodies(ExtendedActorSystem system)
     {
         lock (_offers)
         {
-            while (_offers.Count > 0 && _offers.GetAt(0) is var oldest && (_bytes > MaxOfferedBytes || oldest.Value.Expires < Environment.TickCount64))
+            while (
+                _offers.Count > 0
+                && _offers.GetAt(0) is var oldest
+                && (_bytes > MaxOfferedBytes || oldest.Value.Expires < Environment.TickCount64)
+            )
                 Remove(oldest.Key);
         }
     }
@@ -69,19 +80,21 @@ internal sealed class LargeBodies(ExtendedActorSystem system)
     public async Task<T?> FetchAsync<T>(LargeBody body)
         where T : class
     {
-        if (body.Length is <= 0 or > MaxLength || !Address.TryParse(body.Source, out Address? address)) return null;
+        if (body.Length is <= 0 or > MaxLength || !Address.TryParse(body.Source, out Address? address))
+            return null;
         try
         {
             ActorSelection source = system.ActorSelection(Membership.GuardianAt(address) / ActorName);
             byte[] bytes = GC.AllocateUninitializedArray<byte>(body.Length);
-            for (int offset = 0; offset < bytes.Length;)
+            for (int offset = 0; offset < bytes.Length; )
             {
                 var requests = new List<Task<Piece>>();
                 for (int next = offset; next < bytes.Length && requests.Count < PiecesInFlight; next += MaxInlineBytes)
                     requests.Add(source.Ask<Piece>(new FetchPiece(body.Id, next), PieceTimeout));
                 foreach (Piece piece in await Task.WhenAll(requests).ConfigureAwait(false))
                 {
-                    if (piece.Bytes.Length != Math.Min(MaxInlineBytes, bytes.Length - offset)) return null;
+                    if (piece.Bytes.Length != Math.Min(MaxInlineBytes, bytes.Length - offset))
+                        return null;
                     piece.Bytes.CopyTo(bytes, offset);
                     offset += piece.Bytes.Length;
                 }
@@ -90,14 +103,16 @@ internal sealed class LargeBodies(ExtendedActorSystem system)
         }
         catch (Exception)
         {
-            // Whatever went wrong, a timeout, corrupt bytes or a shortage of memory, the sender's next attempt is the remedy.
+            // Whatever went wrong, a timeout, corrupt bytes or a shortage of memory, the sender's next attempt is the
+            // remedy.
             return null;
         }
     }
 
     private void Remove(Guid id)
     {
-        if (_offers.Remove(id, out (byte[] Bytes, long) offer)) _bytes -= offer.Bytes.Length;
+        if (_offers.Remove(id, out (byte[] Bytes, long) offer))
+            _bytes -= offer.Bytes.Length;
     }
 }
 
@@ -115,5 +130,6 @@ internal sealed class LargeBodyActor : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Expire), new Expire(), TimeSpan.FromSeconds(10));
+    protected override void PreStart() =>
+        Timers.StartPeriodicTimer(nameof(Expire), new Expire(), TimeSpan.FromSeconds(10));
 }

@@ -4,8 +4,8 @@ using Iridium.Actors.Protocol;
 namespace Iridium.Actors.Delivery;
 
 /// <summary>
-/// The one way in which clients, programs and the scheduler send requests: at least once, and in order. It spreads programs over a pool of
-/// <see cref="OutboxActor"/>s by their names. It is thread-safe.
+/// The one way in which clients, programs and the scheduler send requests: at least once, and in order. It spreads
+/// programs over a pool of <see cref="OutboxActor"/>s by their names. It is thread-safe.
 /// </summary>
 /// <param name="node">This node's id, which is the sender of its clients' requests.</param>
 internal sealed class Outbox(long node, IReadOnlyList<IActorRef> pool)
@@ -25,21 +25,28 @@ internal sealed class Outbox(long node, IReadOnlyList<IActorRef> pool)
         // Requests must reach the mailbox in the order of their numbers.
         lock (lane)
         {
-            if (request.Owner is null) (request.Sender, request.Number) = (node, ++lane.Number);
+            if (request.Owner is null)
+                (request.Sender, request.Number) = (node, ++lane.Number);
             lane.Actor.Tell(request, ActorRefs.NoSender);
         }
         return request;
     }
 
     /// <summary>Stops waiting for a call's result. The call is still delivered, and its result retained.</summary>
-    public void Detach(PendingRequest request) => LaneOf(request).Actor.Tell(new OutboxActor.Detach(request), ActorRefs.NoSender);
+    public void Detach(PendingRequest request) =>
+        LaneOf(request).Actor.Tell(new OutboxActor.Detach(request), ActorRefs.NoSender);
 
     /// <summary>Stops repeating a request.</summary>
-    public void Withdraw(PendingRequest request) => LaneOf(request).Actor.Tell(new OutboxActor.Withdraw(request), ActorRefs.NoSender);
+    public void Withdraw(PendingRequest request) =>
+        LaneOf(request).Actor.Tell(new OutboxActor.Withdraw(request), ActorRefs.NoSender);
 
     /// <summary>Submits a request and waits for its final response. It is withdrawn if the wait ends first.</summary>
     /// <exception cref="IridiumTimeoutException">There was no final response in time.</exception>
-    public async Task<IResponse> SendAsync(PendingRequest request, TimeSpan timeout, CancellationToken cancellationToken)
+    public async Task<IResponse> SendAsync(
+        PendingRequest request,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    )
     {
         cancellationToken.ThrowIfCancellationRequested();
         try
@@ -48,23 +55,36 @@ internal sealed class Outbox(long node, IReadOnlyList<IActorRef> pool)
         }
         catch (TimeoutException)
         {
-            string recipient = request.Program.Name.Length > 0 ? $"'{request.Program}'" : $"Node {request.Program.Node}";
+            string recipient =
+                request.Program.Name.Length > 0 ? $"'{request.Program}'" : $"Node {request.Program.Node}";
             throw new IridiumTimeoutException(
-                $"{recipient} did not reply within {timeout.TotalSeconds:0.###} s{(request.BusyReason is { } reason ? $": {reason}" : "")}.");
+                $"{recipient} did not reply within {timeout.TotalSeconds:0.###} "
+                    + $"s{(request.BusyReason is { } reason ? $": {reason}" : "")}."
+            );
         }
         finally
         {
-            if (!request.Response.IsCompleted) Withdraw(request);
+            if (!request.Response.IsCompleted)
+                Withdraw(request);
         }
     }
 
     /// <inheritdoc cref="SendAsync(PendingRequest, TimeSpan, CancellationToken)"/>
-    public Task<IResponse> SendAsync(ProgramId program, IRequest body, TimeSpan timeout, CancellationToken cancellationToken) =>
-        SendAsync(new PendingRequest(program, body), timeout, cancellationToken);
+    public Task<IResponse> SendAsync(
+        ProgramId program,
+        IRequest body,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    ) => SendAsync(new PendingRequest(program, body), timeout, cancellationToken);
 
     /// <inheritdoc cref="SendAsync(PendingRequest, TimeSpan, CancellationToken)"/>
-    public Task<IResponse> SendToNodeAsync(string alias, string tenant, INodeRequest body, TimeSpan timeout, CancellationToken cancellationToken) =>
-        SendAsync(new ProgramId(tenant, "", alias), body, timeout, cancellationToken);
+    public Task<IResponse> SendToNodeAsync(
+        string alias,
+        string tenant,
+        INodeRequest body,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    ) => SendAsync(new ProgramId(tenant, "", alias), body, timeout, cancellationToken);
 
     private Lane LaneOf(PendingRequest request) => _lanes[(uint)request.Program.Name.GetHashCode() % _lanes.Length];
 }

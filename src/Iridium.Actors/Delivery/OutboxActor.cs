@@ -6,8 +6,8 @@ using Iridium.Actors.Protocol;
 namespace Iridium.Actors.Delivery;
 
 /// <summary>
-/// Transmits requests and repeats them until they have a final response. A request goes through the shard region until the program's
-/// VmActor has replied, and directly to it from then on.
+/// Transmits requests and repeats them until they have a final response. A request goes through the shard region until
+/// the program's VmActor has replied, and directly to it from then on.
 /// </summary>
 internal sealed class OutboxActor : ReceiveActor, IWithTimers
 {
@@ -68,7 +68,12 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
     protected override void PostStop()
     {
         foreach (PendingRequest request in _pending.Values)
-            request.Complete(new Failed(FailureKind.NodeUnavailable, "This node is shutting down. The outcome of the request is unknown."));
+            request.Complete(
+                new Failed(
+                    FailureKind.NodeUnavailable,
+                    "This node is shutting down. The outcome of the request is unknown."
+                )
+            );
     }
 
     private void OnSubmit(PendingRequest request)
@@ -76,48 +81,72 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
         _pending.Add(request.Correlation = ++_correlations, request);
         if (!_recipients.TryGetValue(request.Program, out Recipient? recipient))
         {
-            if (_recipients.Count >= _maxRecipients) RemoveIdleRecipients();
+            if (_recipients.Count >= _maxRecipients)
+                RemoveIdleRecipients();
             _recipients.Add(request.Program, recipient = new Recipient());
         }
         recipient.Add(request);
-        if (!_isTicking) ScheduleTick();
-        if (request.Channel is { } channel) Pump(channel);
-        else Transmit(request);
+        if (!_isTicking)
+            ScheduleTick();
+        if (request.Channel is { } channel)
+            Pump(channel);
+        else
+            Transmit(request);
     }
 
     private void OnReply(Reply reply, IActorRef sender)
     {
-        if (!_pending.TryGetValue(reply.Correlation, out PendingRequest? request)) return;
-        if (reply.Instance != 0) request.Recipient!.Activation = sender;
+        if (!_pending.TryGetValue(reply.Correlation, out PendingRequest? request))
+            return;
+        if (reply.Instance != 0)
+            request.Recipient!.Activation = sender;
         switch (reply.Body)
         {
             case LargeBody large:
                 request.RetryAt = Now + RetryMilliseconds + TransferMilliseconds(large.Length);
-                LargeBodies.Of(Context.System).FetchAsync<Reply>(large).PipeTo(Self, sender, fetched => fetched ?? reply with { Body = new Resend() });
+                LargeBodies
+                    .Of(Context.System)
+                    .FetchAsync<Reply>(large)
+                    .PipeTo(Self, sender, fetched => fetched ?? reply with { Body = new Resend() });
                 break;
             case Accepted when request.AwaitsResult:
                 OnAccepted(request, reply.Instance);
                 break;
             case Busy busy when !request.FailsWhenBusy:
-                if (request.IsInFlight && reply.Attempt == request.Attempt) OnBusy(request, busy.Reason);
+                if (request.IsInFlight && reply.Attempt == request.Attempt)
+                    OnBusy(request, busy.Reason);
                 break;
             case Resend:
-                if (reply.Instance == 0) request.Recipient!.Activation = null;
-                if (request.IsInFlight && reply.Attempt == request.Attempt) Retransmit([request]);
+                if (reply.Instance == 0)
+                    request.Recipient!.Activation = null;
+                if (request.IsInFlight && reply.Attempt == request.Attempt)
+                    Retransmit([request]);
                 break;
-            case Failed { Kind: FailureKind.CallNotFound } when request.Body is GetResult get && request.Recipient!.IsUndelivered(CallKey.Parse(get.Key)):
-                if (get.Waits) OnBusy(request, "the call has not been delivered yet");
-                else Finish(request, new Accepted());
+            case Failed { Kind: FailureKind.CallNotFound }
+                when request.Body is GetResult get && request.Recipient!.IsUndelivered(CallKey.Parse(get.Key)):
+                if (get.Waits)
+                    OnBusy(request, "the call has not been delivered yet");
+                else
+                    Finish(request, new Accepted());
                 break;
-            case Failed { Kind: FailureKind.CallNotFound } when request.Body is CancelCall cancel && request.Recipient!.IsUndelivered(CallKey.Parse(cancel.Key)):
+            case Failed { Kind: FailureKind.CallNotFound }
+                when request.Body is CancelCall cancel && request.Recipient!.IsUndelivered(CallKey.Parse(cancel.Key)):
                 OnBusy(request, "the call has not been delivered yet");
                 break;
             // The rejection of a one-way call would go unnoticed, so it waits for the operator.
-            case Failed { Kind: FailureKind.Faulted or FailureKind.StoreUnavailable or FailureKind.Quota } failure when request is { Body: Invoke { Mode: CallMode.OneWay }, FailsWhenBusy: false }:
+            case Failed { Kind: FailureKind.Faulted or FailureKind.StoreUnavailable or FailureKind.Quota } failure
+                when request is { Body: Invoke { Mode: CallMode.OneWay }, FailsWhenBusy: false }:
                 OnBusy(request, failure.Message);
                 break;
-            case Failed { Kind: FailureKind.Faulted or FailureKind.StoreUnavailable } failure when request is { Body: Invoke, Attempt: > 1 }:
-                Finish(request, failure with { Message = $"{failure.Message} The call may have been accepted; its id is {request.CallId}." });
+            case Failed { Kind: FailureKind.Faulted or FailureKind.StoreUnavailable } failure
+                when request is { Body: Invoke, Attempt: > 1 }:
+                Finish(
+                    request,
+                    failure with
+                    {
+                        Message = $"{failure.Message} The call may have been accepted; its id is {request.CallId}.",
+                    }
+                );
                 break;
             default:
                 Finish(request, reply.Body);
@@ -129,17 +158,25 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
     {
         Channel? channel = request.Channel;
         channel?.Accepted(request);
-        (request.IsAccepted, request.Instance, request.RetryAt, request.BusyReason) = (true, instance, Now + ReminderMilliseconds, null);
+        (request.IsAccepted, request.Instance, request.RetryAt, request.BusyReason) = (
+            true,
+            instance,
+            Now + ReminderMilliseconds,
+            null
+        );
         // The channel may have been rewound since the transmission that was accepted.
         request.IsInFlight = true;
-        if (channel is not null) Pump(channel);
+        if (channel is not null)
+            Pump(channel);
     }
 
     private void OnBusy(PendingRequest request, string reason)
     {
-        long retryAt = Now + Math.Min(10 << Math.Min(request.Attempt, 10), Now < _failoverUntil ? FailoverRetryMilliseconds : 500);
+        long retryAt =
+            Now + Math.Min(10 << Math.Min(request.Attempt, 10), Now < _failoverUntil ? FailoverRetryMilliseconds : 500);
         (request.BusyReason, request.RetryAt) = (reason, retryAt);
-        if (request.InUnaccepted is null) return;
+        if (request.InUnaccepted is null)
+            return;
         Channel channel = request.Channel!;
         channel.Rewind(pause: true);
         channel.FirstUnaccepted!.RetryAt = retryAt;
@@ -147,7 +184,8 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
 
     private void OnDetach(PendingRequest request)
     {
-        if (!_pending.ContainsKey(request.Correlation) || request.Body is not Invoke { Mode: CallMode.Call } invoke) return;
+        if (!_pending.ContainsKey(request.Correlation) || request.Body is not Invoke { Mode: CallMode.Call } invoke)
+            return;
         if (request.IsAccepted && invoke.IdempotencyKey is not null)
         {
             Finish(request, new Accepted());
@@ -157,33 +195,44 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
         _pending.Remove(request.Correlation);
         _pending.Add(request.Correlation = ++_correlations, request);
         request.Body = invoke with { Mode = CallMode.Send, Arguments = request.IsAccepted ? [] : invoke.Arguments };
-        if (request.IsInFlight) Retransmit([request]);
+        if (request.IsInFlight)
+            Retransmit([request]);
     }
 
     private void OnDeactivated(ProgramId program)
     {
-        if (!_recipients.TryGetValue(program, out Recipient? recipient)) return;
+        if (!_recipients.TryGetValue(program, out Recipient? recipient))
+            return;
         recipient.Activation = null;
-        if (recipient.IsIdle) _recipients.Remove(program);
-        else Retransmit([.. recipient.Requests]);
+        if (recipient.IsIdle)
+            _recipients.Remove(program);
+        else
+            Retransmit([.. recipient.Requests]);
     }
 
     private void OnTick()
     {
         long now = Now;
-        PendingRequest[] timedOut = [.. _pending.Values.Where(request => request.RetryAt <= now && request.InUnaccepted?.Previous is null)];
-        foreach (PendingRequest request in timedOut) request.Recipient!.Activation = null;
+        PendingRequest[] timedOut =
+        [
+            .. _pending.Values.Where(request => request.RetryAt <= now && request.InUnaccepted?.Previous is null),
+        ];
+        foreach (PendingRequest request in timedOut)
+            request.Recipient!.Activation = null;
         Retransmit(timedOut);
         _isTicking = false;
-        if (_pending.Count > 0) ScheduleTick();
+        if (_pending.Count > 0)
+            ScheduleTick();
     }
 
     private void OnClusterChanged(ClusterView view)
     {
         (bool hasLostNode, _view) = (_view.Nodes.Any(node => view.Find(node.Profile.Id) is null), view);
-        if (!hasLostNode) return;
+        if (!hasLostNode)
+            return;
         _failoverUntil = Now + FailoverMilliseconds;
-        foreach (Recipient recipient in _recipients.Values) recipient.Activation = null;
+        foreach (Recipient recipient in _recipients.Values)
+            recipient.Activation = null;
         Retransmit([.. _pending.Values]);
     }
 
@@ -192,7 +241,8 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
         HashSet<Channel> rewound = [];
         foreach (PendingRequest request in requests)
         {
-            if (request.InUnaccepted is null) Transmit(request);
+            if (request.InUnaccepted is null)
+                Transmit(request);
             else if (request.Channel is { } channel && rewound.Add(channel))
             {
                 channel.Rewind(pause: false);
@@ -203,63 +253,95 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
 
     private void Pump(Channel channel)
     {
-        while (channel.TakeNext() is { } request) Transmit(request);
+        while (channel.TakeNext() is { } request)
+            Transmit(request);
     }
 
     private void Transmit(PendingRequest request)
     {
-        if (request.Response.IsCompleted) return;
+        if (request.Response.IsCompleted)
+            return;
         // A call that has been accepted needs only its result.
-        IRequest body = request is { IsAccepted: true, Body: Invoke { Mode: CallMode.Call } } ? new GetResult(request.Key.ToString(), Waits: true) : request.Body;
+        IRequest body = request is { IsAccepted: true, Body: Invoke { Mode: CallMode.Call } }
+            ? new GetResult(request.Key.ToString(), Waits: true)
+            : request.Body;
         request.IsInFlight = true;
         request.Attempt++;
-        request.RetryAt = Now + (Now < _failoverUntil ? FailoverRetryMilliseconds : RetryMilliseconds)
-            + TransferMilliseconds(body switch { Invoke invoke => invoke.Arguments.Length, Spawn spawn => spawn.Image.Length, WriteLine line => line.Line?.Length ?? 0, _ => 0 });
-        RouteOf(request)?.Tell(
-            new Request(request.Program, body)
-            {
-                Correlation = request.Correlation, Attempt = request.Attempt, Sender = request.Sender, Number = request.Number,
-                Previous = Channel.PreviousOf(request), Acknowledged = request.Owner is null ? request.Channel?.Oldest ?? 0 : request.Acknowledged,
-                Instance = request.IsOrdered ? request.Instance : 0, Creation = request.IsAccepted ? null : request.Creation,
-            },
-            Self);
+        request.RetryAt =
+            Now
+            + (Now < _failoverUntil ? FailoverRetryMilliseconds : RetryMilliseconds)
+            + TransferMilliseconds(
+                body switch
+                {
+                    Invoke invoke => invoke.Arguments.Length,
+                    Spawn spawn => spawn.Image.Length,
+                    WriteLine line => line.Line?.Length ?? 0,
+                    _ => 0,
+                }
+            );
+        RouteOf(request)
+            ?.Tell(
+                new Request(request.Program, body)
+                {
+                    Correlation = request.Correlation,
+                    Attempt = request.Attempt,
+                    Sender = request.Sender,
+                    Number = request.Number,
+                    Previous = Channel.PreviousOf(request),
+                    Acknowledged = request.Owner is null ? request.Channel?.Oldest ?? 0 : request.Acknowledged,
+                    Instance = request.IsOrdered ? request.Instance : 0,
+                    Creation = request.IsAccepted ? null : request.Creation,
+                },
+                Self
+            );
     }
 
     private ICanTell? RouteOf(PendingRequest request)
     {
-        if (request.Recipient!.Activation is { } activation) return activation;
+        if (request.Recipient!.Activation is { } activation)
+            return activation;
         if (request.Program.Node is not { } alias)
         {
-            if (_routes.Entities is null) request.BusyReason = "this node has not joined its cluster yet";
+            if (_routes.Entities is null)
+                request.BusyReason = "this node has not joined its cluster yet";
             return _routes.Entities;
         }
         ClusterView view = _membership.View;
         Peer? node = alias == view.Self.Profile.Alias ? view.Self : view.Find(alias);
-        if (node is { IsReachable: true }) return _routes.NodeOf(node);
+        if (node is { IsReachable: true })
+            return _routes.NodeOf(node);
         request.BusyReason = $"node {alias} is unreachable";
         if (node is null || (request.Body is INodeRequest && request.Attempt == 1))
         {
-            string problem = node is null ? $"There is no node {alias} in the cluster." : $"Node {alias} is unreachable.";
-            Self.Tell(new Reply(request.Correlation, request.Attempt, new Failed(FailureKind.NodeUnavailable, problem), 0));
+            string problem = node is null
+                ? $"There is no node {alias} in the cluster."
+                : $"Node {alias} is unreachable.";
+            Self.Tell(
+                new Reply(request.Correlation, request.Attempt, new Failed(FailureKind.NodeUnavailable, problem), 0)
+            );
         }
         return null;
     }
 
     private void Finish(PendingRequest request, IResponse response)
     {
-        if (!_pending.Remove(request.Correlation)) return;
+        if (!_pending.Remove(request.Correlation))
+            return;
         Recipient recipient = request.Recipient!;
         recipient.Remove(request);
         request.Complete(response);
-        if (recipient is { IsIdle: true, Activation: null }) _recipients.Remove(request.Program);
-        else if (request.Channel is { } channel) Pump(channel);
+        if (recipient is { IsIdle: true, Activation: null })
+            _recipients.Remove(request.Program);
+        else if (request.Channel is { } channel)
+            Pump(channel);
     }
 
     private void RemoveIdleRecipients()
     {
         foreach ((ProgramId program, Recipient recipient) in _recipients)
         {
-            if (recipient.IsIdle) _recipients.Remove(program);
+            if (recipient.IsIdle)
+                _recipients.Remove(program);
         }
         _maxRecipients = Math.Max(MaxCachedRoutes, 2 * _recipients.Count);
     }

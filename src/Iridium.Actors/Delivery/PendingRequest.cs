@@ -2,10 +2,14 @@ using Iridium.Actors.Protocol;
 
 namespace Iridium.Actors.Delivery;
 
-/// <summary>A request from its submission to its final response. After submission only its <see cref="OutboxActor"/> changes it.</summary>
+/// <summary>
+/// A request from its submission to its final response. After submission only its <see cref="OutboxActor"/> changes it.
+/// </summary>
 internal sealed class PendingRequest(ProgramId program, IRequest body)
 {
-    private readonly TaskCompletionSource<IResponse> _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<IResponse> _completion = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
 
     public ProgramId Program => program;
 

@@ -3,7 +3,9 @@ using Iridium.Actors.Protocol;
 
 namespace Iridium.Actors.Delivery;
 
-/// <summary>What an <see cref="OutboxActor"/> knows of one program: where it is active, and its pending requests.</summary>
+/// <summary>
+/// What an <see cref="OutboxActor"/> knows of one program: where it is active, and its pending requests.
+/// </summary>
 internal sealed class Recipient
 {
     private Channel? _ofNode;
@@ -17,7 +19,9 @@ internal sealed class Recipient
     public bool IsIdle => _requests == 0;
 
     public IEnumerable<PendingRequest> Requests =>
-        (_ofNode?.Requests ?? []).Concat(_ofPrograms?.Values.SelectMany(channel => channel.Requests) ?? []).Concat(_unordered ?? []);
+        (_ofNode?.Requests ?? [])
+            .Concat(_ofPrograms?.Values.SelectMany(channel => channel.Requests) ?? [])
+            .Concat(_unordered ?? []);
 
     /// <summary>Returns whether a client of this node has submitted a call that has no final response yet.</summary>
     public bool IsUndelivered(CallKey key) => _ofNode?.Requests.Any(request => request.Key == key) == true;
@@ -26,9 +30,12 @@ internal sealed class Recipient
     {
         request.Recipient = this;
         _requests++;
-        if (!request.IsOrdered) (_unordered ??= []).Add(request);
-        else if (request.Owner is not { } owner) (_ofNode ??= new Channel()).Add(request);
-        else ((_ofPrograms ??= []).GetValueOrDefault(owner) ?? (_ofPrograms[owner] = new Channel())).Add(request);
+        if (!request.IsOrdered)
+            (_unordered ??= []).Add(request);
+        else if (request.Owner is not { } owner)
+            (_ofNode ??= new Channel()).Add(request);
+        else
+            ((_ofPrograms ??= []).GetValueOrDefault(owner) ?? (_ofPrograms[owner] = new Channel())).Add(request);
     }
 
     public void Remove(PendingRequest request)
@@ -40,6 +47,7 @@ internal sealed class Recipient
             return;
         }
         channel.Remove(request);
-        if (channel.IsEmpty && request.Owner is { } owner) _ofPrograms!.Remove(owner);
+        if (channel.IsEmpty && request.Owner is { } owner)
+            _ofPrograms!.Remove(owner);
     }
 }

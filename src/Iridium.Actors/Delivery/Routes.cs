@@ -15,7 +15,9 @@ internal sealed class Routes(ActorSystem system, Membership membership)
 
     public IActorRef LocalNode { get; set; } = ActorRefs.Nobody;
 
-    /// <summary>The shard region, or its stand-in on a node without a cluster; null while the node is joining.</summary>
+    /// <summary>
+    /// The shard region, or its stand-in on a node without a cluster; null while the node is joining.
+    /// </summary>
     public IActorRef? Entities
     {
         get => _entities;
@@ -27,5 +29,7 @@ internal sealed class Routes(ActorSystem system, Membership membership)
     }
 
     public ICanTell NodeOf(Peer peer) =>
-        peer.Profile.Id == membership.View.Self.Profile.Id ? LocalNode : system.ActorSelection(Membership.GuardianAt(peer.Address) / NodeActorName);
+        peer.Profile.Id == membership.View.Self.Profile.Id
+            ? LocalNode
+            : system.ActorSelection(Membership.GuardianAt(peer.Address) / NodeActorName);
 }

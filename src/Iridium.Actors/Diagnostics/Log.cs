@@ -9,16 +9,34 @@ internal static partial class Log
 
     /// <summary>Escapes control characters, because what a program wrote is untrusted.</summary>
     public static string Escape(string text) =>
-        text.Any(char.IsControl) ? string.Concat(text.Select(c => char.IsControl(c) ? $"\\u{(int)c:X4}" : c.ToString())) : text;
+        text.Any(char.IsControl)
+            ? string.Concat(text.Select(c => char.IsControl(c) ? $"\\u{(int)c:X4}" : c.ToString()))
+            : text;
 
     [LoggerMessage(1, LogLevel.Warning, "Program {Program} of tenant {Tenant} failed in {Function}: {Failure}")]
-    public static partial void ProgramFailed(this ILogger logger, string tenant, string program, string function, string failure);
+    public static partial void ProgramFailed(
+        this ILogger logger,
+        string tenant,
+        string program,
+        string function,
+        string failure
+    );
 
     [LoggerMessage(2, LogLevel.Error, "Program {Program} of tenant {Tenant} is quarantined: {Reason}")]
     public static partial void ProgramFaulted(this ILogger logger, string tenant, string program, string reason);
 
-    [LoggerMessage(3, LogLevel.Error, "The activation of program {Program} of tenant {Tenant} failed unexpectedly. This is a bug in Iridium; nothing was committed")]
-    public static partial void ActivationCrashed(this ILogger logger, Exception exception, string tenant, string program);
+    [LoggerMessage(
+        3,
+        LogLevel.Error,
+        "The activation of program {Program} of tenant {Tenant} failed unexpectedly. "
+            + "This is a bug in Iridium; nothing was committed"
+    )]
+    public static partial void ActivationCrashed(
+        this ILogger logger,
+        Exception exception,
+        string tenant,
+        string program
+    );
 
     [LoggerMessage(4, LogLevel.Warning, "Program {Program} of tenant {Tenant} is stalled: {Reason}")]
     public static partial void ProgramStalled(this ILogger logger, string tenant, string program, string reason);
@@ -26,7 +44,13 @@ internal static partial class Log
     [LoggerMessage(5, LogLevel.Warning, "This node hosts no named programs: {Reason}")]
     public static partial void StoreProblem(this ILogger logger, string reason);
 
-    [LoggerMessage(6, LogLevel.Warning, "Node {Node} uses another store than this node. Only the nodes with the cluster's store host named programs; set the same iridium.store.location on all nodes")]
+    [LoggerMessage(
+        6,
+        LogLevel.Warning,
+        "Node {Node} uses another store than this node. "
+            + "Only the nodes with the cluster's store host named programs; set the same iridium.store.location on "
+            + "all nodes"
+    )]
     public static partial void StoreMismatch(this ILogger logger, string node);
 
     [LoggerMessage(7, LogLevel.Warning, "Host function {Function} failed")]
@@ -35,13 +59,39 @@ internal static partial class Log
     [LoggerMessage(8, LogLevel.Error, "{Operation} failed")]
     public static partial void OperationFailed(this ILogger logger, Exception exception, string operation);
 
-    [LoggerMessage(9, LogLevel.Warning, "A call that program {Program} of tenant {Tenant} sent to {Recipient} was not delivered: {Reason}")]
-    public static partial void SendDropped(this ILogger logger, string tenant, string program, string recipient, string reason);
+    [LoggerMessage(
+        9,
+        LogLevel.Warning,
+        "A call that program {Program} of tenant {Tenant} sent to {Recipient} was not delivered: {Reason}"
+    )]
+    public static partial void SendDropped(
+        this ILogger logger,
+        string tenant,
+        string program,
+        string recipient,
+        string reason
+    );
 
-    [LoggerMessage(EventId = 23, Message = "Program {Program} of tenant {Tenant}, logger {PythonLogger}, trace {TraceId}: {Message}")]
-    public static partial void ProgramLogged(this ILogger logger, LogLevel level, string tenant, string program, string pythonLogger, string traceId, string message);
+    [LoggerMessage(
+        EventId = 23,
+        Message = "Program {Program} of tenant {Tenant}, logger {PythonLogger}, trace {TraceId}: {Message}"
+    )]
+    public static partial void ProgramLogged(
+        this ILogger logger,
+        LogLevel level,
+        string tenant,
+        string program,
+        string pythonLogger,
+        string traceId,
+        string message
+    );
 
-    [LoggerMessage(24, LogLevel.Warning, "The programs of tenant {Tenant} log more than {Rate} records per second; {Count} were left out. Their output has all of them")]
+    [LoggerMessage(
+        24,
+        LogLevel.Warning,
+        "The programs of tenant {Tenant} log more than {Rate} records per second; {Count} were left out. "
+            + "Their output has all of them"
+    )]
     public static partial void ProgramLogsDropped(this ILogger logger, string tenant, int rate, long count);
 
     [LoggerMessage(20, LogLevel.Information, "The store has no live cluster, so this node forms a new one")]
@@ -50,11 +100,25 @@ internal static partial class Log
     [LoggerMessage(21, LogLevel.Warning, "This node has not joined its cluster, and keeps trying. {Reason}")]
     public static partial void NotJoined(this ILogger logger, string reason);
 
-    [LoggerMessage(22, LogLevel.Error, "The store's cluster continues without this node, which therefore stops. Restart it to rejoin")]
+    [LoggerMessage(
+        22,
+        LogLevel.Error,
+        "The store's cluster continues without this node, which therefore stops. Restart it to rejoin"
+    )]
     public static partial void Evicted(this ILogger logger);
 
-    [LoggerMessage(40, LogLevel.Warning, "Program {Program} of tenant {Tenant} rejected version {Version}, and continues unchanged: {Reason}")]
-    public static partial void UpgradeRejected(this ILogger logger, string tenant, string program, int version, string reason);
+    [LoggerMessage(
+        40,
+        LogLevel.Warning,
+        "Program {Program} of tenant {Tenant} rejected version {Version}, and continues unchanged: {Reason}"
+    )]
+    public static partial void UpgradeRejected(
+        this ILogger logger,
+        string tenant,
+        string program,
+        int version,
+        string reason
+    );
 
     [LoggerMessage(10, LogLevel.Information, "Recovering {Count} programs of node {Node}, which has failed")]
     public static partial void Recovering(this ILogger logger, int count, string node);

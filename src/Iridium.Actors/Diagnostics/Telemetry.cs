@@ -4,7 +4,10 @@ using System.Diagnostics.Metrics;
 
 namespace Iridium.Actors.Diagnostics;
 
-/// <summary>The runtime's metrics and spans, under the name <c>Iridium</c>. A replay records none. Keys of programs are never attributes of metrics.</summary>
+/// <summary>
+/// The runtime's metrics and spans, under the name <c>Iridium</c>. A replay records none. Keys of programs are never
+/// attributes of metrics.
+/// </summary>
 internal static class Telemetry
 {
     public const string Name = "Iridium";
@@ -13,21 +16,63 @@ internal static class Telemetry
 
     private static readonly ActivitySource Source = new(Name);
 
-    private static readonly InstrumentAdvice<double> Seconds = new() { HistogramBucketBoundaries = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30] };
+    private static readonly InstrumentAdvice<double> Seconds = new()
+    {
+        HistogramBucketBoundaries =
+        [
+            0.0005,
+            0.001,
+            0.0025,
+            0.005,
+            0.01,
+            0.025,
+            0.05,
+            0.1,
+            0.25,
+            0.5,
+            1,
+            2.5,
+            5,
+            10,
+            30,
+        ],
+    };
 
     private static readonly Histogram<double> CallDuration = Meter.CreateHistogram(
-        "iridium.call.duration", "s", "How long a client waited for a call or a send.", null, Seconds);
+        "iridium.call.duration",
+        "s",
+        "How long a client waited for a call or a send.",
+        null,
+        Seconds
+    );
 
     private static readonly Histogram<double> HostCallDuration = Meter.CreateHistogram(
-        "iridium.host_call.duration", "s", "How long a program waited for a host function.", null, Seconds);
+        "iridium.host_call.duration",
+        "s",
+        "How long a program waited for a host function.",
+        null,
+        Seconds
+    );
 
-    private static readonly Counter<long> Fuel = Meter.CreateCounter<long>("iridium.program.fuel", "{fuel}", "The fuel that programs have used.");
+    private static readonly Counter<long> Fuel = Meter.CreateCounter<long>(
+        "iridium.program.fuel",
+        "{fuel}",
+        "The fuel that programs have used."
+    );
 
     private static readonly Counter<long> Upgrades = Meter.CreateCounter<long>(
-        "iridium.program.upgrades", "{upgrade}", "Programs that were upgraded to a new version, or rejected it.");
+        "iridium.program.upgrades",
+        "{upgrade}",
+        "Programs that were upgraded to a new version, or rejected it."
+    );
 
     private static readonly Histogram<double> UpgradeDuration = Meter.CreateHistogram(
-        "iridium.program.upgrade.duration", "s", "How long a program computed its upgrade.", null, Seconds);
+        "iridium.program.upgrade.duration",
+        "s",
+        "How long a program computed its upgrade.",
+        null,
+        Seconds
+    );
 
     private static readonly BoundedTag Tenants = new("iridium.tenant", 100);
 
@@ -37,33 +82,56 @@ internal static class Telemetry
 
     private static readonly BoundedTag HostErrors = new("error.type", 50);
 
-    public static Histogram<double> QueueTime { get; } = Meter.CreateHistogram(
-        "iridium.call.queue.duration", "s", "How long a call waited in its program's queue.", null, Seconds);
+    public static Histogram<double> QueueTime { get; } =
+        Meter.CreateHistogram(
+            "iridium.call.queue.duration",
+            "s",
+            "How long a call waited in its program's queue.",
+            null,
+            Seconds
+        );
 
-    public static Histogram<double> TimerLateness { get; } = Meter.CreateHistogram(
-        "iridium.timer.lateness", "s", "How long after its time a timer fired.", null, Seconds);
+    public static Histogram<double> TimerLateness { get; } =
+        Meter.CreateHistogram("iridium.timer.lateness", "s", "How long after its time a timer fired.", null, Seconds);
 
-    public static Counter<long> Activations { get; } = Meter.CreateCounter<long>(
-        "iridium.program.activations", "{activation}", "Programs that were created or brought into memory.");
+    public static Counter<long> Activations { get; } =
+        Meter.CreateCounter<long>(
+            "iridium.program.activations",
+            "{activation}",
+            "Programs that were created or brought into memory."
+        );
 
-    public static UpDownCounter<long> ActivePrograms { get; } = Meter.CreateUpDownCounter<long>("iridium.program.active", "{program}", "The programs in memory.");
+    public static UpDownCounter<long> ActivePrograms { get; } =
+        Meter.CreateUpDownCounter<long>("iridium.program.active", "{program}", "The programs in memory.");
 
-    public static UpDownCounter<long> ReservedMemory { get; } = Meter.CreateUpDownCounter<long>(
-        "iridium.program.memory.reserved", "By", "The memory that active programs have reserved.");
+    public static UpDownCounter<long> ReservedMemory { get; } =
+        Meter.CreateUpDownCounter<long>(
+            "iridium.program.memory.reserved",
+            "By",
+            "The memory that active programs have reserved."
+        );
 
     /// <summary>The W3C <c>traceparent</c> of the current span if it is sampled; otherwise null.</summary>
-    public static string? TraceParent => Activity.Current is { Recorded: true, IdFormat: ActivityIdFormat.W3C } current ? current.Id : null;
+    public static string? TraceParent =>
+        Activity.Current is { Recorded: true, IdFormat: ActivityIdFormat.W3C } current ? current.Id : null;
 
     public static bool IsTracing => Source.HasListeners();
 
     /// <summary>Starts the span of a client's call or send, as a child of the current one.</summary>
     public static Activity? StartCall(ProgramId program, string function, bool isSend) =>
-        IsTracing ? Describe(Source.StartActivity(isSend ? "send" : "call", isSend ? ActivityKind.Producer : ActivityKind.Client), program, function) : null;
+        IsTracing
+            ? Describe(
+                Source.StartActivity(isSend ? "send" : "call", isSend ? ActivityKind.Producer : ActivityKind.Client),
+                program,
+                function
+            )
+            : null;
 
     /// <summary>Starts the span in which a program runs a call. It does not become the current span.</summary>
     /// <param name="cause">The <c>traceparent</c> of what made the call; empty if that is not traced.</param>
     /// <param name="isLinked">
-    /// Whether the span starts a trace that links to its cause. Timers and sends do, because each can cause the next without end.
+    /// Whether the span starts a trace that links to its cause. Timers and sends do, because each can cause the next
+    /// without end.
     /// </param>
     /// <returns>Null if the span is not sampled.</returns>
     public static Activity? StartRun(ProgramId program, string node, string function, string cause, bool isLinked)
@@ -71,14 +139,24 @@ internal static class Telemetry
         bool hasCause = ActivityContext.TryParse(cause, null, isRemote: true, out ActivityContext context);
         // The VM's threads serve many programs, so they must have no current span.
         Activity.Current = null;
-        Activity? span = isLinked ? Source.StartActivity("run", ActivityKind.Consumer, default(ActivityContext), links: hasCause ? [new ActivityLink(context)] : null)
-            : hasCause ? Source.StartActivity("run", ActivityKind.Server, context) : null;
-        if (span is { Recorded: false }) span.Dispose();
+        Activity? span =
+            isLinked
+                ? Source.StartActivity(
+                    "run",
+                    ActivityKind.Consumer,
+                    default(ActivityContext),
+                    links: hasCause ? [new ActivityLink(context)] : null
+                )
+            : hasCause ? Source.StartActivity("run", ActivityKind.Server, context)
+            : null;
+        if (span is { Recorded: false })
+            span.Dispose();
         Activity.Current = null;
         return span is { Recorded: true } ? Describe(span, program, function)!.SetTag("iridium.node", node) : null;
     }
 
-    public static void Fail(Activity? span, string type) => span?.SetStatus(ActivityStatusCode.Error).SetTag("error.type", type);
+    public static void Fail(Activity? span, string type) =>
+        span?.SetStatus(ActivityStatusCode.Error).SetTag("error.type", type);
 
     /// <summary>Starts the span of a host function, as a child of the call that caused it.</summary>
     /// <param name="traceParent">Empty if that call is not traced.</param>
@@ -87,54 +165,76 @@ internal static class Telemetry
         // The VM's threads serve many programs, so whatever span is current belongs to another one.
         Activity.Current = null;
         return ActivityContext.TryParse(traceParent, null, isRemote: true, out ActivityContext parent)
-            ? Describe(Source.StartActivity(function, ActivityKind.Internal, parent), program) : null;
+            ? Describe(Source.StartActivity(function, ActivityKind.Internal, parent), program)
+            : null;
     }
 
     /// <param name="began">A <see cref="Stopwatch"/> timestamp.</param>
     public static void EndCall(Activity? span, ProgramId program, string function, long began, Exception? error)
     {
         string? type = error?.GetType().Name;
-        if (type is not null) Fail(span, type);
-        if (!CallDuration.Enabled) return;
+        if (type is not null)
+            Fail(span, type);
+        if (!CallDuration.Enabled)
+            return;
         // Anyone can call a name that does not exist, which must not use up the values of the real ones.
         bool exists = error is not (ProgramNotFoundException or Palladium.MissingFunctionException);
-        var tags = new TagList { Tenants.Of(program.Tenant), Deployments.Of(program.Deployment, exists), Functions.Of(function, exists) };
-        if (type is not null) tags.Add("error.type", type);
+        var tags = new TagList
+        {
+            Tenants.Of(program.Tenant),
+            Deployments.Of(program.Deployment, exists),
+            Functions.Of(function, exists),
+        };
+        if (type is not null)
+            tags.Add("error.type", type);
         CallDuration.Record(Stopwatch.GetElapsedTime(began).TotalSeconds, tags);
     }
 
     /// <param name="error">The class of the Python exception that the call raises; empty if it returned.</param>
     public static void EndHostCall(Activity? span, string tenant, string function, long began, string error)
     {
-        if (error.Length > 0) Fail(span, error);
-        if (!HostCallDuration.Enabled) return;
+        if (error.Length > 0)
+            Fail(span, error);
+        if (!HostCallDuration.Enabled)
+            return;
         var tags = new TagList { Tenants.Of(tenant), Functions.Of(function) };
-        if (error.Length > 0) tags.Add(HostErrors.Of(error));
+        if (error.Length > 0)
+            tags.Add(HostErrors.Of(error));
         HostCallDuration.Record(Stopwatch.GetElapsedTime(began).TotalSeconds, tags);
     }
 
     /// <param name="began">A <see cref="Stopwatch"/> timestamp.</param>
     public static void RecordUpgrade(string tenant, string deployment, bool isUpgraded, long began)
     {
-        var tags = new TagList { Tenants.Of(tenant), Deployments.Of(deployment), { "iridium.upgrade.outcome", isUpgraded ? "upgraded" : "rejected" } };
+        var tags = new TagList
+        {
+            Tenants.Of(tenant),
+            Deployments.Of(deployment),
+            { "iridium.upgrade.outcome", isUpgraded ? "upgraded" : "rejected" },
+        };
         Upgrades.Add(1, tags);
         UpgradeDuration.Record(Stopwatch.GetElapsedTime(began).TotalSeconds, tags);
     }
 
     public static void RecordFuel(string tenant, long fuel)
     {
-        if (Fuel.Enabled && fuel > 0) Fuel.Add(fuel, Tenants.Of(tenant));
+        if (Fuel.Enabled && fuel > 0)
+            Fuel.Add(fuel, Tenants.Of(tenant));
     }
 
     /// <param name="function">The program's function, which the span is then named after.</param>
     private static Activity? Describe(Activity? span, ProgramId program, string? function = null)
     {
-        if (span is not { IsAllDataRequested: true }) return span;
-        if (function is not null) span.DisplayName = $"{span.OperationName} {program.Deployment}.{function}";
+        if (span is not { IsAllDataRequested: true })
+            return span;
+        if (function is not null)
+            span.DisplayName = $"{span.OperationName} {program.Deployment}.{function}";
         return span.SetTag("iridium.tenant", program.Tenant).SetTag("iridium.program", program.Name);
     }
 
-    /// <summary>An attribute that takes the first values that it sees, and reports all later ones as <c>_OTHER</c>.</summary>
+    /// <summary>
+    /// An attribute that takes the first values that it sees, and reports all later ones as <c>_OTHER</c>.
+    /// </summary>
     private sealed class BoundedTag(string name, int maxValues)
     {
         private readonly ConcurrentDictionary<string, bool> _values = [];
@@ -142,9 +242,12 @@ internal static class Telemetry
 
         public KeyValuePair<string, object?> Of(string value, bool mayAdd = true)
         {
-            if (_values.ContainsKey(value)) return new(name, value);
-            if (!mayAdd || _count >= maxValues) return new(name, "_OTHER");
-            if (_values.TryAdd(value, true)) Interlocked.Increment(ref _count);
+            if (_values.ContainsKey(value))
+                return new(name, value);
+            if (!mayAdd || _count >= maxValues)
+                return new(name, "_OTHER");
+            if (_values.TryAdd(value, true))
+                Interlocked.Increment(ref _count);
             return new(name, value);
         }
     }

@@ -9,8 +9,8 @@ using Iridium.Vm.Image;
 namespace Iridium.Actors.HostModules;
 
 /// <summary>
-/// The module <c>kv</c>: values that the programs of a tenant share. A durable program of the tenant holds them, so they change one call at a
-/// time, count against the tenant's limits, and are deleted with it.
+/// The module <c>kv</c>: values that the programs of a tenant share. A durable program of the tenant holds them, so
+/// they change one call at a time, count against the tenant's limits, and are deleted with it.
 /// </summary>
 internal sealed class KvModule(NodeAccessor accessor)
 {
@@ -37,14 +37,35 @@ internal sealed class KvModule(NodeAccessor accessor)
     public static void AddTo(HostFunctions host, NodeAccessor accessor)
     {
         var kv = new KvModule(accessor);
-        host.Add("kv.get", (string key, object? @default = null, IdempotencyKey call = default, CancellationToken stop = default) => kv.CallAsync(call, "get", [key, @default], stop))
-            .Add("kv.set", (string key, object? value, IdempotencyKey call, CancellationToken stop) => kv.CallAsync(call, "put", [key, value], stop))
-            .Add("kv.add", (string key, object? number = null, IdempotencyKey call = default, CancellationToken stop = default) => kv.CallAsync(call, "add", [key, number], stop))
-            .Add("kv.remove", (string key, IdempotencyKey call, CancellationToken stop) => kv.CallAsync(call, "remove", [key], stop))
+        host.Add(
+                "kv.get",
+                (
+                    string key,
+                    object? @default = null,
+                    IdempotencyKey call = default,
+                    CancellationToken stop = default
+                ) => kv.CallAsync(call, "get", [key, @default], stop)
+            )
+            .Add("kv.set", (string key, object? value, IdempotencyKey call, CancellationToken stop) =>
+                kv.CallAsync(call, "put", [key, value], stop)
+            )
+            .Add(
+                "kv.add",
+                (string key, object? number = null, IdempotencyKey call = default, CancellationToken stop = default) =>
+                    kv.CallAsync(call, "add", [key, number], stop)
+            )
+            .Add("kv.remove", (string key, IdempotencyKey call, CancellationToken stop) =>
+                kv.CallAsync(call, "remove", [key], stop)
+            )
             .Add("kv.keys", (IdempotencyKey call, CancellationToken stop) => kv.CallAsync(call, "keys", [], stop));
     }
 
-    private async Task<object?> CallAsync(IdempotencyKey key, string function, object?[] arguments, CancellationToken cancellationToken)
+    private async Task<object?> CallAsync(
+        IdempotencyKey key,
+        string function,
+        object?[] arguments,
+        CancellationToken cancellationToken
+    )
     {
         NodeServices node = await accessor.GetAsync(cancellationToken).ConfigureAwait(false);
         var id = new ProgramId(key.Tenant, ProgramName);
@@ -59,11 +80,20 @@ internal sealed class KvModule(NodeAccessor accessor)
             (VerifiedImage image, string hash) = node.Catalog.Verify(Image.Value);
             var template = Template.For(image, hash, "kv.py", ProgramKind.Service);
             template.IsDurable = true;
-            response = await SendAsync(new Creation((await node.Catalog.PutAsync(template, Image.Value).ConfigureAwait(false)).Hex, null)).ConfigureAwait(false);
+            response = await SendAsync(
+                    new Creation((await node.Catalog.PutAsync(template, Image.Value).ConfigureAwait(false)).Hex, null)
+                )
+                .ConfigureAwait(false);
         }
-        return response is Returned returned ? new CallData(returned.Value) : throw new HostException(((Failed)response).Message);
+        return response is Returned returned
+            ? new CallData(returned.Value)
+            : throw new HostException(((Failed)response).Message);
 
         Task<IResponse> SendAsync(Creation? creation) =>
-            node.Outbox.SendAsync(new PendingRequest(id, invoke) { Creation = creation }, Timeout.InfiniteTimeSpan, cancellationToken);
+            node.Outbox.SendAsync(
+                new PendingRequest(id, invoke) { Creation = creation },
+                Timeout.InfiniteTimeSpan,
+                cancellationToken
+            );
     }
 }

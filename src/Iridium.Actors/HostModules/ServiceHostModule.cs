@@ -14,46 +14,83 @@ internal static class ServiceHostModule
 
     /// <summary>Adds one function per method: <c>ChargeCardAsync</c> becomes <c>charge_card</c>.</summary>
     /// <param name="name">The module's name; <c>host</c> for <c>from host import</c>.</param>
-    /// <param name="type">Resolved from a new scope for each call. A class that is not registered is constructed for the call.</param>
-    /// <exception cref="ArgumentException">The type has no methods, two methods get the same name, or Python cannot call one.</exception>
-    public static void AddTo(HostFunctions host, string name, Type type, IServiceProvider services, Func<MethodInfo, HostFunctionOptions?>? options = null)
+    /// <param name="type">
+    /// Resolved from a new scope for each call. A class that is not registered is constructed for the call.
+    /// </param>
+    /// <exception cref="ArgumentException">
+    /// The type has no methods, two methods get the same name, or Python cannot call one.
+    /// </exception>
+    public static void AddTo(
+        HostFunctions host,
+        string name,
+        Type type,
+        IServiceProvider services,
+        Func<MethodInfo, HostFunctionOptions?>? options = null
+    )
     {
         IGrouping<string, MethodInfo>[] functions = [.. MethodsOf(type).GroupBy(FunctionNameOf)];
-        if (functions.Length == 0) throw new ArgumentException($"The host module {type.Name} has no public methods.", nameof(type));
+        if (functions.Length == 0)
+            throw new ArgumentException($"The host module {type.Name} has no public methods.", nameof(type));
         foreach (IGrouping<string, MethodInfo> function in functions)
         {
             MethodInfo method = function.First();
             if (function.Count() > 1)
             {
                 throw new ArgumentException(
-                    $"{string.Join(" and ", function.Select(Describe))} would both be {name}.{function.Key}(), and Python has no overloads. "
-                    + "Rename one, or merge them into one method with optional parameters.", nameof(type));
+                    $"{string.Join(" and ", function.Select(Describe))} would both be {name}.{function.Key}(), "
+                        + $"and Python has no overloads. "
+                        + "Rename one, or merge them into one method with optional parameters.",
+                    nameof(type)
+                );
             }
-            if (method.IsGenericMethod || method.GetParameters().Any(parameter => parameter.ParameterType is { IsByRef: true } or { IsByRefLike: true }))
+            if (
+                method.IsGenericMethod
+                || method
+                    .GetParameters()
+                    .Any(parameter => parameter.ParameterType is { IsByRef: true } or { IsByRefLike: true })
+            )
             {
                 throw new ArgumentException(
-                    $"Python cannot call {Describe(method)}, because it is generic or has a ref, out or span parameter. "
-                    + "Change its signature, or make it non-public.", nameof(type));
+                    $"Python cannot call {Describe(method)}, because it is generic or has a ref, out or span "
+                        + $"parameter. "
+                        + "Change its signature, or make it non-public.",
+                    nameof(type)
+                );
             }
-            host.Add($"{name}.{function.Key}", method, target: null, method.IsStatic ? null : call => CallInScopeAsync(services, type, call), options?.Invoke(method));
+            host.Add(
+                $"{name}.{function.Key}",
+                method,
+                target: null,
+                method.IsStatic ? null : call => CallInScopeAsync(services, type, call),
+                options?.Invoke(method)
+            );
         }
     }
 
-    private static async Task<object?> CallInScopeAsync(IServiceProvider services, Type type, Func<object?, Task<object?>> call)
+    private static async Task<object?> CallInScopeAsync(
+        IServiceProvider services,
+        Type type,
+        Func<object?, Task<object?>> call
+    )
     {
         AsyncServiceScope scope = services.CreateAsyncScope();
         object? constructed = null;
         try
         {
-            object target = scope.ServiceProvider.GetService(type) ?? (constructed = ActivatorUtilities.CreateInstance(scope.ServiceProvider, type));
+            object target = scope.ServiceProvider.GetService(type)
+                ?? (constructed = ActivatorUtilities.CreateInstance(scope.ServiceProvider, type));
             object? result = await call(target).ConfigureAwait(false);
             // A query or an iterator must run before its scope is disposed.
-            return result is IQueryable or (IEnumerable and IEnumerator) ? ((IEnumerable)result).Cast<object?>().ToList() : result;
+            return result is IQueryable or (IEnumerable and IEnumerator)
+                ? ((IEnumerable)result).Cast<object?>().ToList()
+                : result;
         }
         finally
         {
-            if (constructed is IAsyncDisposable disposable) await disposable.DisposeAsync().ConfigureAwait(false);
-            else (constructed as IDisposable)?.Dispose();
+            if (constructed is IAsyncDisposable disposable)
+                await disposable.DisposeAsync().ConfigureAwait(false);
+            else
+                (constructed as IDisposable)?.Dispose();
             await scope.DisposeAsync().ConfigureAwait(false);
         }
     }
@@ -61,14 +98,19 @@ internal static class ServiceHostModule
     private static IEnumerable<MethodInfo> MethodsOf(Type type) =>
         from declaring in type.IsInterface ? type.GetInterfaces().Prepend(type) : [type]
         from method in declaring.GetMethods(BindingFlags.Public | BindingFlags.Instance | BindingFlags.Static)
-        where !method.IsSpecialName && !method.IsDefined(typeof(CompilerGeneratedAttribute))
+        where
+            !method.IsSpecialName
+            && !method.IsDefined(typeof(CompilerGeneratedAttribute))
             && method.GetBaseDefinition().DeclaringType != typeof(object)
             && method.Name is not (nameof(IDisposable.Dispose) or nameof(IAsyncDisposable.DisposeAsync))
         select method;
 
-    private static string FunctionNameOf(MethodInfo method) => JsonNamingPolicy.SnakeCaseLower.ConvertName(
-        method.Name.Length > AsyncSuffix.Length && method.Name.EndsWith(AsyncSuffix, StringComparison.Ordinal)
-            ? method.Name[..^AsyncSuffix.Length] : method.Name);
+    private static string FunctionNameOf(MethodInfo method) =>
+        JsonNamingPolicy.SnakeCaseLower.ConvertName(
+            method.Name.Length > AsyncSuffix.Length && method.Name.EndsWith(AsyncSuffix, StringComparison.Ordinal)
+                ? method.Name[..^AsyncSuffix.Length]
+                : method.Name
+        );
 
     private static string Describe(MethodInfo method) =>
         $"{method.DeclaringType!.Name}.{method.Name}({string.Join(", ", method.GetParameters().Select(parameter => parameter.ParameterType.Name))})";

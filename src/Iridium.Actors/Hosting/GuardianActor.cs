@@ -10,7 +10,9 @@ using Iridium.Actors.Sharding;
 
 namespace Iridium.Actors.Hosting;
 
-/// <summary><c>/user/iridium</c>: creates and supervises a node's actors, and forwards Hello. It is on the path of no request.</summary>
+/// <summary>
+/// <c>/user/iridium</c>: creates and supervises a node's actors, and forwards Hello. It is on the path of no request.
+/// </summary>
 internal sealed class GuardianActor : ReceiveActor
 {
     private readonly NodeServices _node;
@@ -24,12 +26,16 @@ internal sealed class GuardianActor : ReceiveActor
         Receive<IMembershipMessage>(message => _membership.Forward(message));
         Receive<ClusterView>(view => OnClusterChanged(view.IsMember));
         Receive<ShardsStarted>(started => _node.Routes.Entities = started.Region);
-        Receive<Status.Failure>(failure => _node.Logger.OperationFailed(failure.Cause, "Starting Akka.Cluster.Sharding"));
+        Receive<Status.Failure>(failure =>
+            _node.Logger.OperationFailed(failure.Cause, "Starting Akka.Cluster.Sharding")
+        );
     }
 
     private sealed record ShardsStarted(IActorRef Region);
 
-    /// <remarks>Restarting a child would drop the programs or requests of every tenant because of one message, so it resumes.</remarks>
+    /// <remarks>
+    /// Restarting a child would drop the programs or requests of every tenant because of one message, so it resumes.
+    /// </remarks>
     protected override SupervisorStrategy SupervisorStrategy() =>
         new OneForOneStrategy(failure => failure is ActorInitializationException ? Directive.Stop : Directive.Resume);
 
@@ -37,13 +43,23 @@ internal sealed class GuardianActor : ReceiveActor
     {
         (NodeServices node, Routes routes) = (_node, _node.Routes);
         _membership = Context.ActorOf(node.Membership.Props, "membership");
-        node.Outbox = new Outbox(node.Id, [.. Enumerable.Range(0, Math.Clamp(Environment.ProcessorCount / 2, 1, 8))
-            .Select(index => Context.ActorOf(Props.Create(() => new OutboxActor(routes, node.Membership)), $"outbox-{index}"))]);
+        node.Outbox = new Outbox(
+            node.Id,
+            [
+                .. Enumerable
+                    .Range(0, Math.Clamp(Environment.ProcessorCount / 2, 1, 8))
+                    .Select(index =>
+                        Context.ActorOf(Props.Create(() => new OutboxActor(routes, node.Membership)), $"outbox-{index}")
+                    ),
+            ]
+        );
         node.Tenants.Outbox = node.Outbox;
         node.Watches = new WatchDelivery(node.Session, node.Outbox);
         routes.LocalNode = Context.ActorOf(Props.Create(() => new NodeActor(node)), Routes.NodeActorName);
-        if (node.Membership.HasClustering) Context.ActorOf(Props.Create(() => new LargeBodyActor()), LargeBodies.ActorName);
-        if (node.Session.IsStandalone) routes.Entities = Context.ActorOf(Props.Create(() => new LocalRegion(routes)), "programs");
+        if (node.Membership.HasClustering)
+            Context.ActorOf(Props.Create(() => new LargeBodyActor()), LargeBodies.ActorName);
+        if (node.Session.IsStandalone)
+            routes.Entities = Context.ActorOf(Props.Create(() => new LocalRegion(routes)), "programs");
         if (node.Session.IsConfigured)
         {
             Context.ActorOf(Props.Create(() => new StoreActor(node.Session)), "store");
@@ -58,9 +74,11 @@ internal sealed class GuardianActor : ReceiveActor
 
     private void OnClusterChanged(bool isClustered)
     {
-        if (!isClustered || _hasShards) return;
+        if (!isClustered || _hasShards)
+            return;
         (_hasShards, _node.Routes.Entities) = (true, null);
         ActorSystem system = Context.System;
-        Task.Run(() => ProgramShards.StartAsync(system, _node.Routes, _node.Options.Node.Role)).PipeTo(Self, success: region => new ShardsStarted(region));
+        Task.Run(() => ProgramShards.StartAsync(system, _node.Routes, _node.Options.Node.Role))
+            .PipeTo(Self, success: region => new ShardsStarted(region));
     }
 }

@@ -8,8 +8,9 @@ namespace Iridium.Actors;
 public static class HoconOptions
 {
     /// <summary>
-    /// Sets the options from the <c>iridium</c> section: <c>Vm.MaxHeapBytes</c> from <c>iridium.vm.max-heap-bytes</c>, and so on.
-    /// Options without a key keep their values, and other keys are ignored. Sizes may have a unit, such as <c>64MiB</c>.
+    /// Sets the options from the <c>iridium</c> section: <c>Vm.MaxHeapBytes</c> from <c>iridium.vm.max-heap-bytes</c>,
+    /// and so on. Options without a key keep their values, and other keys are ignored. Sizes may have a unit, such as
+    /// <c>64MiB</c>.
     /// </summary>
     /// <param name="options">The options to change.</param>
     /// <param name="config">The root of the configuration.</param>
@@ -23,9 +24,13 @@ public static class HoconOptions
         {
             // The text of an object or list is not shown: for the store's location it could contain a password.
             if (config.GetValue(setting.Key) is var raw && (raw.IsObject() || raw.IsArray() && !raw.IsString()))
-                throw new ConfigurationException($"{setting.Key} is an object or a list, but must be {setting.Requirement}.");
+                throw new ConfigurationException(
+                    $"{setting.Key} is an object or a list, but must be {setting.Requirement}."
+                );
             if (Read(config, setting) is not { } value || !setting.IsValid(value))
-                throw new ConfigurationException($"{setting.Key} is {config.GetString(setting.Key)}, but must be {setting.Requirement}.");
+                throw new ConfigurationException(
+                    $"{setting.Key} is {config.GetString(setting.Key)}, but must be {setting.Requirement}."
+                );
             setting.Property.SetValue(setting.Owner, value);
         }
         return options;
@@ -37,14 +42,23 @@ public static class HoconOptions
         (Type type, string key) = (setting.Property.PropertyType, setting.Key);
         try
         {
-            if (type == typeof(string)) return config.GetString(key) ?? "";
-            if (type == typeof(bool)) return config.GetBoolean(key);
-            if (type == typeof(TimeSpan)) return config.GetTimeSpan(key, null, allowInfinite: false);
+            if (type == typeof(string))
+                return config.GetString(key) ?? "";
+            if (type == typeof(bool))
+                return config.GetBoolean(key);
+            if (type == typeof(TimeSpan))
+                return config.GetTimeSpan(key, null, allowInfinite: false);
             long? number = setting.IsSize ? config.GetByteSize(key) : config.GetLong(key);
             return number is null ? null : Convert.ChangeType(number, type, CultureInfo.InvariantCulture);
         }
-        catch (Exception invalid) when (
-            invalid is FormatException or OverflowException or NotSupportedException or ArgumentException or ConfigurationException)
+        catch (Exception invalid)
+            when (invalid
+                    is FormatException
+                        or OverflowException
+                        or NotSupportedException
+                        or ArgumentException
+                        or ConfigurationException
+            )
         {
             return null;
         }

@@ -22,79 +22,130 @@ public interface IIridiumBuilder
     IServiceCollection Services { get; }
 }
 
-/// <summary>Adds Iridium to an application: <c>AddIridium</c> for its services, and <c>WithIridium</c> for its actors.</summary>
+/// <summary>
+/// Adds Iridium to an application: <c>AddIridium</c> for its services, and <c>WithIridium</c> for its actors.
+/// </summary>
 public static class IridiumHostingExtensions
 {
     private sealed record Builder(IServiceCollection Services) : IIridiumBuilder;
 
     private sealed record HostRegistration(Action<HostFunctions, IServiceProvider> Add);
 
-    /// <summary>Registers <see cref="IIridiumClient"/>, <see cref="IIridiumCluster"/> and <see cref="IIridiumTenants"/>.</summary>
-    /// <param name="services">The application's services. A registered <see cref="TimeProvider"/> is the programs' clock.</param>
+    /// <summary>
+    /// Registers <see cref="IIridiumClient"/>, <see cref="IIridiumCluster"/> and <see cref="IIridiumTenants"/>.
+    /// </summary>
+    /// <param name="services">
+    /// The application's services. A registered <see cref="TimeProvider"/> is the programs' clock.
+    /// </param>
     /// <param name="configure">Sets the options, which are validated when the host starts.</param>
     /// <returns>A builder for the store and the host modules.</returns>
     public static IIridiumBuilder AddIridium(this IServiceCollection services, Action<IridiumOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);
         OptionsBuilder<IridiumOptions> options = services.AddOptions<IridiumOptions>().ValidateOnStart();
-        if (configure is not null) options.Configure(configure);
-        services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<IridiumOptions>, IridiumOptionsValidator>());
+        if (configure is not null)
+            options.Configure(configure);
+        services.TryAddEnumerable(
+            ServiceDescriptor.Singleton<IValidateOptions<IridiumOptions>, IridiumOptionsValidator>()
+        );
         services.TryAddSingleton(provider => new NodeAccessor(OptionsOf(provider)));
-        services.TryAddSingleton(provider => new ClientContext(provider.GetRequiredService<NodeAccessor>(), OptionsOf(provider), CreateHostFunctions(provider)));
-        services.TryAddSingleton<IIridiumClient>(provider => new IridiumClient(ProgramId.DefaultTenant, provider.GetRequiredService<ClientContext>()));
-        services.TryAddSingleton<IIridiumCluster>(provider => new IridiumCluster(provider.GetRequiredService<ClientContext>()));
-        services.TryAddSingleton<IIridiumTenants>(provider => new IridiumTenants(provider.GetRequiredService<ClientContext>()));
+        services.TryAddSingleton(provider => new ClientContext(
+            provider.GetRequiredService<NodeAccessor>(),
+            OptionsOf(provider),
+            CreateHostFunctions(provider)
+        ));
+        services.TryAddSingleton<IIridiumClient>(provider => new IridiumClient(
+            ProgramId.DefaultTenant,
+            provider.GetRequiredService<ClientContext>()
+        ));
+        services.TryAddSingleton<IIridiumCluster>(provider => new IridiumCluster(
+            provider.GetRequiredService<ClientContext>()
+        ));
+        services.TryAddSingleton<IIridiumTenants>(provider => new IridiumTenants(
+            provider.GetRequiredService<ClientContext>()
+        ));
         services.TryAddSingleton(provider => new ConfiguredStore(
-            OptionsOf(provider).Store is { Location.Length: > 0 } store ? new SqlProgramStore(store, LoggerOf(provider)) : null));
+            OptionsOf(provider).Store is { Location.Length: > 0 } store
+                ? new SqlProgramStore(store, LoggerOf(provider))
+                : null
+        ));
         services.TryAddSingleton<IIridiumTokens>(provider => new IridiumTokens(
-            provider.GetRequiredService<ConfiguredStore>().Store, provider.GetService<TimeProvider>() ?? TimeProvider.System));
+            provider.GetRequiredService<ConfiguredStore>().Store,
+            provider.GetService<TimeProvider>() ?? TimeProvider.System
+        ));
         return new Builder(services);
     }
 
     /// <summary>Registers Iridium's services, with options from a configuration section.</summary>
     /// <param name="services">The application's services.</param>
-    /// <param name="configuration">A section shaped like <see cref="IridiumOptions"/>. A key that matches no option is an error.</param>
+    /// <param name="configuration">
+    /// A section shaped like <see cref="IridiumOptions"/>. A key that matches no option is an error.
+    /// </param>
     /// <returns>A builder for the store and the host modules.</returns>
     public static IIridiumBuilder AddIridium(this IServiceCollection services, IConfiguration configuration)
     {
         ArgumentNullException.ThrowIfNull(configuration);
-        return services.AddIridium(options => configuration.Bind(options, binder => binder.ErrorOnUnknownConfiguration = true));
+        return services.AddIridium(options =>
+            configuration.Bind(options, binder => binder.ErrorOnUnknownConfiguration = true)
+        );
     }
 
-    /// <summary>Keeps programs in a SQLite file, which serves the nodes of one machine. The file is created if necessary.</summary>
+    /// <summary>
+    /// Keeps programs in a SQLite file, which serves the nodes of one machine. The file is created if necessary.
+    /// </summary>
     /// <param name="builder">The builder.</param>
     /// <param name="path">The file's path.</param>
     /// <returns>The builder.</returns>
-    public static IIridiumBuilder UseSqlite(this IIridiumBuilder builder, string path) => builder.UseStore(path, nameof(path));
+    public static IIridiumBuilder UseSqlite(this IIridiumBuilder builder, string path) =>
+        builder.UseStore(path, nameof(path));
 
     /// <summary>Keeps programs in PostgreSQL, which serves a cluster of several machines.</summary>
     /// <param name="builder">The builder.</param>
     /// <param name="connectionString">An Npgsql connection string, or a <c>postgres://</c> URL.</param>
     /// <returns>The builder.</returns>
-    public static IIridiumBuilder UsePostgreSql(this IIridiumBuilder builder, string connectionString) => builder.UseStore(connectionString, nameof(connectionString));
+    public static IIridiumBuilder UsePostgreSql(this IIridiumBuilder builder, string connectionString) =>
+        builder.UseStore(connectionString, nameof(connectionString));
 
-    /// <summary>Keeps programs in this process's memory, for a single node or a test. They are lost when it ends.</summary>
+    /// <summary>
+    /// Keeps programs in this process's memory, for a single node or a test. They are lost when it ends.
+    /// </summary>
     /// <param name="builder">The builder.</param>
     /// <returns>The builder.</returns>
     public static IIridiumBuilder UseInMemoryStore(this IIridiumBuilder builder) => builder.UseStore(":memory:", "");
 
-    /// <summary>Offers a class's public methods to programs as a Python module: <c>ChargeCardAsync</c> becomes <c>charge_card</c>.</summary>
-    /// <typeparam name="T">The class or interface. It is resolved in a new scope for each call, and registered as scoped if it is not registered.</typeparam>
+    /// <summary>
+    /// Offers a class's public methods to programs as a Python module: <c>ChargeCardAsync</c> becomes
+    /// <c>charge_card</c>.
+    /// </summary>
+    /// <typeparam name="T">
+    /// The class or interface. It is resolved in a new scope for each call, and registered as scoped if it is not
+    /// registered.
+    /// </typeparam>
     /// <param name="builder">The builder.</param>
     /// <param name="name">The name that programs import, such as <c>billing</c>.</param>
-    /// <param name="options">Returns a method's retry policy and whether it is <c>async def</c>; <see langword="null"/> for neither.</param>
+    /// <param name="options">
+    /// Returns a method's retry policy and whether it is <c>async def</c>; <see langword="null"/> for neither.
+    /// </param>
     /// <returns>The builder.</returns>
     /// <remarks>
-    /// A method may take an <see cref="IdempotencyKey"/> and a <see cref="CancellationToken"/>. It is called at least once: if its node fails before
-    /// the result is committed, it is called again with the same key. A <see cref="HostException"/> passes its message to the program.
+    /// A method may take an <see cref="IdempotencyKey"/> and a <see cref="CancellationToken"/>. It is called at least
+    /// once: if its node fails before the result is committed, it is called again with the same key. A
+    /// <see cref="HostException"/> passes its message to the program.
     /// </remarks>
-    public static IIridiumBuilder AddHostModule<T>(this IIridiumBuilder builder, string name, Func<System.Reflection.MethodInfo, HostFunctionOptions?>? options = null)
+    public static IIridiumBuilder AddHostModule<T>(
+        this IIridiumBuilder builder,
+        string name,
+        Func<System.Reflection.MethodInfo, HostFunctionOptions?>? options = null
+    )
         where T : class
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(name);
-        if (!typeof(T).IsAbstract) builder.Services.TryAddScoped<T>();
-        builder.Services.AddSingleton(new HostRegistration((host, provider) => ServiceHostModule.AddTo(host, name, typeof(T), provider, options)));
+        if (!typeof(T).IsAbstract)
+            builder.Services.TryAddScoped<T>();
+        builder.Services.AddSingleton(
+            new HostRegistration((host, provider) => ServiceHostModule.AddTo(host, name, typeof(T), provider, options))
+        );
         return builder;
     }
 
@@ -110,21 +161,34 @@ public static class IridiumHostingExtensions
         return builder;
     }
 
-    /// <summary>Runs programs in this actor system. With <c>WithClustering</c>, before or after, it is a node of that cluster.</summary>
+    /// <summary>
+    /// Runs programs in this actor system. With <c>WithClustering</c>, before or after, it is a node of that cluster.
+    /// </summary>
     /// <param name="builder">The actor system's builder.</param>
     /// <returns>The builder.</returns>
-    /// <remarks>This adds the actor <c>/user/iridium</c>, a dispatcher, and a serializer for Iridium's own messages. It changes nothing else.</remarks>
+    /// <remarks>
+    /// This adds the actor <c>/user/iridium</c>, a dispatcher, and a serializer for Iridium's own messages. It changes
+    /// nothing else.
+    /// </remarks>
     /// <exception cref="InvalidOperationException"><c>AddIridium</c> was not called.</exception>
     public static AkkaConfigurationBuilder WithIridium(this AkkaConfigurationBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        return builder.AddHocon(NodeFactory.Hocon, HoconAddMode.Append).WithActors((system, _, resolver) =>
-        {
-            var provider = (IServiceProvider)resolver.GetService(typeof(IServiceProvider));
-            ClientContext context = provider.GetService<ClientContext>()
-                ?? throw new InvalidOperationException("WithIridium() needs Iridium's services. Call services.AddIridium() first.");
-            new NodeFactory(context.Options, context.Host, context.Node, LoggerOf(provider), provider).Start(system);
-        });
+        return builder
+            .AddHocon(NodeFactory.Hocon, HoconAddMode.Append)
+            .WithActors(
+                (system, _, resolver) =>
+                {
+                    var provider = (IServiceProvider)resolver.GetService(typeof(IServiceProvider));
+                    ClientContext context = provider.GetService<ClientContext>()
+                        ?? throw new InvalidOperationException(
+                            "WithIridium() needs Iridium's services. Call services.AddIridium() first."
+                        );
+                    new NodeFactory(context.Options, context.Host, context.Node, LoggerOf(provider), provider).Start(
+                        system
+                    );
+                }
+            );
     }
 
     private static IIridiumBuilder UseStore(this IIridiumBuilder builder, string location, string parameter)
@@ -135,21 +199,28 @@ public static class IridiumHostingExtensions
         return builder;
     }
 
-    private static IridiumOptions OptionsOf(IServiceProvider provider) => provider.GetRequiredService<IOptions<IridiumOptions>>().Value;
+    private static IridiumOptions OptionsOf(IServiceProvider provider) =>
+        provider.GetRequiredService<IOptions<IridiumOptions>>().Value;
 
-    private static ILogger LoggerOf(IServiceProvider provider) => provider.GetService<ILoggerFactory>()?.CreateLogger(Log.Category) ?? NullLogger.Instance;
+    private static ILogger LoggerOf(IServiceProvider provider) =>
+        provider.GetService<ILoggerFactory>()?.CreateLogger(Log.Category) ?? NullLogger.Instance;
 
     private static HostFunctions CreateHostFunctions(IServiceProvider provider)
     {
         (IridiumOptions options, ILogger logger) = (OptionsOf(provider), LoggerOf(provider));
-        // Each tenant has its own limit of concurrent calls. One for the whole node would let a tenant take the places of the others.
+        // Each tenant has its own limit of concurrent calls. One for the whole node would let a tenant take the places
+        // of the others.
         var host = new HostFunctions
         {
-            Timeout = options.Limits.HostCallTimeout, MaxConcurrentCalls = int.MaxValue, Failed = (function, failure) => logger.HostFunctionFailed(failure, function),
+            Timeout = options.Limits.HostCallTimeout,
+            MaxConcurrentCalls = int.MaxValue,
+            Failed = (function, failure) => logger.HostFunctionFailed(failure, function),
         };
-        if (options.Modules.Kv) KvModule.AddTo(host, provider.GetRequiredService<NodeAccessor>());
+        if (options.Modules.Kv)
+            KvModule.AddTo(host, provider.GetRequiredService<NodeAccessor>());
         HttpModule.AddTo(host, options.Modules.Http);
-        foreach (HostRegistration registration in provider.GetServices<HostRegistration>()) registration.Add(host, provider);
+        foreach (HostRegistration registration in provider.GetServices<HostRegistration>())
+            registration.Add(host, provider);
         return host;
     }
 }

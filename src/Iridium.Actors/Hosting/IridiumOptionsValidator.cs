@@ -11,9 +11,11 @@ internal sealed class IridiumOptionsValidator : IValidateOptions<IridiumOptions>
         string[] failures =
         [
             .. from setting in Setting.All(options)
-               where !setting.IsValid(setting.Value)
-               select string.Create(
-                   CultureInfo.InvariantCulture, $"IridiumOptions.{setting.Path} is {setting.Value ?? "null"}, but must be {setting.Requirement}."),
+            where !setting.IsValid(setting.Value)
+            select string.Create(
+                CultureInfo.InvariantCulture,
+                $"IridiumOptions.{setting.Path} is {setting.Value ?? "null"}, but must be {setting.Requirement}."
+            ),
         ];
         return failures.Length == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(failures);
     }

@@ -18,33 +18,66 @@ namespace Iridium.Actors.Hosting;
 internal sealed record ConfiguredStore(IProgramStore? Store);
 
 /// <summary>Assembles a node in an actor system, and arranges its graceful shutdown.</summary>
-internal sealed class NodeFactory(IridiumOptions options, HostFunctions host, NodeAccessor accessor, ILogger logger, IServiceProvider services)
+internal sealed class NodeFactory(
+    IridiumOptions options,
+    HostFunctions host,
+    NodeAccessor accessor,
+    ILogger logger,
+    IServiceProvider services
+)
 {
-    /// <summary>The default budget's share of the available memory. The rest is for garbage, one slice's allocations, and the application.</summary>
+    /// <summary>
+    /// The default budget's share of the available memory. The rest is for garbage, one slice's allocations, and the
+    /// application.
+    /// </summary>
     private const double BudgetShare = 0.4;
 
     /// <summary>What the actor system must know by name.</summary>
-    public static string Hocon => string.Create(CultureInfo.InvariantCulture, $$"""
-        akka.actor {
-          serializers.iridium = "{{NameOf<IridiumSerializer>()}}"
-          serialization-bindings { "{{NameOf<IIridiumMessage>()}}" = iridium }
-          serialization-identifiers { "{{NameOf<IridiumSerializer>()}}" = {{IridiumSerializer.Id}} }
-        }
-        """);
+    public static string Hocon =>
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $$"""
+            akka.actor {
+              serializers.iridium = "{{NameOf<IridiumSerializer>()}}"
+              serialization-bindings { "{{NameOf<IIridiumMessage>()}}" = iridium }
+              serialization-identifiers { "{{NameOf<IridiumSerializer>()}}" = {{IridiumSerializer.Id}} }
+            }
+            """
+        );
 
     public void Start(ActorSystem system)
     {
         var membership = new Membership(system, options.Node, host.Names);
         var clock = new ClusterClock(services.GetService<TimeProvider>() ?? TimeProvider.System);
         IProgramStore? store = services.GetRequiredService<ConfiguredStore>().Store;
-        StoreMembership? registration = StoreMembershipExtensions.IsEnabled(system) ? Register(system, membership, store) : null;
-        var session = new StoreSession(store, system, membership, clock, logger, awaitsCluster: membership.HasClustering && (registration is not null || JoinsByItself(system)));
-        long budget = options.Node.MemoryBudgetBytes > 0 ? options.Node.MemoryBudgetBytes : (long)(BudgetShare * GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+        StoreMembership? registration = StoreMembershipExtensions.IsEnabled(system)
+            ? Register(system, membership, store)
+            : null;
+        var session = new StoreSession(
+            store,
+            system,
+            membership,
+            clock,
+            logger,
+            awaitsCluster: membership.HasClustering && (registration is not null || JoinsByItself(system))
+        );
+        long budget =
+            options.Node.MemoryBudgetBytes > 0
+                ? options.Node.MemoryBudgetBytes
+                : (long)(BudgetShare * GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
         var node = new NodeServices
         {
-            Options = options, Logger = logger, Clock = clock, Membership = membership, Session = session, Host = host,
-            Catalog = new ProgramCatalog(session), Tenants = new TenantRegistry(system, session, membership, options), Routes = new Routes(system, membership),
-            Memory = new MemoryBudget(budget, options.Node.MaxActivePrograms), Turns = VmDispatcher.Register(system, options.Vm.Threads),
+            Options = options,
+            Logger = logger,
+            Clock = clock,
+            Membership = membership,
+            Session = session,
+            Host = host,
+            Catalog = new ProgramCatalog(session),
+            Tenants = new TenantRegistry(system, session, membership, options),
+            Routes = new Routes(system, membership),
+            Memory = new MemoryBudget(budget, options.Node.MaxActivePrograms),
+            Turns = VmDispatcher.Register(system, options.Vm.Threads),
             Engine = options.Vm.Jit ? new JitEngine(compile => CompileInBackground(compile)) : Interpreter.Instance,
             ProgramLogger = services.GetService<ILoggerFactory>()?.CreateLogger(ProgramLog.Category) ?? logger,
             OutputSinks = [.. services.GetServices<IProgramOutputSink>()],
@@ -54,11 +87,18 @@ internal sealed class NodeFactory(IridiumOptions options, HostFunctions host, No
         registration?.Start();
     }
 
-    private static bool HasSeedNodes(ActorSystem system) => !Akka.Cluster.Cluster.Get(system).Settings.SeedNodes.IsEmpty;
+    private static bool HasSeedNodes(ActorSystem system) =>
+        !Akka.Cluster.Cluster.Get(system).Settings.SeedNodes.IsEmpty;
 
-    /// <remarks>Cluster Bootstrap is recognized by its configuration, because this package does not reference Akka.Management.</remarks>
-    private bool JoinsByItself(ActorSystem system) => options.Node.AwaitCluster || HasSeedNodes(system)
-        || system.Settings.Config.GetStringList("akka.extensions", []).Any(name => name.Contains("ClusterBootstrap", StringComparison.Ordinal))
+    /// <remarks>
+    /// Cluster Bootstrap is recognized by its configuration, because this package does not reference Akka.Management.
+    /// </remarks>
+    private bool JoinsByItself(ActorSystem system) =>
+        options.Node.AwaitCluster
+        || HasSeedNodes(system)
+        || system
+            .Settings.Config.GetStringList("akka.extensions", [])
+            .Any(name => name.Contains("ClusterBootstrap", StringComparison.Ordinal))
         || system.Settings.Config.HasPath("akka.management.cluster.bootstrap");
 
     private StoreMembership Register(ActorSystem system, Membership membership, IProgramStore? store)
@@ -66,9 +106,13 @@ internal sealed class NodeFactory(IridiumOptions options, HostFunctions host, No
         if (store is null || !membership.HasClustering || HasSeedNodes(system))
         {
             throw new InvalidOperationException(
-                "WithStoreMembership() needs a store and WithClustering(), and replaces seed nodes. Call UsePostgreSql(), and remove akka.cluster.seed-nodes.");
+                "WithStoreMembership() needs a store and WithClustering(), and replaces seed nodes. "
+                    + "Call UsePostgreSql(), and remove akka.cluster.seed-nodes."
+            );
         }
-        system.RegisterExtension(new StoreLease.OwnerProvider(new StoreLease.Owner(store.Members, membership.View.Self.Profile.Id)));
+        system.RegisterExtension(
+            new StoreLease.OwnerProvider(new StoreLease.Owner(store.Members, membership.View.Self.Profile.Id))
+        );
         var registration = new StoreMembership(system, membership, store.Members, logger);
         system.RegisterOnTermination(registration.Dispose);
         return registration;
@@ -79,39 +123,48 @@ internal sealed class NodeFactory(IridiumOptions options, HostFunctions host, No
         var vacated = new Lazy<Task<Akka.Done>>(async () =>
         {
             await accessor.Started.ConfigureAwait(false);
-            await node.Routes.LocalNode.Ask(new NodeActor.Vacate(IsStopping: true), Timeout.InfiniteTimeSpan).ConfigureAwait(false);
+            await node
+                .Routes.LocalNode.Ask(new NodeActor.Vacate(IsStopping: true), Timeout.InfiniteTimeSpan)
+                .ConfigureAwait(false);
             // The last node's shard region would wait in vain for another one to take its requests.
-            if (node.Membership.View.Nodes.Length == 1) node.Routes.Entities = null;
+            if (node.Membership.View.Nodes.Length == 1)
+                node.Routes.Entities = null;
             await node.Session.SuspendAsync().ConfigureAwait(false);
             return Akka.Done.Instance;
         });
         var closed = new Lazy<Task<Akka.Done>>(async () =>
         {
             node.HasStopped = true;
-            if (registration is not null) await registration.StopAsync().ConfigureAwait(false);
+            if (registration is not null)
+                await registration.StopAsync().ConfigureAwait(false);
             await node.Session.CloseAsync().ConfigureAwait(false);
             return Akka.Done.Instance;
         });
         CoordinatedShutdown shutdown = CoordinatedShutdown.Get(system);
         // Each phase has a timeout of a few seconds, and passivating a full node may need both.
         shutdown.AddTask(CoordinatedShutdown.PhaseBeforeClusterShutdown, "iridium-passivate", () => vacated.Value);
-        shutdown.AddTask(CoordinatedShutdown.PhaseClusterShardingShutdownRegion, "iridium-passivate", () => vacated.Value);
-        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "iridium-close-store", () => closed.Value);
+        shutdown.AddTask(CoordinatedShutdown.PhaseClusterShardingShutdownRegion, "iridium-passivate", () =>
+            vacated.Value
+        );
+        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "iridium-close-store", () =>
+            closed.Value
+        );
         system.WhenTerminated.ContinueWith(_ => closed.Value, TaskScheduler.Default);
     }
 
     /// <summary>The program that was found hot continues in the interpreter meanwhile.</summary>
-    private void CompileInBackground(Action compile) => Task.Run(() =>
-    {
-        try
+    private void CompileInBackground(Action compile) =>
+        Task.Run(() =>
         {
-            compile();
-        }
-        catch (Exception failure)
-        {
-            logger.OperationFailed(failure, "Compiling a program's hot code, which stays in the interpreter,");
-        }
-    });
+            try
+            {
+                compile();
+            }
+            catch (Exception failure)
+            {
+                logger.OperationFailed(failure, "Compiling a program's hot code, which stays in the interpreter,");
+            }
+        });
 
     private static string NameOf<T>() => $"{typeof(T).FullName}, {typeof(T).Assembly.GetName().Name}";
 }

@@ -10,25 +10,30 @@ public static class StoreMembershipExtensions
     private const string LeasePath = "iridium-store-lease";
 
     /// <summary>
-    /// Has the node register in its store, and join the nodes that are registered there or found the cluster. Nodes can start in any order
-    /// and at any address, and exactly one cluster forms. In a partition the side that reaches the store continues, the majority if both do.
+    /// Has the node register in its store, and join the nodes that are registered there or found the cluster. Nodes can
+    /// start in any order and at any address, and exactly one cluster forms. In a partition the side that reaches the
+    /// store continues, the majority if both do.
     /// </summary>
     /// <remarks>
-    /// Use it on every node of the cluster, with <c>WithIridium</c> and <c>WithClustering</c> and without seed nodes. It sets the split-brain
-    /// resolver's strategy to <c>lease-majority</c>. Nodes on several machines need a PostgreSQL store.
+    /// Use it on every node of the cluster, with <c>WithIridium</c> and <c>WithClustering</c> and without seed nodes.
+    /// It sets the split-brain resolver's strategy to <c>lease-majority</c>. Nodes on several machines need a
+    /// PostgreSQL store.
     /// </remarks>
     /// <param name="builder">The actor system's builder.</param>
     /// <returns>The same builder.</returns>
     public static AkkaConfigurationBuilder WithStoreMembership(this AkkaConfigurationBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        return builder.AddHocon($$"""
+        return builder.AddHocon(
+            $$"""
             {{LeasePath}}.lease-class = "{{typeof(StoreLease).FullName}}, {{typeof(StoreLease).Assembly.GetName().Name}}"
             akka.cluster.split-brain-resolver {
               active-strategy = lease-majority
               lease-majority.lease-implementation = {{LeasePath}}
             }
-            """, HoconAddMode.Prepend);
+            """,
+            HoconAddMode.Prepend
+        );
     }
 
     internal static bool IsEnabled(ActorSystem system) => system.Settings.Config.HasPath(LeasePath);

@@ -6,13 +6,24 @@ using Iridium.Vm.Image;
 namespace Iridium.Actors.Node;
 
 /// <summary>What a <see cref="VmActor"/> starts from, and where it publishes its status.</summary>
-/// <param name="Record">The catalog row as it was read, or as it will be created. An unnamed script has one too, which is never stored.</param>
+/// <param name="Record">
+/// The catalog row as it was read, or as it will be created. An unnamed script has one too, which is never stored.
+/// </param>
 /// <param name="Image">Null for an interactive session.</param>
-internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Template, VerifiedImage? Image, Tenant Tenant)
+internal sealed record Activation(
+    ProgramRecord Record,
+    bool IsNew,
+    Template Template,
+    VerifiedImage? Image,
+    Tenant Tenant
+)
 {
     private static readonly TimeSpan SlowCommit = TimeSpan.FromSeconds(2);
 
-    private volatile ProgramDescription _description = Describe(Record, Template) with { Status = ProgramStatus.Running };
+    private volatile ProgramDescription _description = Describe(Record, Template) with
+    {
+        Status = ProgramStatus.Running,
+    };
     private long _fuel = Record.State.Fuel;
     private long _calls = Record.State.Calls;
     private volatile int _pending;
@@ -30,7 +41,9 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
     /// <summary>The latest version that the program has been offered.</summary>
     public UpgradeOffer? Upgrade => Volatile.Read(ref _upgrade);
 
-    /// <summary>What to commit before the program runs, because its previous activation did not close gracefully.</summary>
+    /// <summary>
+    /// What to commit before the program runs, because its previous activation did not close gracefully.
+    /// </summary>
     public CrashRecord? Crashes { get; init; }
 
     /// <summary>Written by the VmActor and read by the NodeActor, so that a list never waits for a program.</summary>
@@ -38,9 +51,22 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
     {
         get
         {
-            ProgramDescription current = _description with { Fuel = Volatile.Read(ref _fuel), Calls = Volatile.Read(ref _calls), Pending = _pending };
-            return Volatile.Read(ref _commitStarted) is not 0 and var started && Stopwatch.GetElapsedTime(started) is var waited && waited > SlowCommit
-                ? current with { Status = ProgramStatus.Stalled, Detail = $"the store has not replied for {waited.TotalSeconds:0} s" } : current;
+            ProgramDescription current = _description with
+            {
+                Fuel = Volatile.Read(ref _fuel),
+                Calls = Volatile.Read(ref _calls),
+                Pending = _pending,
+            };
+            return
+                Volatile.Read(ref _commitStarted) is not 0 and var started
+                && Stopwatch.GetElapsedTime(started) is var waited
+                && waited > SlowCommit
+                ? current with
+                {
+                    Status = ProgramStatus.Stalled,
+                    Detail = $"the store has not replied for {waited.TotalSeconds:0} s",
+                }
+                : current;
         }
         set => _description = value;
     }
@@ -68,21 +94,52 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
     /// <summary>It is thread-safe, and ignores an offer that a later version has overtaken.</summary>
     public void Offer(UpgradeOffer? offer)
     {
-        while (Upgrade is var known && offer?.Version >= (known?.Version ?? 0) && !ReferenceEquals(Interlocked.CompareExchange(ref _upgrade, offer, known), known)) continue;
+        while (
+            Upgrade is var known
+            && offer?.Version >= (known?.Version ?? 0)
+            && !ReferenceEquals(Interlocked.CompareExchange(ref _upgrade, offer, known), known)
+        )
+            continue;
     }
 
     public static UpgradeRejection? RejectionOf(ProgramRecord record) =>
-        record.State.Rejection is { } reason ? new UpgradeRejection(record.Id.Name, record.State.HeldVersion, reason) : null;
+        record.State.Rejection is { } reason
+            ? new UpgradeRejection(record.Id.Name, record.State.HeldVersion, reason)
+            : null;
 
     public static ProgramOrigin OriginOf(Template template, string templateHash, DateTimeOffset createdAt) =>
-        new(template.Deployment, template.Version, new BlobHash(templateHash), new BlobHash(template.Image), template.ProgramKind, template.IsDurable, createdAt);
+        new(
+            template.Deployment,
+            template.Version,
+            new BlobHash(templateHash),
+            new BlobHash(template.Image),
+            template.ProgramKind,
+            template.IsDurable,
+            createdAt
+        );
 
-    /// <summary>Returns an id that ascends with time, which keeps the store's indexes compact. The store rejects the rare duplicate.</summary>
-    public static long NewInstanceId() => (DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() << 20) | (long)Random.Shared.Next(1 << 20);
+    /// <summary>
+    /// Returns an id that ascends with time, which keeps the store's indexes compact. The store rejects the rare
+    /// duplicate.
+    /// </summary>
+    public static long NewInstanceId() =>
+        (DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() << 20) | (long)Random.Shared.Next(1 << 20);
 
-    public static ProgramRecord NewRecord(ProgramId id, Template template, string templateHash, string? preferredNode, DateTimeOffset now) => new(
-        NewInstanceId(), id, OriginOf(template, templateHash, now),
-        Epoch: 0, new CatalogState { Status = ProgramStatus.Passivated }, preferredNode);
+    public static ProgramRecord NewRecord(
+        ProgramId id,
+        Template template,
+        string templateHash,
+        string? preferredNode,
+        DateTimeOffset now
+    ) =>
+        new(
+            NewInstanceId(),
+            id,
+            OriginOf(template, templateHash, now),
+            Epoch: 0,
+            new CatalogState { Status = ProgramStatus.Passivated },
+            preferredNode
+        );
 
     /// <summary>Describes a program from its catalog row alone.</summary>
     public static ProgramDescription Describe(ProgramRecord record, Template template)
@@ -90,10 +147,24 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
         CatalogState state = record.State;
         return new ProgramDescription
         {
-            Id = record.Id, Deployment = record.Origin.Deployment, Version = record.Origin.Version, File = template.File, Kind = record.Origin.Kind,
-            IsDurable = record.Origin.IsDurable, CreatedAt = record.Origin.CreatedAt, Status = state.Status, Detail = state.Detail, Fuel = state.Fuel,
-            Calls = state.Calls, Restarts = state.Restarts, ExitCode = state.ExitCode, EndedAt = state.EndedAt, NextWakeUp = state.WakeAt,
-            LastFailure = state.LastFailure, Failures = state.Failures, Rejection = RejectionOf(record),
+            Id = record.Id,
+            Deployment = record.Origin.Deployment,
+            Version = record.Origin.Version,
+            File = template.File,
+            Kind = record.Origin.Kind,
+            IsDurable = record.Origin.IsDurable,
+            CreatedAt = record.Origin.CreatedAt,
+            Status = state.Status,
+            Detail = state.Detail,
+            Fuel = state.Fuel,
+            Calls = state.Calls,
+            Restarts = state.Restarts,
+            ExitCode = state.ExitCode,
+            EndedAt = state.EndedAt,
+            NextWakeUp = state.WakeAt,
+            LastFailure = state.LastFailure,
+            Failures = state.Failures,
+            Rejection = RejectionOf(record),
             Tasks = state.Status >= ProgramStatus.Completed ? [] : state.Tasks ?? [],
         };
     }

@@ -4,42 +4,70 @@ using Iridium.Actors.Runtime;
 namespace Iridium.Actors.Node;
 
 /// <summary>
-/// Classifies an exception that ended an activation. A shortage of memory or an outage never counts against the program; a journal that cannot
-/// be replayed faults it at once; and anything else is a bug that faults it if it recurs.
+/// Classifies an exception that ended an activation. A shortage of memory or an outage never counts against the
+/// program; a journal that cannot be replayed faults it at once; and anything else is a bug that faults it if it
+/// recurs.
 /// </summary>
 /// <param name="MemoryBytes">What to reserve for the next activation, if this one ran out of memory.</param>
-internal sealed record ActivationFailure(string Reason, bool IsBug = false, bool IsPermanent = false, long MemoryBytes = 0)
+internal sealed record ActivationFailure(
+    string Reason,
+    bool IsBug = false,
+    bool IsPermanent = false,
+    long MemoryBytes = 0
+)
 {
-    public static ActivationFailure Of(Exception cause, long liveBytes, long budgetBytes) => cause switch
-    {
-        // Reserving half the budget has the node make room before the program runs again.
-        _ when cause is OutOfMemoryException || cause.InnerException is OutOfMemoryException =>
-            new("the node ran out of memory; the program continues when there is room", MemoryBytes: Math.Max(liveBytes, budgetBytes / 2)),
-        StoreUnavailableException or NodeUnavailableException or OperationCanceledException => new(cause.Message.TrimEnd('.')),
-        ReplayDivergenceException or InvalidDataException => new(cause.Message, IsPermanent: true),
-        _ => new($"{cause.GetType().Name}: {cause.Message}", IsBug: true),
-    };
+    public static ActivationFailure Of(Exception cause, long liveBytes, long budgetBytes) =>
+        cause switch
+        {
+            // Reserving half the budget has the node make room before the program runs again.
+            _ when cause is OutOfMemoryException || cause.InnerException is OutOfMemoryException => new(
+                "the node ran out of memory; the program continues when there is room",
+                MemoryBytes: Math.Max(liveBytes, budgetBytes / 2)
+            ),
+            StoreUnavailableException or NodeUnavailableException or OperationCanceledException => new(
+                cause.Message.TrimEnd('.')
+            ),
+            ReplayDivergenceException or InvalidDataException => new(cause.Message, IsPermanent: true),
+            _ => new($"{cause.GetType().Name}: {cause.Message}", IsBug: true),
+        };
 
     /// <summary>Returns the row of a program whose activation ended early, but not with its node.</summary>
-    public static CatalogState Interrupted(CatalogState state, DateTimeOffset now) => state with
-    {
-        Status = state.Status == ProgramStatus.Running ? ProgramStatus.Passivated : state.Status,
-        WakeAt = now,
-        Crashes = state.Crashes is null ? null : state.Crashes with { IsOnProbation = false },
-    };
+    public static CatalogState Interrupted(CatalogState state, DateTimeOffset now) =>
+        state with
+        {
+            Status = state.Status == ProgramStatus.Running ? ProgramStatus.Passivated : state.Status,
+            WakeAt = now,
+            Crashes = state.Crashes is null ? null : state.Crashes with { IsOnProbation = false },
+        };
 
     /// <summary>Returns the row of a durable program after this failure.</summary>
     public CatalogState Apply(CatalogState state, DateTimeOffset now)
     {
-        if (IsPermanent) return Quarantine.Fault(state, Reason, now);
-        if (!IsBug) return state with { MemoryBytes = Math.Max(state.MemoryBytes, MemoryBytes) };
+        if (IsPermanent)
+            return Quarantine.Fault(state, Reason, now);
+        if (!IsBug)
+            return state with { MemoryBytes = Math.Max(state.MemoryBytes, MemoryBytes) };
         CrashRecord crashes = Quarantine.OnException(state.Crashes, now);
         return crashes.Strikes < Quarantine.MaxStrikes
-            ? state with { Crashes = crashes }
-            : Quarantine.Fault(state, $"Its activation failed unexpectedly {Quarantine.MaxStrikes} times in a row. {Reason}", now);
+            ? state with
+            {
+                Crashes = crashes,
+            }
+            : Quarantine.Fault(
+                state,
+                $"Its activation failed unexpectedly {Quarantine.MaxStrikes} times in a row. {Reason}",
+                now
+            );
     }
 
     /// <summary>Returns the row of an in-memory program, which cannot be recovered.</summary>
-    public CatalogState Lose(CatalogState state, DateTimeOffset now) => state.Status >= ProgramStatus.Completed
-        ? state : state with { Status = ProgramStatus.Lost, EndedAt = now, LastFailure = new ProgramFailure(now, "", "Fault", Reason, "") };
+    public CatalogState Lose(CatalogState state, DateTimeOffset now) =>
+        state.Status >= ProgramStatus.Completed
+            ? state
+            : state with
+            {
+                Status = ProgramStatus.Lost,
+                EndedAt = now,
+                LastFailure = new ProgramFailure(now, "", "Fault", Reason, ""),
+            };
 }

@@ -30,23 +30,34 @@ internal sealed class ActivityWindow
 
     public void AddCalls(long count, DateTimeOffset now)
     {
-        lock (_lock) IntervalAt(now).Calls += count;
+        lock (_lock)
+            IntervalAt(now).Calls += count;
     }
 
     public void AddLatency(TimeSpan waited, DateTimeOffset now)
     {
-        int bucket = (int)Math.Clamp(Math.Ceiling(2 * Math.Log2(waited / ActivityInterval.LatencyBound(0))), 0, LatencyBuckets - 1);
-        lock (_lock) IntervalAt(now).Latencies[bucket]++;
+        int bucket = (int)
+            Math.Clamp(Math.Ceiling(2 * Math.Log2(waited / ActivityInterval.LatencyBound(0))), 0, LatencyBuckets - 1);
+        lock (_lock)
+            IntervalAt(now).Latencies[bucket]++;
     }
 
     public void AddFailure(ProgramId program, ProgramFailure failure, DateTimeOffset now)
     {
-        var recent = new RecentFailure(program, failure with { Message = failure.Message[..Math.Min(failure.Message.Length, MaxMessageLength)], Traceback = "" });
+        var recent = new RecentFailure(
+            program,
+            failure with
+            {
+                Message = failure.Message[..Math.Min(failure.Message.Length, MaxMessageLength)],
+                Traceback = "",
+            }
+        );
         lock (_lock)
         {
             IntervalAt(now).Failures++;
             _failures.RemoveAll(earlier => earlier.Program == program);
-            if (_failures.Count == MaxFailures) _failures.RemoveAt(0);
+            if (_failures.Count == MaxFailures)
+                _failures.RemoveAt(0);
             _failures.Add(recent);
         }
     }
@@ -55,16 +66,26 @@ internal sealed class ActivityWindow
     {
         lock (_lock)
         {
-            return ([.. _intervals.Where(one => now - one.Start <= ActivityInterval.Retention)
-                .Select(one => new ActivityInterval(one.Start, one.Calls, one.Failures, [.. one.Latencies]))], [.. _failures]);
+            return (
+                [
+                    .. _intervals
+                        .Where(one => now - one.Start <= ActivityInterval.Retention)
+                        .Select(one => new ActivityInterval(one.Start, one.Calls, one.Failures, [.. one.Latencies])),
+                ],
+                [.. _failures]
+            );
         }
     }
 
     private Interval IntervalAt(DateTimeOffset now)
     {
-        if (_intervals is [.., var last] && now - last.Start < ActivityInterval.Length) return last;
-        while (_intervals is [var first, ..] && now - first.Start > ActivityInterval.Retention) _intervals.RemoveAt(0);
-        _intervals.Add(new Interval(new DateTimeOffset(now.UtcTicks - now.UtcTicks % ActivityInterval.Length.Ticks, TimeSpan.Zero)));
+        if (_intervals is [.., var last] && now - last.Start < ActivityInterval.Length)
+            return last;
+        while (_intervals is [var first, ..] && now - first.Start > ActivityInterval.Retention)
+            _intervals.RemoveAt(0);
+        _intervals.Add(
+            new Interval(new DateTimeOffset(now.UtcTicks - now.UtcTicks % ActivityInterval.Length.Ticks, TimeSpan.Zero))
+        );
         return _intervals[^1];
     }
 }

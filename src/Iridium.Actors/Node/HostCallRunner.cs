@@ -12,12 +12,22 @@ using Iridium.Vm.Image;
 
 namespace Iridium.Actors.Node;
 
-/// <summary>Performs one activation's host calls and its calls to other programs. Their outcomes go to its actor as messages.</summary>
-/// <remarks>Every operation can be repeated by the next activation without taking effect twice, except a host function, which gets an idempotency key.</remarks>
+/// <summary>
+/// Performs one activation's host calls and its calls to other programs. Their outcomes go to its actor as messages.
+/// </summary>
+/// <remarks>
+/// Every operation can be repeated by the next activation without taking effect twice, except a host function, which
+/// gets an idempotency key.
+/// </remarks>
 internal sealed class HostCallRunner(Activation activation, NodeServices node, IActorRef actor) : IDisposable
 {
-    /// <summary>The templates of started modules. Each is stored again after an hour, which keeps it from being swept.</summary>
-    private static readonly ConditionalWeakTable<VerifiedImage, Dictionary<(ProgramCatalog, string, bool, string, int), (Creation Creation, long StoredAt)>> Modules = [];
+    /// <summary>
+    /// The templates of started modules. Each is stored again after an hour, which keeps it from being swept.
+    /// </summary>
+    private static readonly ConditionalWeakTable<
+        VerifiedImage,
+        Dictionary<(ProgramCatalog, string, bool, string, int), (Creation Creation, long StoredAt)>
+    > Modules = [];
 
     private readonly CancellationTokenSource _stopped = new();
     private readonly Dictionary<long, PendingRequest> _messages = [];
@@ -33,7 +43,11 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
     {
         CancellationToken stopped = _stopped.Token;
         Task<HostResultData> outcome = call.Request is HostCallRequest.HostFunction function
-            ? CallFunctionAsync(function, call.TraceParent, (_functions[call.Number] = new CancellationTokenSource()).Token)
+            ? CallFunctionAsync(
+                function,
+                call.TraceParent,
+                (_functions[call.Number] = new CancellationTokenSource()).Token
+            )
             : Task.Run(() => PerformAsync(call, stopped), CancellationToken.None);
         outcome.PipeTo(actor, success: result => new HostCallCompleted(call.Number, result));
     }
@@ -42,7 +56,8 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
     public void Cancel(long number)
     {
         // Callbacks that host functions have registered must not run on the VM's thread.
-        if (_functions.Remove(number, out CancellationTokenSource? call)) _ = call.CancelAsync();
+        if (_functions.Remove(number, out CancellationTokenSource? call))
+            _ = call.CancelAsync();
     }
 
     public void Complete(HostCallCompleted completed) => _functions.Remove(completed.Number);
@@ -51,41 +66,71 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
     {
         var request = new PendingRequest(new ProgramId(Id.Tenant, send.Program), send.Invoke)
         {
-            Owner = this, Sender = activation.Record.Instance, Number = send.Number, Acknowledged = send.Acknowledged,
+            Owner = this,
+            Sender = activation.Record.Instance,
+            Number = send.Number,
+            Acknowledged = send.Acknowledged,
         };
         _messages.Add(send.Number, node.Outbox.Submit(request));
-        request.Response.PipeTo(actor, success: response => response is Failed failed && IsHostFailure(failed)
-            ? new Status.Failure(new NodeUnavailableException(failed.Message)) : new MessageCompleted(send.Number, response));
+        request.Response.PipeTo(actor, success: response =>
+            response is Failed failed && IsHostFailure(failed)
+                ? new Status.Failure(new NodeUnavailableException(failed.Message))
+                : new MessageCompleted(send.Number, response)
+        );
     }
 
     public void Abandon(long number)
     {
-        if (_messages.TryGetValue(number, out PendingRequest? request)) node.Outbox.Detach(request);
+        if (_messages.TryGetValue(number, out PendingRequest? request))
+            node.Outbox.Detach(request);
     }
 
-    /// <returns>The failure of a send whose recipient does not exist; otherwise null. A send to a program that has ended is dropped.</returns>
+    /// <returns>
+    /// The failure of a send whose recipient does not exist; otherwise null. A send to a program that has ended is
+    /// dropped.
+    /// </returns>
     public ProgramFailure? Complete(MessageCompleted completed)
     {
-        if (!_messages.Remove(completed.Number, out PendingRequest? request) || request.Body is not Invoke { Mode: CallMode.OneWay } send
-            || completed.Response is not Failed { Kind: not FailureKind.Ended } failure) return null;
+        if (
+            !_messages.Remove(completed.Number, out PendingRequest? request)
+            || request.Body is not Invoke { Mode: CallMode.OneWay } send
+            || completed.Response is not Failed { Kind: not FailureKind.Ended } failure
+        )
+            return null;
         node.Logger.SendDropped(Id.Tenant, Id.Name, request.Program.Name, failure.Message);
-        return new ProgramFailure(node.Clock.Now, "", "Undelivered", $"The call of {send.Function}() that it sent was not delivered. {failure.Message}", "");
+        return new ProgramFailure(
+            node.Clock.Now,
+            "",
+            "Undelivered",
+            $"The call of {send.Function}() that it sent was not delivered. {failure.Message}",
+            ""
+        );
     }
 
     public void Dispose()
     {
         _ = _stopped.CancelAsync();
-        foreach (long number in _functions.Keys.ToArray()) Cancel(number);
+        foreach (long number in _functions.Keys.ToArray())
+            Cancel(number);
         // The newest first: withdrawing an older request would let a newer one overtake it.
-        foreach (PendingRequest request in _messages.Values.OrderByDescending(request => request.Number)) node.Outbox.Withdraw(request);
+        foreach (PendingRequest request in _messages.Values.OrderByDescending(request => request.Number))
+            node.Outbox.Withdraw(request);
         _messages.Clear();
     }
 
-    /// <summary>Returns whether a response says more about the cluster than about the call, and so must not become the program's input.</summary>
+    /// <summary>
+    /// Returns whether a response says more about the cluster than about the call, and so must not become the program's
+    /// input.
+    /// </summary>
     private bool IsHostFailure(Failed failed) =>
-        failed.Kind == FailureKind.NodeUnavailable || (failed.Kind == FailureKind.StoreUnavailable && activation.Template.IsDurable);
+        failed.Kind == FailureKind.NodeUnavailable
+        || (failed.Kind == FailureKind.StoreUnavailable && activation.Template.IsDurable);
 
-    private async Task<HostResultData> CallFunctionAsync(HostCallRequest.HostFunction function, string traceParent, CancellationToken cancelled)
+    private async Task<HostResultData> CallFunctionAsync(
+        HostCallRequest.HostFunction function,
+        string traceParent,
+        CancellationToken cancelled
+    )
     {
         // This part runs on the program's thread.
         Func<CancellationToken, Task<HostResultData>> call = function.Prepare();
@@ -94,7 +139,9 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
         HostResultData result;
         try
         {
-            using RateLimitLease permit = await activation.Tenant.HostCalls.AcquireAsync(1, cancelled).ConfigureAwait(false);
+            using RateLimitLease permit = await activation
+                .Tenant.HostCalls.AcquireAsync(1, cancelled)
+                .ConfigureAwait(false);
             result = await call(cancelled).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (cancelled.IsCancellationRequested)
@@ -112,35 +159,52 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
         {
             try
             {
-                return await (call.Request switch
-                {
-                    HostCallRequest.Start start => StartAsync(start, call, stopped),
-                    HostCallRequest.Find find => FindAsync(find.Program),
-                    HostCallRequest.Watch watch => WatchAsync(watch, call.Number),
-                    HostCallRequest.End end => EndAsync(end.Program, stopped),
-                    _ => throw new InvalidOperationException($"{call.Request} is not performed outside the runtime."),
-                }).ConfigureAwait(false);
+                return await (
+                    call.Request switch
+                    {
+                        HostCallRequest.Start start => StartAsync(start, call, stopped),
+                        HostCallRequest.Find find => FindAsync(find.Program),
+                        HostCallRequest.Watch watch => WatchAsync(watch, call.Number),
+                        HostCallRequest.End end => EndAsync(end.Program, stopped),
+                        _ => throw new InvalidOperationException(
+                            $"{call.Request} is not performed outside the runtime."
+                        ),
+                    }
+                ).ConfigureAwait(false);
             }
             catch (ArgumentException invalid)
             {
                 return HostResultData.Error("ValueError", invalid.Message);
             }
             // An outage of the store is never a durable program's result.
-            catch (IridiumException outage) when (activation.Template.IsDurable
-                && (outage is StoreUnavailableException || (outage is IridiumTimeoutException && node.Session.Problem is not null)))
+            catch (IridiumException outage)
+                when (activation.Template.IsDurable
+                    && (
+                        outage is StoreUnavailableException
+                        || (outage is IridiumTimeoutException && node.Session.Problem is not null)
+                    )
+                )
             {
                 await Task.Delay(StoreSession.RetryInterval, stopped).ConfigureAwait(false);
             }
             catch (IridiumException failure) when (failure is not NodeUnavailableException)
             {
-                return HostResultData.Error(failure is IridiumTimeoutException ? "TimeoutError" : "RuntimeError", failure.Message);
+                return HostResultData.Error(
+                    failure is IridiumTimeoutException ? "TimeoutError" : "RuntimeError",
+                    failure.Message
+                );
             }
         }
     }
 
-    private async Task<HostResultData> StartAsync(HostCallRequest.Start start, ProgramEffect.CallHost call, CancellationToken stopped)
+    private async Task<HostResultData> StartAsync(
+        HostCallRequest.Start start,
+        ProgramEffect.CallHost call,
+        CancellationToken stopped
+    )
     {
-        string name = start.Name.Length > 0 ? start.Name : $"{start.Module}-{activation.Record.Instance:x}-{call.Number}";
+        string name =
+            start.Name.Length > 0 ? start.Name : $"{start.Module}-{activation.Record.Instance:x}-{call.Number}";
         Names.ValidateDeployment(name, null!);
         if (start.Node.Length > 0 && node.Membership.View.Find(start.Node) is null)
             return HostResultData.Error("RuntimeError", $"{name} was not started: there is no node {start.Node}");
@@ -150,28 +214,58 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
             Creation = creation with { Node = start.Node.Length > 0 ? start.Node : null },
         };
         // The wait is bounded even for a durable program, because the new program's top-level code could call back.
-        return await SendAsync(request, node.Options.Limits.CallTimeout, stopped).ConfigureAwait(false) is Failed failure
-            ? HostResultData.Error(failure.Kind == FailureKind.Rejected ? "ValueError" : "RuntimeError", $"{name} was not started: {failure.Message}")
+        return
+            await SendAsync(request, node.Options.Limits.CallTimeout, stopped).ConfigureAwait(false) is Failed failure
+            ? HostResultData.Error(
+                failure.Kind == FailureKind.Rejected ? "ValueError" : "RuntimeError",
+                $"{name} was not started: {failure.Message}"
+            )
             : HostResultData.OfProgram(name);
     }
 
     private async Task<Creation> StoreModuleAsync(HostCallRequest.Start start, VerifiedImage image)
     {
         Template parent = activation.Template;
-        Dictionary<(ProgramCatalog, string, bool, string, int), (Creation Creation, long StoredAt)> known = Modules.GetOrCreateValue(image);
-        (ProgramCatalog, string, bool, string, int) key = (node.Catalog, start.Module, start.IsDurable, parent.Deployment, parent.Version);
+        Dictionary<(ProgramCatalog, string, bool, string, int), (Creation Creation, long StoredAt)> known =
+            Modules.GetOrCreateValue(image);
+        (ProgramCatalog, string, bool, string, int) key = (
+            node.Catalog,
+            start.Module,
+            start.IsDurable,
+            parent.Deployment,
+            parent.Version
+        );
         lock (known)
         {
-            if (known.TryGetValue(key, out var stored) && Environment.TickCount64 - stored.StoredAt < TimeSpan.MillisecondsPerHour) return stored.Creation;
+            if (
+                known.TryGetValue(key, out var stored)
+                && Environment.TickCount64 - stored.StoredAt < TimeSpan.MillisecondsPerHour
+            )
+                return stored.Creation;
         }
         byte[] bytes = image.ToBytes();
-        var template = Template.For(image, BlobHash.Of(bytes).Hex, $"{start.Module}.py", ProgramKind.Service, start.Module);
-        (template.IsDurable, template.Deployment, template.Version) = (start.IsDurable, parent.Deployment, parent.Version);
-        var creation = new Creation((await node.Catalog.PutAsync(template, bytes).ConfigureAwait(false)).Hex, null, template.SourceHash)
+        var template = Template.For(
+            image,
+            BlobHash.Of(bytes).Hex,
+            $"{start.Module}.py",
+            ProgramKind.Service,
+            start.Module
+        );
+        (template.IsDurable, template.Deployment, template.Version) = (
+            start.IsDurable,
+            parent.Deployment,
+            parent.Version
+        );
+        var creation = new Creation(
+            (await node.Catalog.PutAsync(template, bytes).ConfigureAwait(false)).Hex,
+            null,
+            template.SourceHash
+        )
         {
             Lineage = template.Deployment.Length > 0 ? template.Lineage : null,
         };
-        lock (known) known[key] = (creation, Environment.TickCount64);
+        lock (known)
+            known[key] = (creation, Environment.TickCount64);
         return creation;
     }
 
@@ -187,7 +281,10 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
             return HostResultData.None;
         }
         IProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
-        return await store.FindProgramAsync(program).ConfigureAwait(false) is { State.Status: < ProgramStatus.Completed } ? HostResultData.OfProgram(name) : HostResultData.None;
+        return
+            await store.FindProgramAsync(program).ConfigureAwait(false) is { State.Status: < ProgramStatus.Completed }
+            ? HostResultData.OfProgram(name)
+            : HostResultData.None;
     }
 
     private async Task<HostResultData> WatchAsync(HostCallRequest.Watch watch, long number)
@@ -195,8 +292,17 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
         Names.ValidateNonEmpty(watch.Function, null!, "function's name");
         ProgramId target = ProgramId.Parse(Id.Tenant, watch.Program ?? Id.Name);
         IProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
-        await store.AddWatchAsync(new WatchRecord(
-            $"watch-{activation.Record.Instance:x}-{number:x8}", ProgramId.Parse(Id.Tenant, watch.Watched), target.Name, watch.Function, watch.Arguments)).ConfigureAwait(false);
+        await store
+            .AddWatchAsync(
+                new WatchRecord(
+                    $"watch-{activation.Record.Instance:x}-{number:x8}",
+                    ProgramId.Parse(Id.Tenant, watch.Watched),
+                    target.Name,
+                    watch.Function,
+                    watch.Arguments
+                )
+            )
+            .ConfigureAwait(false);
         node.Watches.Nudge();
         return HostResultData.None;
     }
@@ -204,7 +310,12 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
     private async Task<HostResultData> EndAsync(string name, CancellationToken stopped)
     {
         var request = new PendingRequest(ProgramId.Parse(Id.Tenant, name), new Terminate());
-        if (await SendAsync(request, node.Options.Limits.CallTimeout, stopped).ConfigureAwait(false) is Failed { Kind: FailureKind.Faulted } faulted)
+        if (
+            await SendAsync(request, node.Options.Limits.CallTimeout, stopped).ConfigureAwait(false) is Failed
+            {
+                Kind: FailureKind.Faulted
+            } faulted
+        )
             return HostResultData.Error("RuntimeError", faulted.Message);
         // Watchers are notified of the end before anything that this program does next.
         await node.Watches.DeliverAsync().ConfigureAwait(false);
@@ -214,7 +325,9 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
     private async Task<IResponse> SendAsync(PendingRequest request, TimeSpan timeout, CancellationToken stopped) =>
         await node.Outbox.SendAsync(request, timeout, stopped).ConfigureAwait(false) switch
         {
-            Failed { Kind: FailureKind.NodeUnavailable } stopping => throw new NodeUnavailableException(stopping.Message),
+            Failed { Kind: FailureKind.NodeUnavailable } stopping => throw new NodeUnavailableException(
+                stopping.Message
+            ),
             Failed { Kind: FailureKind.StoreUnavailable } outage => throw new StoreUnavailableException(outage.Message),
             var response => response,
         };

@@ -1,12 +1,16 @@
 namespace Iridium.Actors.Node;
 
 /// <summary>
-/// Limits how many threads do <see cref="Vm.Execution.LongWork"/> at once, because each may use a program's whole memory limit as scratch
-/// space. A free permit goes to the waiting tenant that has held permits for the least time. It is thread-safe, and never blocks.
+/// Limits how many threads do <see cref="Vm.Execution.LongWork"/> at once, because each may use a program's whole
+/// memory limit as scratch space. A free permit goes to the waiting tenant that has held permits for the least time. It
+/// is thread-safe, and never blocks.
 /// </summary>
 internal sealed class LongWorkPermits(int count)
 {
-    /// <summary>How far a tenant may fall behind the others, in ticks. It keeps a tenant with occasional long work at the head of the queue.</summary>
+    /// <summary>
+    /// How far a tenant may fall behind the others, in ticks. It keeps a tenant with occasional long work at the head
+    /// of the queue.
+    /// </summary>
     private const long MaxCredit = TimeSpan.TicksPerSecond;
 
     private readonly Lock _lock = new();
@@ -22,7 +26,9 @@ internal sealed class LongWorkPermits(int count)
     {
         internal int Granted { get; set; }
 
-        /// <summary>The time for which it has held permits, in ticks, with little credit for time in which it wanted none.</summary>
+        /// <summary>
+        /// The time for which it has held permits, in ticks, with little credit for time in which it wanted none.
+        /// </summary>
         internal long VirtualTime { get; set; }
     }
 
@@ -32,13 +38,14 @@ internal sealed class LongWorkPermits(int count)
     {
         get
         {
-            lock (_lock) return _waiting.Count;
+            lock (_lock)
+                return _waiting.Count;
         }
     }
 
     /// <summary>
-    /// A tenant gets no more once it has a third as many as are still free. One tenant alone thus gets a quarter, each further one leaves
-    /// some for the next, and a tenant that has none is never at its share.
+    /// A tenant gets no more once it has a third as many as are still free. One tenant alone thus gets a quarter, each
+    /// further one leaves some for the next, and a tenant that has none is never at its share.
     /// </summary>
     public static bool IsAtShare(int taken, int free) => taken > 0 && 3 * taken >= free;
 
@@ -83,7 +90,11 @@ internal sealed class LongWorkPermits(int count)
         for (int index = 0; index < _waiting.Count; index++)
         {
             Account account = _waiting[index].Account;
-            if (!IsAtShare(account.Granted, count - _granted) && (next < 0 || account.VirtualTime < _waiting[next].Account.VirtualTime)) next = index;
+            if (
+                !IsAtShare(account.Granted, count - _granted)
+                && (next < 0 || account.VirtualTime < _waiting[next].Account.VirtualTime)
+            )
+                next = index;
         }
         return next;
     }

@@ -3,9 +3,9 @@ using Iridium.Actors.Diagnostics;
 namespace Iridium.Actors.Node;
 
 /// <summary>
-/// Keeps the programs of a node, and of each tenant on it, within a memory budget and a number. It passivates programs to make room, and
-/// pauses or delays the others meanwhile. When nothing more can be freed, one program at a time may exceed the budget, so that all make
-/// progress. It is thread-safe.
+/// Keeps the programs of a node, and of each tenant on it, within a memory budget and a number. It passivates programs
+/// to make room, and pauses or delays the others meanwhile. When nothing more can be freed, one program at a time may
+/// exceed the budget, so that all make progress. It is thread-safe.
 /// </summary>
 /// <param name="milliseconds">A monotonic clock; null for the system's.</param>
 internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>? milliseconds = null)
@@ -104,14 +104,17 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
 
     /// <summary>Returns whether programs that cannot be passivated leave no room for another.</summary>
     public bool IsExhausted(Account tenant) =>
-        _inMemoryPrograms >= maxPrograms || _node.InMemory + BaseBytes > budgetBytes || tenant.InMemory + BaseBytes > tenant.Limit;
+        _inMemoryPrograms >= maxPrograms
+        || _node.InMemory + BaseBytes > budgetBytes
+        || tenant.InMemory + BaseBytes > tenant.Limit;
 
     /// <returns>False if the program must wait for <see cref="Notice.Granted"/>.</returns>
     public bool TryAdmit(Reservation reservation, long bytes)
     {
         lock (_lock)
         {
-            if (!reservation.IsDurable) _inMemoryPrograms++;
+            if (!reservation.IsDurable)
+                _inMemoryPrograms++;
             reservation.Wanted = Math.Max(bytes, BaseBytes);
             return Grant(reservation) || Wait(reservation);
         }
@@ -120,8 +123,10 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
     /// <returns>False if the program must pause until <see cref="Notice.Granted"/>.</returns>
     public bool MayRun(Reservation reservation)
     {
-        if (_node.Used <= _node.Limit && reservation.Tenant.Used <= reservation.Tenant.Limit) return true;
-        lock (_lock) return !reservation.IsWaiting && (Grant(reservation) || Wait(reservation));
+        if (_node.Used <= _node.Limit && reservation.Tenant.Used <= reservation.Tenant.Limit)
+            return true;
+        lock (_lock)
+            return !reservation.IsWaiting && (Grant(reservation) || Wait(reservation));
     }
 
     /// <summary>Records what a program holds and does, after it has run.</summary>
@@ -130,12 +135,17 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
         (reservation.Activity, reservation.UsedAt) = (activity, Now);
         bool yields = isBlocked && (_node.Overdrawn == reservation || reservation.Tenant.Overdrawn == reservation);
         // A tenant's excess may belong to programs that were busy when they grew.
-        bool makesRoom = activity == Activity.Idle && reservation.Tenant.Used - reservation.Tenant.Leaving > reservation.Tenant.Limit;
-        if (!yields && !makesRoom && Math.Abs(bytes - reservation.Bytes) < BaseBytes) return;
+        bool makesRoom =
+            activity == Activity.Idle
+            && reservation.Tenant.Used - reservation.Tenant.Leaving > reservation.Tenant.Limit;
+        if (!yields && !makesRoom && Math.Abs(bytes - reservation.Bytes) < BaseBytes)
+            return;
         lock (_lock)
         {
-            if (!_admitted.Contains(reservation)) return;
-            if (yields) Yield(reservation);
+            if (!_admitted.Contains(reservation))
+                return;
+            if (yields)
+                Yield(reservation);
             Resize(reservation, bytes);
             MakeRoom(reservation.Tenant, 0);
             Rebalance();
@@ -145,7 +155,8 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
     /// <summary>Records that a program that was asked to passivate cannot do so now.</summary>
     public void Decline(Reservation reservation)
     {
-        lock (_lock) SetLeaving(reservation, false);
+        lock (_lock)
+            SetLeaving(reservation, false);
     }
 
     public void Release(Reservation reservation)
@@ -156,10 +167,13 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
             if (_admitted.Remove(reservation))
             {
                 reservation.Tenant.Programs--;
-                if (!reservation.IsCopy) Telemetry.ActivePrograms.Add(-1);
+                if (!reservation.IsCopy)
+                    Telemetry.ActivePrograms.Add(-1);
             }
-            else if (!wasWaiting) return;
-            if (!reservation.IsDurable) _inMemoryPrograms--;
+            else if (!wasWaiting)
+                return;
+            if (!reservation.IsDurable)
+                _inMemoryPrograms--;
             SetLeaving(reservation, false);
             Yield(reservation);
             Resize(reservation, 0);
@@ -167,7 +181,10 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
         }
     }
 
-    /// <summary>Makes room and wakes the programs that wait for it. Call it regularly, because programs become eligible as time passes.</summary>
+    /// <summary>
+    /// Makes room and wakes the programs that wait for it. Call it regularly, because programs become eligible as time
+    /// passes.
+    /// </summary>
     public void Rebalance()
     {
         lock (_lock)
@@ -175,7 +192,8 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
             MakeRoom(_node, 0);
             _waiting.RemoveAll(waiting =>
             {
-                if (waiting.IsLeaving || !Grant(waiting)) return false;
+                if (waiting.IsLeaving || !Grant(waiting))
+                    return false;
                 waiting.IsWaiting = false;
                 waiting.Notify(Notice.Granted);
                 return true;
@@ -193,13 +211,18 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
     private bool Grant(Reservation reservation)
     {
         bool isNew = reservation.Wanted > 0;
-        if (!Allows(reservation.Tenant, reservation) || !Allows(_node, reservation) || (isNew && !HasPlaceFor(reservation)))
+        if (
+            !Allows(reservation.Tenant, reservation)
+            || !Allows(_node, reservation)
+            || (isNew && !HasPlaceFor(reservation))
+        )
         {
             // Two programs that each kept one overdraft, the node's and their tenant's, would wait for each other.
             Yield(reservation);
             return false;
         }
-        if (!isNew) return true;
+        if (!isNew)
+            return true;
         _admitted.Add(reservation);
         reservation.Tenant.Programs++;
         if (!reservation.IsCopy)
@@ -212,35 +235,65 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
         return true;
     }
 
-    /// <remarks>One tenant's pinned programs can hold every place indefinitely, so a tenant with few active programs may exceed the number.</remarks>
-    private bool HasPlaceFor(Reservation reservation) => _admitted.Count < maxPrograms
-        || (reservation.IsDurable && _node.LeavingPrograms == 0 && reservation.Tenant.Programs <= maxPrograms / 100 && _admitted.Count - maxPrograms <= maxPrograms / 4);
+    /// <remarks>
+    /// One tenant's pinned programs can hold every place indefinitely, so a tenant with few active programs may exceed
+    /// the number.
+    /// </remarks>
+    private bool HasPlaceFor(Reservation reservation) =>
+        _admitted.Count < maxPrograms
+        || (
+            reservation.IsDurable
+            && _node.LeavingPrograms == 0
+            && reservation.Tenant.Programs <= maxPrograms / 100
+            && _admitted.Count - maxPrograms <= maxPrograms / 4
+        );
 
     private bool Allows(Account account, Reservation reservation)
     {
         MakeRoom(account, reservation.Wanted, reservation);
         long needed = account.Used + reservation.Wanted;
-        if (needed <= account.Limit || account.Overdrawn == reservation) return true;
+        if (needed <= account.Limit || account.Overdrawn == reservation)
+            return true;
         bool isSmall = account == _node && reservation.Bytes + reservation.Wanted <= SmallBytes;
-        if (isSmall && needed <= account.Limit + account.Limit / 4) return true;
-        if (account.LeavingPrograms > 0) return false;
+        if (isSmall && needed <= account.Limit + account.Limit / 4)
+            return true;
+        if (account.LeavingPrograms > 0)
+            return false;
         // Nothing can be freed. The programs that did not cause that continue.
-        if (isSmall && _smallBytes <= account.Limit / 2 && (reservation.IsDurable || reservation.Tenant.InMemory <= account.Limit / 4)) return true;
-        // Durable programs beyond the limit can be passivated soon. Until then, each that blocks would otherwise let in one more.
-        if (reservation.Wanted > 0 && account.Used - account.InMemory > account.Limit) return false;
-        if (account.Overdrawn is not null || !(reservation.IsDurable || account.InMemory - reservation.Bytes <= account.Limit / 2)) return false;
+        if (
+            isSmall
+            && _smallBytes <= account.Limit / 2
+            && (reservation.IsDurable || reservation.Tenant.InMemory <= account.Limit / 4)
+        )
+            return true;
+        // Durable programs beyond the limit can be passivated soon. Until then, each that blocks would otherwise let in
+        // one more.
+        if (reservation.Wanted > 0 && account.Used - account.InMemory > account.Limit)
+            return false;
+        if (
+            account.Overdrawn is not null
+            || !(reservation.IsDurable || account.InMemory - reservation.Bytes <= account.Limit / 2)
+        )
+            return false;
         account.Overdrawn = reservation;
         return true;
     }
 
-    /// <summary>Passivates programs of an account until it has room. It overshoots a little, so that the next search is not due at once.</summary>
+    /// <summary>
+    /// Passivates programs of an account until it has room. It overshoots a little, so that the next search is not due
+    /// at once.
+    /// </summary>
     private void MakeRoom(Account account, long wanted, Reservation? requester = null)
     {
         long now = Now;
         int slack = account == _node ? maxPrograms / 50 : 0;
         long bytes = account.Used - account.Leaving + wanted - account.Limit;
-        int programs = account != _node ? 0 : _admitted.Count - account.LeavingPrograms + (wanted > 0 ? 1 : 0) - (maxPrograms - slack);
-        if ((bytes <= 0 && programs <= 0) || now - account.SearchedAt < SearchPauseMilliseconds) return;
+        int programs =
+            account != _node
+                ? 0
+                : _admitted.Count - account.LeavingPrograms + (wanted > 0 ? 1 : 0) - (maxPrograms - slack);
+        if ((bytes <= 0 && programs <= 0) || now - account.SearchedAt < SearchPauseMilliseconds)
+            return;
         (bytes, programs) = (bytes > 0 ? bytes + account.Limit / 50 : 0, programs > 0 ? programs + slack : 0);
         bool isContended = _waiting.Count > 0 || requester is not null;
         Reservation[] members = [.. _admitted.Where(one => account == _node || one.Tenant == account)];
@@ -248,19 +301,25 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
         bool sparesSmall = account == _node && _smallBytes < account.Limit / 4;
         IEnumerable<Reservation> victims = members
             .Where(one => one != requester && !one.IsLeaving && one.Activity != Activity.Pinned)
-            .Where(one => one.Activity == Activity.Idle || (isContended && now - one.AdmittedAt >= MinResidenceMilliseconds)
-                || (one.IsWaiting && account.Used - account.Limit > account.Limit / 4))
+            .Where(one =>
+                one.Activity == Activity.Idle
+                || (isContended && now - one.AdmittedAt >= MinResidenceMilliseconds)
+                || (one.IsWaiting && account.Used - account.Limit > account.Limit / 4)
+            )
             .OrderByDescending(one => one.Activity)
             .ThenByDescending(one => (double)(now - one.UsedAt + 1) * one.Bytes);
         foreach (Reservation victim in victims)
         {
-            if (bytes <= 0 && programs <= 0) return;
-            if (programs <= 0 && sparesSmall && victim.Bytes <= SmallBytes) continue;
+            if (bytes <= 0 && programs <= 0)
+                return;
+            if (programs <= 0 && sparesSmall && victim.Bytes <= SmallBytes)
+                continue;
             (bytes, programs) = (bytes - victim.Bytes, programs - 1);
             SetLeaving(victim, true);
             victim.Notify(Notice.Passivate);
         }
-        if (_admitted.Count > 100) account.SearchedAt = now;
+        if (_admitted.Count > 100)
+            account.SearchedAt = now;
     }
 
     private void Resize(Reservation reservation, long bytes)
@@ -272,14 +331,17 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
         foreach (Account account in (ReadOnlySpan<Account>)[_node, reservation.Tenant])
         {
             account.Used += change;
-            if (!reservation.IsDurable) account.InMemory += change;
-            if (reservation.IsLeaving) account.Leaving += change;
+            if (!reservation.IsDurable)
+                account.InMemory += change;
+            if (reservation.IsLeaving)
+                account.Leaving += change;
         }
     }
 
     private void SetLeaving(Reservation reservation, bool isLeaving)
     {
-        if (reservation.IsLeaving == isLeaving) return;
+        if (reservation.IsLeaving == isLeaving)
+            return;
         reservation.IsLeaving = isLeaving;
         foreach (Account account in (ReadOnlySpan<Account>)[_node, reservation.Tenant])
         {
@@ -290,7 +352,9 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
 
     private void Yield(Reservation reservation)
     {
-        if (_node.Overdrawn == reservation) _node.Overdrawn = null;
-        if (reservation.Tenant.Overdrawn == reservation) reservation.Tenant.Overdrawn = null;
+        if (_node.Overdrawn == reservation)
+            _node.Overdrawn = null;
+        if (reservation.Tenant.Overdrawn == reservation)
+            reservation.Tenant.Overdrawn = null;
     }
 }

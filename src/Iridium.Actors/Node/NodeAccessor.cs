@@ -1,9 +1,13 @@
 namespace Iridium.Actors.Node;
 
-/// <summary>Lets services that are created before the actor system, such as a client in a hosted service, wait for the node.</summary>
+/// <summary>
+/// Lets services that are created before the actor system, such as a client in a hosted service, wait for the node.
+/// </summary>
 internal sealed class NodeAccessor(IridiumOptions options)
 {
-    private readonly TaskCompletionSource<NodeServices> _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<NodeServices> _started = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
 
     /// <summary>The node; null if it has not started.</summary>
     public NodeServices? Current => _started.Task.IsCompletedSuccessfully ? _started.Task.Result : null;
@@ -18,12 +22,15 @@ internal sealed class NodeAccessor(IridiumOptions options)
         cancellationToken.ThrowIfCancellationRequested();
         try
         {
-            NodeServices node = Current ?? await _started.Task.WaitAsync(options.Limits.CallTimeout, cancellationToken).ConfigureAwait(false);
+            NodeServices node = Current
+                ?? await _started.Task.WaitAsync(options.Limits.CallTimeout, cancellationToken).ConfigureAwait(false);
             return node.HasStopped ? throw new NodeUnavailableException("This node has shut down.") : node;
         }
         catch (TimeoutException)
         {
-            throw new NodeUnavailableException("Iridium has not started. Call WithIridium() in AddAkka(), and start the host.");
+            throw new NodeUnavailableException(
+                "Iridium has not started. Call WithIridium() in AddAkka(), and start the host."
+            );
         }
     }
 }

@@ -11,8 +11,8 @@ using Iridium.Vm.Image;
 namespace Iridium.Actors.Node;
 
 /// <summary>
-/// The parent and supervisor of every <see cref="VmActor"/> on a node. It activates named programs, spawns unnamed scripts, describes both,
-/// and drains the node. Once a program has replied, its requests no longer pass through here.
+/// The parent and supervisor of every <see cref="VmActor"/> on a node. It activates named programs, spawns unnamed
+/// scripts, describes both, and drains the node. Once a program has replied, its requests no longer pass through here.
 /// </summary>
 internal sealed class NodeActor : ReceiveActor, IWithTimers
 {
@@ -49,8 +49,13 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     /// <summary>Starts the VM of a prompt. The reply is its <see cref="Child"/>, or a <see cref="Failed"/>.</summary>
     public sealed record OpenSession(string Tenant);
 
-    /// <summary>Passivates all durable programs. The reply is <see cref="Done"/>, or a <see cref="Failed"/> if that is not enough.</summary>
-    /// <param name="IsStopping">Whether in-memory programs are ended too. Otherwise an in-memory service makes the request fail.</param>
+    /// <summary>
+    /// Passivates all durable programs. The reply is <see cref="Done"/>, or a <see cref="Failed"/> if that is not
+    /// enough.
+    /// </summary>
+    /// <param name="IsStopping">
+    /// Whether in-memory programs are ended too. Otherwise an in-memory service makes the request fail.
+    /// </param>
     public sealed record Vacate(bool IsStopping);
 
     public sealed record Child(Activation Activation, IActorRef Actor, (long, long)? SpawnedBy = null);
@@ -67,15 +72,24 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
 
     private IEnumerable<Child> Named => _programs.Values.Where(child => child.Activation.Id.Node is null);
 
-    public static Failed NoRoom(string alias) => new(FailureKind.Rejected,
-        $"Node {alias} has no room for another in-memory program (iridium.node.max-active-programs, iridium.node.memory-budget-bytes, or the tenant's memory limit).");
+    public static Failed NoRoom(string alias) =>
+        new(
+            FailureKind.Rejected,
+            $"Node {alias} has no room for another in-memory program (iridium.node.max-active-programs, "
+                + $"iridium.node.memory-budget-bytes, or the tenant's memory limit)."
+        );
 
-    /// <remarks>A VmActor handles its own failures, so this is the last resort. The program's row still names this node, which activates it again.</remarks>
-    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ =>
-    {
-        if (_programs.Values.FirstOrDefault(child => child.Actor.Equals(Sender)) is { } failed) Self.Tell(new ChildFailed(failed.Activation.Id, failed.Actor));
-        return Directive.Stop;
-    });
+    /// <remarks>
+    /// A VmActor handles its own failures, so this is the last resort. The program's row still names this node, which
+    /// activates it again.
+    /// </remarks>
+    protected override SupervisorStrategy SupervisorStrategy() =>
+        new OneForOneStrategy(_ =>
+        {
+            if (_programs.Values.FirstOrDefault(child => child.Actor.Equals(Sender)) is { } failed)
+                Self.Tell(new ChildFailed(failed.Activation.Id, failed.Actor));
+            return Directive.Stop;
+        });
 
     protected override void PreStart()
     {
@@ -89,7 +103,8 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         _node.Memory.Rebalance();
         _node.Tenants.RefreshActive();
         // This node may have missed an announcement, and the node that deployed may have failed before it made one.
-        if (Interlocked.Exchange(ref _offeredRevision, _node.Session.Revision) != _node.Session.Revision) _ = OfferUpgradesAsync(Named);
+        if (Interlocked.Exchange(ref _offeredRevision, _node.Session.Revision) != _node.Session.Revision)
+            _ = OfferUpgradesAsync(Named);
     }
 
     private async Task<IResponse> OfferUpgradesAsync(IEnumerable<Child> programs)
@@ -97,13 +112,17 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         _announcements++;
         try
         {
-            await UpgradeSource.OfferAsync(_node, [.. programs.Where(child => child.Activation.Template.Deployment.Length > 0)]).ConfigureAwait(false);
+            await UpgradeSource
+                .OfferAsync(_node, [.. programs.Where(child => child.Activation.Template.Deployment.Length > 0)])
+                .ConfigureAwait(false);
             return new Done();
         }
         catch (Exception failure) when (failure is StoreUnavailableException or InvalidDataException)
         {
-            if (failure is InvalidDataException) _node.Logger.OperationFailed(failure, "Reading a new version");
-            else Volatile.Write(ref _offeredRevision, -1);
+            if (failure is InvalidDataException)
+                _node.Logger.OperationFailed(failure, "Reading a new version");
+            else
+                Volatile.Write(ref _offeredRevision, -1);
             return new Busy(failure.Message);
         }
     }
@@ -111,7 +130,8 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     private void OnActivate(Activate request, IActorRef entity)
     {
         ProgramId id = request.Program;
-        if (id.Node is not null) return;
+        if (id.Node is not null)
+            return;
         if (_programs.TryGetValue(id, out Child? child) && !child.Activation.IsEnding)
         {
             child.Actor.Tell(new VmActor.Attach(), entity);
@@ -122,25 +142,33 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         }
         else if (_activating.TryGetValue(id, out List<(Activate Request, IActorRef Entity)>? waiting))
         {
-            if (!waiting.Any(one => one.Entity.Equals(entity))) waiting.Add((request, entity));
+            if (!waiting.Any(one => one.Entity.Equals(entity)))
+                waiting.Add((request, entity));
         }
         else
         {
             _activating.Add(id, [(request, entity)]);
-            if (child is null) Place(request);
+            if (child is null)
+                Place(request);
         }
     }
 
     private void Place(Activate request) => Place(request, _announcements);
 
-    private void Place(Activate request, long announcements) => Task.Run(() => _placement.DecideAsync(request)).PipeTo(
-        Self,
-        success: decision => new Placed(request.Program, decision, announcements),
-        failure: failure =>
-        {
-            _node.Logger.OperationFailed(failure, $"Activating {request.Program}");
-            return new Placed(request.Program, new Placement.Decision(Response: new Busy(failure.GetBaseException().Message)));
-        });
+    private void Place(Activate request, long announcements) =>
+        Task.Run(() => _placement.DecideAsync(request))
+            .PipeTo(
+                Self,
+                success: decision => new Placed(request.Program, decision, announcements),
+                failure: failure =>
+                {
+                    _node.Logger.OperationFailed(failure, $"Activating {request.Program}");
+                    return new Placed(
+                        request.Program,
+                        new Placement.Decision(Response: new Busy(failure.GetBaseException().Message))
+                    );
+                }
+            );
 
     private void OnPlaced(Placed placed)
     {
@@ -152,26 +180,40 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         }
         _activating.Remove(placed.Program, out List<(Activate Request, IActorRef Entity)>? waiting);
         IActorRef entity = waiting![0].Entity;
-        if (placed.Decision.Redirect is var (peer, request)) _node.Routes.NodeOf(peer).Tell(request, entity);
-        else if (placed.Decision.Here is not { } activation) entity.Tell(new NotActivated(placed.Decision.Response!));
-        else if (_isStopping || !_node.Membership.View.Self.Profile.AcceptsNamedPrograms) entity.Tell(new NotActivated(new Resend()));
-        else Start(activation).Actor.Tell(new VmActor.Attach(), entity);
-        foreach ((Activate Request, IActorRef Entity) other in waiting.Skip(1)) OnActivate(other.Request, other.Entity);
+        if (placed.Decision.Redirect is var (peer, request))
+            _node.Routes.NodeOf(peer).Tell(request, entity);
+        else if (placed.Decision.Here is not { } activation)
+            entity.Tell(new NotActivated(placed.Decision.Response!));
+        else if (_isStopping || !_node.Membership.View.Self.Profile.AcceptsNamedPrograms)
+            entity.Tell(new NotActivated(new Resend()));
+        else
+            Start(activation).Actor.Tell(new VmActor.Attach(), entity);
+        foreach ((Activate Request, IActorRef Entity) other in waiting.Skip(1))
+            OnActivate(other.Request, other.Entity);
     }
 
     private Child Start(Activation activation, (long, long)? spawnedBy = null)
     {
         activation.Tenant.HasHosted = true;
         // Keys can contain anything, so the actor's name shows only a readable part of the program's.
-        string label = string.Concat(activation.Id.Name.Take(40).Select(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' ? c : '.'));
-        return _programs[activation.Id] = new Child(activation, Context.ActorOf(VmActor.Props(activation, _node), $"vm-{++_children}-{label}"), spawnedBy);
+        string label = string.Concat(
+            activation.Id.Name.Take(40).Select(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' ? c : '.')
+        );
+        return _programs[activation.Id] = new Child(
+            activation,
+            Context.ActorOf(VmActor.Props(activation, _node), $"vm-{++_children}-{label}"),
+            spawnedBy
+        );
     }
 
     private void OnEnded(ProgramId id, IActorRef actor, bool isRetired)
     {
-        if (!_programs.TryGetValue(id, out Child? child) || !child.Actor.Equals(actor)) return;
-        if (isRetired) _retired.Enqueue(child);
-        else Remove(child);
+        if (!_programs.TryGetValue(id, out Child? child) || !child.Actor.Equals(actor))
+            return;
+        if (isRetired)
+            _retired.Enqueue(child);
+        else
+            Remove(child);
         while (_retired.Count > _node.Options.Node.MaxEndedScripts)
         {
             Child oldest = _retired.Dequeue();
@@ -179,10 +221,12 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
             // Its subscribers may still be reading its last output.
             Context.System.Scheduler.ScheduleTellOnce(TimeSpan.FromSeconds(5), oldest.Actor, PoisonPill.Instance, Self);
         }
-        if (_activating.TryGetValue(id, out List<(Activate Request, IActorRef Entity)>? waiting)) Place(waiting[0].Request);
+        if (_activating.TryGetValue(id, out List<(Activate Request, IActorRef Entity)>? waiting))
+            Place(waiting[0].Request);
         foreach ((HashSet<IActorRef> actors, Action done) in _awaited)
         {
-            if (actors.Remove(actor) && actors.Count == 0) done();
+            if (actors.Remove(actor) && actors.Count == 0)
+                done();
         }
         _awaited.RemoveAll(one => one.Actors.Count == 0);
     }
@@ -190,7 +234,8 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     private void Remove(Child child)
     {
         _programs.Remove(child.Activation.Id);
-        if (child.SpawnedBy is { } key) _spawned.Remove(key);
+        if (child.SpawnedBy is { } key)
+            _spawned.Remove(key);
     }
 
     private void OnRequest(Request request)
@@ -198,56 +243,110 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         string tenant = request.Program.Tenant;
         if (request.Program.Name.Length > 0)
         {
-            if (_programs.TryGetValue(request.Program, out Child? script)) script.Actor.Forward(request);
-            else Sender.Tell(request.ReplyWith(new Failed(FailureKind.NotFound, $"There is no program {request.Program}.")));
+            if (_programs.TryGetValue(request.Program, out Child? script))
+                script.Actor.Forward(request);
+            else
+                Sender.Tell(
+                    request.ReplyWith(new Failed(FailureKind.NotFound, $"There is no program {request.Program}."))
+                );
             return;
         }
         IActorRef sender = Sender;
         switch (request.Body)
         {
             case LargeBody large:
-                LargeBodies.Of(Context.System).FetchAsync<Request>(large).PipeTo(Self, sender, whole => whole ?? request with { Body = new Wake() });
+                LargeBodies
+                    .Of(Context.System)
+                    .FetchAsync<Request>(large)
+                    .PipeTo(Self, sender, whole => whole ?? request with { Body = new Wake() });
                 break;
             case Spawn spawn:
-                VerifyAsync(request, spawn, sender).PipeTo(Self, sender, verified => verified ?? (object)new Rebalance());
+                VerifyAsync(request, spawn, sender)
+                    .PipeTo(Self, sender, verified => verified ?? (object)new Rebalance());
                 break;
             case ListScripts:
-                Respond(new Descriptions([.. _programs.Values.Select(child => child.Activation)
-                    .Where(one => one.Id.Node is not null && one.Id.Tenant == tenant && one.Template.ProgramKind == ProgramKind.Script)
-                    .OrderBy(one => one.Id.Name.Length).ThenBy(one => one.Id.Name, StringComparer.Ordinal).Select(one => one.Description)]));
+                Respond(
+                    new Descriptions([
+                        .. _programs
+                            .Values.Select(child => child.Activation)
+                            .Where(one =>
+                                one.Id.Node is not null
+                                && one.Id.Tenant == tenant
+                                && one.Template.ProgramKind == ProgramKind.Script
+                            )
+                            .OrderBy(one => one.Id.Name.Length)
+                            .ThenBy(one => one.Id.Name, StringComparer.Ordinal)
+                            .Select(one => one.Description),
+                    ])
+                );
                 break;
             case Describe describe:
-                Respond(new Descriptions([.. describe.Programs.Select(_programs.GetValueOrDefault).OfType<Child>().Select(child => child.Activation.Description)]));
+                Respond(
+                    new Descriptions([
+                        .. describe
+                            .Programs.Select(_programs.GetValueOrDefault)
+                            .OfType<Child>()
+                            .Select(child => child.Activation.Description),
+                    ])
+                );
                 break;
             case Evict evict:
                 _node.Catalog.InvalidateDeployments();
-                End(Evicted(tenant, evict), _ => new VmActor.Discard(ProgramStatus.Terminated), () => Respond(new Done()));
+                End(
+                    Evicted(tenant, evict),
+                    _ => new VmActor.Discard(ProgramStatus.Terminated),
+                    () => Respond(new Done())
+                );
                 break;
             case RefreshTenant:
                 _node.Catalog.InvalidateDeployments();
-                _node.Tenants.ReloadAsync(_node.Tenants[tenant]).PipeTo(sender, success: () => request.ReplyWith(new Done()));
+                _node
+                    .Tenants.ReloadAsync(_node.Tenants[tenant])
+                    .PipeTo(sender, success: () => request.ReplyWith(new Done()));
                 break;
             case FindTenant:
                 _node.Tenants.DescribeAsync(tenant).PipeTo(sender, success: found => request.ReplyWith(found));
                 break;
             case RefreshDeployment refresh:
-                OfferUpgradesAsync(Named.Where(child => child.Activation.Id.Tenant == tenant && child.Activation.Template.Deployment == refresh.Name))
+                OfferUpgradesAsync(
+                        Named.Where(child =>
+                            child.Activation.Id.Tenant == tenant && child.Activation.Template.Deployment == refresh.Name
+                        )
+                    )
                     .PipeTo(sender, success: response => request.ReplyWith(response));
                 break;
             case Release release:
-                End(_programs.GetValueOrDefault(new ProgramId(tenant, release.Name)) is { } fenced ? [fenced] : [],
-                    _ => new VmActor.Passivate(Passivation.Ordinary), () => Respond(new Done()));
+                End(
+                    _programs.GetValueOrDefault(new ProgramId(tenant, release.Name)) is { } fenced ? [fenced] : [],
+                    _ => new VmActor.Passivate(Passivation.Ordinary),
+                    () => Respond(new Done())
+                );
                 break;
             case GetUsage:
                 Respond(new Usage(_node.Tenants[tenant].Unrecorded.Calls, _node.Tenants[tenant].Unrecorded.Fuel));
                 break;
             case GetActivity:
                 (var intervals, var failures) = _node.Tenants[tenant].Activity.Read(_node.Clock.Now);
-                Respond(new RecentActivity(new NodeActivity(_node.Alias, _node.Memory.Programs, _node.Memory.UsedBytes, _node.Memory.BudgetBytes, intervals, failures)));
+                Respond(
+                    new RecentActivity(
+                        new NodeActivity(
+                            _node.Alias,
+                            _node.Memory.Programs,
+                            _node.Memory.UsedBytes,
+                            _node.Memory.BudgetBytes,
+                            intervals,
+                            failures
+                        )
+                    )
+                );
                 break;
             case Drain:
                 _node.Session.SetDraining(true);
-                End(Named.Where(IsDurable), _ => new VmActor.Passivate(Passivation.Shutdown), () => Respond(new Done()));
+                End(
+                    Named.Where(IsDurable),
+                    _ => new VmActor.Passivate(Passivation.Shutdown),
+                    () => Respond(new Done())
+                );
                 break;
             default:
                 Respond(new Busy("the request could not be transferred"));
@@ -257,9 +356,16 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         void Respond(IResponse response) => sender.Tell(request.ReplyWith(response), ActorRefs.NoSender);
     }
 
-    private IEnumerable<Child> Evicted(string tenant, Evict evict) => evict.Name is not null
-        ? _programs.GetValueOrDefault(new ProgramId(tenant, evict.Name)) is { } child && child.Activation.Record.Instance == evict.Instance ? [child] : []
-        : _programs.Values.Where(one => one.Activation.Id.Tenant == tenant && (evict.Deployment is null || one.Activation.Template.Deployment == evict.Deployment));
+    private IEnumerable<Child> Evicted(string tenant, Evict evict) =>
+        evict.Name is not null
+            ? _programs.GetValueOrDefault(new ProgramId(tenant, evict.Name)) is { } child
+            && child.Activation.Record.Instance == evict.Instance
+                ? [child]
+                : []
+            : _programs.Values.Where(one =>
+                one.Activation.Id.Tenant == tenant
+                && (evict.Deployment is null || one.Activation.Template.Deployment == evict.Deployment)
+            );
 
     /// <returns>Null if the request was rejected, and the sender has been told.</returns>
     private async Task<Verified?> VerifyAsync(Request request, Spawn spawn, IActorRef sender)
@@ -273,9 +379,15 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
             (template.Restart, template.IsInputClosed) = (given.Restart, given.IsInputClosed);
             template.Arguments.AddRange(given.Arguments);
             template.Environment.AddRange(given.Environment);
-            return new Verified(request, template, image, await _node.Tenants.GetAsync(request.Program.Tenant).ConfigureAwait(false));
+            return new Verified(
+                request,
+                template,
+                image,
+                await _node.Tenants.GetAsync(request.Program.Tenant).ConfigureAwait(false)
+            );
         }
-        catch (Exception invalid) when (invalid is ProgramRejectedException or InvalidProtocolBufferException or OutOfMemoryException)
+        catch (Exception invalid)
+            when (invalid is ProgramRejectedException or InvalidProtocolBufferException or OutOfMemoryException)
         {
             sender.Tell(request.ReplyWith(new Failed(FailureKind.Rejected, invalid.Message)), ActorRefs.NoSender);
             return null;
@@ -286,11 +398,22 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     {
         Request request = verified.Request;
         (long, long) key = (request.Sender, request.Number);
-        IResponse? response = _spawned.TryGetValue(key, out ProgramId? id) ? new Spawned(id) : Rejection(verified.Tenant);
+        IResponse? response = _spawned.TryGetValue(key, out ProgramId? id)
+            ? new Spawned(id)
+            : Rejection(verified.Tenant);
         if (response is null)
         {
             id = _spawned[key] = ProgramId.ForScript(verified.Tenant.Name, _node.Alias, _numbers.Next());
-            Start(new Activation(Activation.NewRecord(id, verified.Template, "", null, _node.Clock.Now), IsNew: true, verified.Template, verified.Image, verified.Tenant), key);
+            Start(
+                new Activation(
+                    Activation.NewRecord(id, verified.Template, "", null, _node.Clock.Now),
+                    IsNew: true,
+                    verified.Template,
+                    verified.Image,
+                    verified.Tenant
+                ),
+                key
+            );
         }
         Sender.Tell(request.ReplyWith(response ?? new Spawned(id!)));
     }
@@ -299,22 +422,44 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     {
         var template = new Template { File = "prompt", Kind = (int)ProgramKind.Interactive };
         var id = new ProgramId(open.Tenant, $"{_node.Alias}/prompt-{_children + 1}", _node.Alias);
-        Sender.Tell(Start(new Activation(Activation.NewRecord(id, template, "", null, _node.Clock.Now), IsNew: true, template, null, _node.Tenants[open.Tenant])));
+        Sender.Tell(
+            Start(
+                new Activation(
+                    Activation.NewRecord(id, template, "", null, _node.Clock.Now),
+                    IsNew: true,
+                    template,
+                    null,
+                    _node.Tenants[open.Tenant]
+                )
+            )
+        );
     }
 
     private Failed? Rejection(Tenant tenant) =>
-        _isStopping || _node.Membership.View.Self.IsLeaving ? new Failed(FailureKind.Rejected, $"Node {_node.Alias} is leaving the cluster, and accepts no programs.")
-        : _node.Membership.View.AliasHolder is { } holder ? new Failed(FailureKind.Rejected, $"The alias {_node.Alias} is taken by {holder}, so this node accepts no programs.")
+        _isStopping || _node.Membership.View.Self.IsLeaving
+            ? new Failed(FailureKind.Rejected, $"Node {_node.Alias} is leaving the cluster, and accepts no programs.")
+        : _node.Membership.View.AliasHolder is { } holder
+            ? new Failed(
+                FailureKind.Rejected,
+                $"The alias {_node.Alias} is taken by {holder}, so this node accepts no programs."
+            )
         // Unnamed scripts have no catalog row, so the limit applies to them on each node.
         : tenant.Memory.Programs >= tenant.MaxPrograms
-            ? new Failed(FailureKind.Quota, $"Tenant {tenant.Name} has {tenant.MaxPrograms:N0} active programs on node {_node.Alias}, which is its limit (MaxPrograms). Terminate some, or raise the limit.")
+            ? new Failed(
+                FailureKind.Quota,
+                $"Tenant {tenant.Name} has {tenant.MaxPrograms:N0} active programs on node {_node.Alias}, "
+                    + $"which is its limit (MaxPrograms). Terminate some, or raise the limit."
+            )
         : _node.Memory.IsExhausted(tenant.Memory) ? NoRoom(_node.Alias)
         : null;
 
     private void OnVacate(Vacate vacate)
     {
         IActorRef sender = Sender;
-        if (!vacate.IsStopping && Named.FirstOrDefault(child => !IsDurable(child) && !child.Activation.Description.HasEnded) is { } service)
+        if (
+            !vacate.IsStopping
+            && Named.FirstOrDefault(child => !IsDurable(child) && !child.Activation.Description.HasEnded) is { } service
+        )
         {
             sender.Tell(new Failed(FailureKind.Rejected, service.Activation.Id.Name));
             return;
@@ -323,29 +468,42 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         _node.Session.SetDraining(true);
         End(
             vacate.IsStopping ? _programs.Values : Named,
-            child => IsDurable(child) ? new VmActor.Passivate(Passivation.Shutdown) : new VmActor.Discard(ProgramStatus.Lost),
-            () => sender.Tell(new Done(), ActorRefs.NoSender));
+            child =>
+                IsDurable(child)
+                    ? new VmActor.Passivate(Passivation.Shutdown)
+                    : new VmActor.Discard(ProgramStatus.Lost),
+            () => sender.Tell(new Done(), ActorRefs.NoSender)
+        );
     }
 
     private void OnTenantChanged(Tenant tenant)
     {
         foreach (Child child in _programs.Values.Where(child => child.Activation.Tenant == tenant))
-            child.Actor.Tell(tenant.IsSuspended && IsDurable(child) ? new VmActor.Passivate(Passivation.Ordinary) : new VmActor.Continue());
+            child.Actor.Tell(
+                tenant.IsSuspended && IsDurable(child)
+                    ? new VmActor.Passivate(Passivation.Ordinary)
+                    : new VmActor.Continue()
+            );
     }
 
     private void OnLeaseChanged(StoreSession.LeaseChanged changed)
     {
-        if (changed.HasLease) return;
-        foreach (Child child in Named.Where(IsDurable)) child.Actor.Tell(new VmActor.Passivate(Passivation.Shutdown));
+        if (changed.HasLease)
+            return;
+        foreach (Child child in Named.Where(IsDurable))
+            child.Actor.Tell(new VmActor.Passivate(Passivation.Shutdown));
     }
 
     /// <summary>Tells programs to end their activations, and acts when all have.</summary>
     private void End(IEnumerable<Child> children, Func<Child, object> message, Action done)
     {
         Child[] active = [.. children.Except(_retired)];
-        foreach (Child child in active) child.Actor.Tell(message(child));
-        if (active.Length == 0) done();
-        else _awaited.Add(([.. active.Select(child => child.Actor)], done));
+        foreach (Child child in active)
+            child.Actor.Tell(message(child));
+        if (active.Length == 0)
+            done();
+        else
+            _awaited.Add(([.. active.Select(child => child.Actor)], done));
     }
 
     private static bool IsDurable(Child child) => child.Activation.Template.IsDurable;

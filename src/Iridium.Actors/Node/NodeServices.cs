@@ -11,7 +11,10 @@ namespace Iridium.Actors.Node;
 /// <summary>What the actors and clients of one node share. Every member is thread-safe.</summary>
 internal sealed class NodeServices
 {
-    /// <summary>Programs run on their own threads, so that an endless loop never delays the application's actors or the cluster's heartbeats.</summary>
+    /// <summary>
+    /// Programs run on their own threads, so that an endless loop never delays the application's actors or the
+    /// cluster's heartbeats.
+    /// </summary>
     public const string Dispatcher = "iridium.vm-dispatcher";
 
     public required IridiumOptions Options { get; init; }

@@ -8,16 +8,25 @@ using Iridium.Actors.Runtime;
 
 namespace Iridium.Actors.Node;
 
-/// <summary>Decides, from the catalog and the cluster, whether a program is activated on this node, on another, or not at all.</summary>
+/// <summary>
+/// Decides, from the catalog and the cluster, whether a program is activated on this node, on another, or not at all.
+/// </summary>
 internal sealed class Placement(NodeServices node)
 {
-    /// <summary>Marks a row that a restore has taken. It is not activated before its wake-up time, by which the restore has ended or failed.</summary>
+    /// <summary>
+    /// Marks a row that a restore has taken. It is not activated before its wake-up time, by which the restore has
+    /// ended or failed.
+    /// </summary>
     public const string RestoringDetail = "it is being restored";
 
     private const int MaxHops = 4;
 
     /// <summary>Exactly one member is set.</summary>
-    public sealed record Decision(Activation? Here = null, (Peer Node, Activate Request)? Redirect = null, IResponse? Response = null);
+    public sealed record Decision(
+        Activation? Here = null,
+        (Peer Node, Activate Request)? Redirect = null,
+        IResponse? Response = null
+    );
 
     /// <remarks>The program is not active on this node.</remarks>
     public async Task<Decision> DecideAsync(Activate request)
@@ -25,12 +34,17 @@ internal sealed class Placement(NodeServices node)
         StoreSession session = node.Session;
         try
         {
-            if (!session.HasLease && session.IsStandalone) await session.DemandAsync().ConfigureAwait(false);
-            if (!session.HasLease || session.Store is not { } store) return WithoutStore(request);
+            if (!session.HasLease && session.IsStandalone)
+                await session.DemandAsync().ConfigureAwait(false);
+            if (!session.HasLease || session.Store is not { } store)
+                return WithoutStore(request);
             Tenant tenant = await node.Tenants.GetAsync(request.Program.Tenant).ConfigureAwait(false);
-            if (tenant.IsSuspended) return Wait($"tenant {tenant.Name} is suspended");
+            if (tenant.IsSuspended)
+                return Wait($"tenant {tenant.Name} is suspended");
             ProgramRecord? record = await store.FindProgramAsync(request.Program).ConfigureAwait(false);
-            return record is null ? await CreateAsync(request, tenant).ConfigureAwait(false) : await ActivateAsync(request, record, tenant, store).ConfigureAwait(false);
+            return record is null
+                ? await CreateAsync(request, tenant).ConfigureAwait(false)
+                : await ActivateAsync(request, record, tenant, store).ConfigureAwait(false);
         }
         catch (StoreUnavailableException unavailable)
         {
@@ -39,28 +53,45 @@ internal sealed class Placement(NodeServices node)
     }
 
     /// <summary>Returns the response to requests for a faulted program.</summary>
-    public static Failed Faulted(ProgramRecord record) => new(
-        FailureKind.Faulted, $"The program '{record.Id}' is quarantined until it is resumed or deleted. {record.State.LastFailure?.Message}");
+    public static Failed Faulted(ProgramRecord record) =>
+        new(
+            FailureKind.Faulted,
+            $"The program '{record.Id}' is quarantined until it is resumed or deleted. "
+                + $"{record.State.LastFailure?.Message}"
+        );
 
     public static bool CanHost(Peer peer, Template template) =>
-        peer is { IsAvailable: true, Profile.AcceptsNamedPrograms: true } && template.HostFunctions.All(peer.Profile.HostFunctions.Contains);
+        peer is { IsAvailable: true, Profile.AcceptsNamedPrograms: true }
+        && template.HostFunctions.All(peer.Profile.HostFunctions.Contains);
 
     private static Decision Wait(string reason) => new(Response: new Busy(reason));
 
     private static Decision Fail(FailureKind kind, string message) => new(Response: new Failed(kind, message));
 
-    private static Decision Redirect(Peer peer, Activate request) => request.Hops >= MaxHops
-        ? Wait("the nodes do not agree on its placement yet") : new Decision(Redirect: (peer, request with { Hops = request.Hops + 1 }));
+    private static Decision Redirect(Peer peer, Activate request) =>
+        request.Hops >= MaxHops
+            ? Wait("the nodes do not agree on its placement yet")
+            : new Decision(Redirect: (peer, request with { Hops = request.Hops + 1 }));
 
     private static Peer? Pick(IEnumerable<Peer> candidates, ProgramId program) =>
-        candidates.ToArray() is { Length: > 0 } all ? all[XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(program.Name)) % all.Length] : null;
+        candidates.ToArray() is { Length: > 0 } all
+            ? all[XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(program.Name)) % all.Length]
+            : null;
 
     private Decision WithoutStore(Activate request)
     {
         ClusterView view = node.Membership.View;
         Peer[] others = [.. view.Nodes.Where(peer => peer.Profile.Id != node.Id && peer.Profile.StoreId is not null)];
-        if (Pick(others.Where(peer => peer is { IsAvailable: true, Profile.AcceptsNamedPrograms: true }), request.Program) is { } host) return Redirect(host, request);
-        return node.Session.IsProblemLasting && view.IsComplete && (others.Length == 0 || node.Session.Store is not null)
+        if (
+            Pick(
+                others.Where(peer => peer is { IsAvailable: true, Profile.AcceptsNamedPrograms: true }),
+                request.Program
+            ) is
+            { } host
+        )
+            return Redirect(host, request);
+        return
+            node.Session.IsProblemLasting && view.IsComplete && (others.Length == 0 || node.Session.Store is not null)
             ? Fail(FailureKind.StoreUnavailable, node.Session.Problem!)
             : Wait(node.Session.Problem?.TrimEnd('.') ?? "no node is ready to host named programs yet");
     }
@@ -68,32 +99,63 @@ internal sealed class Placement(NodeServices node)
     private async Task<Decision> CreateAsync(Activate request, Tenant tenant)
     {
         ProgramId id = request.Program;
-        string? hash = request.Creation is null ? null
-            : request.Creation.Template ?? (await node.Catalog.FindRolloutAsync(id.Tenant, id.Deployment).ConfigureAwait(false))?.For(id).Template.Hex;
+        string? hash = request.Creation is null
+            ? null
+            : request.Creation.Template
+                ?? (await node.Catalog.FindRolloutAsync(id.Tenant, id.Deployment).ConfigureAwait(false))
+                    ?.For(id)
+                    .Template.Hex;
         Template? template = hash is null ? null : await node.Catalog.GetTemplateAsync(hash).ConfigureAwait(false);
         if (template is null || (template.ProgramKind == ProgramKind.Script && id.Key.Length > 0))
         {
-            return Fail(FailureKind.NotFound, request.Creation is null || template is not null
-                ? $"There is no program '{id}'." : $"There is no program '{id}', and no deployment '{id.Deployment}' to create it from. Deploy it first.");
+            return Fail(
+                FailureKind.NotFound,
+                request.Creation is null || template is not null
+                    ? $"There is no program '{id}'."
+                    : $"There is no program '{id}', and no deployment '{id.Deployment}' to create it from. "
+                        + $"Deploy it first."
+            );
         }
         ProgramRecord record = Activation.NewRecord(id, template, hash!, request.Creation!.Node, node.Clock.Now);
-        if (Elsewhere(request, record, template) is { } decision) return decision;
-        if (!template.IsDurable && node.Memory.IsExhausted(tenant.Memory)) return new Decision(Response: NodeActor.NoRoom(node.Alias));
-        var activation = new Activation(record, IsNew: true, template, await node.Catalog.GetImageAsync(template.Image).ConfigureAwait(false), tenant);
+        if (Elsewhere(request, record, template) is { } decision)
+            return decision;
+        if (!template.IsDurable && node.Memory.IsExhausted(tenant.Memory))
+            return new Decision(Response: NodeActor.NoRoom(node.Alias));
+        var activation = new Activation(
+            record,
+            IsNew: true,
+            template,
+            await node.Catalog.GetImageAsync(template.Image).ConfigureAwait(false),
+            tenant
+        );
         // A program that is behind starts its children on its own version.
-        if (template.Module.Length > 0) activation.Offer(await UpgradeSource.FindAsync(node, id, template.Deployment, template.Version).ConfigureAwait(false));
+        if (template.Module.Length > 0)
+            activation.Offer(
+                await UpgradeSource.FindAsync(node, id, template.Deployment, template.Version).ConfigureAwait(false)
+            );
         return new Decision(activation);
     }
 
-    private async Task<Decision> ActivateAsync(Activate request, ProgramRecord record, Tenant tenant, IProgramStore store)
+    private async Task<Decision> ActivateAsync(
+        Activate request,
+        ProgramRecord record,
+        Tenant tenant,
+        IProgramStore store
+    )
     {
         CatalogState state = record.State;
-        if (state.Detail == RestoringDetail && state.WakeAt > node.Clock.Now) return Wait(RestoringDetail);
-        if (state.Owner == node.Id) request = request with { ReleasedBy = node.Id };
+        if (state.Detail == RestoringDetail && state.WakeAt > node.Clock.Now)
+            return Wait(RestoringDetail);
+        if (state.Owner == node.Id)
+            request = request with { ReleasedBy = node.Id };
         if (state.Owner is { } owner && owner != request.ReleasedBy)
         {
-            if (node.Membership.View.Find(owner) is { } peer) return peer.IsReachable ? Redirect(peer, request) : Wait($"its node {peer.Profile.Alias} is unreachable");
-            if (!await node.Session.IsDeadAsync(owner).ConfigureAwait(false)) return Wait("its node has not been removed from the cluster yet");
+            if (node.Membership.View.Find(owner) is { } peer)
+                return peer.IsReachable
+                    ? Redirect(peer, request)
+                    : Wait($"its node {peer.Profile.Alias} is unreachable");
+            if (!await node.Session.IsDeadAsync(owner).ConfigureAwait(false))
+                return Wait("its node has not been removed from the cluster yet");
         }
         if (!record.Origin.IsDurable && state.Status < ProgramStatus.Completed)
         {
@@ -101,13 +163,20 @@ internal sealed class Placement(NodeServices node)
             await store.OverwriteAsync(record, state).ConfigureAwait(false);
         }
         // A service that never started does not keep its name, and start() takes over the name of one that has ended.
-        if (record.Origin.Kind == ProgramKind.Service && request.Creation is { } creation
-            && (state.Status == ProgramStatus.Failed || (state.Status >= ProgramStatus.Completed && creation.Template is not null)))
+        if (
+            record.Origin.Kind == ProgramKind.Service
+            && request.Creation is { } creation
+            && (
+                state.Status == ProgramStatus.Failed
+                || (state.Status >= ProgramStatus.Completed && creation.Template is not null)
+            )
+        )
         {
             await store.DeleteProgramAsync(record.Instance).ConfigureAwait(false);
             return await CreateAsync(request, tenant).ConfigureAwait(false);
         }
-        if (state.Status == ProgramStatus.Faulted) return new Decision(Response: Faulted(record));
+        if (state.Status == ProgramStatus.Faulted)
+            return new Decision(Response: Faulted(record));
         if (!record.Origin.IsDurable || (state.Status >= ProgramStatus.Completed && state.Detail is not null))
             return Fail(FailureKind.Ended, Executor.EndedMessage(record.Id, state.Status));
         try
@@ -120,28 +189,70 @@ internal sealed class Placement(NodeServices node)
         }
     }
 
-    private async Task<Decision> RecoverAsync(Activate request, ProgramRecord record, Tenant tenant, IProgramStore store)
+    private async Task<Decision> RecoverAsync(
+        Activate request,
+        ProgramRecord record,
+        Tenant tenant,
+        IProgramStore store
+    )
     {
         CatalogState state = record.State;
         Template template = await node.Catalog.GetTemplateAsync(record.Origin.Template.Hex).ConfigureAwait(false);
-        UpgradeOffer? offer = await UpgradeSource.FindAsync(node, record.Id, template.Deployment, template.Version).ConfigureAwait(false);
+        UpgradeOffer? offer = await UpgradeSource
+            .FindAsync(node, record.Id, template.Deployment, template.Version)
+            .ConfigureAwait(false);
         if (Elsewhere(request, record, template, offer?.Target.Template) is { } decision)
         {
-            if (decision.Response is Busy busy && MissingFunctions(template).Length > 0 && state.Detail != busy.Reason && state.Status < ProgramStatus.Faulted)
+            if (
+                decision.Response is Busy busy
+                && MissingFunctions(template).Length > 0
+                && state.Detail != busy.Reason
+                && state.Status < ProgramStatus.Faulted
+            )
             {
                 node.Logger.ProgramStalled(record.Id.Tenant, record.Id.Name, busy.Reason);
                 DateTimeOffset? wakeAt = state.Owner is null ? state.WakeAt : node.Clock.Now;
-                await store.OverwriteAsync(record, state with { Status = ProgramStatus.Stalled, Detail = busy.Reason, Owner = null, WakeAt = wakeAt }).ConfigureAwait(false);
+                await store
+                    .OverwriteAsync(
+                        record,
+                        state with
+                        {
+                            Status = ProgramStatus.Stalled,
+                            Detail = busy.Reason,
+                            Owner = null,
+                            WakeAt = wakeAt,
+                        }
+                    )
+                    .ConfigureAwait(false);
             }
             return decision;
         }
-        CrashRecord? crashes = Quarantine.OnActivation(state.Crashes, state.Status == ProgramStatus.Running && state.Owner != request.ReleasedBy, node.Clock.Now);
+        CrashRecord? crashes = Quarantine.OnActivation(
+            state.Crashes,
+            state.Status == ProgramStatus.Running && state.Owner != request.ReleasedBy,
+            node.Clock.Now
+        );
         if (crashes?.Strikes >= Quarantine.MaxStrikes)
         {
-            return await FaultAsync(record, $"It was running alone on probation when its node crashed, {Quarantine.MaxStrikes} times in a row. "
-                + "Fix the cause, usually a host function, and resume it; or resume it with skip to fail the offending call.", store).ConfigureAwait(false);
+            return await FaultAsync(
+                    record,
+                    $"It was running alone on probation when its node crashed, {Quarantine.MaxStrikes} times in a row. "
+                        + "Fix the cause, usually a host function, and resume it; or resume it with skip to fail "
+                        + "the offending call.",
+                    store
+                )
+                .ConfigureAwait(false);
         }
-        var activation = new Activation(record, IsNew: false, template, await node.Catalog.GetImageAsync(template.Image).ConfigureAwait(false), tenant) { Crashes = crashes };
+        var activation = new Activation(
+            record,
+            IsNew: false,
+            template,
+            await node.Catalog.GetImageAsync(template.Image).ConfigureAwait(false),
+            tenant
+        )
+        {
+            Crashes = crashes,
+        };
         activation.Offer(offer);
         return new Decision(activation);
     }
@@ -149,29 +260,39 @@ internal sealed class Placement(NodeServices node)
     private async Task<Decision> FaultAsync(ProgramRecord record, string reason, IProgramStore store)
     {
         CatalogState faulted = Quarantine.Fault(record.State, reason, node.Clock.Now);
-        if (!await store.OverwriteAsync(record, faulted).ConfigureAwait(false)) return Wait("another node has just activated it");
+        if (!await store.OverwriteAsync(record, faulted).ConfigureAwait(false))
+            return Wait("another node has just activated it");
         node.Logger.ProgramFaulted(record.Id.Tenant, record.Id.Name, reason);
         return new Decision(Response: Faulted(record with { State = faulted }));
     }
 
-    /// <param name="next">The template that the program will be upgraded to, whose host functions its node should have too.</param>
+    /// <param name="next">
+    /// The template that the program will be upgraded to, whose host functions its node should have too.
+    /// </param>
     /// <returns>Null if the program belongs on this node.</returns>
     private Decision? Elsewhere(Activate request, ProgramRecord record, Template template, Template? next = null)
     {
         ClusterView view = node.Membership.View;
         if (next is not null && view.Nodes.Any(peer => CanHost(peer, template) && CanHost(peer, next)))
             template = new Template { HostFunctions = { template.HostFunctions, next.HostFunctions } };
-        Peer? target = record.PreferredNode is { } alias && view.Find(alias) is { } preferred && CanHost(preferred, template) ? preferred
+        Peer? target =
+            record.PreferredNode is { } alias && view.Find(alias) is { } preferred && CanHost(preferred, template)
+                ? preferred
             : CanHost(view.Self, template) ? view.Self
             : Pick(view.Nodes.Where(peer => CanHost(peer, template)), record.Id);
-        if (target is not null) return target.Profile.Id == node.Id ? null : Redirect(target, request);
-        return Wait(MissingFunctions(template) is { Length: > 0 } missing
-            ? $"no node has the host functions that it needs: {string.Join(", ", missing)}" : "no node accepts named programs at the moment");
+        if (target is not null)
+            return target.Profile.Id == node.Id ? null : Redirect(target, request);
+        return Wait(
+            MissingFunctions(template) is { Length: > 0 } missing
+                ? $"no node has the host functions that it needs: {string.Join(", ", missing)}"
+                : "no node accepts named programs at the moment"
+        );
     }
 
     /// <summary>Returns what the best-equipped member lacks.</summary>
-    private string[] MissingFunctions(Template template) => node.Membership.View.Nodes
-        .Where(peer => peer.Profile.AcceptsNamedPrograms)
-        .Select(peer => template.HostFunctions.Except(peer.Profile.HostFunctions).ToArray())
-        .MinBy(missing => missing.Length) ?? [];
+    private string[] MissingFunctions(Template template) =>
+        node.Membership.View.Nodes.Where(peer => peer.Profile.AcceptsNamedPrograms)
+            .Select(peer => template.HostFunctions.Except(peer.Profile.HostFunctions).ToArray())
+            .MinBy(missing => missing.Length)
+        ?? [];
 }

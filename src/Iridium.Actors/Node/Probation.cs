@@ -24,12 +24,21 @@ internal sealed class Probation : IDisposable
     /// <summary>Returns whether the program has survived the work that it had when it was activated.</summary>
     public bool IsPassed(ProgramRuntime runtime, ProgramKind kind, bool isPaused)
     {
-        if (_began == 0) (_began, _inheritedCalls) = (Stopwatch.GetTimestamp(), runtime.Execution.Calls + runtime.Pending);
+        if (_began == 0)
+            (_began, _inheritedCalls) = (Stopwatch.GetTimestamp(), runtime.Execution.Calls + runtime.Pending);
         TimeSpan elapsed = Stopwatch.GetElapsedTime(_began);
-        if (elapsed > Quarantine.MaxProbation) return true;
-        if (runtime.IsCallingHost) return false;
-        return runtime.IsIdle || runtime.IsWaitingForProgram || isPaused
-            || (kind == ProgramKind.Script ? elapsed > Quarantine.ScriptProbation : runtime.Execution.Calls > _inheritedCalls);
+        if (elapsed > Quarantine.MaxProbation)
+            return true;
+        if (runtime.IsCallingHost)
+            return false;
+        return runtime.IsIdle
+            || runtime.IsWaitingForProgram
+            || isPaused
+            || (
+                kind == ProgramKind.Script
+                    ? elapsed > Quarantine.ScriptProbation
+                    : runtime.Execution.Calls > _inheritedCalls
+            );
     }
 
     public void Dispose() => Interlocked.Exchange(ref _slot, null)?.Release();

@@ -8,48 +8,69 @@ using Iridium.Vm.Image;
 
 namespace Iridium.Actors.Node;
 
-/// <summary>Caches what programs are made from: deployments, templates and verified images. It is thread-safe.</summary>
+/// <summary>
+/// Caches what programs are made from: deployments, templates and verified images. It is thread-safe.
+/// </summary>
 internal sealed class ProgramCatalog(StoreSession session)
 {
-    /// <summary>A decoded image of Python takes a few hundred kilobytes. Active programs keep theirs regardless.</summary>
+    /// <summary>
+    /// A decoded image of Python takes a few hundred kilobytes. Active programs keep theirs regardless.
+    /// </summary>
     private const int MaxImages = 128;
 
     private const int MaxEntries = 4096;
 
-    private readonly IAsyncCache<string, VerifiedImage> _images =
-        new ConcurrentLruBuilder<string, VerifiedImage>().WithCapacity(MaxImages).WithAtomicGetOrAdd().AsAsyncCache().Build();
+    private readonly IAsyncCache<string, VerifiedImage> _images = new ConcurrentLruBuilder<string, VerifiedImage>()
+        .WithCapacity(MaxImages)
+        .WithAtomicGetOrAdd()
+        .AsAsyncCache()
+        .Build();
 
     private readonly ConcurrentLru<string, Template> _templates = new(MaxEntries);
-    private readonly ConcurrentLru<(string Tenant, string Name), (Rollout Rollout, (long Revision, long Generation) ReadAt)> _deployments = new(MaxEntries);
+    private readonly ConcurrentLru<
+        (string Tenant, string Name),
+        (Rollout Rollout, (long Revision, long Generation) ReadAt)
+    > _deployments = new(MaxEntries);
     private long _generation;
 
     /// <exception cref="ProgramRejectedException">The image is invalid.</exception>
     public (VerifiedImage Image, string Hash) Verify(ReadOnlyMemory<byte> bytes)
     {
         string hash = BlobHash.Of(bytes.Span).Hex;
-        if (_images.TryGet(hash, out VerifiedImage? known)) return (known, hash);
+        if (_images.TryGet(hash, out VerifiedImage? known))
+            return (known, hash);
         VerificationResult verification = Verifier.Verify(bytes, Vm.Isa.Limits.Default, StandardLibrary.Instance);
-        VerifiedImage image = verification.Image ?? throw new ProgramRejectedException($"The image is invalid: {verification.Error!.Message}");
+        VerifiedImage image = verification.Image
+            ?? throw new ProgramRejectedException($"The image is invalid: {verification.Error!.Message}");
         _images.AddOrUpdate(hash, image);
         return (image, hash);
     }
 
     /// <exception cref="InvalidDataException">The image is missing, or this version cannot run it.</exception>
     public ValueTask<VerifiedImage> GetImageAsync(string hash) => _images.GetOrAddAsync(hash, async key =>
-    {
-        IProgramStore store = await session.GetAsync().ConfigureAwait(false);
-        VerificationResult verification = Verifier.Verify(await store.GetBlobAsync(new BlobHash(key)).ConfigureAwait(false), Vm.Isa.Limits.Default, StandardLibrary.Instance);
-        return verification.Image ?? throw new InvalidDataException($"This version of Iridium cannot run the stored image: {verification.Error!.Message}");
-    });
+        {
+            IProgramStore store = await session.GetAsync().ConfigureAwait(false);
+            VerificationResult verification = Verifier.Verify(
+                await store.GetBlobAsync(new BlobHash(key)).ConfigureAwait(false),
+                Vm.Isa.Limits.Default,
+                StandardLibrary.Instance
+            );
+            return verification.Image
+                ?? throw new InvalidDataException(
+                    $"This version of Iridium cannot run the stored image: {verification.Error!.Message}"
+                );
+        });
 
     /// <remarks>The caller must not change the template.</remarks>
     public ValueTask<Template> GetTemplateAsync(string hash) => _templates.GetOrAddAsync(hash, async key =>
-    {
-        IProgramStore store = await session.GetAsync().ConfigureAwait(false);
-        Template template = Template.Parser.ParseFrom(await store.GetBlobAsync(new BlobHash(key)).ConfigureAwait(false));
-        template.Hash = key;
-        return template;
-    });
+        {
+            IProgramStore store = await session.GetAsync().ConfigureAwait(false);
+            Template template = Template.Parser.ParseFrom(
+                await store.GetBlobAsync(new BlobHash(key)).ConfigureAwait(false)
+            );
+            template.Hash = key;
+            return template;
+        });
 
     public async ValueTask<ProgramVersion> GetVersionAsync(string templateHash)
     {
@@ -62,19 +83,27 @@ internal sealed class ProgramCatalog(StoreSession session)
     public async Task<BlobHash> PutAsync(Template template, ReadOnlyMemory<byte> image)
     {
         IProgramStore store = await session.GetAsync().ConfigureAwait(false);
-        BlobHash[] hashes = await Task.WhenAll(store.PutBlobAsync(image), store.PutBlobAsync(template.ToByteArray())).ConfigureAwait(false);
+        BlobHash[] hashes = await Task.WhenAll(store.PutBlobAsync(image), store.PutBlobAsync(template.ToByteArray()))
+            .ConfigureAwait(false);
         _templates.AddOrUpdate(hashes[1].Hex, template);
         return hashes[1];
     }
 
-    /// <summary>Returns the versions that a deployment's keys get. It may have been deleted a moment ago; the store then fences its use.</summary>
+    /// <summary>
+    /// Returns the versions that a deployment's keys get. It may have been deleted a moment ago; the store then fences
+    /// its use.
+    /// </summary>
     public async ValueTask<Rollout?> FindRolloutAsync(string tenant, string name)
     {
         // A read that was in flight during InvalidateDeployments must not be used after it.
         (long, long) now = (session.Revision, Volatile.Read(ref _generation));
-        if (_deployments.TryGet((tenant, name), out var known) && known.ReadAt == now) return known.Rollout;
-        Rollout? found = await Rollout.ReadAsync(await session.GetAsync().ConfigureAwait(false), tenant, name).ConfigureAwait(false);
-        if (found is not null) _deployments.AddOrUpdate((tenant, name), (found, now));
+        if (_deployments.TryGet((tenant, name), out var known) && known.ReadAt == now)
+            return known.Rollout;
+        Rollout? found = await Rollout
+            .ReadAsync(await session.GetAsync().ConfigureAwait(false), tenant, name)
+            .ConfigureAwait(false);
+        if (found is not null)
+            _deployments.AddOrUpdate((tenant, name), (found, now));
         return found;
     }
 

@@ -10,8 +10,8 @@ using Iridium.Palladium;
 namespace Iridium.Actors.Node;
 
 /// <summary>
-/// Gives one <see cref="ProgramRuntime"/> its share of the node, in CPU, memory, fuel and output, and performs the effects that it releases.
-/// It is used only by its <see cref="VmActor"/>.
+/// Gives one <see cref="ProgramRuntime"/> its share of the node, in CPU, memory, fuel and output, and performs the
+/// effects that it releases. It is used only by its <see cref="VmActor"/>.
 /// </summary>
 internal sealed class ProgramDriver : IRuntimeObserver, IDisposable
 {
@@ -22,7 +22,10 @@ internal sealed class ProgramDriver : IRuntimeObserver, IDisposable
 
     private static readonly TimeSpan StorageCheck = TimeSpan.FromSeconds(1);
 
-    /// <summary>The characters that may wait behind the output gate, where neither the rate limit nor a subscriber can slow the program.</summary>
+    /// <summary>
+    /// The characters that may wait behind the output gate, where neither the rate limit nor a subscriber can slow the
+    /// program.
+    /// </summary>
     private const int MaxHeldOutput = 64 << 10;
 
     private readonly Activation _activation;
@@ -43,22 +46,35 @@ internal sealed class ProgramDriver : IRuntimeObserver, IDisposable
     private Pause? _pause;
     private bool _awaitsTurn;
 
-    /// <summary>The fuel at which this activation last described the tasks. The catalog's fuel is no substitute: after a crash it comes without tasks.</summary>
+    /// <summary>
+    /// The fuel at which this activation last described the tasks. The catalog's fuel is no substitute: after a crash
+    /// it comes without tasks.
+    /// </summary>
     private long? _tasksDescribedAt;
 
     public ProgramDriver(
-        ProgramRuntime runtime, long outputStart, Activation activation, NodeServices node, ProgramJournal journal, MemoryBudget.Reservation memory,
-        TurnScheduler.Ticket ticket, IActorRef actor)
+        ProgramRuntime runtime,
+        long outputStart,
+        Activation activation,
+        NodeServices node,
+        ProgramJournal journal,
+        MemoryBudget.Reservation memory,
+        TurnScheduler.Ticket ticket,
+        IActorRef actor
+    )
     {
         (Runtime, _activation, _node, _journal, _memory, _actor) = (runtime, activation, node, journal, memory, actor);
         _upgrades = new UpgradeDriver(runtime, activation, node, journal);
         runtime.Observer = this;
         _ticket = ticket;
-        Subscriptions = new Subscriptions(outputStart, new Updates(0, [], null, 0, 0, node.Id, new ProgramAttached(node.Alias, Environment.ProcessId))
-        {
-            StoredAs = activation.Template.IsDurable ? activation.Record.Instance : 0,
-            Restarts = activation.Template.ProgramKind == ProgramKind.Script,
-        });
+        Subscriptions = new Subscriptions(
+            outputStart,
+            new Updates(0, [], null, 0, 0, node.Id, new ProgramAttached(node.Alias, Environment.ProcessId))
+            {
+                StoredAs = activation.Template.IsDurable ? activation.Record.Instance : 0,
+                Restarts = activation.Template.ProgramKind == ProgramKind.Script,
+            }
+        );
     }
 
     /// <summary>The program may run one slice.</summary>
@@ -100,22 +116,29 @@ internal sealed class ProgramDriver : IRuntimeObserver, IDisposable
     public void UpdateLimits()
     {
         _upgrades.Update();
-        if (_limits != (object)_activation.Tenant.ProgramLimits) Runtime.SetLimits(_limits = _activation.Tenant.ProgramLimits);
+        if (_limits != (object)_activation.Tenant.ProgramLimits)
+            Runtime.SetLimits(_limits = _activation.Tenant.ProgramLimits);
     }
 
-    /// <summary>Fires what is due, runs a slice if the program may, and queues for a turn if it has more to do.</summary>
+    /// <summary>
+    /// Fires what is due, runs a slice if the program may, and queues for a turn if it has more to do.
+    /// </summary>
     /// <param name="hasTurn">Whether this handles a <see cref="Turn"/>.</param>
     public void Run(bool hasTurn, bool mayRun = true)
     {
         DateTimeOffset now = _node.Clock.Now;
         Tenant tenant = _activation.Tenant;
-        if (Runtime.IsLive && !tenant.IsSuspended && Runtime.NextWakeUp <= now) Runtime.Tick(now);
+        if (Runtime.IsLive && !tenant.IsSuspended && Runtime.NextWakeUp <= now)
+            Runtime.Tick(now);
         _awaitsTurn &= !hasTurn;
         _pause = CanRun ? FindPause() : null;
         bool isReady = mayRun && CanRun && _pause is null && !_awaitsTurn;
-        if (isReady && (hasTurn || _node.Turns.MayRunNow(_ticket))) RunSlice(now);
-        else if (hasTurn) _node.Turns.Complete(_ticket, TimeSpan.Zero);
-        foreach ((long count, ProgramFailure failure) in Runtime.TakeFailures()) _journal.Report(count, failure);
+        if (isReady && (hasTurn || _node.Turns.MayRunNow(_ticket)))
+            RunSlice(now);
+        else if (hasTurn)
+            _node.Turns.Complete(_ticket, TimeSpan.Zero);
+        foreach ((long count, ProgramFailure failure) in Runtime.TakeFailures())
+            _journal.Report(count, failure);
         LiveBytes = Runtime.EstimateBytes();
     }
 
@@ -123,15 +146,25 @@ internal sealed class ProgramDriver : IRuntimeObserver, IDisposable
     public void Publish(bool mayRun = true)
     {
         IExecutionState execution = Runtime.Execution;
-        MemoryBudget.Activity activity = !_activation.Template.IsDurable || !_journal.IsClaimed || !Runtime.IsLive || Runtime.IsCallingHost ? MemoryBudget.Activity.Pinned
-            : Runtime.IsIdle && !HasQueries ? MemoryBudget.Activity.Idle : MemoryBudget.Activity.Busy;
+        MemoryBudget.Activity activity =
+            !_activation.Template.IsDurable || !_journal.IsClaimed || !Runtime.IsLive || Runtime.IsCallingHost
+                ? MemoryBudget.Activity.Pinned
+            : Runtime.IsIdle && !HasQueries ? MemoryBudget.Activity.Idle
+            : MemoryBudget.Activity.Busy;
         // The second copy is for a snapshot, or for the one by which a call is undone.
-        _node.Memory.Update(_memory, MemoryBudget.BaseBytes + 2 * LiveBytes + Subscriptions.Bytes, activity, isBlocked: !CanRun);
+        _node.Memory.Update(
+            _memory,
+            MemoryBudget.BaseBytes + 2 * LiveBytes + Subscriptions.Bytes,
+            activity,
+            isBlocked: !CanRun
+        );
         _journal.Meter(execution);
         DateTimeOffset? wakeUp = Runtime.IsLive ? Runtime.NextWakeUp : null;
         Describe(execution, wakeUp);
-        if (!_activation.Tenant.IsSuspended) SetAlarm(wakeUp);
-        if (!mayRun || _awaitsTurn || _pause is not null || !CanRun) return;
+        if (!_activation.Tenant.IsSuspended)
+            SetAlarm(wakeUp);
+        if (!mayRun || _awaitsTurn || _pause is not null || !CanRun)
+            return;
         _awaitsTurn = true;
         _node.Turns.Request(_ticket);
     }
@@ -140,16 +173,24 @@ internal sealed class ProgramDriver : IRuntimeObserver, IDisposable
 
     void IRuntimeObserver.CallStarted(Call call) => SpanOf(call);
 
-    // A replay rebuilds timers, and the spans that set them are gone. The cause of such a span is the nearest that is known.
+    // A replay rebuilds timers, and the spans that set them are gone. The cause of such a span is the nearest that is
+    // known.
     string? IRuntimeObserver.TraceParentOf(Call call) =>
-        SpanOf(call)?.Id ?? (call.TraceParent.Length > 0 && (call.CallMode == CallMode.Call || !Runtime.IsLive) ? call.TraceParent : null);
+        SpanOf(call)?.Id
+        ?? (
+            call.TraceParent.Length > 0 && (call.CallMode == CallMode.Call || !Runtime.IsLive) ? call.TraceParent : null
+        );
 
     void IRuntimeObserver.CallFinished(Call? call, CallResult result)
     {
-        if (call is not null) _spans?.End(call, result);
+        if (call is not null)
+            _spans?.End(call, result);
         // The runtime reports all other failures itself.
         if (call is { CallMode: CallMode.Call } && result.FailureKind == FailureKind.Raised)
-            _journal.NoteFailure(new ProgramFailure(Runtime.Now, call.Function, result.Type, result.Message, result.Traceback), Runtime.IsLive);
+            _journal.NoteFailure(
+                new ProgramFailure(Runtime.Now, call.Function, result.Type, result.Message, result.Traceback),
+                Runtime.IsLive
+            );
     }
 
     /// <summary>Performs the effects that the output gate has released.</summary>
@@ -182,7 +223,11 @@ internal sealed class ProgramDriver : IRuntimeObserver, IDisposable
                     HostCalls.Cancel(cancel.Number);
                     break;
                 case ProgramEffect.WakeCaller wake:
-                    _ = _node.Outbox.SendAsync(new PendingRequest(new ProgramId(_activation.Id.Tenant, wake.Program), new Wake()), _node.Options.Limits.CallTimeout, CancellationToken.None);
+                    _ = _node.Outbox.SendAsync(
+                        new PendingRequest(new ProgramId(_activation.Id.Tenant, wake.Program), new Wake()),
+                        _node.Options.Limits.CallTimeout,
+                        CancellationToken.None
+                    );
                     break;
                 case ProgramEffect.Started started:
                     Subscriptions.Started(started.Run);
@@ -190,12 +235,14 @@ internal sealed class ProgramDriver : IRuntimeObserver, IDisposable
                 case ProgramEffect.Exited exited:
                     Subscriptions.Add(exited);
                     HasExited |= exited.IsFinal;
-                    if (exited.IsFinal && _activation.Id.Node is null) _node.Watches.Nudge();
+                    if (exited.IsFinal && _activation.Id.Node is null)
+                        _node.Watches.Nudge();
                     break;
             }
         }
         Subscriptions.Update(Runtime.IsSettled ? Runtime.Execution.InputRequest : 0, Runtime.Execution.Fuel);
-        foreach ((Requester to, Updates updates) in Subscriptions.TakeResponses()) Respond(to, updates);
+        foreach ((Requester to, Updates updates) in Subscriptions.TakeResponses())
+            Respond(to, updates);
     }
 
     /// <param name="stored">The stored result that the request needed looked up.</param>
@@ -207,7 +254,10 @@ internal sealed class ProgramDriver : IRuntimeObserver, IDisposable
         {
             case MoveTo move when move.Node != _node.Alias && _activation.Template.IsDurable:
             // start() replaces a service that has ended, which is done when it is activated.
-            case Invoke when requester.Request.Creation is { Template: not null } && Runtime.Execution.HasEnded && _activation.Template.ProgramKind == ProgramKind.Service:
+            case Invoke
+                when requester.Request.Creation is { Template: not null }
+                    && Runtime.Execution.HasEnded
+                    && _activation.Template.ProgramKind == ProgramKind.Service:
                 return false;
             case Query:
                 (_queries ??= new QueryRunner(Runtime, _activation.Id, _node)).Add(requester);
@@ -224,10 +274,18 @@ internal sealed class ProgramDriver : IRuntimeObserver, IDisposable
                 break;
             case Inspect inspect when Runtime.Execution.Current is not null:
                 Publish(mayRun: false);
-                Runtime.Respond(requester, new Inspected(ProgramInspector.Inspect(Runtime, _activation.Description, inspect.TraceInstructions, now)));
+                Runtime.Respond(
+                    requester,
+                    new Inspected(
+                        ProgramInspector.Inspect(Runtime, _activation.Description, inspect.TraceInstructions, now)
+                    )
+                );
                 break;
             case Upgrade:
-                Runtime.Respond(requester, (IResponse?)_upgrades.Retry() ?? new Descriptions([_activation.Description]));
+                Runtime.Respond(
+                    requester,
+                    (IResponse?)_upgrades.Retry() ?? new Descriptions([_activation.Description])
+                );
                 break;
             case CopyState:
                 Runtime.Respond(requester, new StateCopied(Runtime.Fork().Snapshot));
@@ -239,7 +297,13 @@ internal sealed class ProgramDriver : IRuntimeObserver, IDisposable
                 Runtime.Respond(requester, new Done());
                 break;
             default:
-                Runtime.Respond(requester, new Failed(FailureKind.Rejected, $"'{_activation.Id}' cannot handle the request {requester.Request.Body.GetType().Name}."));
+                Runtime.Respond(
+                    requester,
+                    new Failed(
+                        FailureKind.Rejected,
+                        $"'{_activation.Id}' cannot handle the request {requester.Request.Body.GetType().Name}."
+                    )
+                );
                 break;
         }
         return true;
@@ -248,10 +312,21 @@ internal sealed class ProgramDriver : IRuntimeObserver, IDisposable
     /// <summary>Tells everyone who waits for the program that it was deleted or lost.</summary>
     public void Abandon(ProgramStatus status)
     {
-        Failed failure = status == ProgramStatus.Lost ? new(FailureKind.Ended, Executor.EndedMessage(_activation.Id, status)) : Failed.Deleted(_activation.Id);
-        foreach (Requester requester in Runtime.TakeRequesters()) Respond(requester, failure);
-        Subscriptions.Add(new ProgramEffect.Exited(new ProgramExit(status, 0, Runtime.Execution.Fuel, Math.Max(1, Runtime.Execution.Run)), IsFinal: true), replaces: false);
-        foreach ((Requester to, Updates updates) in Subscriptions.TakeResponses()) Respond(to, updates);
+        Failed failure =
+            status == ProgramStatus.Lost
+                ? new(FailureKind.Ended, Executor.EndedMessage(_activation.Id, status))
+                : Failed.Deleted(_activation.Id);
+        foreach (Requester requester in Runtime.TakeRequesters())
+            Respond(requester, failure);
+        Subscriptions.Add(
+            new ProgramEffect.Exited(
+                new ProgramExit(status, 0, Runtime.Execution.Fuel, Math.Max(1, Runtime.Execution.Run)),
+                IsFinal: true
+            ),
+            replaces: false
+        );
+        foreach ((Requester to, Updates updates) in Subscriptions.TakeResponses())
+            Respond(to, updates);
     }
 
     public void Complete(HostCallRunner.HostCallCompleted completed)
@@ -262,7 +337,8 @@ internal sealed class ProgramDriver : IRuntimeObserver, IDisposable
 
     public void Complete(HostCallRunner.MessageCompleted completed)
     {
-        if (HostCalls.Complete(completed) is { } undelivered) _journal.SetLastFailure(undelivered);
+        if (HostCalls.Complete(completed) is { } undelivered)
+            _journal.SetLastFailure(undelivered);
         Runtime.CompleteMessage(completed.Number, completed.Response, _node.Clock.Now);
     }
 
@@ -277,7 +353,10 @@ internal sealed class ProgramDriver : IRuntimeObserver, IDisposable
         _spans?.Dispose();
     }
 
-    private Activity? SpanOf(Call call) => CallSpans.MayTrace(call) && Runtime.IsLive ? (_spans ??= new CallSpans(_activation.Id, _node.Alias)).Of(call) : null;
+    private Activity? SpanOf(Call call) =>
+        CallSpans.MayTrace(call) && Runtime.IsLive
+            ? (_spans ??= new CallSpans(_activation.Id, _node.Alias)).Of(call)
+            : null;
 
     private HostCallRunner HostCalls => _hostCalls ??= new HostCallRunner(_activation, _node, _actor);
 
@@ -286,40 +365,63 @@ internal sealed class ProgramDriver : IRuntimeObserver, IDisposable
         ProgramDescription known = _activation.Published;
         ProgramStatus status = _pause?.Status ?? (Runtime.IsLive ? execution.Status : ProgramStatus.Running);
         string? detail = _pause?.Detail ?? (Runtime.IsLive ? execution.Detail : "replaying its journal");
-        ImmutableArray<ProgramTask> tasks = execution.Fuel == _tasksDescribedAt && !execution.HasEnded ? known.Tasks : Runtime.Tasks;
+        ImmutableArray<ProgramTask> tasks =
+            execution.Fuel == _tasksDescribedAt && !execution.HasEnded ? known.Tasks : Runtime.Tasks;
         int restarts = Math.Max(0, execution.Run - 1);
-        bool isCurrent = _tasksDescribedAt is not null && !execution.HasEnded && tasks.IsEmpty && known.Tasks.IsEmpty
-            && (known.Status, known.Detail, known.NextWakeUp, known.Restarts, known.Failures) == (status, detail, wakeUp, restarts, _journal.Failures)
+        bool isCurrent =
+            _tasksDescribedAt is not null
+            && !execution.HasEnded
+            && tasks.IsEmpty
+            && known.Tasks.IsEmpty
+            && (known.Status, known.Detail, known.NextWakeUp, known.Restarts, known.Failures)
+                == (status, detail, wakeUp, restarts, _journal.Failures)
             && ReferenceEquals(known.LastFailure, _journal.LastFailure);
         _tasksDescribedAt = execution.Fuel;
         _activation.Count(execution.Fuel, execution.Calls, Runtime.Pending);
-        if (isCurrent) return;
+        if (isCurrent)
+            return;
         _activation.Description = known with
         {
-            Node = _node.Alias, Status = status, Detail = detail, Restarts = restarts, NextWakeUp = wakeUp, Tasks = tasks,
+            Node = _node.Alias,
+            Status = status,
+            Detail = detail,
+            Restarts = restarts,
+            NextWakeUp = wakeUp,
+            Tasks = tasks,
             ExitCode = execution.HasEnded ? execution.RunExit!.Code : 0,
             EndedAt = execution.HasEnded ? DateTimeOffset.FromUnixTimeMilliseconds(execution.RunExit!.At) : null,
-            LastFailure = _journal.LastFailure, Failures = _journal.Failures,
+            LastFailure = _journal.LastFailure,
+            Failures = _journal.Failures,
         };
     }
 
     private Pause? FindPause()
     {
         Tenant tenant = _activation.Tenant;
-        if (tenant.IsSuspended) return new Pause(ProgramStatus.Stalled, $"tenant {tenant.Name} is suspended", null);
+        if (tenant.IsSuspended)
+            return new Pause(ProgramStatus.Stalled, $"tenant {tenant.Name} is suspended", null);
         if (Runtime.IsLive)
         {
             if (tenant.Limits.MaxStoredBytes is { } maxStored && _activation.Template.IsDurable)
             {
                 // Timers and sends need no client, whose calls would keep the tenant's usage current.
                 _node.Tenants.Refresh(tenant);
-                if (tenant.StoredBytes > maxStored) return new Pause(ProgramStatus.Stalled, "its tenant is over its limit of stored bytes (MaxStoredBytes)", StorageCheck);
+                if (tenant.StoredBytes > maxStored)
+                    return new Pause(
+                        ProgramStatus.Stalled,
+                        "its tenant is over its limit of stored bytes (MaxStoredBytes)",
+                        StorageCheck
+                    );
             }
-            if (tenant.FuelRate?.Delay is { Ticks: > 0 } fuel) return new Pause(ProgramStatus.Throttled, "its tenant is at its limit of fuel per second", fuel);
-            if (_outputRate?.Delay is { Ticks: > 0 } output) return new Pause(ProgramStatus.Throttled, null, output);
-            if (Runtime.OutputEnd - Subscriptions.End > MaxHeldOutput) return new Pause(ProgramStatus.Running, null, TimeSpan.FromMilliseconds(10));
+            if (tenant.FuelRate?.Delay is { Ticks: > 0 } fuel)
+                return new Pause(ProgramStatus.Throttled, "its tenant is at its limit of fuel per second", fuel);
+            if (_outputRate?.Delay is { Ticks: > 0 } output)
+                return new Pause(ProgramStatus.Throttled, null, output);
+            if (Runtime.OutputEnd - Subscriptions.End > MaxHeldOutput)
+                return new Pause(ProgramStatus.Running, null, TimeSpan.FromMilliseconds(10));
             // A reader must not be able to hold up a service's calls.
-            if (_activation.Template.ProgramKind != ProgramKind.Service && Subscriptions.IsSubscriberBehind) return new Pause(ProgramStatus.Throttled, null, SubscriberCheck);
+            if (_activation.Template.ProgramKind != ProgramKind.Service && Subscriptions.IsSubscriberBehind)
+                return new Pause(ProgramStatus.Throttled, null, SubscriberCheck);
         }
         return _node.Memory.MayRun(_memory) ? null : new Pause(ProgramStatus.Stalled, "waiting for memory", null);
     }
@@ -330,9 +432,16 @@ internal sealed class ProgramDriver : IRuntimeObserver, IDisposable
         (long began, long fuel, bool isLive) = (Stopwatch.GetTimestamp(), execution.Fuel, Runtime.IsLive);
         TimeSpan waitedBefore = VmThreadPool.TimeWaited;
         // The backstop must never stop the replay of what is committed.
-        if (execution.Current?.Machine is { Values: not null } machine) machine.Backstop = isLive ? _backstop ??= new ThreadBackstop() : null;
-        if (Runtime.CanRun) _queries?.CountSlice();
-        Runtime.RunSlice(_node.Engine, _node.Options.Vm.SliceFuel, now, pausesBetweenSteps: _queries is { IsStarved: true });
+        if (execution.Current?.Machine is { Values: not null } machine)
+            machine.Backstop = isLive ? _backstop ??= new ThreadBackstop() : null;
+        if (Runtime.CanRun)
+            _queries?.CountSlice();
+        Runtime.RunSlice(
+            _node.Engine,
+            _node.Options.Vm.SliceFuel,
+            now,
+            pausesBetweenSteps: _queries is { IsStarved: true }
+        );
         _upgrades.Record(began);
         long queryFuel = _queries?.RunSlice(_backstop ??= new ThreadBackstop()) ?? 0;
         _awaitsTurn = CanRun;
@@ -341,13 +450,15 @@ internal sealed class ProgramDriver : IRuntimeObserver, IDisposable
         // Waiting for a permit is caused by other work, so it is not charged.
         TimeSpan waited = VmThreadPool.TimeWaited - waitedBefore;
         _node.Turns.Complete(_ticket, Stopwatch.GetElapsedTime(began) - waited, wantsMore: _awaitsTurn);
-        if (isLive) _activation.Tenant.FuelRate?.Spend(execution.Fuel - fuel + queryFuel);
+        if (isLive)
+            _activation.Tenant.FuelRate?.Spend(execution.Fuel - fuel + queryFuel);
     }
 
     private void Print(OutputChunk chunk)
     {
         OutputOptions limits = _node.Options.Vm.Output;
-        if (Runtime.IsLive) (_outputRate ??= new TokenBucket(limits.Rate, limits.Burst)).Spend(chunk.Text.Length);
+        if (Runtime.IsLive)
+            (_outputRate ??= new TokenBucket(limits.Rate, limits.Burst)).Spend(chunk.Text.Length);
         Subscriptions.Add(chunk);
         foreach (IProgramOutputSink sink in _node.OutputSinks)
         {
@@ -365,16 +476,27 @@ internal sealed class ProgramDriver : IRuntimeObserver, IDisposable
     private void SetAlarm(DateTimeOffset? time)
     {
         // An alarm that is too early only costs a message, so one that is set stays unless it must be sooner.
-        if (time is not { } due || due >= _alarmTime) return;
+        if (time is not { } due || due >= _alarmTime)
+            return;
         _alarmTime = due;
         TimeSpan delay = due - _node.Clock.Now;
         if (delay > TimeSpan.Zero)
         {
             _alarm ??= _node.Clock.Provider.CreateTimer(
-                static actor => ((IActorRef)actor!).Tell(new Alarm(), ActorRefs.NoSender), _actor, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-            _alarm.Change(delay < MaxTimerDelay ? TimeSpan.FromMilliseconds(Math.Ceiling(delay.TotalMilliseconds)) : MaxTimerDelay, Timeout.InfiniteTimeSpan);
+                static actor => ((IActorRef)actor!).Tell(new Alarm(), ActorRefs.NoSender),
+                _actor,
+                Timeout.InfiniteTimeSpan,
+                Timeout.InfiniteTimeSpan
+            );
+            _alarm.Change(
+                delay < MaxTimerDelay
+                    ? TimeSpan.FromMilliseconds(Math.Ceiling(delay.TotalMilliseconds))
+                    : MaxTimerDelay,
+                Timeout.InfiniteTimeSpan
+            );
         }
         // A test's clock can jump while the timer is being set.
-        if (due <= _node.Clock.Now) _actor.Tell(new Alarm(), ActorRefs.NoSender);
+        if (due <= _node.Clock.Now)
+            _actor.Tell(new Alarm(), ActorRefs.NoSender);
     }
 }

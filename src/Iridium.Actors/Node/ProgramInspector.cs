@@ -11,11 +11,21 @@ internal static class ProgramInspector
     private const int MaxTimers = 100;
 
     /// <param name="steps">The instructions to run and trace first.</param>
-    public static ProgramInspection Inspect(ProgramRuntime runtime, ProgramDescription description, int steps, DateTimeOffset now)
+    public static ProgramInspection Inspect(
+        ProgramRuntime runtime,
+        ProgramDescription description,
+        int steps,
+        DateTimeOffset now
+    )
     {
         var debugger = new Debugger(Math.Clamp(steps, 0, MaxTrace));
         // Some slices only reply to a request, and add nothing to the trace.
-        for (int slice = 0; slice < 4 * MaxTrace && debugger.Trace.Length < Math.Min(steps, MaxTrace) && runtime.CanRun; slice++) runtime.RunSlice(debugger, 1, now);
+        for (
+            int slice = 0;
+            slice < 4 * MaxTrace && debugger.Trace.Length < Math.Min(steps, MaxTrace) && runtime.CanRun;
+            slice++
+        )
+            runtime.RunSlice(debugger, 1, now);
         ProgramMachine current = runtime.Execution.Current!;
         return new ProgramInspection(
             description,
@@ -23,6 +33,7 @@ internal static class ProgramInspector
             [.. runtime.Timers.Take(MaxTimers)],
             VariableReader.Read(current.Machine, 0, new VariableQuery(Count: VariableQuery.MaxCount)).Variables,
             [.. debugger.Trace.Select(entry => entry.ToText())],
-            runtime.Execution.Report());
+            runtime.Execution.Report()
+        );
     }
 }

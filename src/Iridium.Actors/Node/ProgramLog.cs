@@ -5,7 +5,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.Node;
 
-/// <summary>Passes the <c>logging</c> records of one tenant's programs to the node's log, at a limited rate. It is thread-safe.</summary>
+/// <summary>
+/// Passes the <c>logging</c> records of one tenant's programs to the node's log, at a limited rate. It is thread-safe.
+/// </summary>
 internal sealed class ProgramLog
 {
     public const string Category = $"{Telemetry.Name}.Programs";
@@ -27,14 +29,25 @@ internal sealed class ProgramLog
             >= 10 => LogLevel.Debug,
             _ => LogLevel.Trace,
         };
-        if (!logger.IsEnabled(level)) return;
+        if (!logger.IsEnabled(level))
+            return;
         if (_records.TryTake())
         {
-            string traceId = ActivityContext.TryParse(log.TraceParent, null, out ActivityContext trace) ? trace.TraceId.ToHexString() : "none";
-            logger.ProgramLogged(level, program.Tenant, program.Name, Log.Escape(log.Record.Logger), traceId, Log.Escape(log.Record.Message));
+            string traceId = ActivityContext.TryParse(log.TraceParent, null, out ActivityContext trace)
+                ? trace.TraceId.ToHexString()
+                : "none";
+            logger.ProgramLogged(
+                level,
+                program.Tenant,
+                program.Name,
+                Log.Escape(log.Record.Logger),
+                traceId,
+                Log.Escape(log.Record.Message)
+            );
             return;
         }
         Interlocked.Increment(ref _dropped);
-        if (_notices.TryTake()) logger.ProgramLogsDropped(program.Tenant, MaxRecordsPerSecond, Interlocked.Exchange(ref _dropped, 0));
+        if (_notices.TryTake())
+            logger.ProgramLogsDropped(program.Tenant, MaxRecordsPerSecond, Interlocked.Exchange(ref _dropped, 0));
     }
 }

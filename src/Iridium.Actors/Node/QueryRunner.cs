@@ -10,18 +10,24 @@ using Iridium.Vm.Image;
 namespace Iridium.Actors.Node;
 
 /// <summary>
-/// Evaluates one program's queries, in order, within the turns of its <see cref="ProgramDriver"/>. Only one copy of the program exists at a
-/// time. A response passes the output gate, so it never shows state that is not committed.
+/// Evaluates one program's queries, in order, within the turns of its <see cref="ProgramDriver"/>. Only one copy of the
+/// program exists at a time. A response passes the output gate, so it never shows state that is not committed.
 /// </summary>
 internal sealed class QueryRunner(ProgramRuntime runtime, ProgramId id, NodeServices node)
 {
     private const int MaxQueued = 1000;
 
-    /// <summary>For this many slices a query waits until the program has nothing to do, so that it sees the calls that were sent before it.</summary>
+    /// <summary>
+    /// For this many slices a query waits until the program has nothing to do, so that it sees the calls that were sent
+    /// before it.
+    /// </summary>
     private const int PatientSlices = 100;
 
     /// <summary>Each entry holds a decoded image.</summary>
-    private static readonly ConcurrentLru<(VerifiedImage Image, string Module, string Expression), CompiledQuery> Compiled = new(96);
+    private static readonly ConcurrentLru<
+        (VerifiedImage Image, string Module, string Expression),
+        CompiledQuery
+    > Compiled = new(96);
 
     private readonly Queue<(Requester Requester, long Slice)> _queue = [];
     private readonly HashSet<(long Correlation, object? Address)> _known = [];
@@ -29,20 +35,29 @@ internal sealed class QueryRunner(ProgramRuntime runtime, ProgramId id, NodeServ
     private long _slices;
 
     /// <summary>Whether <see cref="RunSlice"/> would make progress.</summary>
-    public bool CanRun => _evaluation is not null || (_queue.Count > 0 && (runtime.IsBlocked || (IsStarved && runtime.IsBetweenSteps)));
+    public bool CanRun =>
+        _evaluation is not null || (_queue.Count > 0 && (runtime.IsBlocked || (IsStarved && runtime.IsBetweenSteps)));
 
     /// <summary>Whether the program should pause between two calls, because a query has waited long enough.</summary>
-    public bool IsStarved => _evaluation is null && _queue.TryPeek(out (Requester, long Slice) first) && _slices - first.Slice >= PatientSlices;
+    public bool IsStarved =>
+        _evaluation is null
+        && _queue.TryPeek(out (Requester, long Slice) first)
+        && _slices - first.Slice >= PatientSlices;
 
     public bool IsEmpty => _queue.Count == 0;
 
     public void Add(Requester requester)
     {
         if (runtime.Execution.Current?.Calls is null)
-            runtime.Respond(requester, new Failed(FailureKind.Rejected, $"'{id}' is not a Python program, so it has no variables to query."));
-        else if (_queue.Count >= MaxQueued) runtime.Respond(requester, new Busy($"{MaxQueued:N0} queries are queued"));
+            runtime.Respond(
+                requester,
+                new Failed(FailureKind.Rejected, $"'{id}' is not a Python program, so it has no variables to query.")
+            );
+        else if (_queue.Count >= MaxQueued)
+            runtime.Respond(requester, new Busy($"{MaxQueued:N0} queries are queued"));
         // A sender repeats a query that takes long.
-        else if (_known.Add(KeyOf(requester))) _queue.Enqueue((requester, _slices));
+        else if (_known.Add(KeyOf(requester)))
+            _queue.Enqueue((requester, _slices));
     }
 
     /// <summary>Notes that the program itself has run.</summary>
@@ -55,14 +70,20 @@ internal sealed class QueryRunner(ProgramRuntime runtime, ProgramId id, NodeServ
         while (CanRun && used < node.Options.Vm.SliceFuel)
         {
             long before = _evaluation?.Fuel ?? 0;
-            IResponse? response = TryEvaluate(((Query)_queue.Peek().Requester.Request.Body).Expression, backstop, out bool hasCompiled);
+            IResponse? response = TryEvaluate(
+                ((Query)_queue.Peek().Requester.Request.Body).Expression,
+                backstop,
+                out bool hasCompiled
+            );
             used += (_evaluation?.Fuel ?? 0) - before;
-            if (response is null) break;
+            if (response is null)
+                break;
             (Requester requester, _evaluation) = (_queue.Dequeue().Requester, null);
             _known.Remove(KeyOf(requester));
             runtime.Respond(requester, response);
             // Compiling takes as long as a slice, but no fuel.
-            if (hasCompiled) break;
+            if (hasCompiled)
+                break;
         }
         return used;
     }
@@ -79,15 +100,26 @@ internal sealed class QueryRunner(ProgramRuntime runtime, ProgramId id, NodeServ
                 ProgramMachine current = runtime.Execution.Current!;
                 (VerifiedImage Image, string Module, string) key = (current.Machine.Image, current.Module, expression);
                 hasCompiled = !Compiled.TryGet(key, out CompiledQuery? query);
-                if (hasCompiled) Compiled.AddOrUpdate(key, query = QueryCompiler.Compile(key.Image, key.Module, expression));
-                var host = new QueryHost(runtime.ResultWithoutEffect, Reply, runtime.Limits.CallFuel, runtime.Limits.PayloadBytes);
+                if (hasCompiled)
+                    Compiled.AddOrUpdate(key, query = QueryCompiler.Compile(key.Image, key.Module, expression));
+                var host = new QueryHost(
+                    runtime.ResultWithoutEffect,
+                    Reply,
+                    runtime.Limits.CallFuel,
+                    runtime.Limits.PayloadBytes
+                );
                 _evaluation = new QueryEvaluation(query!, current.Machine, host) { Backstop = backstop };
             }
             return _evaluation.Run(node.Engine, node.Options.Vm.SliceFuel) is { } result ? new Returned(result) : null;
         }
         catch (InvalidScriptException invalid)
         {
-            return new Failed(FailureKind.Raised, $"{invalid.Errors[0].Kind}: {invalid.Errors[0].Message}", $"{invalid.Errors[0].Kind}", $"{invalid.Message}\n");
+            return new Failed(
+                FailureKind.Raised,
+                $"{invalid.Errors[0].Kind}: {invalid.Errors[0].Message}",
+                $"{invalid.Errors[0].Kind}",
+                $"{invalid.Message}\n"
+            );
         }
         catch (UncaughtException raised)
         {
@@ -105,10 +137,13 @@ internal sealed class QueryRunner(ProgramRuntime runtime, ProgramId id, NodeServ
     }
 
     /// <remarks>The program's own random numbers are not used, because a query must not predict them.</remarks>
-    private HostReply Reply(HostRequest request) => request.Kind switch
-    {
-        HostRequestKind.Clock => new HostReply.Milliseconds(runtime.PeekClock(node.Clock.Now, isMonotonic: request.Index == 1)),
-        HostRequestKind.Random => new HostReply.Number((int)Random.Shared.NextInt64()),
-        _ => new HostReply.End(),
-    };
+    private HostReply Reply(HostRequest request) =>
+        request.Kind switch
+        {
+            HostRequestKind.Clock => new HostReply.Milliseconds(
+                runtime.PeekClock(node.Clock.Now, isMonotonic: request.Index == 1)
+            ),
+            HostRequestKind.Random => new HostReply.Number((int)Random.Shared.NextInt64()),
+            _ => new HostReply.End(),
+        };
 }

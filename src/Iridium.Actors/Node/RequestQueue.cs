@@ -6,8 +6,8 @@ using Iridium.Actors.Runtime;
 namespace Iridium.Actors.Node;
 
 /// <summary>
-/// Holds a program's requests, in order, while it starts or while the first of them needs something fetched: a large body from another node,
-/// or a stored result.
+/// Holds a program's requests, in order, while it starts or while the first of them needs something fetched: a large
+/// body from another node, or a stored result.
 /// </summary>
 internal sealed class RequestQueue(ProgramJournal journal, ActorSystem system, IActorRef actor, bool isNew)
 {
@@ -26,14 +26,17 @@ internal sealed class RequestQueue(ProgramJournal journal, ActorSystem system, I
 
     public bool TryAdd(Requester requester)
     {
-        if (_queue.Count >= MaxRequests) return false;
+        if (_queue.Count >= MaxRequests)
+            return false;
         _queue.Enqueue(requester);
         return true;
     }
 
     /// <summary>Returns whether an earlier attempt of the same request is queued.</summary>
     public bool Contains(Requester requester) =>
-        _queue.Any(queued => queued.Request.Correlation == requester.Request.Correlation && Equals(queued.Address, requester.Address));
+        _queue.Any(queued =>
+            queued.Request.Correlation == requester.Request.Correlation && Equals(queued.Address, requester.Address)
+        );
 
     public void ResultsStored() => _mayHaveStoredResults = true;
 
@@ -52,13 +55,21 @@ internal sealed class RequestQueue(ProgramJournal journal, ActorSystem system, I
             else if (requester.Request.Body is LargeBody large)
             {
                 IsFetching = true;
-                LargeBodies.Of(system).FetchAsync<Request>(large).PipeTo(
-                    actor, success: whole => new Fetched(whole is null ? null : requester with { Request = whole }, IsLookedUp: false, null));
+                LargeBodies
+                    .Of(system)
+                    .FetchAsync<Request>(large)
+                    .PipeTo(actor, success: whole => new Fetched(
+                        whole is null ? null : requester with { Request = whole },
+                        IsLookedUp: false,
+                        null
+                    ));
             }
             else if (!head.IsLookedUp && _mayHaveStoredResults && runtime.KeyToLookUp(requester.Request) is { } key)
             {
                 IsFetching = true;
-                journal.FindResultAsync(key.ToString()).PipeTo(actor, success: stored => new Fetched(requester, IsLookedUp: true, stored));
+                journal
+                    .FindResultAsync(key.ToString())
+                    .PipeTo(actor, success: stored => new Fetched(requester, IsLookedUp: true, stored));
             }
             else
             {

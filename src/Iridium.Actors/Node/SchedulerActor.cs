@@ -9,10 +9,14 @@ using Iridium.Actors.Protocol;
 namespace Iridium.Actors.Node;
 
 /// <summary>
-/// Does the cluster's background work: it activates passivated programs for their timers, recovers the programs of failed nodes, delivers
-/// watches, and applies retention. Only the oldest node with a lease does this work. Everything is idempotent, so an overlap does no harm.
+/// Does the cluster's background work: it activates passivated programs for their timers, recovers the programs of
+/// failed nodes, delivers watches, and applies retention. Only the oldest node with a lease does this work. Everything
+/// is idempotent, so an overlap does no harm.
 /// </summary>
-/// <remarks>It is not a cluster singleton, because the oldest member may have no store, and a node without a cluster needs it too.</remarks>
+/// <remarks>
+/// It is not a cluster singleton, because the oldest member may have no store, and a node without a cluster needs it
+/// too.
+/// </remarks>
 internal sealed class SchedulerActor : ReceiveActor, IWithTimers
 {
     /// <summary>Programs are activated this long before their timers, which then fire on time.</summary>
@@ -64,7 +68,12 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private bool IsResponsible => _node.Membership.View.Nodes.FirstOrDefault(peer => peer is { IsAvailable: true, Profile.AcceptsNamedPrograms: true })?.Profile.Id == _node.Id;
+    private bool IsResponsible =>
+        _node
+            .Membership.View.Nodes.FirstOrDefault(peer =>
+                peer is { IsAvailable: true, Profile.AcceptsNamedPrograms: true }
+            )
+            ?.Profile.Id == _node.Id;
 
     protected override void PreStart()
     {
@@ -75,15 +84,20 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers
 
     private void OnTick()
     {
-        if (_node.Session.Store is not { } store || _isMaintaining) return;
+        if (_node.Session.Store is not { } store || _isMaintaining)
+            return;
         if (IsResponsible)
         {
             Read(store);
             bool sweeps = Environment.TickCount64 >= _sweepAt;
-            if (sweeps) _sweepAt = Environment.TickCount64 + SweepMilliseconds;
+            if (sweeps)
+                _sweepAt = Environment.TickCount64 + SweepMilliseconds;
             Run(() => MaintainAsync(store, sweeps));
         }
-        else if (_node.Session is { IsStandalone: true, HasLease: false, IsDemanded: false } && Environment.TickCount64 >= _sweepAt)
+        else if (
+            _node.Session is { IsStandalone: true, HasLease: false, IsDemanded: false }
+            && Environment.TickCount64 >= _sweepAt
+        )
         {
             _sweepAt = Environment.TickCount64 + SweepMilliseconds;
             Run(() => DemandLeaseForUnfinishedWorkAsync(store));
@@ -93,26 +107,38 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers
     private void Run(Func<Task<bool>> work)
     {
         _isMaintaining = true;
-        Task.Run(work).PipeTo(Self, success: hasMore => new Maintained(hasMore), failure: failure =>
-        {
-            // The store's session reports outages.
-            if (failure.GetBaseException() is not (StoreUnavailableException or ObjectDisposedException) && failure is not StoreUnavailableException)
-                _node.Logger.OperationFailed(failure, "The scheduler's maintenance");
-            return new Maintained(HasMore: false);
-        });
+        Task.Run(work)
+            .PipeTo(
+                Self,
+                success: hasMore => new Maintained(hasMore),
+                failure: failure =>
+                {
+                    // The store's session reports outages.
+                    if (
+                        failure.GetBaseException() is not (StoreUnavailableException or ObjectDisposedException)
+                        && failure is not StoreUnavailableException
+                    )
+                        _node.Logger.OperationFailed(failure, "The scheduler's maintenance");
+                    return new Maintained(HasMore: false);
+                }
+            );
     }
 
     private void OnMaintained(Maintained maintained)
     {
         _isMaintaining = false;
-        if (maintained.HasMore) OnTick();
+        if (maintained.HasMore)
+            OnTick();
     }
 
     private void Read(IProgramStore store)
     {
-        if (_isReading || _due.Count >= MaxWaking) return;
+        if (_isReading || _due.Count >= MaxWaking)
+            return;
         _isReading = true;
-        store.ListDueProgramsAsync(_node.Clock.Now + ReadAhead, _cursor, Page).PipeTo(Self, success: page => new PageRead(page), failure: _ => new PageRead([]));
+        store
+            .ListDueProgramsAsync(_node.Clock.Now + ReadAhead, _cursor, Page)
+            .PipeTo(Self, success: page => new PageRead(page), failure: _ => new PageRead([]));
     }
 
     private void OnPage(IReadOnlyList<DueProgram> page)
@@ -123,10 +149,16 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers
         {
             foreach ((long instance, long until) in _deferred)
             {
-                if (until <= now) _deferred.Remove(instance);
+                if (until <= now)
+                    _deferred.Remove(instance);
             }
         }
-        foreach (DueProgram program in page.Where(program => !_deferred.ContainsKey(program.Instance) && _waking.Add(program.Instance))) _due.Enqueue(program);
+        foreach (
+            DueProgram program in page.Where(program =>
+                !_deferred.ContainsKey(program.Instance) && _waking.Add(program.Instance)
+            )
+        )
+            _due.Enqueue(program);
         WakeDue();
     }
 
@@ -135,16 +167,27 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers
         while (_waking.Count - _due.Count < MaxWaking && _due.TryDequeue(out DueProgram program))
         {
             long instance = program.Instance;
-            _node.Outbox.SendAsync(new PendingRequest(program.Id, new Wake()) { FailsWhenBusy = true }, WakeTimeout, CancellationToken.None)
-                .PipeTo(Self, success: response => new Woken(instance, response is Done), failure: _ => new Woken(instance, IsActive: false));
+            _node
+                .Outbox.SendAsync(
+                    new PendingRequest(program.Id, new Wake()) { FailsWhenBusy = true },
+                    WakeTimeout,
+                    CancellationToken.None
+                )
+                .PipeTo(
+                    Self,
+                    success: response => new Woken(instance, response is Done),
+                    failure: _ => new Woken(instance, IsActive: false)
+                );
         }
-        if (_cursor is not null && _node.Session.Store is { } store) Read(store);
+        if (_cursor is not null && _node.Session.Store is { } store)
+            Read(store);
     }
 
     private void OnWoken(Woken woken)
     {
         _waking.Remove(woken.Instance);
-        if (!woken.IsActive) _deferred[woken.Instance] = Environment.TickCount64 + DeferMilliseconds;
+        if (!woken.IsActive)
+            _deferred[woken.Instance] = Environment.TickCount64 + DeferMilliseconds;
         WakeDue();
     }
 
@@ -153,24 +196,37 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers
     {
         bool hasMore = false;
         ClusterView view = _node.Membership.View;
-        foreach (NodeRecord dead in _node.Session.Nodes.Where(node => view.IsComplete && LeasePolicy.IsDead(node, view)))
+        foreach (
+            NodeRecord dead in _node.Session.Nodes.Where(node => view.IsComplete && LeasePolicy.IsDead(node, view))
+        )
         {
             int released = await store.ReleaseNodeAsync(dead.Id, _node.Clock.Now, Page).ConfigureAwait(false);
-            if (released > 0) _node.Logger.Recovering(released, dead.Alias);
-            else await _node.Session.RefreshAsync().ConfigureAwait(false);
+            if (released > 0)
+                _node.Logger.Recovering(released, dead.Alias);
+            else
+                await _node.Session.RefreshAsync().ConfigureAwait(false);
             hasMore |= released > 0;
         }
-        if (hasMore || sweeps) _node.Watches.Nudge();
-        if (sweeps && await store.SweepAsync(_node.Clock.Now).ConfigureAwait(false)) Volatile.Write(ref _sweepAt, 0);
+        if (hasMore || sweeps)
+            _node.Watches.Nudge();
+        if (sweeps && await store.SweepAsync(_node.Clock.Now).ConfigureAwait(false))
+            Volatile.Write(ref _sweepAt, 0);
         return hasMore;
     }
 
-    /// <summary>A node without a cluster leaves the store to others, until it holds programs that must run and that no node runs.</summary>
+    /// <summary>
+    /// A node without a cluster leaves the store to others, until it holds programs that must run and that no node
+    /// runs.
+    /// </summary>
     private async Task<bool> DemandLeaseForUnfinishedWorkAsync(IProgramStore store)
     {
         IReadOnlyList<NodeRecord> nodes = await _node.Session.PeekAsync().ConfigureAwait(false);
-        if (nodes.Any(node => !LeasePolicy.IsDead(node, _node.Membership.View))) return false;
-        if (nodes.Count > 0 || (await store.ListDueProgramsAsync(_node.Clock.Now + ReadAhead, null, 1).ConfigureAwait(false)).Count > 0)
+        if (nodes.Any(node => !LeasePolicy.IsDead(node, _node.Membership.View)))
+            return false;
+        if (
+            nodes.Count > 0
+            || (await store.ListDueProgramsAsync(_node.Clock.Now + ReadAhead, null, 1).ConfigureAwait(false)).Count > 0
+        )
             await _node.Session.DemandAsync().ConfigureAwait(false);
         return false;
     }

@@ -3,10 +3,14 @@ using System.Text;
 
 namespace Iridium.Actors.Node;
 
-/// <summary>Numbers a node's unnamed scripts, and never repeats a number: someone who types that of an old script must not end another.</summary>
+/// <summary>
+/// Numbers a node's unnamed scripts, and never repeats a number: someone who types that of an old script must not end
+/// another.
+/// </summary>
 /// <remarks>
-/// A file in the data folder holds the first free number, and is advanced by a block before any number of the block is used. Without a writable
-/// folder, the numbers start at the milliseconds since 2025, which no earlier process has reached.
+/// A file in the data folder holds the first free number, and is advanced by a block before any number of the block is
+/// used. Without a writable folder, the numbers start at the milliseconds since 2025, which no earlier process has
+/// reached.
 /// </remarks>
 internal sealed class ScriptNumbers(string? folder, string alias, TimeProvider clock)
 {
@@ -31,15 +35,31 @@ internal sealed class ScriptNumbers(string? folder, string alias, TimeProvider c
 
     private long? ReserveInFile()
     {
-        if (folder is null) return null;
+        if (folder is null)
+            return null;
         try
         {
             Directory.CreateDirectory(folder);
-            using var file = new FileStream(Path.Combine(folder, $"{alias}.programs"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+            using var file = new FileStream(
+                Path.Combine(folder, $"{alias}.programs"),
+                FileMode.OpenOrCreate,
+                FileAccess.ReadWrite,
+                FileShare.None
+            );
             Span<byte> text = stackalloc byte[20];
             int length = file.ReadAtLeast(text, text.Length, throwOnEndOfStream: false);
-            bool isNumber = long.TryParse(text[..length], NumberStyles.None, CultureInfo.InvariantCulture, out long free);
-            long first = Math.Max(_next, isNumber ? free : length == 0 ? 1 : Now);
+            bool isNumber = long.TryParse(
+                text[..length],
+                NumberStyles.None,
+                CultureInfo.InvariantCulture,
+                out long free
+            );
+            long first = Math.Max(
+                _next,
+                isNumber ? free
+                    : length == 0 ? 1
+                    : Now
+            );
             // With a fixed length, an interrupted write cannot leave a smaller number behind.
             file.Position = 0;
             file.Write(Encoding.ASCII.GetBytes((first + Block).ToString("D19", CultureInfo.InvariantCulture)));

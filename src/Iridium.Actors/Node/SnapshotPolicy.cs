@@ -28,7 +28,8 @@ internal sealed class SnapshotPolicy(TimeSpan interval)
     private long _journalCost;
 
     /// <summary>Notes a snapshot that was taken or loaded.</summary>
-    public void Snapshot(long fuel, int bytes) => (_takenAt, _fuel, _bytes, _journalCost) = (Stopwatch.GetTimestamp(), fuel, bytes, 0);
+    public void Snapshot(long fuel, int bytes) =>
+        (_takenAt, _fuel, _bytes, _journalCost) = (Stopwatch.GetTimestamp(), fuel, bytes, 0);
 
     public void Entry(int bytes) => _journalCost += EntryCost + EntryByteCost * bytes;
 
@@ -39,8 +40,10 @@ internal sealed class SnapshotPolicy(TimeSpan interval)
     public bool IsDue(long fuel, long liveBytes)
     {
         long threshold = Math.Min(WorkPerSnapshot * CostOf(liveBytes), MaxReplayCost);
-        if (ReplayCost(fuel) < threshold) return false;
-        TimeSpan pause = TimeSpan.FromSeconds(_bytes / BytesPerSecond) + (_journalCost >= threshold ? TimeSpan.Zero : interval);
+        if (ReplayCost(fuel) < threshold)
+            return false;
+        TimeSpan pause =
+            TimeSpan.FromSeconds(_bytes / BytesPerSecond) + (_journalCost >= threshold ? TimeSpan.Zero : interval);
         return Stopwatch.GetElapsedTime(_takenAt) >= pause;
     }
 

@@ -9,7 +9,9 @@ namespace Iridium.Actors.Node;
 /// <param name="template">What every response says about the program's owner.</param>
 internal sealed class Subscriptions(long start, Updates template)
 {
-    /// <summary>The characters that are kept in memory. A script pauses when a subscriber is half as far behind.</summary>
+    /// <summary>
+    /// The characters that are kept in memory. A script pauses when a subscriber is half as far behind.
+    /// </summary>
     private const int MaxBuffered = 512 << 10;
 
     /// <summary>The characters of one response: at three bytes each, they fit into a frame.</summary>
@@ -38,8 +40,11 @@ internal sealed class Subscriptions(long start, Updates template)
     public bool HasSubscribers => _subscribers.Values.Any(IsLive);
 
     /// <summary>Whether more output could push out what a subscriber has not read.</summary>
-    public bool IsSubscriberBehind => _subscribers.Count > 0
-        && _subscribers.Values.Any(subscriber => IsLive(subscriber) && SizeFrom(IndexOf(subscriber.Cursor.Offset)) > MaxBuffered / 2);
+    public bool IsSubscriberBehind =>
+        _subscribers.Count > 0
+        && _subscribers.Values.Any(subscriber =>
+            IsLive(subscriber) && SizeFrom(IndexOf(subscriber.Cursor.Offset)) > MaxBuffered / 2
+        );
 
     /// <summary>The offset after the output that has been released.</summary>
     public long End => _end;
@@ -52,19 +57,23 @@ internal sealed class Subscriptions(long start, Updates template)
     {
         _chunks.Add(chunk);
         _end = chunk.End;
-        if (SizeFrom(0) <= MaxBuffered + MaxBuffered / 4) return;
+        if (SizeFrom(0) <= MaxBuffered + MaxBuffered / 4)
+            return;
         int kept = 0;
-        while (SizeFrom(kept) > MaxBuffered) kept++;
+        while (SizeFrom(kept) > MaxBuffered)
+            kept++;
         _chunks.RemoveRange(0, kept);
     }
 
     /// <param name="replaces">Whether it takes the place of an existing final exit.</param>
     public void Add(ProgramEffect.Exited exited, bool replaces = true)
     {
-        if (!replaces && _exits is [.., { Exited.IsFinal: true }]) return;
+        if (!replaces && _exits is [.., { Exited.IsFinal: true }])
+            return;
         _exits.RemoveAll(earlier => earlier.Exited.Exit.Run == exited.Exit.Run);
         _exits.Add((exited, _end));
-        if (_exits.Count > MaxExits) _exits.RemoveAt(0);
+        if (_exits.Count > MaxExits)
+            _exits.RemoveAt(0);
     }
 
     public void Started(int run) => _run = run;
@@ -75,9 +84,12 @@ internal sealed class Subscriptions(long start, Updates template)
     public IResponse Poll(Requester requester, ReadUpdates cursor)
     {
         Updates updates = Read(cursor);
-        if (cursor.Subscriber == 0) return updates;
-        foreach (long expired in _subscribers.Where(one => !IsLive(one.Value)).Select(one => one.Key).ToArray()) _subscribers.Remove(expired);
-        if (_subscribers.Count >= MaxSubscribers && !_subscribers.ContainsKey(cursor.Subscriber)) return new Busy($"it has {MaxSubscribers:N0} subscribers");
+        if (cursor.Subscriber == 0)
+            return updates;
+        foreach (long expired in _subscribers.Where(one => !IsLive(one.Value)).Select(one => one.Key).ToArray())
+            _subscribers.Remove(expired);
+        if (_subscribers.Count >= MaxSubscribers && !_subscribers.ContainsKey(cursor.Subscriber))
+            return new Busy($"it has {MaxSubscribers:N0} subscribers");
         bool isNews = IsNews(updates, cursor);
         _subscribers[cursor.Subscriber] = new Subscriber(cursor, isNews ? null : requester, Environment.TickCount64);
         return isNews ? updates : new Accepted();
@@ -88,27 +100,41 @@ internal sealed class Subscriptions(long start, Updates template)
     /// <summary>Returns the responses to the parked polls that have new output or exits.</summary>
     public (Requester To, Updates Updates)[] TakeResponses()
     {
-        if (_subscribers.Count == 0) return [];
+        if (_subscribers.Count == 0)
+            return [];
         List<(Requester, Updates)> responses = [];
         foreach (Subscriber subscriber in _subscribers.Values.ToArray())
         {
-            if (subscriber.Parked is null || Read(subscriber.Cursor) is not { } updates || !IsNews(updates, subscriber.Cursor)) continue;
+            if (
+                subscriber.Parked is null
+                || Read(subscriber.Cursor) is not { } updates
+                || !IsNews(updates, subscriber.Cursor)
+            )
+                continue;
             responses.Add((subscriber.Parked, updates));
             _subscribers[subscriber.Cursor.Subscriber] = subscriber with { Parked = null };
         }
         return [.. responses];
     }
 
-    private static bool IsLive(Subscriber subscriber) => Environment.TickCount64 - subscriber.SeenAt < LeaseMilliseconds;
+    private static bool IsLive(Subscriber subscriber) =>
+        Environment.TickCount64 - subscriber.SeenAt < LeaseMilliseconds;
 
     private static bool IsNews(Updates updates, ReadUpdates cursor) =>
-        updates.Output.Length > 0 || updates.Exit is not null || updates.Run > cursor.Run || updates.Node != cursor.Node || updates.Start > cursor.Offset
+        updates.Output.Length > 0
+        || updates.Exit is not null
+        || updates.Run > cursor.Run
+        || updates.Node != cursor.Node
+        || updates.Start > cursor.Offset
         || (updates.InputRequest != 0 && updates.InputRequest != cursor.InputRequest);
 
     private Updates Read(ReadUpdates cursor)
     {
         // A new subscriber is not told of earlier runs that ended before its offset.
-        int next = _exits.FindIndex(one => one.Exited.IsFinal || (one.Exited.Exit.Run > cursor.Exits && (cursor.Run > 0 || one.Offset >= cursor.Offset)));
+        int next = _exits.FindIndex(one =>
+            one.Exited.IsFinal
+            || (one.Exited.Exit.Run > cursor.Exits && (cursor.Run > 0 || one.Offset >= cursor.Offset))
+        );
         long limit = next < 0 ? _end : _exits[next].Offset;
         ImmutableArray<OutputChunk>.Builder output = ImmutableArray.CreateBuilder<OutputChunk>();
         int index = IndexOf(cursor.Offset);
@@ -121,8 +147,14 @@ internal sealed class Subscriptions(long start, Updates template)
         ProgramEffect.Exited? exited = isCaughtUp && next >= 0 ? _exits[next].Exited : null;
         return template with
         {
-            Start = Start, End = _end, Fuel = _fuel, Output = output.DrainToImmutable(), Exit = exited?.Exit, IsFinal = exited?.IsFinal ?? false,
-            Run = next < 0 ? _run : _exits[next].Exited.Exit.Run, InputRequest = isCaughtUp && next < 0 ? _inputRequest : 0,
+            Start = Start,
+            End = _end,
+            Fuel = _fuel,
+            Output = output.DrainToImmutable(),
+            Exit = exited?.Exit,
+            IsFinal = exited?.IsFinal ?? false,
+            Run = next < 0 ? _run : _exits[next].Exited.Exit.Run,
+            InputRequest = isCaughtUp && next < 0 ? _inputRequest : 0,
         };
     }
 
@@ -138,5 +170,6 @@ internal sealed class Subscriptions(long start, Updates template)
         return low;
     }
 
-    private long SizeFrom(int index) => index >= _chunks.Count ? 0 : _end - _chunks[index].Offset + (long)ChunkOverhead * (_chunks.Count - index);
+    private long SizeFrom(int index) =>
+        index >= _chunks.Count ? 0 : _end - _chunks[index].Offset + (long)ChunkOverhead * (_chunks.Count - index);
 }

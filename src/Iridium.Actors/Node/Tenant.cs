@@ -3,7 +3,9 @@ using Iridium.Actors.Runtime;
 
 namespace Iridium.Actors.Node;
 
-/// <summary>A tenant as one node sees it: its limits, and what its programs and clients use on this node. It is thread-safe.</summary>
+/// <summary>
+/// A tenant as one node sees it: its limits, and what its programs and clients use on this node. It is thread-safe.
+/// </summary>
 internal sealed class Tenant
 {
     private readonly IridiumOptions _options;
@@ -47,7 +49,8 @@ internal sealed class Tenant
     public ActivityWindow Activity { get; } = new();
 
     /// <summary>The usage that has not been written to the store yet.</summary>
-    public (long Calls, long Fuel) Unrecorded => (Volatile.Read(ref _unrecordedCalls), Volatile.Read(ref _unrecordedFuel));
+    public (long Calls, long Fuel) Unrecorded =>
+        (Volatile.Read(ref _unrecordedCalls), Volatile.Read(ref _unrecordedFuel));
 
     /// <summary>The store's revision at which the limits were read; null if they never were.</summary>
     public long? Revision { get; set; }
@@ -55,7 +58,9 @@ internal sealed class Tenant
     /// <summary>When they were read, in <see cref="Environment.TickCount64"/>.</summary>
     public long LoadedAt { get; set; }
 
-    /// <summary>Whether it has had a program on this node. Activations keep this object, so it must never be replaced then.</summary>
+    /// <summary>
+    /// Whether it has had a program on this node. Activations keep this object, so it must never be replaced then.
+    /// </summary>
     public bool HasHosted { get; set; }
 
     /// <summary>Whether the store knew it when it was last read.</summary>
@@ -64,18 +69,26 @@ internal sealed class Tenant
     public SemaphoreSlim Loading { get; } = new(1);
 
     /// <inheritdoc cref="TenantDescription.EffectiveLimits"/>
-    public static TenantLimits EffectiveLimitsOf(string name, TenantLimits limits, IridiumOptions options) => limits with
-    {
-        MaxPrograms = limits.MaxPrograms ?? (name == ProgramId.DefaultTenant ? null : options.Limits.MaxProgramsPerTenant),
-        MaxProgramMemoryBytes = (int)Math.Min(limits.MaxProgramMemoryBytes ?? options.Vm.MaxHeapBytes, limits.MaxMemoryBytes ?? long.MaxValue),
-        MaxFuelPerCall = limits.MaxFuelPerCall ?? options.Vm.MaxCallFuel,
-        MaxConcurrentHostCalls = limits.MaxConcurrentHostCalls ?? options.Limits.MaxConcurrentHostCalls,
-    };
+    public static TenantLimits EffectiveLimitsOf(string name, TenantLimits limits, IridiumOptions options) =>
+        limits with
+        {
+            MaxPrograms = limits.MaxPrograms
+                ?? (name == ProgramId.DefaultTenant ? null : options.Limits.MaxProgramsPerTenant),
+            MaxProgramMemoryBytes = (int)
+                Math.Min(
+                    limits.MaxProgramMemoryBytes ?? options.Vm.MaxHeapBytes,
+                    limits.MaxMemoryBytes ?? long.MaxValue
+                ),
+            MaxFuelPerCall = limits.MaxFuelPerCall ?? options.Vm.MaxCallFuel,
+            MaxConcurrentHostCalls = limits.MaxConcurrentHostCalls ?? options.Limits.MaxConcurrentHostCalls,
+        };
 
     public void AddUnrecorded(long calls, long fuel)
     {
-        if (calls != 0) Interlocked.Add(ref _unrecordedCalls, calls);
-        if (fuel != 0) Interlocked.Add(ref _unrecordedFuel, fuel);
+        if (calls != 0)
+            Interlocked.Add(ref _unrecordedCalls, calls);
+        if (fuel != 0)
+            Interlocked.Add(ref _unrecordedFuel, fuel);
     }
 
     /// <param name="stored">Null if the store does not know the tenant.</param>
@@ -84,9 +97,11 @@ internal sealed class Tenant
     {
         (TenantLimits limits, bool isSuspended) = (stored?.Limits ?? new TenantLimits(), stored?.IsSuspended ?? false);
         (IsStored, StoredBytes) = (stored is not null, stored?.Usage.StoredBytes ?? 0);
-        if (limits == Limits && isSuspended == IsSuspended) return false;
+        if (limits == Limits && isSuspended == IsSuspended)
+            return false;
         _effective = EffectiveLimitsOf(Name, limits, _options);
-        if (limits.MaxConcurrentHostCalls != Limits.MaxConcurrentHostCalls) HostCalls = NewLimiter();
+        if (limits.MaxConcurrentHostCalls != Limits.MaxConcurrentHostCalls)
+            HostCalls = NewLimiter();
         CallRate = limits.MaxCallsPerSecond is { } calls ? new TokenBucket(calls, calls) : null;
         FuelRate = limits.MaxFuelPerSecond is { } fuel ? new TokenBucket(fuel, fuel) : null;
         Memory.Limit = limits.MaxMemoryBytes ?? long.MaxValue;
@@ -94,20 +109,31 @@ internal sealed class Tenant
         return true;
     }
 
-    private ConcurrencyLimiter NewLimiter() => new(new ConcurrencyLimiterOptions { PermitLimit = _effective.MaxConcurrentHostCalls!.Value, QueueLimit = int.MaxValue });
+    private ConcurrencyLimiter NewLimiter() =>
+        new(
+            new ConcurrencyLimiterOptions
+            {
+                PermitLimit = _effective.MaxConcurrentHostCalls!.Value,
+                QueueLimit = int.MaxValue,
+            }
+        );
 
-    private RecordedLimits ProgramLimitsOf(TenantLimits limits) => new()
-    {
-        HeapBytes = _effective.MaxProgramMemoryBytes!.Value,
-        HeapSource = _effective.MaxProgramMemoryBytes == limits.MaxMemoryBytes ? LimitSource.TenantMemory : limits.MaxProgramMemoryBytes is null ? LimitSource.Node : LimitSource.Tenant,
-        StackSlots = _options.Vm.MaxStackSlots,
-        CallFuel = _effective.MaxFuelPerCall!.Value,
-        FuelSource = limits.MaxFuelPerCall is null ? LimitSource.Node : LimitSource.Tenant,
-        OutputBytes = _options.Vm.Output.Total,
-        PayloadBytes = _options.Limits.MaxPayloadBytes,
-        MaxTasks = _options.Limits.MaxTasks,
-        MaxTimers = _options.Limits.MaxTimers,
-        MaxHostCalls = _options.Limits.MaxHostCallsInFlight,
-        CallTimeout = (long)_options.Limits.CallTimeout.TotalMilliseconds,
-    };
+    private RecordedLimits ProgramLimitsOf(TenantLimits limits) =>
+        new()
+        {
+            HeapBytes = _effective.MaxProgramMemoryBytes!.Value,
+            HeapSource =
+                _effective.MaxProgramMemoryBytes == limits.MaxMemoryBytes ? LimitSource.TenantMemory
+                : limits.MaxProgramMemoryBytes is null ? LimitSource.Node
+                : LimitSource.Tenant,
+            StackSlots = _options.Vm.MaxStackSlots,
+            CallFuel = _effective.MaxFuelPerCall!.Value,
+            FuelSource = limits.MaxFuelPerCall is null ? LimitSource.Node : LimitSource.Tenant,
+            OutputBytes = _options.Vm.Output.Total,
+            PayloadBytes = _options.Limits.MaxPayloadBytes,
+            MaxTasks = _options.Limits.MaxTasks,
+            MaxTimers = _options.Limits.MaxTimers,
+            MaxHostCalls = _options.Limits.MaxHostCallsInFlight,
+            CallTimeout = (long)_options.Limits.CallTimeout.TotalMilliseconds,
+        };
 }

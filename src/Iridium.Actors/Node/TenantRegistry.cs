@@ -8,8 +8,15 @@ using Iridium.Actors.Protocol;
 namespace Iridium.Actors.Node;
 
 /// <summary>The tenants that this node has met, kept current with the store. It is thread-safe.</summary>
-/// <remarks>A node that lacks the cluster's store still admits calls, so it reads tenants through a node that has it.</remarks>
-internal sealed class TenantRegistry(ActorSystem system, StoreSession session, Membership membership, IridiumOptions options)
+/// <remarks>
+/// A node that lacks the cluster's store still admits calls, so it reads tenants through a node that has it.
+/// </remarks>
+internal sealed class TenantRegistry(
+    ActorSystem system,
+    StoreSession session,
+    Membership membership,
+    IridiumOptions options
+)
 {
     /// <summary>How old a tenant may be if it has a limit on stored bytes, or was read through another node.</summary>
     private const int MaxAgeMilliseconds = 1000;
@@ -17,7 +24,9 @@ internal sealed class TenantRegistry(ActorSystem system, StoreSession session, M
     /// <summary>The revision of a tenant that was read through another node.</summary>
     private const long RemoteRevision = -1;
 
-    /// <summary>Callers can name tenants that do not exist. Such a tenant is dropped after this many newer names.</summary>
+    /// <summary>
+    /// Callers can name tenants that do not exist. Such a tenant is dropped after this many newer names.
+    /// </summary>
     private const int MaxRecentNames = 5000;
 
     private readonly ConcurrentDictionary<string, Tenant> _tenants = [];
@@ -33,13 +42,18 @@ internal sealed class TenantRegistry(ActorSystem system, StoreSession session, M
     /// <summary>Returns a tenant as it is known, without reading the store.</summary>
     public Tenant this[string name] => _tenants.TryGetValue(name, out Tenant? known) ? known : Add(name);
 
-    /// <summary>Returns a tenant with its current limits. While the store is unavailable, the last known ones apply.</summary>
+    /// <summary>
+    /// Returns a tenant with its current limits. While the store is unavailable, the last known ones apply.
+    /// </summary>
     public async ValueTask<Tenant> GetAsync(string name)
     {
         Tenant tenant = this[name];
-        if (!IsStale(tenant)) return tenant;
-        if (tenant.Revision is null) await ReloadAsync(tenant, onlyIfStale: true).ConfigureAwait(false);
-        else Refresh(tenant);
+        if (!IsStale(tenant))
+            return tenant;
+        if (tenant.Revision is null)
+            await ReloadAsync(tenant, onlyIfStale: true).ConfigureAwait(false);
+        else
+            Refresh(tenant);
         return tenant;
     }
 
@@ -49,7 +63,8 @@ internal sealed class TenantRegistry(ActorSystem system, StoreSession session, M
     /// <summary>Reads a tenant again in the background, if it is stale.</summary>
     public void Refresh(Tenant tenant)
     {
-        if (IsStale(tenant) && tenant.Loading.CurrentCount > 0) _ = ReloadAsync(tenant, onlyIfStale: true);
+        if (IsStale(tenant) && tenant.Loading.CurrentCount > 0)
+            _ = ReloadAsync(tenant, onlyIfStale: true);
     }
 
     public async Task ReloadAsync(Tenant tenant, bool onlyIfStale = false)
@@ -57,15 +72,27 @@ internal sealed class TenantRegistry(ActorSystem system, StoreSession session, M
         await tenant.Loading.WaitAsync().ConfigureAwait(false);
         try
         {
-            if (onlyIfStale && !IsStale(tenant)) return;
+            if (onlyIfStale && !IsStale(tenant))
+                return;
             long revision = session.Store is null ? RemoteRevision : session.Revision;
-            IResponse? response = revision != RemoteRevision ? await DescribeAsync(tenant.Name).ConfigureAwait(false)
+            IResponse? response =
+                revision != RemoteRevision ? await DescribeAsync(tenant.Name).ConfigureAwait(false)
                 : FindReader() is not { } reader ? null
-                : await Outbox.SendToNodeAsync(reader.Profile.Alias, tenant.Name, new FindTenant(), options.Node.ListTimeout, CancellationToken.None).ConfigureAwait(false);
-            if (response is not TenantFound found) return;
+                : await Outbox
+                    .SendToNodeAsync(
+                        reader.Profile.Alias,
+                        tenant.Name,
+                        new FindTenant(),
+                        options.Node.ListTimeout,
+                        CancellationToken.None
+                    )
+                    .ConfigureAwait(false);
+            if (response is not TenantFound found)
+                return;
             bool hasChanged = tenant.Update(found.Tenant);
             (tenant.Revision, tenant.LoadedAt) = (revision, Environment.TickCount64);
-            if (hasChanged) system.EventStream.Publish(new Changed(tenant));
+            if (hasChanged)
+                system.EventStream.Publish(new Changed(tenant));
         }
         catch (IridiumTimeoutException)
         {
@@ -92,28 +119,38 @@ internal sealed class TenantRegistry(ActorSystem system, StoreSession session, M
         }
     }
 
-    /// <summary>Reloads the tenants with active programs if the store has changed, in case this node missed the notification.</summary>
+    /// <summary>
+    /// Reloads the tenants with active programs if the store has changed, in case this node missed the notification.
+    /// </summary>
     public void RefreshActive()
     {
-        if (_checkedRevision == session.Revision) return;
+        if (_checkedRevision == session.Revision)
+            return;
         _checkedRevision = session.Revision;
-        foreach (Tenant tenant in _tenants.Values.Where(tenant => tenant.Memory.Used > 0)) _ = ReloadAsync(tenant, onlyIfStale: true);
+        foreach (Tenant tenant in _tenants.Values.Where(tenant => tenant.Memory.Used > 0))
+            _ = ReloadAsync(tenant, onlyIfStale: true);
     }
 
     private Tenant Add(string name)
     {
         Tenant tenant = _tenants.GetOrAdd(name, static (key, settings) => new Tenant(key, settings), options);
         _recent.Enqueue(tenant);
-        if (_recent.Count > MaxRecentNames && _recent.TryDequeue(out Tenant? oldest) && oldest is { IsStored: false, HasHosted: false })
+        if (
+            _recent.Count > MaxRecentNames
+            && _recent.TryDequeue(out Tenant? oldest)
+            && oldest is { IsStored: false, HasHosted: false }
+        )
             _tenants.TryRemove(KeyValuePair.Create(oldest.Name, oldest));
         return tenant;
     }
 
-    private Peer? FindReader() => membership.View.Nodes.FirstOrDefault(peer => peer is { IsAvailable: true, Profile.AcceptsNamedPrograms: true });
+    private Peer? FindReader() =>
+        membership.View.Nodes.FirstOrDefault(peer => peer is { IsAvailable: true, Profile.AcceptsNamedPrograms: true });
 
-    private bool IsStale(Tenant tenant) => session.Store is null
-        ? FindReader() is not null && (tenant.Revision != RemoteRevision || IsOld(tenant))
-        : tenant.Revision != session.Revision || (tenant.Limits.MaxStoredBytes is not null && IsOld(tenant));
+    private bool IsStale(Tenant tenant) =>
+        session.Store is null
+            ? FindReader() is not null && (tenant.Revision != RemoteRevision || IsOld(tenant))
+            : tenant.Revision != session.Revision || (tenant.Limits.MaxStoredBytes is not null && IsOld(tenant));
 
     private static bool IsOld(Tenant tenant) => Environment.TickCount64 - tenant.LoadedAt > MaxAgeMilliseconds;
 }

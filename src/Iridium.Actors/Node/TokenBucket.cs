@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace Iridium.Actors.Node;
 
 /// <summary>
-/// A token bucket that can be overdrawn, for costs that are known only afterwards, such as a slice's fuel or output. The limiters of
-/// System.Threading.RateLimiting need the cost in advance. It is thread-safe.
+/// A token bucket that can be overdrawn, for costs that are known only afterwards, such as a slice's fuel or output.
+/// The limiters of System.Threading.RateLimiting need the cost in advance. It is thread-safe.
 /// </summary>
 /// <param name="rate">Tokens per second.</param>
 internal sealed class TokenBucket(double rate, double burst)
@@ -36,7 +36,8 @@ internal sealed class TokenBucket(double rate, double burst)
         lock (_lock)
         {
             Refill();
-            if (_tokens < 1) return false;
+            if (_tokens < 1)
+                return false;
             _tokens--;
             return true;
         }
@@ -45,6 +46,9 @@ internal sealed class TokenBucket(double rate, double burst)
     private void Refill()
     {
         long now = Stopwatch.GetTimestamp();
-        (_tokens, _updated) = (Math.Min(_burst, _tokens + Stopwatch.GetElapsedTime(_updated, now).TotalSeconds * rate), now);
+        (_tokens, _updated) = (
+            Math.Min(_burst, _tokens + Stopwatch.GetElapsedTime(_updated, now).TotalSeconds * rate),
+            now
+        );
     }
 }

@@ -1,18 +1,24 @@
 namespace Iridium.Actors.Node;
 
 /// <summary>
-/// Shares the VM threads among tenants by CPU time, and in round robin among one tenant's programs. It grants only as many turns as there
-/// are threads, so a call to an idle program never queues behind more than one slice per thread. It is thread-safe.
+/// Shares the VM threads among tenants by CPU time, and in round robin among one tenant's programs. It grants only as
+/// many turns as there are threads, so a call to an idle program never queues behind more than one slice per thread. It
+/// is thread-safe.
 /// </summary>
-/// <remarks>A program whose thread is long-running (see <see cref="VmThreadPool"/>) holds no turn. It counts against its tenant's share of such threads.</remarks>
+/// <remarks>
+/// A program whose thread is long-running (see <see cref="VmThreadPool"/>) holds no turn. It counts against its
+/// tenant's share of such threads.
+/// </remarks>
 internal sealed class TurnScheduler(int threads)
 {
-    /// <summary>A tenant that has had the node to itself for this long is not metered when its programs handle a message.</summary>
+    /// <summary>
+    /// A tenant that has had the node to itself for this long is not metered when its programs handle a message.
+    /// </summary>
     private const long AloneMilliseconds = 1000;
 
     /// <summary>
-    /// How far a busy tenant may fall behind the others, in ticks. Slices are charged only when they end, so without this a tenant with short
-    /// slices would lose its thread to one with long slices.
+    /// How far a busy tenant may fall behind the others, in ticks. Slices are charged only when they end, so without
+    /// this a tenant with short slices would lose its thread to one with long slices.
     /// </summary>
     private const long MaxCredit = 20 * TimeSpan.TicksPerMillisecond;
 
@@ -32,7 +38,9 @@ internal sealed class TurnScheduler(int threads)
     {
         internal Queue<Ticket> Waiting { get; } = [];
 
-        /// <summary>The CPU time that it has used, in ticks, without credit for time in which it did not compete.</summary>
+        /// <summary>
+        /// The CPU time that it has used, in ticks, without credit for time in which it did not compete.
+        /// </summary>
         internal long VirtualTime { get; set; }
 
         /// <summary>The seconds that it may run without queuing: a quarter of a thread, and 2 ms at once.</summary>
@@ -57,22 +65,30 @@ internal sealed class TurnScheduler(int threads)
 
         internal bool IsCancelled { get; set; }
 
-        /// <summary>It can be two: a program's next message may start before the thread of the previous one has reported its end.</summary>
+        /// <summary>
+        /// It can be two: a program's next message may start before the thread of the previous one has reported its
+        /// end.
+        /// </summary>
         internal int LongRunningThreads { get; set; }
 
         internal bool HoldsTurn => IsGranted && LongRunningThreads == 0;
     }
 
-    /// <summary>Returns whether a program may run one slice in the message that it is handling, without queuing for a turn.</summary>
+    /// <summary>
+    /// Returns whether a program may run one slice in the message that it is handling, without queuing for a turn.
+    /// </summary>
     public bool MayRunNow(Ticket ticket)
     {
         Account account = ticket.Account;
         lock (_lock)
         {
             long now = Environment.TickCount64;
-            if (_latest != account) (_contendedAt, _latest) = (_latest is null ? _contendedAt : now, account);
-            if (IsHeld(account)) return false;
-            if (now - _contendedAt >= AloneMilliseconds) return true;
+            if (_latest != account)
+                (_contendedAt, _latest) = (_latest is null ? _contendedAt : now, account);
+            if (IsHeld(account))
+                return false;
+            if (now - _contendedAt >= AloneMilliseconds)
+                return true;
             return account.Waiting.Count == 0 && account.Immediate.Delay == TimeSpan.Zero;
         }
     }
@@ -82,7 +98,8 @@ internal sealed class TurnScheduler(int threads)
         Account account = ticket.Account;
         lock (_lock)
         {
-            if (!account.IsQueued) account.VirtualTime = Math.Max(account.VirtualTime, _virtualTime);
+            if (!account.IsQueued)
+                account.VirtualTime = Math.Max(account.VirtualTime, _virtualTime);
             account.Waiting.Enqueue(ticket);
             Queue(account);
             Grant();
@@ -90,18 +107,25 @@ internal sealed class TurnScheduler(int threads)
     }
 
     /// <summary>Accounts for a slice, and passes on the turn if the ticket had one.</summary>
-    /// <param name="wantsMore">Requests the next turn before this one is passed on. Otherwise a tenant with one program could never run twice in a row.</param>
+    /// <param name="wantsMore">
+    /// Requests the next turn before this one is passed on. Otherwise a tenant with one program could never run twice
+    /// in a row.
+    /// </param>
     public void Complete(Ticket ticket, TimeSpan used, bool wantsMore = false)
     {
         Account account = ticket.Account;
         lock (_lock)
         {
             account.VirtualTime = Math.Max(account.VirtualTime, _virtualTime - MaxCredit) + used.Ticks;
-            if (ticket.HoldsTurn) _granted--;
-            if (!ticket.IsGranted && Environment.TickCount64 - _contendedAt < AloneMilliseconds) account.Immediate.Spend(Math.Min(used.TotalSeconds, 0.05));
+            if (ticket.HoldsTurn)
+                _granted--;
+            if (!ticket.IsGranted && Environment.TickCount64 - _contendedAt < AloneMilliseconds)
+                account.Immediate.Spend(Math.Min(used.TotalSeconds, 0.05));
             ticket.IsGranted = false;
-            if (_latest != account) (_contendedAt, _latest) = (Environment.TickCount64, account);
-            if (wantsMore) account.Waiting.Enqueue(ticket);
+            if (_latest != account)
+                (_contendedAt, _latest) = (Environment.TickCount64, account);
+            if (wantsMore)
+                account.Waiting.Enqueue(ticket);
             Queue(account);
             Grant();
         }
@@ -111,7 +135,8 @@ internal sealed class TurnScheduler(int threads)
     {
         lock (_lock)
         {
-            if (ticket.HoldsTurn) _granted--;
+            if (ticket.HoldsTurn)
+                _granted--;
             (ticket.IsGranted, ticket.IsCancelled) = (false, true);
             Grant();
         }
@@ -131,26 +156,31 @@ internal sealed class TurnScheduler(int threads)
             _longRunning += change;
             if (ticket is not null)
             {
-                if (ticket.HoldsTurn) _granted--;
+                if (ticket.HoldsTurn)
+                    _granted--;
                 ticket.LongRunningThreads += change;
                 ticket.Account.LongRunningThreads += change;
-                if (ticket.HoldsTurn) _granted++;
+                if (ticket.HoldsTurn)
+                    _granted++;
             }
-            foreach (Account account in _held) Queue(account);
+            foreach (Account account in _held)
+                Queue(account);
             _held.Clear();
             Grant();
         }
     }
 
     /// <summary>
-    /// A tenant starts no slice while it has as many long-running threads as it could get permits for. This bounds the number of threads,
-    /// because the pool replaces every one that is stuck.
+    /// A tenant starts no slice while it has as many long-running threads as it could get permits for. This bounds the
+    /// number of threads, because the pool replaces every one that is stuck.
     /// </summary>
-    private bool IsHeld(Account account) => LongWorkPermits.IsAtShare(account.LongRunningThreads, Permits.Count - _longRunning);
+    private bool IsHeld(Account account) =>
+        LongWorkPermits.IsAtShare(account.LongRunningThreads, Permits.Count - _longRunning);
 
     private void Queue(Account account)
     {
-        if (account.IsQueued || account.Waiting.Count == 0) return;
+        if (account.IsQueued || account.Waiting.Count == 0)
+            return;
         account.IsQueued = true;
         _waiting.Enqueue(account, account.VirtualTime);
     }
@@ -169,7 +199,8 @@ internal sealed class TurnScheduler(int threads)
             if (position == account.VirtualTime && account.Waiting.Dequeue() is { IsCancelled: false } ticket)
             {
                 (_virtualTime, ticket.IsGranted) = (Math.Max(_virtualTime, position), true);
-                if (ticket.HoldsTurn) _granted++;
+                if (ticket.HoldsTurn)
+                    _granted++;
                 ticket.Notify();
             }
             Queue(account);

@@ -12,10 +12,19 @@ internal static class UpgradeSource
 
     /// <param name="version">The version that the program is on.</param>
     /// <returns>Null if the program is up to date, or has no deployment.</returns>
-    public static async ValueTask<UpgradeOffer?> FindAsync(NodeServices node, ProgramId id, string deployment, int version)
+    public static async ValueTask<UpgradeOffer?> FindAsync(
+        NodeServices node,
+        ProgramId id,
+        string deployment,
+        int version
+    )
     {
-        if (deployment.Length == 0 || await node.Catalog.FindRolloutAsync(id.Tenant, deployment).ConfigureAwait(false) is not { } rollout
-            || rollout.For(id).Version <= version) return null;
+        if (
+            deployment.Length == 0
+            || await node.Catalog.FindRolloutAsync(id.Tenant, deployment).ConfigureAwait(false) is not { } rollout
+            || rollout.For(id).Version <= version
+        )
+            return null;
         ProgramVersion target = await node.Catalog.GetVersionAsync(rollout.For(id).Template.Hex).ConfigureAwait(false);
         return await OfferAsync(node, id, target).ConfigureAwait(false);
     }
@@ -24,26 +33,54 @@ internal static class UpgradeSource
     {
         IProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
         IReadOnlyList<WatchRecord> watches = await store.ListWatchesAsync(id, MaxWatches).ConfigureAwait(false);
-        return new UpgradeOffer(target, [.. watches.Select(watch => new Call { Function = watch.Function, Arguments = watch.Arguments.ToByteString() })]);
+        return new UpgradeOffer(
+            target,
+            [
+                .. watches.Select(watch => new Call
+                {
+                    Function = watch.Function,
+                    Arguments = watch.Arguments.ToByteString(),
+                }),
+            ]
+        );
     }
 
-    /// <summary>Offers active programs the versions of their deployments. When the task completes, their next requests wait for the upgrade.</summary>
+    /// <summary>
+    /// Offers active programs the versions of their deployments. When the task completes, their next requests wait for
+    /// the upgrade.
+    /// </summary>
     public static async Task OfferAsync(NodeServices node, IReadOnlyList<NodeActor.Child> programs)
     {
         node.Catalog.InvalidateDeployments();
-        foreach (IGrouping<(string Tenant, string Name), NodeActor.Child> deployment in programs.GroupBy(child => (child.Activation.Id.Tenant, child.Activation.Template.Deployment)))
+        foreach (
+            IGrouping<(string Tenant, string Name), NodeActor.Child> deployment in programs.GroupBy(child =>
+                (child.Activation.Id.Tenant, child.Activation.Template.Deployment)
+            )
+        )
         {
             // One read fills the cache for all.
-            if (await node.Catalog.FindRolloutAsync(deployment.Key.Tenant, deployment.Key.Name).ConfigureAwait(false) is null) continue;
-            await Parallel.ForEachAsync(deployment, async (child, _) =>
-            {
-                Activation activation = child.Activation;
-                if (await FindAsync(node, activation.Id, deployment.Key.Name, activation.Template.Version).ConfigureAwait(false) is not { } offer) return;
-                // The program keeps serving meanwhile, so this is not part of its pause.
-                if (activation.Image is { } image) Upgrader.Prepare(image, offer.Target.Image, activation.Template.Version);
-                activation.Offer(offer);
-                child.Actor.Tell(new ProgramDriver.UpgradeOffered(), Akka.Actor.ActorRefs.NoSender);
-            }).ConfigureAwait(false);
+            if (
+                await node.Catalog.FindRolloutAsync(deployment.Key.Tenant, deployment.Key.Name).ConfigureAwait(false)
+                is null
+            )
+                continue;
+            await Parallel
+                .ForEachAsync(deployment, async (child, _) =>
+                {
+                    Activation activation = child.Activation;
+                    if (
+                        await FindAsync(node, activation.Id, deployment.Key.Name, activation.Template.Version)
+                            .ConfigureAwait(false)
+                        is not { } offer
+                    )
+                        return;
+                    // The program keeps serving meanwhile, so this is not part of its pause.
+                    if (activation.Image is { } image)
+                        Upgrader.Prepare(image, offer.Target.Image, activation.Template.Version);
+                    activation.Offer(offer);
+                    child.Actor.Tell(new ProgramDriver.UpgradeOffered(), Akka.Actor.ActorRefs.NoSender);
+                })
+                .ConfigureAwait(false);
         }
     }
 }

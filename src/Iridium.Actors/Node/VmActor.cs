@@ -8,8 +8,9 @@ using Iridium.Actors.Runtime;
 namespace Iridium.Actors.Node;
 
 /// <summary>
-/// One activation of one program. It feeds requests to the program's <see cref="ProgramRuntime"/>, commits what that records, and ends the
-/// activation when the program is passivated or the host fails. What a program does wrong is never an exception here.
+/// One activation of one program. It feeds requests to the program's <see cref="ProgramRuntime"/>, commits what that
+/// records, and ends the activation when the program is passivated or the host fails. What a program does wrong is
+/// never an exception here.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -25,13 +26,18 @@ internal sealed class VmActor : UntypedActor, IWithTimers
 
     private const int OutputBatch = 64 << 10;
 
-    /// <summary>How long requests that were already in flight are told to try again, which is faster than their timeout.</summary>
+    /// <summary>
+    /// How long requests that were already in flight are told to try again, which is faster than their timeout.
+    /// </summary>
     private static readonly TimeSpan Linger = TimeSpan.FromSeconds(1);
 
     /// <summary>The pause after a failure, before the program can be activated again.</summary>
     private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>How long a recovered program waits for the request that activated it, which may have been withdrawn. Until then it cannot be passivated.</summary>
+    /// <summary>
+    /// How long a recovered program waits for the request that activated it, which may have been withdrawn. Until then
+    /// it cannot be passivated.
+    /// </summary>
     private static readonly TimeSpan ClaimDelay = TimeSpan.FromMilliseconds(100);
 
     private readonly Activation _activation;
@@ -61,8 +67,14 @@ internal sealed class VmActor : UntypedActor, IWithTimers
         IActorRef self = Self;
         _journal = new ProgramJournal(activation, node);
         _memory = new MemoryBudget.Reservation(activation.Tenant.Memory, activation.Template.IsDurable, notice =>
-            self.Tell(notice == MemoryBudget.Notice.Granted ? new Continue() : new Passivate(Passivation.Pressure), ActorRefs.NoSender));
-        _ticket = new TurnScheduler.Ticket(activation.Tenant.Turns, () => self.Tell(ProgramDriver.Turn.Instance, ActorRefs.NoSender));
+            self.Tell(
+                notice == MemoryBudget.Notice.Granted ? new Continue() : new Passivate(Passivation.Pressure),
+                ActorRefs.NoSender
+            )
+        );
+        _ticket = new TurnScheduler.Ticket(activation.Tenant.Turns, () =>
+            self.Tell(ProgramDriver.Turn.Instance, ActorRefs.NoSender)
+        );
         _requests = new RequestQueue(_journal, Context.System, self, activation.IsNew);
     }
 
@@ -71,7 +83,9 @@ internal sealed class VmActor : UntypedActor, IWithTimers
 
     public sealed record Passivate(Passivation Reason);
 
-    /// <summary>The program's catalog row was deleted, or its node is stopping. The activation ends without a commit.</summary>
+    /// <summary>
+    /// The program's catalog row was deleted, or its node is stopping. The activation ends without a commit.
+    /// </summary>
     public sealed record Discard(ProgramStatus Status);
 
     /// <summary>What held the program back may be over.</summary>
@@ -117,8 +131,10 @@ internal sealed class VmActor : UntypedActor, IWithTimers
     {
         Timers.StartSingleTimer(nameof(CheckIdle), new CheckIdle(), _node.Options.Node.PassivateAfter);
         Enter(Starting);
-        if (_node.Memory.TryAdmit(_memory, MemoryBudget.BaseBytes + 2 * _activation.Record.State.MemoryBytes)) Guard(Starting, new Continue());
-        else Stall("waiting for memory");
+        if (_node.Memory.TryAdmit(_memory, MemoryBudget.BaseBytes + 2 * _activation.Record.State.MemoryBytes))
+            Guard(Starting, new Continue());
+        else
+            Stall("waiting for memory");
     }
 
     protected override void PostStop() => Close();
@@ -129,16 +145,34 @@ internal sealed class VmActor : UntypedActor, IWithTimers
     {
         switch (message)
         {
-            case Request request: OnRequest(request); break;
-            case Attach: OnAttach(); break;
+            case Request request:
+                OnRequest(request);
+                break;
+            case Attach:
+                OnAttach();
+                break;
             // A change of the tenant's limits sends this too, whether or not the program has been admitted.
-            case Continue when _memory.Bytes > 0: Load(); break;
-            case Loaded loaded: OnLoaded(loaded.Program); break;
-            case Passivate: ReleaseThen(state => ActivationFailure.Interrupted(state, _node.Clock.Now)); break;
-            case Discard discard: OnDiscard(discard.Status); break;
-            case CheckIdle: Timers.StartSingleTimer(nameof(CheckIdle), message, _node.Options.Node.PassivateAfter); break;
-            case Interact: Timers.StartSingleTimer(message, message, Backoff); break;
-            case Status.Failure failure: Fail(failure.Cause); break;
+            case Continue when _memory.Bytes > 0:
+                Load();
+                break;
+            case Loaded loaded:
+                OnLoaded(loaded.Program);
+                break;
+            case Passivate:
+                ReleaseThen(state => ActivationFailure.Interrupted(state, _node.Clock.Now));
+                break;
+            case Discard discard:
+                OnDiscard(discard.Status);
+                break;
+            case CheckIdle:
+                Timers.StartSingleTimer(nameof(CheckIdle), message, _node.Options.Node.PassivateAfter);
+                break;
+            case Interact:
+                Timers.StartSingleTimer(message, message, Backoff);
+                break;
+            case Status.Failure failure:
+                Fail(failure.Cause);
+                break;
         }
     }
 
@@ -146,35 +180,78 @@ internal sealed class VmActor : UntypedActor, IWithTimers
     {
         switch (message)
         {
-            case Request request: OnRequest(request); break;
-            case Committed committed: OnCommitted(committed.Outcome); break;
-            case CommitFailed failed: OnCommitFailed(failed.Cause); break;
-            case RequestQueue.Fetched fetched: _requests.Complete(fetched); break;
-            case HostCallRunner.HostCallCompleted call: _driver!.Complete(call); break;
-            case HostCallRunner.MessageCompleted call: _driver!.Complete(call); break;
-            case ProgramDriver.Alarm: _driver!.OnAlarm(); break;
-            case Interact interact: interact.Callback(Runtime); break;
-            case Attach: OnAttach(); break;
-            case StoreOutput: _isOutputDue = true; break;
-            case CheckIdle: OnCheckIdle(); break;
-            case Claim when !Runtime.IsLive: GoLive(); break;
-            case RetryCommit: Write(_commit!); break;
-            case Passivate passivate: OnPassivate(passivate.Reason); break;
-            case Discard discard: OnDiscard(discard.Status); break;
-            case Status.Failure failure: Fail(failure.Cause); break;
+            case Request request:
+                OnRequest(request);
+                break;
+            case Committed committed:
+                OnCommitted(committed.Outcome);
+                break;
+            case CommitFailed failed:
+                OnCommitFailed(failed.Cause);
+                break;
+            case RequestQueue.Fetched fetched:
+                _requests.Complete(fetched);
+                break;
+            case HostCallRunner.HostCallCompleted call:
+                _driver!.Complete(call);
+                break;
+            case HostCallRunner.MessageCompleted call:
+                _driver!.Complete(call);
+                break;
+            case ProgramDriver.Alarm:
+                _driver!.OnAlarm();
+                break;
+            case Interact interact:
+                interact.Callback(Runtime);
+                break;
+            case Attach:
+                OnAttach();
+                break;
+            case StoreOutput:
+                _isOutputDue = true;
+                break;
+            case CheckIdle:
+                OnCheckIdle();
+                break;
+            case Claim when !Runtime.IsLive:
+                GoLive();
+                break;
+            case RetryCommit:
+                Write(_commit!);
+                break;
+            case Passivate passivate:
+                OnPassivate(passivate.Reason);
+                break;
+            case Discard discard:
+                OnDiscard(discard.Status);
+                break;
+            case Status.Failure failure:
+                Fail(failure.Cause);
+                break;
         }
-        if (!_isClosed && _passivation is null) Drive(hasTurn: message is ProgramDriver.Turn);
+        if (!_isClosed && _passivation is null)
+            Drive(hasTurn: message is ProgramDriver.Turn);
     }
 
     private void Passivating(object message)
     {
         switch (message)
         {
-            case Committed committed: OnCommitted(committed.Outcome); break;
-            case CommitFailed failed: OnCommitFailed(failed.Cause); break;
-            case RetryCommit: Write(_commit!); break;
-            case Discard discard: OnDiscard(discard.Status); break;
-            default: Deactivated(message); break;
+            case Committed committed:
+                OnCommitted(committed.Outcome);
+                break;
+            case CommitFailed failed:
+                OnCommitFailed(failed.Cause);
+                break;
+            case RetryCommit:
+                Write(_commit!);
+                break;
+            case Discard discard:
+                OnDiscard(discard.Status);
+                break;
+            default:
+                Deactivated(message);
+                break;
         }
     }
 
@@ -183,40 +260,64 @@ internal sealed class VmActor : UntypedActor, IWithTimers
         switch (message)
         {
             case Release release:
-                _journal.ReleaseAsync(release.Change).PipeTo(Self, success: state => new Released(state), failure: _ => new Status.Success(release));
+                _journal
+                    .ReleaseAsync(release.Change)
+                    .PipeTo(Self, success: state => new Released(state), failure: _ => new Status.Success(release));
                 break;
             // The row names this node as its owner, and no other node takes the program until it is released.
-            case Status.Success retry: Timers.StartSingleTimer(nameof(Release), retry.Status, StoreSession.RetryInterval); break;
-            case Released released: OnReleased(released.State); break;
-            case Discard: Deactivate(); break;
-            default: Deactivated(message); break;
+            case Status.Success retry:
+                Timers.StartSingleTimer(nameof(Release), retry.Status, StoreSession.RetryInterval);
+                break;
+            case Released released:
+                OnReleased(released.State);
+                break;
+            case Discard:
+                Deactivate();
+                break;
+            default:
+                Deactivated(message);
+                break;
         }
     }
 
     private void Retired(object message)
     {
-        if (message is Interact interact) interact.Callback(null);
-        if (message is not Request request) return;
+        if (message is Interact interact)
+            interact.Callback(null);
+        if (message is not Request request)
+            return;
         var requester = new Requester(request, Sender);
-        Sender.Tell(request.ReplyWith(request.Body switch
-        {
-            ReadUpdates cursor => _retired!.Poll(requester, cursor with { Subscriber = 0 }),
-            Unsubscribe => new Done(),
-            Terminate when request.Attempt > 1 => new Done(),
-            _ => new Failed(FailureKind.Ended, Executor.EndedMessage(_activation.Id, _activation.Description.Status)),
-        }));
+        Sender.Tell(
+            request.ReplyWith(
+                request.Body switch
+                {
+                    ReadUpdates cursor => _retired!.Poll(requester, cursor with { Subscriber = 0 }),
+                    Unsubscribe => new Done(),
+                    Terminate when request.Attempt > 1 => new Done(),
+                    _ => new Failed(
+                        FailureKind.Ended,
+                        Executor.EndedMessage(_activation.Id, _activation.Description.Status)
+                    ),
+                }
+            )
+        );
     }
 
     private void Deactivated(object message)
     {
-        if (message is Request request) Sender.Tell(request.ReplyWith(new Resend()));
-        else if (message is Interact interact) interact.Callback(null);
-        else if (message is Attach) Sender.Tell(new NotActivated(new Resend()), ActorRefs.NoSender);
+        if (message is Request request)
+            Sender.Tell(request.ReplyWith(new Resend()));
+        else if (message is Interact interact)
+            interact.Callback(null);
+        else if (message is Attach)
+            Sender.Tell(new NotActivated(new Resend()), ActorRefs.NoSender);
     }
 
     private void Enter(Action<object> state) => Become(message => Guard(state, message));
 
-    /// <summary>Turns every exception into the end of this activation, so that supervision never has to restart anything.</summary>
+    /// <summary>
+    /// Turns every exception into the end of this activation, so that supervision never has to restart anything.
+    /// </summary>
     private void Guard(Action<object> state, object message)
     {
         VmThreadPool.RunsFor(_ticket);
@@ -238,11 +339,19 @@ internal sealed class VmActor : UntypedActor, IWithTimers
 
     private void Load()
     {
-        if (_isLoading) return;
+        if (_isLoading)
+            return;
         _isLoading = true;
         if (_activation.IsNew)
         {
-            Start(ProgramRuntime.Create(ContextOf(), RandomNumberGenerator.GetBytes(16), _activation.Tenant.ProgramLimits), outputStart: 0);
+            Start(
+                ProgramRuntime.Create(
+                    ContextOf(),
+                    RandomNumberGenerator.GetBytes(16),
+                    _activation.Tenant.ProgramLimits
+                ),
+                outputStart: 0
+            );
             return;
         }
         CancellationToken stopped = _stopped.Token;
@@ -262,18 +371,31 @@ internal sealed class VmActor : UntypedActor, IWithTimers
 
     private void OnLoaded(StoredProgram? program)
     {
-        if (program is null) Deactivate();
-        else Start(_journal.Recover(ContextOf(), program), program.OutputEnd);
+        if (program is null)
+            Deactivate();
+        else
+            Start(_journal.Recover(ContextOf(), program), program.OutputEnd);
     }
 
-    private ProgramContext ContextOf() => new(_activation.Id, _activation.Template, _activation.Image, _node.Host, _node.Options)
-    {
-        Node = _node.Alias, IsFailover = _activation.Record.State.Status == ProgramStatus.Running,
-    };
+    private ProgramContext ContextOf() =>
+        new(_activation.Id, _activation.Template, _activation.Image, _node.Host, _node.Options)
+        {
+            Node = _node.Alias,
+            IsFailover = _activation.Record.State.Status == ProgramStatus.Running,
+        };
 
     private void Start(ProgramRuntime runtime, long outputStart)
     {
-        _driver = new ProgramDriver(runtime, Math.Max(outputStart, runtime.OutputEnd), _activation, _node, _journal, _memory, _ticket, Self);
+        _driver = new ProgramDriver(
+            runtime,
+            Math.Max(outputStart, runtime.OutputEnd),
+            _activation,
+            _node,
+            _journal,
+            _memory,
+            _ticket,
+            Self
+        );
         runtime.IsCautious = _probation is not null;
         Enter(Running);
         Drive(hasTurn: false);
@@ -281,13 +403,21 @@ internal sealed class VmActor : UntypedActor, IWithTimers
 
     private void OnRequest(Request request)
     {
-        if (!ReferenceEquals(Sender, _latestCorrespondent)) _correspondents.Add(_latestCorrespondent = Sender);
-        if (request.Body is not ReadUpdates) _usedAt = Environment.TickCount64;
-        // A repeated call may be what crashed another node. It must not run before the catalog shows that this program is active.
+        if (!ReferenceEquals(Sender, _latestCorrespondent))
+            _correspondents.Add(_latestCorrespondent = Sender);
+        if (request.Body is not ReadUpdates)
+            _usedAt = Environment.TickCount64;
+        // A repeated call may be what crashed another node. It must not run before the catalog shows that this program
+        // is active.
         _mustCommitFirst |= request is { Attempt: > 1, Body: Invoke } && !_journal.IsClaimed;
         var requester = new Requester(request, Sender);
-        // Only a duplicate is turned away. Otherwise the program could be admitted, and passivated again, between any two attempts.
-        bool isWaiting = _driver is null && request.Attempt > 1 && _activation.Published.Status == ProgramStatus.Stalled && _requests.Contains(requester);
+        // Only a duplicate is turned away. Otherwise the program could be admitted, and passivated again, between any
+        // two attempts.
+        bool isWaiting =
+            _driver is null
+            && request.Attempt > 1
+            && _activation.Published.Status == ProgramStatus.Stalled
+            && _requests.Contains(requester);
         if (request.Instance != 0 && request.Instance != _activation.Record.Instance)
             Sender.Tell(request.ReplyWith(Failed.Deleted(_activation.Id)));
         else if (isWaiting || !_requests.TryAdd(requester))
@@ -304,35 +434,45 @@ internal sealed class VmActor : UntypedActor, IWithTimers
             hasTurn = false;
             driver.PerformEffects();
             // The claim waits for the request that caused the activation, so that they share one commit.
-            if (!Runtime.IsRecovering && (!_requests.IsEmpty || !IsNamed || _journal.IsClaimed)) GoLive();
-            else if (!Runtime.IsRecovering && !_activation.IsNew) Timers.StartSingleTimer(nameof(Claim), new Claim(), ClaimDelay);
+            if (!Runtime.IsRecovering && (!_requests.IsEmpty || !IsNamed || _journal.IsClaimed))
+                GoLive();
+            else if (!Runtime.IsRecovering && !_activation.IsNew)
+                Timers.StartSingleTimer(nameof(Claim), new Claim(), ClaimDelay);
         }
         if (Runtime.IsLive)
         {
             driver.UpdateLimits();
             // Missed timers come before the requests that activated the program.
-            if ((!_journal.IsClaimed || Runtime.NextWakeUp <= _node.Clock.Now) && !_activation.Tenant.IsSuspended) Runtime.Tick(_node.Clock.Now);
+            if ((!_journal.IsClaimed || Runtime.NextWakeUp <= _node.Clock.Now) && !_activation.Tenant.IsSuspended)
+                Runtime.Tick(_node.Clock.Now);
             while (_requests.TryTake(Runtime) is { } next)
             {
-                if (driver.TryHandle(next.Requester!, next.Stored)) continue;
+                if (driver.TryHandle(next.Requester!, next.Stored))
+                    continue;
                 OnPassivate(Passivation.Ordinary);
                 return;
             }
             driver.Run(hasTurn, mayRun: !_mustCommitFirst);
-            if (_probation is not null && _journal.Crashes!.IsOnProbation) CheckProbation();
-            if (_commit is null && (_journal.IsClaimed || !_requests.IsFetching)) Commit();
+            if (_probation is not null && _journal.Crashes!.IsOnProbation)
+                CheckProbation();
+            if (_commit is null && (_journal.IsClaimed || !_requests.IsFetching))
+                Commit();
         }
         driver.Publish(mayRun: !_mustCommitFirst);
-        if (Runtime.IsLive) driver.PerformEffects();
-        if (driver.RetryAfter is { } delay) ContinueAfter(delay);
-        if (driver.HasExited && Runtime is { IsIdle: true, IsSettled: true, NextWakeUp: null } && _commit is null) OnExited();
+        if (Runtime.IsLive)
+            driver.PerformEffects();
+        if (driver.RetryAfter is { } delay)
+            ContinueAfter(delay);
+        if (driver.HasExited && Runtime is { IsIdle: true, IsSettled: true, NextWakeUp: null } && _commit is null)
+            OnExited();
     }
 
     private void ContinueAfter(TimeSpan delay)
     {
         // A timer that was set under a lower limit may be hours away.
         long due = Environment.TickCount64 + (long)delay.TotalMilliseconds;
-        if (Timers.IsTimerActive(nameof(Continue)) && due >= _continueAt) return;
+        if (Timers.IsTimerActive(nameof(Continue)) && due >= _continueAt)
+            return;
         _continueAt = due;
         Timers.StartSingleTimer(nameof(Continue), new Continue(), delay);
     }
@@ -355,7 +495,10 @@ internal sealed class VmActor : UntypedActor, IWithTimers
 
     private void Commit()
     {
-        if (_journal.NeedsCommit(Runtime, _driver!.LiveBytes) || Runtime.UnstoredOutput >= (_isOutputDue ? 1 : OutputBatch))
+        if (
+            _journal.NeedsCommit(Runtime, _driver!.LiveBytes)
+            || Runtime.UnstoredOutput >= (_isOutputDue ? 1 : OutputBatch)
+        )
         {
             _isOutputDue = false;
             Write(_journal.Prepare(Runtime, _driver.LiveBytes));
@@ -370,16 +513,29 @@ internal sealed class VmActor : UntypedActor, IWithTimers
     {
         (_commit, _activation.IsCommitting) = (commit, true);
         IActorRef self = Self;
-        _journal.WriteAsync(commit).ContinueWith(
-            write => self.Tell(write.IsCompletedSuccessfully ? new Committed(write.Result) : new CommitFailed(write.Exception?.InnerException ?? new TaskCanceledException()), ActorRefs.NoSender),
-            CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        _journal
+            .WriteAsync(commit)
+            .ContinueWith(
+                write =>
+                    self.Tell(
+                        write.IsCompletedSuccessfully
+                            ? new Committed(write.Result)
+                            : new CommitFailed(write.Exception?.InnerException ?? new TaskCanceledException()),
+                        ActorRefs.NoSender
+                    ),
+                CancellationToken.None,
+                TaskContinuationOptions.ExecuteSynchronously,
+                TaskScheduler.Default
+            );
     }
 
     private void OnCommitFailed(Exception cause)
     {
         // An in-memory program has no journal to recover from, so it waits for the store instead.
-        if (!IsDurable && cause is StoreUnavailableException) Timers.StartSingleTimer(nameof(RetryCommit), new RetryCommit(), StoreSession.RetryInterval);
-        else Fail(cause);
+        if (!IsDurable && cause is StoreUnavailableException)
+            Timers.StartSingleTimer(nameof(RetryCommit), new RetryCommit(), StoreSession.RetryInterval);
+        else
+            Fail(cause);
     }
 
     private void OnCommitted(CommitOutcome outcome)
@@ -393,17 +549,21 @@ internal sealed class VmActor : UntypedActor, IWithTimers
         }
         _journal.Committed();
         Runtime.Committed();
-        if (commit.Results.Count > 0) _requests.ResultsStored();
+        if (commit.Results.Count > 0)
+            _requests.ResultsStored();
         // The next suspect starts only when this one's marker is cleared.
         if (_probation is not null && commit.State?.Crashes is { IsOnProbation: false })
         {
             _probation.Dispose();
             _probation = null;
         }
-        if (_passivation is null) return;
+        if (_passivation is null)
+            return;
         _driver!.PerformEffects(isPassivating: true);
-        if (commit.State is { Owner: null }) Deactivate();
-        else Write(_journal.Prepare(Runtime, _driver.LiveBytes, _passivation));
+        if (commit.State is { Owner: null })
+            Deactivate();
+        else
+            Write(_journal.Prepare(Runtime, _driver.LiveBytes, _passivation));
     }
 
     private void OnRejected(CommitOutcome outcome)
@@ -411,23 +571,39 @@ internal sealed class VmActor : UntypedActor, IWithTimers
         if (outcome == CommitOutcome.TooManyPrograms)
         {
             Tenant tenant = _activation.Tenant;
-            var failure = new Failed(FailureKind.Quota, $"Tenant {tenant.Name} has {tenant.MaxPrograms:N0} programs, which is its limit (MaxPrograms). Delete some, or raise the limit.");
-            foreach (Requester requester in _requests.TakeAll().Concat(Runtime.TakeRequesters())) _driver!.Respond(requester, failure);
+            var failure = new Failed(
+                FailureKind.Quota,
+                $"Tenant {tenant.Name} has {tenant.MaxPrograms:N0} programs, which is its limit (MaxPrograms). "
+                    + $"Delete some, or raise the limit."
+            );
+            foreach (Requester requester in _requests.TakeAll().Concat(Runtime.TakeRequesters()))
+                _driver!.Respond(requester, failure);
         }
-        else if (!_journal.IsClaimed) _node.Catalog.InvalidateDeployments();
+        else if (!_journal.IsClaimed)
+            _node.Catalog.InvalidateDeployments();
         Deactivate();
     }
 
     private void OnCheckIdle()
     {
-        TimeSpan after = _node.Options.Node.PassivateAfter, idle = TimeSpan.FromMilliseconds(Environment.TickCount64 - _usedAt);
+        TimeSpan after = _node.Options.Node.PassivateAfter,
+            idle = TimeSpan.FromMilliseconds(Environment.TickCount64 - _usedAt);
         _journal.FlushUsage();
-        if (!Runtime.IsLive && !Runtime.IsRecovering) GoLive();
+        if (!Runtime.IsLive && !Runtime.IsRecovering)
+            GoLive();
         // The scheduler would activate a program again at once for a timer that is nearly due.
-        bool mayLeave = IsNamed && Runtime.IsLive && Runtime.IsIdle && (IsDurable || (Runtime.Execution.HasEnded && Runtime.NextWakeUp is null))
-            && !_driver!.Subscriptions.HasSubscribers && !_driver.HasQueries && !(Runtime.NextWakeUp <= _node.Clock.Now + 2 * SchedulerActor.ReadAhead);
-        if (mayLeave && idle >= after) OnPassivate(Passivation.Ordinary);
-        else Timers.StartSingleTimer(nameof(CheckIdle), new CheckIdle(), idle < after ? after - idle : after);
+        bool mayLeave =
+            IsNamed
+            && Runtime.IsLive
+            && Runtime.IsIdle
+            && (IsDurable || (Runtime.Execution.HasEnded && Runtime.NextWakeUp is null))
+            && !_driver!.Subscriptions.HasSubscribers
+            && !_driver.HasQueries
+            && !(Runtime.NextWakeUp <= _node.Clock.Now + 2 * SchedulerActor.ReadAhead);
+        if (mayLeave && idle >= after)
+            OnPassivate(Passivation.Ordinary);
+        else
+            Timers.StartSingleTimer(nameof(CheckIdle), new CheckIdle(), idle < after ? after - idle : after);
     }
 
     private void OnExited()
@@ -435,7 +611,8 @@ internal sealed class VmActor : UntypedActor, IWithTimers
         if (IsNamed)
         {
             // Its name is free for the next call.
-            if (Runtime.Execution.HasFailedToInitialize) OnPassivate(Passivation.Ordinary);
+            if (Runtime.Execution.HasFailedToInitialize)
+                OnPassivate(Passivation.Ordinary);
             return;
         }
         Retire();
@@ -446,7 +623,8 @@ internal sealed class VmActor : UntypedActor, IWithTimers
         _retired = _driver!.Subscriptions;
         Close();
         Enter(Retired);
-        foreach (Requester waiting in _requests.TakeAll()) Self.Tell(waiting.Request, (IActorRef)waiting.Address!);
+        foreach (Requester waiting in _requests.TakeAll())
+            Self.Tell(waiting.Request, (IActorRef)waiting.Address!);
         Context.Parent.Tell(new Ended(_activation, IsRetired: true));
     }
 
@@ -466,31 +644,53 @@ internal sealed class VmActor : UntypedActor, IWithTimers
         _driver!.Dispose();
         Enter(Passivating);
         NotifyCorrespondents();
-        if (_commit is null) Write(_journal.Prepare(Runtime, _driver.LiveBytes, reason));
+        if (_commit is null)
+            Write(_journal.Prepare(Runtime, _driver.LiveBytes, reason));
     }
 
     private void OnDiscard(ProgramStatus status)
     {
         _driver?.Abandon(status);
-        _activation.Description = _activation.Description with { Status = status, Detail = null, EndedAt = _node.Clock.Now };
-        if (!IsNamed && _driver is not null && status == ProgramStatus.Lost) Retire();
-        else Deactivate();
+        _activation.Description = _activation.Description with
+        {
+            Status = status,
+            Detail = null,
+            EndedAt = _node.Clock.Now,
+        };
+        if (!IsNamed && _driver is not null && status == ProgramStatus.Lost)
+            Retire();
+        else
+            Deactivate();
     }
 
-    /// <summary>Ends the activation after a failure of the host. Nothing that was not committed has left the program, so it is simply dropped.</summary>
+    /// <summary>
+    /// Ends the activation after a failure of the host. Nothing that was not committed has left the program, so it is
+    /// simply dropped.
+    /// </summary>
     private void Fail(Exception cause)
     {
         ActivationFailure failure = ActivationFailure.Of(cause, _driver?.LiveBytes ?? 0, _node.Memory.BudgetBytes);
-        if (failure.IsBug) _node.Logger.ActivationCrashed(cause, _activation.Id.Tenant, _activation.Id.Name);
-        else _node.Logger.ProgramStalled(_activation.Id.Tenant, _activation.Id.Name, failure.Reason);
+        if (failure.IsBug)
+            _node.Logger.ActivationCrashed(cause, _activation.Id.Tenant, _activation.Id.Name);
+        else
+            _node.Logger.ProgramStalled(_activation.Id.Tenant, _activation.Id.Name, failure.Reason);
         if (!IsNamed)
         {
-            _activation.Description = _activation.Description with { LastFailure = new ProgramFailure(_node.Clock.Now, "", "Fault", failure.Reason, "") };
+            _activation.Description = _activation.Description with
+            {
+                LastFailure = new ProgramFailure(_node.Clock.Now, "", "Fault", failure.Reason, ""),
+            };
             OnDiscard(ProgramStatus.Lost);
             return;
         }
         Stall(failure.Reason);
-        ReleaseThen(state => IsDurable ? failure.Apply(ActivationFailure.Interrupted(state, _node.Clock.Now), _node.Clock.Now) : failure.Lose(state, _node.Clock.Now), Backoff);
+        ReleaseThen(
+            state =>
+                IsDurable
+                    ? failure.Apply(ActivationFailure.Interrupted(state, _node.Clock.Now), _node.Clock.Now)
+                    : failure.Lose(state, _node.Clock.Now),
+            Backoff
+        );
     }
 
     private void ReleaseThen(Func<CatalogState, CatalogState> change, TimeSpan delay = default)
@@ -503,8 +703,10 @@ internal sealed class VmActor : UntypedActor, IWithTimers
 
     private void OnReleased(CatalogState? state)
     {
-        if (state is { Status: ProgramStatus.Faulted }) _node.Logger.ProgramFaulted(_activation.Id.Tenant, _activation.Id.Name, state.LastFailure!.Message);
-        if (state is { Status: ProgramStatus.Lost }) _node.Watches.Nudge();
+        if (state is { Status: ProgramStatus.Faulted })
+            _node.Logger.ProgramFaulted(_activation.Id.Tenant, _activation.Id.Name, state.LastFailure!.Message);
+        if (state is { Status: ProgramStatus.Lost })
+            _node.Watches.Nudge();
         Deactivate();
     }
 
@@ -520,18 +722,26 @@ internal sealed class VmActor : UntypedActor, IWithTimers
     private void NotifyCorrespondents()
     {
         _activation.IsEnding = true;
-        foreach (IActorRef correspondent in _correspondents) correspondent.Tell(new Protocol.Deactivated(_activation.Id));
+        foreach (IActorRef correspondent in _correspondents)
+            correspondent.Tell(new Protocol.Deactivated(_activation.Id));
         _correspondents.Clear();
         _latestCorrespondent = null;
         _requests.TakeAll();
     }
 
-    private void Stall(string reason) => _activation.Description = _activation.Description with { Status = ProgramStatus.Stalled, Detail = reason, Node = _node.Alias };
+    private void Stall(string reason) =>
+        _activation.Description = _activation.Description with
+        {
+            Status = ProgramStatus.Stalled,
+            Detail = reason,
+            Node = _node.Alias,
+        };
 
     /// <summary>Gives back everything that the activation holds on its node.</summary>
     private void Close()
     {
-        if (_isClosed) return;
+        if (_isClosed)
+            return;
         (_isClosed, _activation.IsCommitting) = (true, false);
         Timers.CancelAll();
         _stopped.Cancel();
@@ -541,15 +751,16 @@ internal sealed class VmActor : UntypedActor, IWithTimers
         _node.Memory.Release(_memory);
     }
 
-    /// <summary>Creates the actor without the reflection of <see cref="Akka.Actor.Props.Create{TActor}(object[])"/>, once for each activation.</summary>
+    /// <summary>
+    /// Creates the actor without the reflection of <see cref="Akka.Actor.Props.Create{TActor}(object[])"/>, once for
+    /// each activation.
+    /// </summary>
     private sealed class Producer(Activation activation, NodeServices node) : IIndirectActorProducer
     {
         public Type ActorType => typeof(VmActor);
 
         public ActorBase Produce() => new VmActor(activation, node);
 
-        public void Release(ActorBase actor)
-        {
-        }
+        public void Release(ActorBase actor) { }
     }
 }

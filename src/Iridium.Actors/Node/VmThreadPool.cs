@@ -5,23 +5,29 @@ using Iridium.Vm.Execution;
 namespace Iridium.Actors.Node;
 
 /// <summary>
-/// The threads on which a node's programs run. A native function, a snapshot or an upgrade cannot be interrupted, so a thread whose work
-/// item takes long is <em>long-running</em>: a new thread takes its place and its turn, and it exits when the item ends. It is thread-safe.
+/// The threads on which a node's programs run. A native function, a snapshot or an upgrade cannot be interrupted, so a
+/// thread whose work item takes long is <em>long-running</em>: a new thread takes its place and its turn, and it exits
+/// when the item ends. It is thread-safe.
 /// </summary>
 /// <remarks>
-/// Every such thread is replaced. Memory is bounded by <see cref="LongWorkPermits"/> instead: a work item waits for a permit when the VM
-/// announces <see cref="LongWork"/>, and keeps it until it ends. A thread that waits is replaced like any other.
-/// Akka.NET's dedicated pool has a fixed size, and the .NET pool adds threads only after hundreds of milliseconds.
+/// Every such thread is replaced. Memory is bounded by <see cref="LongWorkPermits"/> instead: a work item waits for a
+/// permit when the VM announces <see cref="LongWork"/>, and keeps it until it ends. A thread that waits is replaced
+/// like any other. Akka.NET's dedicated pool has a fixed size, and the .NET pool adds threads only after hundreds of
+/// milliseconds.
 /// </remarks>
 internal sealed class VmThreadPool : IDisposable
 {
     /// <summary>A work item that two consecutive inspections see is long-running, which is after 5 to 10 ms.</summary>
     private static readonly TimeSpan InspectionInterval = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>The watchdog sleeps after this many inspections without work, so that an idle node uses no CPU.</summary>
+    /// <summary>
+    /// The watchdog sleeps after this many inspections without work, so that an idle node uses no CPU.
+    /// </summary>
     private const int IdleInspections = 20;
 
-    /// <summary>About 20 µs: a caller's next request usually arrives sooner than a sleeping thread would wake.</summary>
+    /// <summary>
+    /// About 20 µs: a caller's next request usually arrives sooner than a sleeping thread would wake.
+    /// </summary>
     private const int Spins = 40;
 
     [ThreadStatic]
@@ -42,7 +48,8 @@ internal sealed class VmThreadPool : IDisposable
     {
         _turns = turns;
         _workers = [.. Enumerable.Range(0, threads).Select(_ => StartWorker())];
-        if (hasWatchdog) new Thread(Watch) { Name = "iridium-vm-watchdog", IsBackground = true }.UnsafeStart();
+        if (hasWatchdog)
+            new Thread(Watch) { Name = "iridium-vm-watchdog", IsBackground = true }.UnsafeStart();
     }
 
     /// <summary>The total time that the calling thread has waited for permits.</summary>
@@ -71,8 +78,10 @@ internal sealed class VmThreadPool : IDisposable
                 long state = Volatile.Read(ref worker.State);
                 bool isRunning = (state & 1) == 1;
                 hasWorked |= isRunning || state != worker.InspectedState;
-                if (isRunning && state == worker.InspectedState) TryReplace(ref worker, state);
-                else worker.InspectedState = state;
+                if (isRunning && state == worker.InspectedState)
+                    TryReplace(ref worker, state);
+                else
+                    worker.InspectedState = state;
             }
         }
         return hasWorked;
@@ -87,7 +96,8 @@ internal sealed class VmThreadPool : IDisposable
 
     private void TryReplace(ref Worker worker, long state)
     {
-        if (Interlocked.CompareExchange(ref worker.State, Worker.LongRunning, state) != state) return;
+        if (Interlocked.CompareExchange(ref worker.State, Worker.LongRunning, state) != state)
+            return;
         Worker replaced = worker;
         try
         {
@@ -116,18 +126,26 @@ internal sealed class VmThreadPool : IDisposable
         for (long state = 1; Take() is { } work; state += 2)
         {
             Interlocked.Exchange(ref worker.State, state);
-            if (!_isWatched.IsSet) _isWatched.Set();
+            if (!_isWatched.IsSet)
+                _isWatched.Set();
             work.Execute();
             ReleasePermit(worker);
-            if (Interlocked.Exchange(ref worker.State, state + 1) == Worker.LongRunning && HasBeenReplaced(worker, state + 1)) return;
+            if (
+                Interlocked.Exchange(ref worker.State, state + 1) == Worker.LongRunning
+                && HasBeenReplaced(worker, state + 1)
+            )
+                return;
             worker.Ticket = null;
         }
     }
 
-    /// <remarks>This cannot deadlock: a work item takes one permit at most, and never waits for another work item.</remarks>
+    /// <remarks>
+    /// This cannot deadlock: a work item takes one permit at most, and never waits for another work item.
+    /// </remarks>
     private void AcquirePermit(Worker worker)
     {
-        if (worker.Permit is not null || worker.Ticket?.Account.Permits is not { } account) return;
+        if (worker.Permit is not null || worker.Ticket?.Account.Permits is not { } account)
+            return;
         long began = Stopwatch.GetTimestamp();
         var granted = new TaskCompletionSource();
         _turns.Permits.Request(account, granted.SetResult);
@@ -138,7 +156,8 @@ internal sealed class VmThreadPool : IDisposable
 
     private void ReleasePermit(Worker worker)
     {
-        if (worker.Permit is not var (account, grantedAt)) return;
+        if (worker.Permit is not var (account, grantedAt))
+            return;
         worker.Permit = null;
         _turns.Permits.Release(account, Stopwatch.GetElapsedTime(grantedAt));
     }
@@ -148,7 +167,8 @@ internal sealed class VmThreadPool : IDisposable
         lock (_inspection)
         {
             worker.State = idleState;
-            if (_workers.Contains(worker)) return false;
+            if (_workers.Contains(worker))
+                return false;
             _turns.EndLongRunning(worker.LongRunningTicket);
             return true;
         }
@@ -161,17 +181,20 @@ internal sealed class VmThreadPool : IDisposable
         {
             if (!_queue.TryDequeue(out IThreadPoolWorkItem? work) && Interlocked.Exchange(ref _isSpinning, 1) == 0)
             {
-                for (SpinWait spin = default; spin.Count < Spins && !_queue.TryDequeue(out work);) spin.SpinOnce(sleep1Threshold: -1);
+                for (SpinWait spin = default; spin.Count < Spins && !_queue.TryDequeue(out work); )
+                    spin.SpinOnce(sleep1Threshold: -1);
                 Interlocked.Exchange(ref _isSpinning, 0);
             }
             if (work is not null)
             {
                 // Items that arrived while this thread was spinning woke no other.
-                if (!_queue.IsEmpty) WakeWorker();
+                if (!_queue.IsEmpty)
+                    WakeWorker();
                 return work;
             }
             Interlocked.Increment(ref _sleeping);
-            if (_queue.IsEmpty) _workArrived.Wait();
+            if (_queue.IsEmpty)
+                _workArrived.Wait();
             Interlocked.Decrement(ref _sleeping);
         }
         return null;
@@ -179,18 +202,21 @@ internal sealed class VmThreadPool : IDisposable
 
     private void WakeWorker()
     {
-        if (Volatile.Read(ref _isSpinning) == 0 && Volatile.Read(ref _sleeping) > _workArrived.CurrentCount) _workArrived.Release();
+        if (Volatile.Read(ref _isSpinning) == 0 && Volatile.Read(ref _sleeping) > _workArrived.CurrentCount)
+            _workArrived.Release();
     }
 
     private void Watch()
     {
-        for (int idle = 0; !_isDisposed;)
+        for (int idle = 0; !_isDisposed; )
         {
             Thread.Sleep(InspectionInterval);
             idle = Inspect() ? 0 : idle + 1;
-            if (idle < IdleInspections) continue;
+            if (idle < IdleInspections)
+                continue;
             _isWatched.Reset();
-            if (!Inspect() && !_isDisposed) _isWatched.Wait();
+            if (!Inspect() && !_isDisposed)
+                _isWatched.Wait();
             idle = 0;
         }
     }
@@ -199,7 +225,10 @@ internal sealed class VmThreadPool : IDisposable
     {
         public const long LongRunning = -2;
 
-        /// <summary>Counts the starts and ends of work items, so it is odd during one. Reading a clock for each item would cost more.</summary>
+        /// <summary>
+        /// Counts the starts and ends of work items, so it is odd during one. Reading a clock for each item would cost
+        /// more.
+        /// </summary>
         public long State;
 
         public long InspectedState { get; set; }

@@ -6,8 +6,9 @@ using Iridium.Actors.Protocol;
 namespace Iridium.Actors.Node;
 
 /// <summary>
-/// Delivers the calls of watches whose programs have ended. The node on which a program ends does so at once, and the scheduler repeats what
-/// is left. A watch's key is the idempotency key of its call, so several nodes may try. It is thread-safe.
+/// Delivers the calls of watches whose programs have ended. The node on which a program ends does so at once, and the
+/// scheduler repeats what is left. A watch's key is the idempotency key of its call, so several nodes may try. It is
+/// thread-safe.
 /// </summary>
 internal sealed class WatchDelivery(StoreSession session, Outbox outbox)
 {
@@ -24,7 +25,8 @@ internal sealed class WatchDelivery(StoreSession session, Outbox outbox)
     /// <summary>Starts a pass, or has the running one followed by another.</summary>
     public void Nudge()
     {
-        if (Interlocked.Increment(ref _nudges) == 1) _ = Task.Run(RunAsync);
+        if (Interlocked.Increment(ref _nudges) == 1)
+            _ = Task.Run(RunAsync);
     }
 
     /// <summary>Makes one pass over the due watches.</summary>
@@ -32,12 +34,17 @@ internal sealed class WatchDelivery(StoreSession session, Outbox outbox)
     {
         try
         {
-            for (string? after = null; session.Store is { } store && _inFlight.Count < MaxInFlight;)
+            for (string? after = null; session.Store is { } store && _inFlight.Count < MaxInFlight; )
             {
                 IReadOnlyList<WatchRecord> page = await store.ListDueWatchesAsync(after, Page).ConfigureAwait(false);
-                Task deliveries = Task.WhenAll(page.Select(watch => _inFlight.GetOrAdd(watch.Key, new Lazy<Task>(() => DeliverAsync(watch, store))).Value));
+                Task deliveries = Task.WhenAll(
+                    page.Select(watch =>
+                        _inFlight.GetOrAdd(watch.Key, new Lazy<Task>(() => DeliverAsync(watch, store))).Value
+                    )
+                );
                 await deliveries.WaitAsync(Patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                if (page.Count < Page) return;
+                if (page.Count < Page)
+                    return;
                 after = page[^1].Key;
             }
         }
@@ -49,7 +56,8 @@ internal sealed class WatchDelivery(StoreSession session, Outbox outbox)
 
     private async Task RunAsync()
     {
-        for (int seen = 1; seen > 0; seen = Interlocked.Add(ref _nudges, -seen)) await DeliverAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        for (int seen = 1; seen > 0; seen = Interlocked.Add(ref _nudges, -seen))
+            await DeliverAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private async Task DeliverAsync(WatchRecord watch, IProgramStore store)
@@ -58,8 +66,19 @@ internal sealed class WatchDelivery(StoreSession session, Outbox outbox)
         {
             var call = new Invoke(watch.Function, watch.Arguments, CallMode.OneWay) { IdempotencyKey = watch.Key };
             // A watcher that was deleted is not created again.
-            var request = new PendingRequest(new ProgramId(watch.Watched.Tenant, watch.Target), call) { Creation = null, FailsWhenBusy = true };
-            if (await outbox.Submit(request).Response.ConfigureAwait(false) is Accepted or Failed { Kind: not (FailureKind.Faulted or FailureKind.NodeUnavailable or FailureKind.StoreUnavailable) })
+            var request = new PendingRequest(new ProgramId(watch.Watched.Tenant, watch.Target), call)
+            {
+                Creation = null,
+                FailsWhenBusy = true,
+            };
+            if (
+                await outbox.Submit(request).Response.ConfigureAwait(false)
+                is Accepted
+                    or Failed
+                    {
+                        Kind: not (FailureKind.Faulted or FailureKind.NodeUnavailable or FailureKind.StoreUnavailable)
+                    }
+            )
                 await store.RemoveWatchAsync(watch.Key).ConfigureAwait(false);
         }
         finally

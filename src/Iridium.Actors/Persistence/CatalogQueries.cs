@@ -3,30 +3,62 @@ using Iridium.Actors.Persistence.Sql;
 
 namespace Iridium.Actors.Persistence;
 
-/// <summary>Reads pages of the catalog. Each filter is a range of an index that is already in the order of the page.</summary>
+/// <summary>
+/// Reads pages of the catalog. Each filter is a range of an index that is already in the order of the page.
+/// </summary>
 internal static class CatalogQueries
 {
-    private static readonly Comparer<byte[]> ByteOrder = Comparer<byte[]>.Create((left, right) => left.AsSpan().SequenceCompareTo(right));
+    private static readonly Comparer<byte[]> ByteOrder = Comparer<byte[]>.Create(
+        (left, right) => left.AsSpan().SequenceCompareTo(right)
+    );
 
-    public static async ValueTask<IReadOnlyList<ProgramRecord>> ListAsync(SqlTransaction transaction, string tenant, ProgramQuery query, int limit)
+    public static async ValueTask<IReadOnlyList<ProgramRecord>> ListAsync(
+        SqlTransaction transaction,
+        string tenant,
+        ProgramQuery query,
+        int limit
+    )
     {
         // No name contains these, and PostgreSQL rejects them.
-        if (!IsStorable(query.NamePrefix) || !IsStorable(query.Deployment)) return [];
-        if (query.Deployment is null) return AddPage(transaction, tenant, query, origin: null, limit).Rows;
+        if (!IsStorable(query.NamePrefix) || !IsStorable(query.Deployment))
+            return [];
+        if (query.Deployment is null)
+            return AddPage(transaction, tenant, query, origin: null, limit).Rows;
 
         // The index is by origin and status, so a deployment is a few ranges, whose first pages are merged.
         ProgramStatus[] statuses = query.Status is { } only ? [only] : Enum.GetValues<ProgramStatus>();
         List<SqlQuery<ProgramRecord>> pages = [];
-        foreach (long origin in await OriginTable.ListAsync(transaction, tenant, query.Deployment, query.Version).ConfigureAwait(false))
+        foreach (
+            long origin in await OriginTable
+                .ListAsync(transaction, tenant, query.Deployment, query.Version)
+                .ConfigureAwait(false)
+        )
         {
-            if (query.HasFailure || query.HasRejectedUpgrade) pages.Add(AddPage(transaction, tenant, query, origin, limit));
-            else pages.AddRange(statuses.Select(status => AddPage(transaction, tenant, query with { Status = status }, origin, limit)));
+            if (query.HasFailure || query.HasRejectedUpgrade)
+                pages.Add(AddPage(transaction, tenant, query, origin, limit));
+            else
+                pages.AddRange(
+                    statuses.Select(status =>
+                        AddPage(transaction, tenant, query with { Status = status }, origin, limit)
+                    )
+                );
         }
         await transaction.FlushAsync().ConfigureAwait(false);
-        return [.. pages.SelectMany(page => page.Rows).OrderBy(program => Encoding.UTF8.GetBytes(program.Id.Name), ByteOrder).Take(limit)];
+        return
+        [
+            .. pages
+                .SelectMany(page => page.Rows)
+                .OrderBy(program => Encoding.UTF8.GetBytes(program.Id.Name), ByteOrder)
+                .Take(limit),
+        ];
     }
 
-    public static Task<IReadOnlyList<DueProgram>> ListDueAsync(SqlDatabase database, DateTimeOffset until, DueProgram? after, int limit)
+    public static Task<IReadOnlyList<DueProgram>> ListDueAsync(
+        SqlDatabase database,
+        DateTimeOffset until,
+        DueProgram? after,
+        int limit
+    )
     {
         const string Select = """
             SELECT (SELECT t.name FROM iridium_tenant t WHERE t.id = p.tenant) AS tenant, p.name, p.instance, p.wake_at
@@ -34,7 +66,8 @@ internal static class CatalogQueries
             WHERE (SELECT t.is_suspended FROM iridium_tenant t WHERE t.id = p.tenant) = 0 AND p.wake_at <= $1
             """;
 
-        // Two ranges, because SQLite would seek only by the time of a row value, and many programs can be due at the same time.
+        // Two ranges, because SQLite would seek only by the time of a row value, and many programs can be due at the
+        // same time.
         return database.QueryAsync(
             $"""
             SELECT * FROM ({Select} AND p.wake_at = $2 AND p.instance > $3 ORDER BY p.wake_at, p.instance LIMIT $4) tied
@@ -42,44 +75,71 @@ internal static class CatalogQueries
             ORDER BY wake_at, instance LIMIT $4
             """,
             row => new DueProgram(new ProgramId(row.Text(), row.Text()), row.Long(), row.Time()),
-            until, after?.WakeAt ?? DateTimeOffset.MinValue, after?.Instance ?? long.MinValue, limit);
+            until,
+            after?.WakeAt ?? DateTimeOffset.MinValue,
+            after?.Instance ?? long.MinValue,
+            limit
+        );
     }
 
-    private static SqlQuery<ProgramRecord> AddPage(SqlTransaction transaction, string tenant, ProgramQuery query, long? origin, int limit)
+    private static SqlQuery<ProgramRecord> AddPage(
+        SqlTransaction transaction,
+        string tenant,
+        ProgramQuery query,
+        long? origin,
+        int limit
+    )
     {
         List<SqlValue> arguments = [];
         List<string> conditions = [];
-        if (origin is null || query.HasFailure) Where("tenant = (SELECT id FROM iridium_tenant WHERE name = ?)", tenant);
-        if (origin is not null) Where("origin = ?", origin);
-        if (query.HasRejectedUpgrade) conditions.Add("rejection IS NOT NULL");
-        if (query.Status is { } status) Where("status = ?", (long)status);
+        if (origin is null || query.HasFailure)
+            Where("tenant = (SELECT id FROM iridium_tenant WHERE name = ?)", tenant);
+        if (origin is not null)
+            Where("origin = ?", origin);
+        if (query.HasRejectedUpgrade)
+            conditions.Add("rejection IS NOT NULL");
+        if (query.Status is { } status)
+            Where("status = ?", (long)status);
 
         // One lower bound, because SQLite would seek to either of two and filter by the other.
         string prefix = query.NamePrefix ?? "";
         string after = (query.After ?? "").Split('\0')[0];
-        if (ByteOrder.Compare(Encoding.UTF8.GetBytes(after), Encoding.UTF8.GetBytes(prefix)) >= 0) Where("name > ?", Repair(after));
-        else Where("name >= ?", prefix);
-        if (Successor(prefix) is { } end) Where("name < ?", end);
+        if (ByteOrder.Compare(Encoding.UTF8.GetBytes(after), Encoding.UTF8.GetBytes(prefix)) >= 0)
+            Where("name > ?", Repair(after));
+        else
+            Where("name >= ?", prefix);
+        if (Successor(prefix) is { } end)
+            Where("name < ?", end);
 
-        // Passivated programs are most of the catalog, so the status index omits them: they are found by walking the names.
+        // Passivated programs are most of the catalog, so the status index omits them: they are found by walking the
+        // names.
         (string index, string? predicate) = query switch
         {
             { HasFailure: true } => ("failure", "last_failure IS NOT NULL"),
             { HasRejectedUpgrade: true } => ("rejection", null),
             _ when origin is not null => ("origin", null),
-            { Status: not (null or ProgramStatus.Passivated) } => ("status", $"status <> {(int)ProgramStatus.Passivated}"),
+            { Status: not (null or ProgramStatus.Passivated) } => (
+                "status",
+                $"status <> {(int)ProgramStatus.Passivated}"
+            ),
             _ => ("name", null),
         };
-        if (predicate is not null) conditions.Add(predicate);
+        if (predicate is not null)
+            conditions.Add(predicate);
         arguments.Add(limit);
         return transaction.Add(
             $$"""
             SELECT {{CatalogTable.Columns}}
-            FROM (SELECT * FROM iridium_program {index iridium_program_{{index}}} WHERE {{string.Join(" AND ", conditions)}}
+            FROM (SELECT * FROM iridium_program {index iridium_program_{{index}}} WHERE {{string.Join(
+                " AND ",
+                conditions
+            )}}
                 ORDER BY name LIMIT ${{arguments.Count}}) p
             JOIN iridium_origin o ON o.id = p.origin ORDER BY p.name
             """,
-            row => CatalogTable.Read(row, tenant), [.. arguments]);
+            row => CatalogTable.Read(row, tenant),
+            [.. arguments]
+        );
 
         void Where(string condition, SqlValue argument)
         {
@@ -99,7 +159,8 @@ internal static class CatalogQueries
         {
             Rune.DecodeLastFromUtf16(prefix, out Rune last, out int length);
             prefix = prefix[..^length];
-            if (last.Value < 0x10FFFF) return prefix + new Rune(last.Value == 0xD7FF ? 0xE000 : last.Value + 1);
+            if (last.Value < 0x10FFFF)
+                return prefix + new Rune(last.Value == 0xD7FF ? 0xE000 : last.Value + 1);
         }
         return null;
     }

@@ -8,13 +8,22 @@ internal static class CatalogReads
 
     /// <summary>Reads all rows that match a query, page by page.</summary>
     public static async IAsyncEnumerable<ProgramRecord> ReadProgramsAsync(
-        this IProgramStore store, string tenant, ProgramQuery query, [EnumeratorCancellation] CancellationToken cancellationToken)
+        this IProgramStore store,
+        string tenant,
+        ProgramQuery query,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         while (true)
         {
-            IReadOnlyList<ProgramRecord> page = await store.ListProgramsAsync(tenant, query, Page).WaitAsync(cancellationToken).ConfigureAwait(false);
-            foreach (ProgramRecord program in page) yield return program;
-            if (page.Count < Page) yield break;
+            IReadOnlyList<ProgramRecord> page = await store
+                .ListProgramsAsync(tenant, query, Page)
+                .WaitAsync(cancellationToken)
+                .ConfigureAwait(false);
+            foreach (ProgramRecord program in page)
+                yield return program;
+            if (page.Count < Page)
+                yield break;
             query = query with { After = page[^1].Id.Name };
         }
     }

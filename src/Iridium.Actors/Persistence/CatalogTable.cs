@@ -10,95 +10,156 @@ internal static class CatalogTable
 {
     /// <summary>What <see cref="Read"/> needs from a program <c>p</c> and its origin <c>o</c>.</summary>
     public const string Columns = """
-        p.instance, p.name, o.deployment, o.version, o.template, o.image, o.kind, o.is_durable, p.created_at, p.epoch, p.status, p.owner,
-        p.wake_at, p.ended_at, p.exit_code, p.restarts, p.calls, p.fuel, p.memory_bytes, p.failures, p.crashes, p.detail, p.last_failure,
+        p.instance, p.name, o.deployment, o.version, o.template, o.image, o.kind, o.is_durable, p.created_at, p.epoch,
+        p.status, p.owner,
+        p.wake_at, p.ended_at, p.exit_code, p.restarts, p.calls, p.fuel, p.memory_bytes, p.failures, p.crashes,
+        p.detail, p.last_failure,
         p.held_version, p.rejection, p.preferred_node
         """;
 
-    public static SqlQuery<ProgramRecord> Find(SqlTransaction transaction, ProgramId id) => transaction.Add(
-        $$"""
-        SELECT {{Columns}} FROM iridium_program p {index iridium_program_name} JOIN iridium_origin o ON o.id = p.origin
-        WHERE p.tenant = {{TenantTable.IdByName}} AND p.name = $2
-        """,
-        row => Read(row, id.Tenant), id.Tenant, id.Name);
+    public static SqlQuery<ProgramRecord> Find(SqlTransaction transaction, ProgramId id) =>
+        transaction.Add(
+            $$"""
+            SELECT {{Columns}} FROM iridium_program p {index iridium_program_name}
+                JOIN iridium_origin o ON o.id = p.origin
+            WHERE p.tenant = {{TenantTable.IdByName}} AND p.name = $2
+            """,
+            row => Read(row, id.Tenant),
+            id.Tenant,
+            id.Name
+        );
 
     /// <summary>Inserts the row unless its name or instance is taken. The first entry is billed at once.</summary>
-    public static SqlStatement Insert(SqlTransaction transaction, long tenant, long origin, ProgramCommit commit) => transaction.Add(
-        """
-        INSERT INTO iridium_program (instance, epoch, status, owner, wake_at, ended_at, exit_code, restarts, calls, fuel, memory_bytes,
-            failures, crashes, detail, last_failure, held_version, rejection, tenant, name, origin, created_at, preferred_node, billed_bytes, billed_sequence)
-        SELECT $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20, $21, $22, $23, $24
-        WHERE NOT EXISTS (SELECT 1 FROM iridium_tombstone WHERE instance = $1)
-        ON CONFLICT DO NOTHING
-        """,
-        [
-            .. StateArguments(commit), tenant, commit.Program.Id.Name, origin, commit.Program.Origin.CreatedAt, commit.Program.PreferredNode,
-            commit.Entry?.Data.Length ?? 0, commit.Entry?.SequenceNr ?? 0,
-        ]);
+    public static SqlStatement Insert(SqlTransaction transaction, long tenant, long origin, ProgramCommit commit) =>
+        transaction.Add(
+            """
+            INSERT INTO iridium_program (instance, epoch, status, owner, wake_at, ended_at, exit_code, restarts, calls,
+                fuel, memory_bytes,
+                failures, crashes, detail, last_failure, held_version, rejection, tenant, name, origin, created_at,
+                preferred_node, billed_bytes, billed_sequence)
+            SELECT $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20, $21, $22,
+                $23, $24
+            WHERE NOT EXISTS (SELECT 1 FROM iridium_tombstone WHERE instance = $1)
+            ON CONFLICT DO NOTHING
+            """,
+            [
+                .. StateArguments(commit),
+                tenant,
+                commit.Program.Id.Name,
+                origin,
+                commit.Program.Origin.CreatedAt,
+                commit.Program.PreferredNode,
+                commit.Entry?.Data.Length ?? 0,
+                commit.Entry?.SequenceNr ?? 0,
+            ]
+        );
 
-    /// <summary>Writes the commit's epoch and state. The program's unbilled bytes must have been added to its tenant.</summary>
-    public static void Checkpoint(SqlTransaction transaction, ProgramCommit commit) => transaction.Add(
-        $"""
-        UPDATE iridium_program SET epoch = $2, status = $3, owner = $4, wake_at = $5, ended_at = $6, exit_code = $7, restarts = $8, calls = $9,
-            fuel = $10, memory_bytes = $11, failures = $12, crashes = $13, detail = $14, last_failure = $15, held_version = $16, rejection = $17,
-            {StoredBytes.MarkBilled}
-        WHERE instance = $1
-        """,
-        StateArguments(commit));
+    /// <summary>
+    /// Writes the commit's epoch and state. The program's unbilled bytes must have been added to its tenant.
+    /// </summary>
+    public static void Checkpoint(SqlTransaction transaction, ProgramCommit commit) =>
+        transaction.Add(
+            $"""
+            UPDATE iridium_program SET epoch = $2, status = $3, owner = $4, wake_at = $5, ended_at = $6, exit_code = $7,
+                restarts = $8, calls = $9,
+                fuel = $10, memory_bytes = $11, failures = $12, crashes = $13, detail = $14, last_failure = $15,
+                held_version = $16, rejection = $17,
+                {StoredBytes.MarkBilled}
+            WHERE instance = $1
+            """,
+            StateArguments(commit)
+        );
 
     public static void SetOrigin(SqlTransaction transaction, long instance, long origin) =>
         transaction.Add("UPDATE iridium_program SET origin = $2 WHERE instance = $1", instance, origin);
 
-    /// <summary>Locks programs and their tenants, in the order that all transactions use, and returns those that still exist.</summary>
+    /// <summary>
+    /// Locks programs and their tenants, in the order that all transactions use, and returns those that still exist.
+    /// </summary>
     public static async ValueTask<List<LockedProgram>> LockAsync(SqlTransaction transaction, IEnumerable<long> programs)
     {
         long[] instances = [.. programs];
         transaction.Add(
-            "SELECT id FROM iridium_tenant WHERE id IN (SELECT tenant FROM iridium_program WHERE instance {in $1}) ORDER BY name {lock}",
-            _ => true, instances);
-        transaction.Add("SELECT instance FROM iridium_program WHERE instance {in $1} ORDER BY instance {lock}", _ => true, instances);
-        return await transaction.QueryAsync(
-            $$"""
-            SELECT p.instance, p.tenant, p.origin, p.billed_bytes, t.name, {{Columns}}
-            FROM iridium_program p JOIN iridium_origin o ON o.id = p.origin JOIN iridium_tenant t ON t.id = p.tenant WHERE p.instance {in $1}
-            """,
-            row => new LockedProgram(row.Long(), row.Long(), row.Long(), row.Long(), Read(row, row.Text())), instances).ConfigureAwait(false);
+            "SELECT id FROM iridium_tenant WHERE id IN (SELECT tenant FROM iridium_program WHERE instance {in "
+                + "$1}) ORDER BY name {lock}",
+            _ => true,
+            instances
+        );
+        transaction.Add(
+            "SELECT instance FROM iridium_program WHERE instance {in $1} ORDER BY instance {lock}",
+            _ => true,
+            instances
+        );
+        return await transaction
+            .QueryAsync(
+                $$"""
+                SELECT p.instance, p.tenant, p.origin, p.billed_bytes, t.name, {{Columns}}
+                FROM iridium_program p JOIN iridium_origin o ON o.id = p.origin JOIN iridium_tenant t ON t.id = p.tenant
+                    WHERE p.instance {in $1}
+                """,
+                row => new LockedProgram(row.Long(), row.Long(), row.Long(), row.Long(), Read(row, row.Text())),
+                instances
+            )
+            .ConfigureAwait(false);
     }
 
-    public static ProgramRecord Read(SqlRow row, string tenant) => new(
-        row.Long(),
-        new ProgramId(tenant, row.Text()),
-        new ProgramOrigin(row.Text(), row.Int(), new BlobHash(row.Text()), new BlobHash(row.Text()), (ProgramKind)row.Int(), row.Bool(), row.Time()),
-        row.Long(),
-        new CatalogState
-        {
-            Status = (ProgramStatus)row.Int(),
-            Owner = row.LongOrNull(),
-            WakeAt = row.TimeOrNull(),
-            EndedAt = row.TimeOrNull(),
-            ExitCode = row.Int(),
-            Restarts = row.Int(),
-            Calls = row.Long(),
-            Fuel = row.Long(),
-            MemoryBytes = row.Long(),
-            Failures = row.Long(),
-            Crashes = ColumnCodec.DecodeCrashes(row.BytesOrNull()),
-            Detail = ColumnCodec.DecodeDetail(row.BytesOrNull(), out var tasks),
-            Tasks = tasks,
-            LastFailure = ColumnCodec.DecodeFailure(row.BytesOrNull()),
-            HeldVersion = row.Int(),
-            Rejection = row.BytesOrNull() is { } rejection ? ColumnCodec.DecodeText(rejection) : null,
-        },
-        row.TextOrNull());
+    public static ProgramRecord Read(SqlRow row, string tenant) =>
+        new(
+            row.Long(),
+            new ProgramId(tenant, row.Text()),
+            new ProgramOrigin(
+                row.Text(),
+                row.Int(),
+                new BlobHash(row.Text()),
+                new BlobHash(row.Text()),
+                (ProgramKind)row.Int(),
+                row.Bool(),
+                row.Time()
+            ),
+            row.Long(),
+            new CatalogState
+            {
+                Status = (ProgramStatus)row.Int(),
+                Owner = row.LongOrNull(),
+                WakeAt = row.TimeOrNull(),
+                EndedAt = row.TimeOrNull(),
+                ExitCode = row.Int(),
+                Restarts = row.Int(),
+                Calls = row.Long(),
+                Fuel = row.Long(),
+                MemoryBytes = row.Long(),
+                Failures = row.Long(),
+                Crashes = ColumnCodec.DecodeCrashes(row.BytesOrNull()),
+                Detail = ColumnCodec.DecodeDetail(row.BytesOrNull(), out var tasks),
+                Tasks = tasks,
+                LastFailure = ColumnCodec.DecodeFailure(row.BytesOrNull()),
+                HeldVersion = row.Int(),
+                Rejection = row.BytesOrNull() is { } rejection ? ColumnCodec.DecodeText(rejection) : null,
+            },
+            row.TextOrNull()
+        );
 
     private static SqlValue[] StateArguments(ProgramCommit commit)
     {
         CatalogState state = commit.State!;
         return
         [
-            commit.Program.Instance, commit.Program.Epoch, (long)state.Status, state.Owner, state.WakeAt, state.EndedAt, state.ExitCode,
-            state.Restarts, state.Calls, state.Fuel, state.MemoryBytes, state.Failures, ColumnCodec.Encode(state.Crashes),
-            ColumnCodec.EncodeDetail(state.Detail, state.Tasks), ColumnCodec.Encode(state.LastFailure), state.HeldVersion,
+            commit.Program.Instance,
+            commit.Program.Epoch,
+            (long)state.Status,
+            state.Owner,
+            state.WakeAt,
+            state.EndedAt,
+            state.ExitCode,
+            state.Restarts,
+            state.Calls,
+            state.Fuel,
+            state.MemoryBytes,
+            state.Failures,
+            ColumnCodec.Encode(state.Crashes),
+            ColumnCodec.EncodeDetail(state.Detail, state.Tasks),
+            ColumnCodec.Encode(state.LastFailure),
+            state.HeldVersion,
             state.Rejection is null ? null : ColumnCodec.Encode(state.Rejection),
         ];
     }

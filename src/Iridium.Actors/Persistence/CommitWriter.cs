@@ -19,10 +19,12 @@ internal sealed class CommitWriter(SqlDatabase database, StoreOptions options, I
 
     public Task<CommitOutcome> CommitAsync(ProgramCommit commit)
     {
-        if (commit.Kind != CommitKind.Append && commit.State is null) throw new ArgumentException($"{commit.Kind} requires a state.", nameof(commit));
+        if (commit.Kind != CommitKind.Append && commit.State is null)
+            throw new ArgumentException($"{commit.Kind} requires a state.", nameof(commit));
 
         // Compressing or hashing much data would hold up the caller.
-        return commit.Snapshot?.Data.Length >= PackedEntry.MinCompressedBytes || commit.Entry?.Data.Length > MaxBatchBytes
+        return
+            commit.Snapshot?.Data.Length >= PackedEntry.MinCompressedBytes || commit.Entry?.Data.Length > MaxBatchBytes
             ? Task.Run(() => Enqueue(commit))
             : Enqueue(commit);
     }
@@ -32,7 +34,9 @@ internal sealed class CommitWriter(SqlDatabase database, StoreOptions options, I
     {
         lock (_gate)
         {
-            return _isWriting ? (_drained ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task : Task.CompletedTask;
+            return _isWriting
+                ? (_drained ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task
+                : Task.CompletedTask;
         }
     }
 
@@ -42,7 +46,8 @@ internal sealed class CommitWriter(SqlDatabase database, StoreOptions options, I
         lock (_gate)
         {
             _queue.Enqueue(pending);
-            if (_isWriting) return pending.Task;
+            if (_isWriting)
+                return pending.Task;
             _isWriting = true;
         }
         _ = WriteQueueAsync();
@@ -51,7 +56,8 @@ internal sealed class CommitWriter(SqlDatabase database, StoreOptions options, I
 
     private async Task WriteQueueAsync()
     {
-        while (TakeBatch() is { } batch) await WriteAsync(batch).ConfigureAwait(false);
+        while (TakeBatch() is { } batch)
+            await WriteAsync(batch).ConfigureAwait(false);
     }
 
     private List<PendingCommit>? TakeBatch()
@@ -70,8 +76,12 @@ internal sealed class CommitWriter(SqlDatabase database, StoreOptions options, I
             long bytes = 0;
 
             // A second commit of a program must see all effects of its first, so it starts the next batch.
-            while (batch.Count < MaxBatchCommits && _queue.TryPeek(out PendingCommit? next)
-                && ((bytes += next.Bytes) <= MaxBatchBytes || batch.Count == 0) && instances.Add(next.Instance))
+            while (
+                batch.Count < MaxBatchCommits
+                && _queue.TryPeek(out PendingCommit? next)
+                && ((bytes += next.Bytes) <= MaxBatchBytes || batch.Count == 0)
+                && instances.Add(next.Instance)
+            )
             {
                 batch.Add(_queue.Dequeue());
             }
@@ -83,8 +93,11 @@ internal sealed class CommitWriter(SqlDatabase database, StoreOptions options, I
     {
         try
         {
-            await database.WriteAsync("commit", transaction => new CommitBatch(transaction, options).WriteAsync(batch)).ConfigureAwait(false);
-            foreach (PendingCommit commit in batch) commit.SetResult(commit.Outcome);
+            await database
+                .WriteAsync("commit", transaction => new CommitBatch(transaction, options).WriteAsync(batch))
+                .ConfigureAwait(false);
+            foreach (PendingCommit commit in batch)
+                commit.SetResult(commit.Outcome);
         }
         catch (StoreUnavailableException error) when (batch.Count > 1 && database.IsRejection(error.InnerException))
         {
@@ -95,19 +108,29 @@ internal sealed class CommitWriter(SqlDatabase database, StoreOptions options, I
         }
         catch (Exception error)
         {
-            var failure = error as StoreUnavailableException
-                ?? new StoreUnavailableException($"A write to the store {database.Location} failed: {error.Message}", error);
-            foreach (PendingCommit commit in batch) commit.SetException(failure);
+            var failure =
+                error as StoreUnavailableException
+                ?? new StoreUnavailableException(
+                    $"A write to the store {database.Location} failed: {error.Message}",
+                    error
+                );
+            foreach (PendingCommit commit in batch)
+                commit.SetException(failure);
             FailTimedOut(failure);
         }
     }
 
-    /// <summary>Fails the commits that have waited long behind a failed batch, so that their timeouts do not add up.</summary>
+    /// <summary>
+    /// Fails the commits that have waited long behind a failed batch, so that their timeouts do not add up.
+    /// </summary>
     private void FailTimedOut(StoreUnavailableException failure)
     {
         lock (_gate)
         {
-            while (_queue.TryPeek(out PendingCommit? next) && Stopwatch.GetElapsedTime(next.QueuedAt) > database.Timeout / 6)
+            while (
+                _queue.TryPeek(out PendingCommit? next)
+                && Stopwatch.GetElapsedTime(next.QueuedAt) > database.Timeout / 6
+            )
             {
                 _queue.Dequeue().SetException(failure);
             }

@@ -6,74 +6,151 @@ namespace Iridium.Actors.Persistence;
 internal static class DeploymentTable
 {
     private const string Select =
-        $"SELECT name, version, template, image, deployed_at, canary_percent, stable_version FROM iridium_deployment d WHERE tenant = {TenantTable.IdByName}";
+        $"SELECT name, version, template, image, deployed_at, canary_percent, stable_version FROM "
+        + $"iridium_deployment d WHERE tenant = {TenantTable.IdByName}";
 
-    private const string Origins = $"FROM iridium_origin o WHERE o.tenant = {TenantTable.IdByName} AND o.deployment = $2";
+    private const string Origins =
+        $"FROM iridium_origin o WHERE o.tenant = {TenantTable.IdByName} AND o.deployment = $2";
 
-    private const string NotEnded = "FROM iridium_program p {index iridium_program_origin} WHERE p.origin = o.id AND p.status < $3";
+    private const string NotEnded =
+        "FROM iridium_program p {index iridium_program_origin} WHERE p.origin = o.id AND p.status < $3";
 
-    public static async Task<bool> AddAsync(SqlDatabase database, DeploymentRecord deployment) => await database.WriteAsync("deploy", async transaction =>
-    {
-        LockedTenant tenant = await TenantTable.CreateAndLockAsync(transaction, deployment.Tenant).ConfigureAwait(false);
-        SqlStatement insert = transaction.Add(
-            """
-            INSERT INTO iridium_deployment (tenant, name, version, template, image, deployed_at, canary_percent, stable_version)
-            SELECT $1, $2, $3, $4, $5, $6, $7, $8
-            WHERE $3 - 1 = COALESCE((SELECT MAX(version) FROM iridium_deployment WHERE tenant = $1 AND name = $2), 0)
+    public static async Task<bool> AddAsync(SqlDatabase database, DeploymentRecord deployment) =>
+        await database
+            .WriteAsync("deploy", async transaction =>
+            {
+                LockedTenant tenant = await TenantTable
+                    .CreateAndLockAsync(transaction, deployment.Tenant)
+                    .ConfigureAwait(false);
+                SqlStatement insert = transaction.Add(
+                    """
+                    INSERT INTO iridium_deployment (tenant, name, version, template, image, deployed_at, canary_percent,
+                        stable_version)
+                    SELECT $1, $2, $3, $4, $5, $6, $7, $8
+                    WHERE $3 - 1 = COALESCE((SELECT MAX(version) FROM iridium_deployment WHERE tenant = $1
+                        AND name = $2), 0)
+                    """,
+                    tenant.Id,
+                    deployment.Name,
+                    deployment.Version,
+                    deployment.Template.Hex,
+                    deployment.Image.Hex,
+                    deployment.DeployedAt,
+                    deployment.Canary?.Percent ?? 0,
+                    deployment.Canary?.StableVersion ?? 0
+                );
+                return await AdvanceIfChangedAsync(transaction, insert).ConfigureAwait(false);
+            })
+            .ConfigureAwait(false);
+
+    public static Task<bool> SetCanaryAsync(SqlDatabase database, DeploymentRecord deployment, int? percent) =>
+        database.WriteAsync("deploy", async transaction =>
+        {
+            if (await TenantTable.LockAsync(transaction, deployment.Tenant).ConfigureAwait(false) is not { } tenant)
+                return false;
+            SqlStatement update = transaction.Add(
+                """
+                UPDATE iridium_deployment SET canary_percent = $4
+                    WHERE tenant = $1 AND name = $2 AND version = $3 AND (canary_percent > 0 OR $4 = 0)
+                    AND NOT EXISTS (SELECT 1 FROM iridium_deployment later WHERE later.tenant = $1 AND later.name = $2
+                    AND later.version > $3)
+                """,
+                tenant.Id,
+                deployment.Name,
+                deployment.Version,
+                percent ?? 0
+            );
+            return await AdvanceIfChangedAsync(transaction, update).ConfigureAwait(false);
+        });
+
+    public static Task<DeploymentRecord?> FindAsync(SqlDatabase database, string tenant, string name, int? version) =>
+        database.FindAsync(
+            $"{Select} AND name = $2 AND version BETWEEN $3 AND $4 ORDER BY version DESC LIMIT 1",
+            row => Read(row, tenant),
+            tenant,
+            name,
+            version ?? 0,
+            version ?? int.MaxValue
+        );
+
+    public static Task<IReadOnlyList<DeploymentRecord>> ListAsync(
+        SqlDatabase database,
+        string tenant,
+        string? after,
+        int limit
+    ) =>
+        database.QueryAsync(
+            $"""
+            {Select} AND name > $2 AND version = (SELECT MAX(v.version) FROM iridium_deployment v
+                WHERE v.tenant = d.tenant AND v.name = d.name)
+            ORDER BY name LIMIT $3
             """,
-            tenant.Id, deployment.Name, deployment.Version, deployment.Template.Hex, deployment.Image.Hex, deployment.DeployedAt,
-            deployment.Canary?.Percent ?? 0, deployment.Canary?.StableVersion ?? 0);
-        return await AdvanceIfChangedAsync(transaction, insert).ConfigureAwait(false);
-    }).ConfigureAwait(false);
+            row => Read(row, tenant),
+            tenant,
+            after ?? "",
+            limit
+        );
 
-    public static Task<bool> SetCanaryAsync(SqlDatabase database, DeploymentRecord deployment, int? percent) => database.WriteAsync("deploy", async transaction =>
+    public static Task<IReadOnlyList<DeploymentRecord>> ListVersionsAsync(
+        SqlDatabase database,
+        string tenant,
+        string name
+    ) => database.QueryAsync($"{Select} AND name = $2 ORDER BY version", row => Read(row, tenant), tenant, name);
+
+    public static Task<IReadOnlyList<int>> ListUsedVersionsAsync(SqlDatabase database, string tenant, string name) =>
+        database.QueryAsync(
+            $"SELECT DISTINCT o.version {Origins} AND EXISTS (SELECT 1 {NotEnded}) ORDER BY o.version",
+            row => row.Int(),
+            tenant,
+            name,
+            (long)ProgramStatus.Completed
+        );
+
+    public static async Task<IReadOnlyList<VersionUsage>> CountInstancesAsync(
+        SqlDatabase database,
+        string tenant,
+        string name,
+        int rejectedVersion
+    )
     {
-        if (await TenantTable.LockAsync(transaction, deployment.Tenant).ConfigureAwait(false) is not { } tenant) return false;
-        SqlStatement update = transaction.Add(
-            """
-            UPDATE iridium_deployment SET canary_percent = $4 WHERE tenant = $1 AND name = $2 AND version = $3 AND (canary_percent > 0 OR $4 = 0)
-                AND NOT EXISTS (SELECT 1 FROM iridium_deployment later WHERE later.tenant = $1 AND later.name = $2 AND later.version > $3)
-            """,
-            tenant.Id, deployment.Name, deployment.Version, percent ?? 0);
-        return await AdvanceIfChangedAsync(transaction, update).ConfigureAwait(false);
-    });
-
-    public static Task<DeploymentRecord?> FindAsync(SqlDatabase database, string tenant, string name, int? version) => database.FindAsync(
-        $"{Select} AND name = $2 AND version BETWEEN $3 AND $4 ORDER BY version DESC LIMIT 1", row => Read(row, tenant), tenant, name, version ?? 0, version ?? int.MaxValue);
-
-    public static Task<IReadOnlyList<DeploymentRecord>> ListAsync(SqlDatabase database, string tenant, string? after, int limit) => database.QueryAsync(
-        $"""
-        {Select} AND name > $2 AND version = (SELECT MAX(v.version) FROM iridium_deployment v WHERE v.tenant = d.tenant AND v.name = d.name)
-        ORDER BY name LIMIT $3
-        """,
-        row => Read(row, tenant), tenant, after ?? "", limit);
-
-    public static Task<IReadOnlyList<DeploymentRecord>> ListVersionsAsync(SqlDatabase database, string tenant, string name) =>
-        database.QueryAsync($"{Select} AND name = $2 ORDER BY version", row => Read(row, tenant), tenant, name);
-
-    public static Task<IReadOnlyList<int>> ListUsedVersionsAsync(SqlDatabase database, string tenant, string name) => database.QueryAsync(
-        $"SELECT DISTINCT o.version {Origins} AND EXISTS (SELECT 1 {NotEnded}) ORDER BY o.version", row => row.Int(), tenant, name, (long)ProgramStatus.Completed);
-
-    public static async Task<IReadOnlyList<VersionUsage>> CountInstancesAsync(SqlDatabase database, string tenant, string name, int rejectedVersion)
-    {
-        IReadOnlyList<VersionUsage> origins = await database.QueryAsync(
-            $$"""
-            SELECT o.version, (SELECT COUNT(*) {{NotEnded}}), (SELECT COUNT(*) FROM iridium_program p {index iridium_program_rejection}
-                WHERE p.origin = o.id AND p.rejection IS NOT NULL AND p.held_version = $4 AND p.status < $3)
-            {{Origins}} ORDER BY o.version
-            """,
-            row => new VersionUsage(row.Int(), row.Long(), row.Long()), tenant, name, (long)ProgramStatus.Completed, rejectedVersion).ConfigureAwait(false);
+        IReadOnlyList<VersionUsage> origins = await database
+            .QueryAsync(
+                $$"""
+                SELECT o.version, (SELECT COUNT(*) {{NotEnded}}), (SELECT COUNT(*)
+                    FROM iridium_program p {index iridium_program_rejection}
+                    WHERE p.origin = o.id AND p.rejection IS NOT NULL AND p.held_version = $4 AND p.status < $3)
+                {{Origins}} ORDER BY o.version
+                """,
+                row => new VersionUsage(row.Int(), row.Long(), row.Long()),
+                tenant,
+                name,
+                (long)ProgramStatus.Completed,
+                rejectedVersion
+            )
+            .ConfigureAwait(false);
         return
         [
-            .. origins.Where(origin => origin.Instances > 0).GroupBy(origin => origin.Version)
-                .Select(version => new VersionUsage(version.Key, version.Sum(origin => origin.Instances), version.Sum(origin => origin.Rejected))),
+            .. origins
+                .Where(origin => origin.Instances > 0)
+                .GroupBy(origin => origin.Version)
+                .Select(version => new VersionUsage(
+                    version.Key,
+                    version.Sum(origin => origin.Instances),
+                    version.Sum(origin => origin.Rejected)
+                )),
         ];
     }
 
     /// <summary>Deletes all versions. The caller holds the tenant's lock, and advances the revision.</summary>
     public static SqlStatement Delete(SqlTransaction transaction, long tenant, string name)
     {
-        SqlStatement deletion = BlobTable.DeleteReferences(transaction, "iridium_deployment", "tenant = $1 AND name = $2", tenant, name);
+        SqlStatement deletion = BlobTable.DeleteReferences(
+            transaction,
+            "iridium_deployment",
+            "tenant = $1 AND name = $2",
+            tenant,
+            name
+        );
         OriginTable.DeleteUnused(transaction, tenant, name);
         return deletion;
     }
@@ -81,12 +158,14 @@ internal static class DeploymentTable
     private static async ValueTask<bool> AdvanceIfChangedAsync(SqlTransaction transaction, SqlStatement change)
     {
         await transaction.FlushAsync().ConfigureAwait(false);
-        if (change.Changes > 0) LeaseTable.AdvanceRevision(transaction);
+        if (change.Changes > 0)
+            LeaseTable.AdvanceRevision(transaction);
         return change.Changes > 0;
     }
 
-    private static DeploymentRecord Read(SqlRow row, string tenant) => new(tenant, row.Text(), row.Int(), new BlobHash(row.Text()), new BlobHash(row.Text()), row.Time())
-    {
-        Canary = new Canary(row.Int(), row.Int()) is { Percent: > 0 } canary ? canary : null,
-    };
+    private static DeploymentRecord Read(SqlRow row, string tenant) =>
+        new(tenant, row.Text(), row.Int(), new BlobHash(row.Text()), new BlobHash(row.Text()), row.Time())
+        {
+            Canary = new Canary(row.Int(), row.Int()) is { Percent: > 0 } canary ? canary : null,
+        };
 }

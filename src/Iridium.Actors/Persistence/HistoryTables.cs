@@ -6,96 +6,177 @@ namespace Iridium.Actors.Persistence;
 internal static class HistoryTables
 {
     private const string InsertEntry = "INSERT INTO iridium_journal (instance, sequence, written_at, checksum, data)";
-    private const string IfEpoch = "SELECT instance, $2, $3, $4, $5 FROM iridium_program WHERE instance = $1 AND epoch = $6";
-    private const string SelectEntries = "SELECT sequence, written_at, checksum, length(data), data FROM iridium_journal WHERE instance = $1";
-    private const string SelectSnapshots = "SELECT sequence, written_at, checksum, size, data FROM iridium_snapshot WHERE instance = $1";
+    private const string IfEpoch =
+        "SELECT instance, $2, $3, $4, $5 FROM iridium_program WHERE instance = $1 AND epoch = $6";
+    private const string SelectEntries =
+        "SELECT sequence, written_at, checksum, length(data), data FROM iridium_journal WHERE instance = $1";
+    private const string SelectSnapshots =
+        "SELECT sequence, written_at, checksum, size, data FROM iridium_snapshot WHERE instance = $1";
 
     public static void Insert(SqlTransaction transaction, long instance, PackedEntry entry) =>
-        transaction.Add($"{InsertEntry} VALUES ($1, $2, $3, $4, $5)", instance, entry.SequenceNr, entry.Timestamp, entry.Checksum, entry.Data);
+        transaction.Add(
+            $"{InsertEntry} VALUES ($1, $2, $3, $4, $5)",
+            instance,
+            entry.SequenceNr,
+            entry.Timestamp,
+            entry.Checksum,
+            entry.Data
+        );
 
     /// <summary>Inserts an entry if the program has the epoch and the sequence number is free.</summary>
-    public static SqlStatement Append(SqlTransaction transaction, long instance, long epoch, PackedEntry entry) => transaction.Add(
-        $$"""{{InsertEntry}} {{IfEpoch}} {lock} ON CONFLICT DO NOTHING""",
-        instance, entry.SequenceNr, entry.Timestamp, entry.Checksum, entry.Data, epoch);
+    public static SqlStatement Append(SqlTransaction transaction, long instance, long epoch, PackedEntry entry) =>
+        transaction.Add(
+            $$"""{{InsertEntry}} {{IfEpoch}} {lock} ON CONFLICT DO NOTHING""",
+            instance,
+            entry.SequenceNr,
+            entry.Timestamp,
+            entry.Checksum,
+            entry.Data,
+            epoch
+        );
 
     /// <summary>
-    /// Like <see cref="Append"/>, for an activation's first entry. Since recovery read the journal, the previous activation may have
-    /// written this sequence number and pruned it again. The snapshot that allowed the pruning reveals that.
+    /// Like <see cref="Append"/>, for an activation's first entry. Since recovery read the journal, the previous
+    /// activation may have written this sequence number and pruned it again. The snapshot that allowed the pruning
+    /// reveals that.
     /// </summary>
-    public static SqlStatement AppendAfterRecovery(SqlTransaction transaction, long instance, long epoch, PackedEntry entry) => transaction.Add(
-        $$"""
-        {{InsertEntry}} {{IfEpoch}} AND NOT EXISTS (SELECT 1 FROM iridium_snapshot s WHERE s.instance = $1 AND s.sequence >= $2)
-        {lock} ON CONFLICT DO NOTHING
-        """,
-        instance, entry.SequenceNr, entry.Timestamp, entry.Checksum, entry.Data, epoch);
+    public static SqlStatement AppendAfterRecovery(
+        SqlTransaction transaction,
+        long instance,
+        long epoch,
+        PackedEntry entry
+    ) =>
+        transaction.Add(
+            $$"""
+            {{InsertEntry}} {{IfEpoch}} AND NOT EXISTS (SELECT 1 FROM iridium_snapshot s WHERE s.instance = $1
+            AND s.sequence >= $2)
+            {lock} ON CONFLICT DO NOTHING
+            """,
+            instance,
+            entry.SequenceNr,
+            entry.Timestamp,
+            entry.Checksum,
+            entry.Data,
+            epoch
+        );
 
     public static void PutSnapshot(SqlTransaction transaction, long instance, PackedEntry snapshot)
     {
-        const string Previous = "FROM iridium_snapshot WHERE instance = $1 AND sequence < $2 ORDER BY sequence DESC LIMIT 1";
+        const string Previous =
+            "FROM iridium_snapshot WHERE instance = $1 AND sequence < $2 ORDER BY sequence DESC LIMIT 1";
         transaction.Add(
             """
             UPDATE iridium_program
-            SET unbilled_bytes = unbilled_bytes + $3 - COALESCE((SELECT length(data) FROM iridium_snapshot WHERE instance = $1 AND sequence = $2), 0)
+            SET unbilled_bytes = unbilled_bytes + $3 - COALESCE((SELECT length(data) FROM iridium_snapshot
+                WHERE instance = $1 AND sequence = $2), 0)
             WHERE instance = $1
             """,
-            instance, snapshot.SequenceNr, snapshot.Data.Length);
-        transaction.Add("DELETE FROM iridium_snapshot WHERE instance = $1 AND sequence = $2", instance, snapshot.SequenceNr);
+            instance,
+            snapshot.SequenceNr,
+            snapshot.Data.Length
+        );
+        transaction.Add(
+            "DELETE FROM iridium_snapshot WHERE instance = $1 AND sequence = $2",
+            instance,
+            snapshot.SequenceNr
+        );
         transaction.Add(
             $"""
-            INSERT INTO iridium_snapshot (instance, sequence, written_at, checksum, size, data, bytes_before) VALUES ($1, $2, $3, $4, $5, $6,
-                COALESCE((SELECT bytes_before + length(data) {Previous}), 0) + (SELECT COALESCE(SUM(length(data)), 0) FROM iridium_journal
+            INSERT INTO iridium_snapshot (instance, sequence, written_at, checksum, size, data, bytes_before)
+                VALUES ($1, $2, $3, $4, $5, $6,
+                COALESCE((SELECT bytes_before + length(data) {Previous}), 0) + (SELECT COALESCE(SUM(length(data)), 0)
+                FROM iridium_journal
                     WHERE instance = $1 AND sequence > COALESCE((SELECT sequence {Previous}), 0) AND sequence <= $2))
             """,
-            instance, snapshot.SequenceNr, snapshot.Timestamp, snapshot.Checksum, snapshot.Size, snapshot.Data);
+            instance,
+            snapshot.SequenceNr,
+            snapshot.Timestamp,
+            snapshot.Checksum,
+            snapshot.Size,
+            snapshot.Data
+        );
     }
 
     /// <summary>Reads the latest snapshot before a sequence number, and all entries after that snapshot.</summary>
-    public static HistoryRows ReadLatest(SqlTransaction transaction, long instance, long before) => new(
-        instance,
-        ReadProgram(transaction, instance),
-        transaction.Add($"{SelectSnapshots} AND sequence < $2 ORDER BY sequence DESC LIMIT 1", Read, instance, before).Rows,
-        transaction.Add(
-            $"""
-            {SelectEntries} AND sequence > COALESCE((SELECT MAX(sequence) FROM iridium_snapshot WHERE instance = $1 AND sequence < $2), 0)
-            ORDER BY sequence
-            """,
-            Read, instance, before).Rows);
+    public static HistoryRows ReadLatest(SqlTransaction transaction, long instance, long before) =>
+        new(
+            instance,
+            ReadProgram(transaction, instance),
+            transaction
+                .Add($"{SelectSnapshots} AND sequence < $2 ORDER BY sequence DESC LIMIT 1", Read, instance, before)
+                .Rows,
+            transaction
+                .Add(
+                    $"""
+                    {SelectEntries} AND sequence > COALESCE((SELECT MAX(sequence) FROM iridium_snapshot
+                        WHERE instance = $1 AND sequence < $2), 0)
+                    ORDER BY sequence
+                    """,
+                    Read,
+                    instance,
+                    before
+                )
+                .Rows
+        );
 
-    public static HistoryRows ReadAll(SqlTransaction transaction, long instance) => new(
-        instance,
-        ReadProgram(transaction, instance),
-        transaction.Add($"{SelectSnapshots} ORDER BY sequence", Read, instance).Rows,
-        transaction.Add($"{SelectEntries} ORDER BY sequence", Read, instance).Rows);
+    public static HistoryRows ReadAll(SqlTransaction transaction, long instance) =>
+        new(
+            instance,
+            ReadProgram(transaction, instance),
+            transaction.Add($"{SelectSnapshots} ORDER BY sequence", Read, instance).Rows,
+            transaction.Add($"{SelectEntries} ORDER BY sequence", Read, instance).Rows
+        );
 
     private static List<(long, long)> ReadProgram(SqlTransaction transaction, long instance) =>
-        transaction.Add("SELECT billed_sequence, output_end FROM iridium_program WHERE instance = $1", row => (row.Long(), row.Long()), instance).Rows;
+        transaction
+            .Add(
+                "SELECT billed_sequence, output_end FROM iridium_program WHERE instance = $1",
+                row => (row.Long(), row.Long()),
+                instance
+            )
+            .Rows;
 
     private static PackedEntry Read(SqlRow row) => new(row.Long(), row.Time(), row.Long(), row.Long(), row.Bytes());
 }
 
 /// <summary>What one transaction read of a program's history, before it is verified.</summary>
-/// <param name="Program">Empty if the program has been deleted. Its journal reached at least the checkpoint's sequence number.</param>
+/// <param name="Program">
+/// Empty if the program has been deleted. Its journal reached at least the checkpoint's sequence number.
+/// </param>
 internal sealed record HistoryRows(
-    long Instance, List<(long Checkpoint, long OutputEnd)> Program, List<PackedEntry> Snapshots, List<PackedEntry> Entries)
+    long Instance,
+    List<(long Checkpoint, long OutputEnd)> Program,
+    List<PackedEntry> Snapshots,
+    List<PackedEntry> Entries
+)
 {
     /// <summary>Returns the entries, which must be intact and consecutive.</summary>
     /// <param name="after">The sequence number before the first.</param>
     /// <param name="known">A sequence number that is known to have been written.</param>
-    /// <param name="allowsGaps">Whether the entries between two snapshots may be missing, because earlier ones are pinned.</param>
+    /// <param name="allowsGaps">
+    /// Whether the entries between two snapshots may be missing, because earlier ones are pinned.
+    /// </param>
     public List<StoredEntry> VerifyEntries(long after, long known, bool allowsGaps = false)
     {
         List<StoredEntry> entries = new(Entries.Count);
         foreach (PackedEntry entry in Entries)
         {
-            if (allowsGaps && entry.SequenceNr > after + 1 && HasSnapshot(after) && HasSnapshot(entry.SequenceNr - 1)) after = entry.SequenceNr - 1;
-            if (entry.SequenceNr != ++after) throw Invalid($"Journal entry {after} is missing");
+            if (allowsGaps && entry.SequenceNr > after + 1 && HasSnapshot(after) && HasSnapshot(entry.SequenceNr - 1))
+                after = entry.SequenceNr - 1;
+            if (entry.SequenceNr != ++after)
+                throw Invalid($"Journal entry {after} is missing");
             entries.Add(entry.Unpack(Instance) ?? throw Invalid($"Journal entry {after} is corrupt"));
         }
-        return after >= Math.Max(known, Program[0].Checkpoint) ? entries : throw Invalid($"Journal entry {after + 1} is missing");
+        return after >= Math.Max(known, Program[0].Checkpoint)
+            ? entries
+            : throw Invalid($"Journal entry {after + 1} is missing");
     }
 
     private bool HasSnapshot(long sequenceNr) => Snapshots.Exists(snapshot => snapshot.SequenceNr == sequenceNr);
 
     public InvalidDataException Invalid(string problem) =>
-        new($"{problem} in the store (program instance {Instance}). Restore the store from a backup, or delete the program.");
+        new(
+            $"{problem} in the store (program instance {Instance}). "
+                + $"Restore the store from a backup, or delete the program."
+        );
 }

@@ -1,9 +1,12 @@
 namespace Iridium.Actors.Persistence;
 
-/// <summary>The database behind named programs: catalog, journal, snapshots, results, output, deployments, tenants and leases.</summary>
+/// <summary>
+/// The database behind named programs: catalog, journal, snapshots, results, output, deployments, tenants and leases.
+/// </summary>
 /// <remarks>
-/// All members are thread-safe and never block the calling thread. Database errors are <see cref="StoreUnavailableException"/>; after one,
-/// the outcome of a write is unknown. Corrupt or missing data is <see cref="InvalidDataException"/>.
+/// All members are thread-safe and never block the calling thread. Database errors are
+/// <see cref="StoreUnavailableException"/>; after one, the outcome of a write is unknown. Corrupt or missing data is
+/// <see cref="InvalidDataException"/>.
 /// </remarks>
 internal interface IProgramStore : IAsyncDisposable
 {
@@ -12,27 +15,38 @@ internal interface IProgramStore : IAsyncDisposable
 
     MembershipTable Members { get; }
 
-    /// <summary>Creates or migrates the schema if necessary, and returns the store's unique id. It can be retried after a failure.</summary>
+    /// <summary>
+    /// Creates or migrates the schema if necessary, and returns the store's unique id. It can be retried after a
+    /// failure.
+    /// </summary>
     Task<string> OpenAsync();
 
     /// <summary>Writes one commit, in one transaction with the commits of other programs that are waiting.</summary>
     /// <remarks>
     /// A commit with a snapshot also applies the history's retention, and one with output the output's. A commit with a
-    /// <see cref="ProgramCommit.State"/> updates the tenant's stored bytes, and makes the program's watches due if it has ended.
+    /// <see cref="ProgramCommit.State"/> updates the tenant's stored bytes, and makes the program's watches due if it
+    /// has ended.
     /// </remarks>
     Task<CommitOutcome> CommitAsync(ProgramCommit commit);
 
     Task<ProgramRecord?> FindProgramAsync(ProgramId id);
 
-    /// <summary>Reads one page of the catalog, ordered by the UTF-8 bytes of the names. The status filter applies to the stored status.</summary>
+    /// <summary>
+    /// Reads one page of the catalog, ordered by the UTF-8 bytes of the names. The status filter applies to the stored
+    /// status.
+    /// </summary>
     Task<IReadOnlyList<ProgramRecord>> ListProgramsAsync(string tenant, ProgramQuery query, int limit);
 
-    /// <summary>Reads what recovery needs, consistently. If the latest snapshot is corrupt, the previous one is used.</summary>
+    /// <summary>
+    /// Reads what recovery needs, consistently. If the latest snapshot is corrupt, the previous one is used.
+    /// </summary>
     Task<StoredProgram> LoadAsync(long instance);
 
     Task<StoredHistory> LoadHistoryAsync(long instance);
 
-    /// <summary>Reads the chunks that end after an offset, in order, until about <paramref name="maxCharacters"/> are reached.</summary>
+    /// <summary>
+    /// Reads the chunks that end after an offset, in order, until about <paramref name="maxCharacters"/> are reached.
+    /// </summary>
     Task<IReadOnlyList<OutputChunk>> ReadOutputAsync(long instance, long offset, int maxCharacters);
 
     /// <summary>Returns a retained result unless it had expired at <paramref name="now"/>.</summary>
@@ -41,8 +55,8 @@ internal interface IProgramStore : IAsyncDisposable
     Task SetPreferredNodeAsync(long instance, string? alias);
 
     /// <summary>
-    /// Frees a program's name, fences its activation, updates its tenant and makes its watches due, in one transaction. Its data is left
-    /// for <see cref="SweepAsync"/>. A durable script's deployment is deleted with it.
+    /// Frees a program's name, fences its activation, updates its tenant and makes its watches due, in one transaction.
+    /// Its data is left for <see cref="SweepAsync"/>. A durable script's deployment is deleted with it.
     /// </summary>
     /// <returns>The row as it was; null if it does not exist.</returns>
     Task<ProgramRecord?> DeleteProgramAsync(long instance);
@@ -66,7 +80,10 @@ internal interface IProgramStore : IAsyncDisposable
     /// <summary>Reads all versions, the oldest first.</summary>
     Task<IReadOnlyList<DeploymentRecord>> ListVersionsAsync(string tenant, string name);
 
-    /// <summary>Returns the versions that programs which have not ended are on, in ascending order, without counting the programs.</summary>
+    /// <summary>
+    /// Returns the versions that programs which have not ended are on, in ascending order, without counting the
+    /// programs.
+    /// </summary>
     Task<IReadOnlyList<int>> ListUsedVersionsAsync(string tenant, string name);
 
     /// <summary>Counts the programs that have not ended, by version. It reads an index entry for each.</summary>
@@ -76,7 +93,9 @@ internal interface IProgramStore : IAsyncDisposable
     /// <summary>Reads one page of latest versions, ordered by name.</summary>
     Task<IReadOnlyList<DeploymentRecord>> ListDeploymentsAsync(string tenant, string? after, int limit);
 
-    /// <summary>Deletes all versions, then all programs of the deployment in batches, as <see cref="DeleteProgramAsync"/> does.</summary>
+    /// <summary>
+    /// Deletes all versions, then all programs of the deployment in batches, as <see cref="DeleteProgramAsync"/> does.
+    /// </summary>
     /// <returns>Whether a version or a program existed.</returns>
     Task<bool> DeleteDeploymentAsync(string tenant, string name);
 
@@ -93,7 +112,10 @@ internal interface IProgramStore : IAsyncDisposable
     /// <summary>Adds the usage of an unnamed script.</summary>
     Task AddUsageAsync(string tenant, long calls, long fuel);
 
-    /// <summary>Revokes the tenant's tokens, deletes its deployments, programs and watches in batches, and then deletes the tenant.</summary>
+    /// <summary>
+    /// Revokes the tenant's tokens, deletes its deployments, programs and watches in batches, and then deletes the
+    /// tenant.
+    /// </summary>
     Task<bool> DeleteTenantAsync(string tenant);
 
     Task AddTokenAsync(TokenRecord token);
@@ -104,7 +126,9 @@ internal interface IProgramStore : IAsyncDisposable
 
     Task RevokeTokenAsync(string id);
 
-    /// <summary>Adds a watch unless its key exists. It is due at once if the watched program has ended or does not exist.</summary>
+    /// <summary>
+    /// Adds a watch unless its key exists. It is due at once if the watched program has ended or does not exist.
+    /// </summary>
     Task AddWatchAsync(WatchRecord watch);
 
     /// <summary>Reads due watches of tenants that are not suspended, ordered by key.</summary>
@@ -116,29 +140,30 @@ internal interface IProgramStore : IAsyncDisposable
     Task RemoveWatchAsync(string key);
 
     /// <summary>
-    /// Reads programs whose <see cref="CatalogState.WakeAt"/> is at or before a time, ordered by that time and instance, except those of
-    /// suspended tenants.
+    /// Reads programs whose <see cref="CatalogState.WakeAt"/> is at or before a time, ordered by that time and
+    /// instance, except those of suspended tenants.
     /// </summary>
     Task<IReadOnlyList<DueProgram>> ListDueProgramsAsync(DateTimeOffset until, DueProgram? after, int limit);
 
     /// <summary>
-    /// Registers a node or renews its lease, if <paramref name="isAllowed"/> agrees. The callback sees all registered nodes, and runs under
-    /// a lock that excludes every other node's renewal.
+    /// Registers a node or renews its lease, if <paramref name="isAllowed"/> agrees. The callback sees all registered
+    /// nodes, and runs under a lock that excludes every other node's renewal.
     /// </summary>
     Task<LeaseRenewal> RenewLeaseAsync(NodeRecord node, Func<IReadOnlyList<NodeRecord>, bool> isAllowed);
 
     /// <summary>
-    /// Releases one page of the programs that a node owns, and fences their activations. Durable programs keep their status and become due
-    /// at <paramref name="now"/>. In-memory programs that had not ended become lost, which makes their watches due. If none is left, the
-    /// node's lease is removed.
+    /// Releases one page of the programs that a node owns, and fences their activations. Durable programs keep their
+    /// status and become due at <paramref name="now"/>. In-memory programs that had not ended become lost, which makes
+    /// their watches due. If none is left, the node's lease is removed.
     /// </summary>
     /// <returns>The number of programs released.</returns>
     Task<int> ReleaseNodeAsync(long node, DateTimeOffset now, int limit);
 
     /// <summary>
-    /// Does a bounded amount of housekeeping: purges deleted programs' data and expired results; deletes programs that ended
-    /// <see cref="StoreOptions.EndedRetention"/> ago and have neither owner nor timers; applies the age limit to history and output; removes
-    /// blobs that have been unreferenced for a day; and returns free space to the file system.
+    /// Does a bounded amount of housekeeping: purges deleted programs' data and expired results; deletes programs that
+    /// ended <see cref="StoreOptions.EndedRetention"/> ago and have neither owner nor timers; applies the age limit to
+    /// history and output; removes blobs that have been unreferenced for a day; and returns free space to the file
+    /// system.
     /// </summary>
     /// <returns>Whether more work is waiting.</returns>
     Task<bool> SweepAsync(DateTimeOffset now);

@@ -5,8 +5,8 @@ using Iridium.Actors.Cluster;
 namespace Iridium.Actors.Persistence;
 
 /// <summary>
-/// Decides which nodes are alive, and so whether a store is free for this cluster. A wrong decision costs availability, never data: commits
-/// are fenced by their epochs.
+/// Decides which nodes are alive, and so whether a store is free for this cluster. A wrong decision costs availability,
+/// never data: commits are fenced by their epochs.
 /// </summary>
 internal static class LeasePolicy
 {
@@ -15,32 +15,48 @@ internal static class LeasePolicy
     public static readonly TimeSpan Duration = 3 * RenewInterval;
 
     /// <summary>Identifies the machine, or container, in which a process id has its meaning.</summary>
-    private static readonly string Machine = $"{Environment.MachineName}/{(OperatingSystem.IsLinux() ? new FileInfo("/proc/self/ns/pid").LinkTarget : "")}";
+    private static readonly string Machine =
+        $"{Environment.MachineName}/{(OperatingSystem.IsLinux() ? new FileInfo("/proc/self/ns/pid").LinkTarget : "")}";
 
     public static string CurrentProcess { get; } = $"{Machine}/{Environment.ProcessId}";
 
-    /// <summary>Returns whether a registered node has ended. A member never has, even if it cannot reach the store.</summary>
+    /// <summary>
+    /// Returns whether a registered node has ended. A member never has, even if it cannot reach the store.
+    /// </summary>
     public static bool IsDead(NodeRecord node, ClusterView view)
     {
-        if (view.Find(node.Id) is not null) return false;
+        if (view.Find(node.Id) is not null)
+            return false;
         // One port belongs to one process, so a member at the same address has replaced it.
-        bool isReplaced = view.Nodes.Any(peer => peer.Address.HasGlobalScope && peer.Address.ToString() == node.Address);
-        return isReplaced || view.Removed.Contains(node.Id) || HasExited(node.Process) || (node.Age > Duration && !view.MemberAddresses.Contains(node.Address));
+        bool isReplaced = view.Nodes.Any(peer =>
+            peer.Address.HasGlobalScope && peer.Address.ToString() == node.Address
+        );
+        return isReplaced
+            || view.Removed.Contains(node.Id)
+            || HasExited(node.Process)
+            || (node.Age > Duration && !view.MemberAddresses.Contains(node.Address));
     }
 
     /// <summary>Returns a node of another cluster that holds the store; null if this node may use it.</summary>
     public static NodeRecord? FindRival(IReadOnlyList<NodeRecord> nodes, ClusterView view)
     {
         NodeRecord[] holders = [.. nodes.Where(node => node.Age <= Duration && !IsDead(node, view))];
-        bool isOurs = holders.Any(node => view.Find(node.Id) is { } peer ? peer.IsReachable : view.MemberAddresses.Contains(node.Address));
+        bool isOurs = holders.Any(node =>
+            view.Find(node.Id) is { } peer ? peer.IsReachable : view.MemberAddresses.Contains(node.Address)
+        );
         return isOurs ? null : holders.FirstOrDefault();
     }
 
-    /// <summary>Returns whether a process is known to have ended, which only a process on the same machine can be.</summary>
+    /// <summary>
+    /// Returns whether a process is known to have ended, which only a process on the same machine can be.
+    /// </summary>
     public static bool HasExited(string process)
     {
-        if (!process.StartsWith($"{Machine}/", StringComparison.Ordinal)
-            || !int.TryParse(process.AsSpan(Machine.Length + 1), CultureInfo.InvariantCulture, out int id)) return false;
+        if (
+            !process.StartsWith($"{Machine}/", StringComparison.Ordinal)
+            || !int.TryParse(process.AsSpan(Machine.Length + 1), CultureInfo.InvariantCulture, out int id)
+        )
+            return false;
         try
         {
             Process.GetProcessById(id).Dispose();

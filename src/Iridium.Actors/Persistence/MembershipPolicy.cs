@@ -44,41 +44,67 @@ internal enum MemberAction
 internal sealed record MemberDecision(MemberAction Action, IReadOnlyList<long> Evicted);
 
 /// <summary>
-/// Decides how a node enters the store's cluster. Decisions are made under one lock, and keep one invariant: all admitted rows belong to the
-/// same cluster. A member whose row was deleted stops, so a wrong guess that a cluster is dead costs a restart and never splits it.
+/// Decides how a node enters the store's cluster. Decisions are made under one lock, and keep one invariant: all
+/// admitted rows belong to the same cluster. A member whose row was deleted stops, so a wrong guess that a cluster is
+/// dead costs a restart and never splits it.
 /// </summary>
 internal static class MembershipPolicy
 {
     public static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>After an outage of the store all heartbeats are old, and live members need this long to renew theirs.</summary>
+    /// <summary>
+    /// After an outage of the store all heartbeats are old, and live members need this long to renew theirs.
+    /// </summary>
     public static readonly TimeSpan Grace = 3 * HeartbeatInterval;
 
-    /// <summary>How long a node that still listens may be silent. It can be starved of CPU, or be waiting for a dead connection to time out.</summary>
+    /// <summary>
+    /// How long a node that still listens may be silent. It can be starved of CPU, or be waiting for a dead connection
+    /// to time out.
+    /// </summary>
     public static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(40);
 
     public static MemberDecision Decide(MemberSituation situation, IReadOnlyList<MemberRecord> rows)
     {
         MemberRecord[] others = [.. rows.Where(row => row.Node.Id != situation.Self.Id)];
-        if (rows.Any(row => row.Node.Id == situation.Self.Id && row.IsAdmitted)) return Stay();
-        if (situation.WasAdmitted) return new MemberDecision(MemberAction.Stop, []);
+        if (rows.Any(row => row.Node.Id == situation.Self.Id && row.IsAdmitted))
+            return Stay();
+        if (situation.WasAdmitted)
+            return new MemberDecision(MemberAction.Stop, []);
         MemberRecord[] members = [.. others.Where(row => row.IsAdmitted)];
-        if (members.Any(row => IsInCluster(row, situation))) return Stay();
-        if (members.All(row => IsDead(row.Node, situation))) return new MemberDecision(MemberAction.Found, [.. members.Select(row => row.Node.Id)]);
+        if (members.Any(row => IsInCluster(row, situation)))
+            return Stay();
+        if (members.All(row => IsDead(row.Node, situation)))
+            return new MemberDecision(MemberAction.Found, [.. members.Select(row => row.Node.Id)]);
         // A node that has just joined discovers the members one by one.
-        return new MemberDecision(!situation.Cluster.IsEmpty && situation.Observed > Grace ? MemberAction.Stop : MemberAction.Join, []);
+        return new MemberDecision(
+            !situation.Cluster.IsEmpty && situation.Observed > Grace ? MemberAction.Stop : MemberAction.Join,
+            []
+        );
 
-        MemberDecision Stay() => new(MemberAction.Stay, [.. others.Where(row => IsGone(row, situation)).Select(row => row.Node.Id)]);
+        MemberDecision Stay() =>
+            new(MemberAction.Stay, [.. others.Where(row => IsGone(row, situation)).Select(row => row.Node.Id)]);
     }
 
     private static bool IsInCluster(MemberRecord row, MemberSituation situation) =>
-        row.Node.Address != situation.Self.Address && situation.Cluster.Contains(row.Node.Address) && !situation.Removed.Contains(row.Node.Id);
+        row.Node.Address != situation.Self.Address
+        && situation.Cluster.Contains(row.Node.Address)
+        && !situation.Removed.Contains(row.Node.Id);
 
     private static bool IsGone(MemberRecord row, MemberSituation situation) =>
-        situation.Removed.Contains(row.Node.Id) || (row.IsAdmitted && row.Node.Address == situation.Self.Address)
-        || (row.Node.Age > MaxSilence && situation.Observed > Grace && !(row.IsAdmitted && IsInCluster(row, situation)));
+        situation.Removed.Contains(row.Node.Id)
+        || (row.IsAdmitted && row.Node.Address == situation.Self.Address)
+        || (
+            row.Node.Age > MaxSilence && situation.Observed > Grace && !(row.IsAdmitted && IsInCluster(row, situation))
+        );
 
-    /// <remarks>Having this node's address is no proof of death: two machines can both be configured with a loopback address.</remarks>
-    private static bool IsDead(NodeRecord node, MemberSituation situation) => situation.Removed.Contains(node.Id) || LeasePolicy.HasExited(node.Process)
-        || (situation.Observed > Grace && node.Age > (situation.Listening.Contains(node.Id) ? MaxSilence : LeasePolicy.Duration));
+    /// <remarks>
+    /// Having this node's address is no proof of death: two machines can both be configured with a loopback address.
+    /// </remarks>
+    private static bool IsDead(NodeRecord node, MemberSituation situation) =>
+        situation.Removed.Contains(node.Id)
+        || LeasePolicy.HasExited(node.Process)
+        || (
+            situation.Observed > Grace
+            && node.Age > (situation.Listening.Contains(node.Id) ? MaxSilence : LeasePolicy.Duration)
+        );
 }

@@ -7,47 +7,79 @@ internal sealed class MembershipTable(SqlDatabase database)
 {
     private const string Operation = "lease";
 
-    public static async ValueTask<List<MemberRecord>> ReadAsync(SqlTransaction transaction) => await transaction.QueryAsync(
-        "SELECT id, alias, address, process, ABS({now} - renewed_at), is_admitted, problem FROM iridium_member ORDER BY id",
-        row => new MemberRecord(new NodeRecord(row.Long(), row.Text(), row.Text(), row.Text()) { Age = TimeSpan.FromTicks(row.Long()) }, row.Bool(), row.TextOrNull()))
-        .ConfigureAwait(false);
+    public static async ValueTask<List<MemberRecord>> ReadAsync(SqlTransaction transaction) =>
+        await transaction
+            .QueryAsync(
+                "SELECT id, alias, address, process, ABS({now} - renewed_at), is_admitted, problem FROM "
+                    + "iridium_member ORDER BY id",
+                row => new MemberRecord(
+                    new NodeRecord(row.Long(), row.Text(), row.Text(), row.Text())
+                    {
+                        Age = TimeSpan.FromTicks(row.Long()),
+                    },
+                    row.Bool(),
+                    row.TextOrNull()
+                )
+            )
+            .ConfigureAwait(false);
 
     /// <summary>Writes a node's heartbeat, and applies the decision of <see cref="MembershipPolicy"/>.</summary>
     /// <returns>What the node must do, and the rows as they were before.</returns>
-    public Task<(MemberAction Action, List<MemberRecord> Rows)> HeartbeatAsync(MemberSituation situation, string? problem) =>
-        database.WriteAsync(Operation, async transaction =>
+    public Task<(MemberAction Action, List<MemberRecord> Rows)> HeartbeatAsync(
+        MemberSituation situation,
+        string? problem
+    ) => database.WriteAsync(Operation, async transaction =>
         {
             transaction.Lock(AdvisoryLock.Members);
             List<MemberRecord> rows = await ReadAsync(transaction).ConfigureAwait(false);
             MemberDecision decision = MembershipPolicy.Decide(situation, rows);
-            foreach (long id in decision.Evicted) Delete(transaction, id);
-            if (decision.Action == MemberAction.Stop) return (decision.Action, rows);
+            foreach (long id in decision.Evicted)
+                Delete(transaction, id);
+            if (decision.Action == MemberAction.Stop)
+                return (decision.Action, rows);
             (NodeRecord self, bool isAdmitted) = (situation.Self, decision.Action != MemberAction.Join);
             transaction.Add(
                 """
-                INSERT INTO iridium_member (id, alias, address, process, renewed_at, is_admitted, problem) VALUES ($1, $2, $3, $4, {now}, $5, $6)
+                INSERT INTO iridium_member (id, alias, address, process, renewed_at, is_admitted, problem)
+                    VALUES ($1, $2, $3, $4, {now}, $5, $6)
                 ON CONFLICT (id) DO UPDATE SET renewed_at = {now}, is_admitted = $5, problem = $6
                 """,
-                self.Id, self.Alias, self.Address, self.Process, isAdmitted, isAdmitted ? null : problem);
+                self.Id,
+                self.Alias,
+                self.Address,
+                self.Process,
+                isAdmitted,
+                isAdmitted ? null : problem
+            );
             return (decision.Action, rows);
         });
 
-    /// <summary>Evicts the members on the other side of a partition, unless they have evicted this node first.</summary>
+    /// <summary>
+    /// Evicts the members on the other side of a partition, unless they have evicted this node first.
+    /// </summary>
     /// <returns>Whether this node is still admitted.</returns>
-    public Task<bool> TryEvictAsync(long self, IReadOnlySet<string> addresses) => database.WriteAsync(Operation, async transaction =>
-    {
-        transaction.Lock(AdvisoryLock.Members);
-        List<MemberRecord> members = (await ReadAsync(transaction).ConfigureAwait(false)).FindAll(row => row.IsAdmitted);
-        if (!members.Exists(row => row.Node.Id == self)) return false;
-        foreach (MemberRecord row in members.Where(row => row.Node.Id != self && addresses.Contains(row.Node.Address))) Delete(transaction, row.Node.Id);
-        return true;
-    });
+    public Task<bool> TryEvictAsync(long self, IReadOnlySet<string> addresses) =>
+        database.WriteAsync(Operation, async transaction =>
+        {
+            transaction.Lock(AdvisoryLock.Members);
+            List<MemberRecord> members = (await ReadAsync(transaction).ConfigureAwait(false)).FindAll(row =>
+                row.IsAdmitted
+            );
+            if (!members.Exists(row => row.Node.Id == self))
+                return false;
+            foreach (
+                MemberRecord row in members.Where(row => row.Node.Id != self && addresses.Contains(row.Node.Address))
+            )
+                Delete(transaction, row.Node.Id);
+            return true;
+        });
 
     public Task RemoveAsync(long id) => database.WriteAsync(Operation, transaction =>
-    {
-        transaction.Lock(AdvisoryLock.Members);
-        return ValueTask.FromResult(Delete(transaction, id));
-    });
+        {
+            transaction.Lock(AdvisoryLock.Members);
+            return ValueTask.FromResult(Delete(transaction, id));
+        });
 
-    private static SqlStatement Delete(SqlTransaction transaction, long id) => transaction.Add("DELETE FROM iridium_member WHERE id = $1", id);
+    private static SqlStatement Delete(SqlTransaction transaction, long id) =>
+        transaction.Add("DELETE FROM iridium_member WHERE id = $1", id);
 }

@@ -7,7 +7,12 @@ internal static class OutputTable
 {
     private const string Before = "FROM iridium_output WHERE instance = $1 AND end_offset <= $2";
 
-    public static void Append(SqlTransaction transaction, long instance, IReadOnlyList<OutputChunk> chunks, int maxCharacters)
+    public static void Append(
+        SqlTransaction transaction,
+        long instance,
+        IReadOnlyList<OutputChunk> chunks,
+        int maxCharacters
+    )
     {
         long bytes = 0;
         foreach (OutputChunk chunk in chunks.Where(chunk => chunk.Text.Length > 0))
@@ -16,33 +21,64 @@ internal static class OutputTable
             bytes += text.Length;
             transaction.Add(
                 """
-                INSERT INTO iridium_output (instance, end_offset, start_offset, written_at, is_error, data) VALUES ($1, $2, $3, $4, $5, $6)
+                INSERT INTO iridium_output (instance, end_offset, start_offset, written_at, is_error, data)
+                    VALUES ($1, $2, $3, $4, $5, $6)
                 ON CONFLICT DO NOTHING
                 """,
-                instance, chunk.End, chunk.Offset, chunk.Timestamp, chunk.IsError, text);
+                instance,
+                chunk.End,
+                chunk.Offset,
+                chunk.Timestamp,
+                chunk.IsError,
+                text
+            );
         }
         long end = chunks[^1].End;
         transaction.Add(
-            "UPDATE iridium_program SET output_end = $2, unbilled_bytes = unbilled_bytes + $3, oldest_at = COALESCE(oldest_at, $4) WHERE instance = $1",
-            instance, end, bytes, chunks[0].Timestamp);
-        if (end > maxCharacters) DeleteUpTo(transaction, instance, end - maxCharacters);
+            "UPDATE iridium_program SET output_end = $2, unbilled_bytes = unbilled_bytes + $3, oldest_at = "
+                + "COALESCE(oldest_at, $4) WHERE instance = $1",
+            instance,
+            end,
+            bytes,
+            chunks[0].Timestamp
+        );
+        if (end > maxCharacters)
+            DeleteUpTo(transaction, instance, end - maxCharacters);
     }
 
-    /// <summary>Returns the start and time of the first chunk that was written at or after a time, if there is one.</summary>
-    public static SqlQuery<(long Offset, DateTimeOffset Timestamp)> FindFirstSince(SqlTransaction transaction, long instance, DateTimeOffset time) =>
+    /// <summary>
+    /// Returns the start and time of the first chunk that was written at or after a time, if there is one.
+    /// </summary>
+    public static SqlQuery<(long Offset, DateTimeOffset Timestamp)> FindFirstSince(
+        SqlTransaction transaction,
+        long instance,
+        DateTimeOffset time
+    ) =>
         transaction.Add(
-            "SELECT start_offset, written_at FROM iridium_output WHERE instance = $1 AND written_at >= $2 ORDER BY end_offset LIMIT 1",
-            row => (row.Long(), row.Time()), instance, time);
+            "SELECT start_offset, written_at FROM iridium_output WHERE instance = $1 AND written_at >= $2 "
+                + "ORDER BY end_offset LIMIT 1",
+            row => (row.Long(), row.Time()),
+            instance,
+            time
+        );
 
     public static void DeleteUpTo(SqlTransaction transaction, long instance, long offset)
     {
         transaction.Add(
-            $"UPDATE iridium_program SET unbilled_bytes = unbilled_bytes - (SELECT COALESCE(SUM(length(data)), 0) {Before}) WHERE instance = $1",
-            instance, offset);
+            $"UPDATE iridium_program SET unbilled_bytes = unbilled_bytes - (SELECT COALESCE(SUM(length(data)), "
+                + $"0) {Before}) WHERE instance = $1",
+            instance,
+            offset
+        );
         transaction.Add($"DELETE {Before}", instance, offset);
     }
 
-    public static Task<IReadOnlyList<OutputChunk>> ReadAsync(SqlDatabase database, long instance, long offset, int maxCharacters)
+    public static Task<IReadOnlyList<OutputChunk>> ReadAsync(
+        SqlDatabase database,
+        long instance,
+        long offset,
+        int maxCharacters
+    )
     {
         // The page is measured from the first chunk that is left, and ends with the chunk that crosses the limit.
         const string Following = "FROM iridium_output WHERE instance = $1 AND end_offset";
@@ -50,11 +86,16 @@ internal static class OutputTable
             $"""
             SELECT start_offset, written_at, data, is_error {Following} > $2 AND end_offset <= COALESCE(
                 (SELECT MIN(end_offset) {Following} >= $3
-                    + (SELECT CASE WHEN start_offset > $2 THEN start_offset ELSE $2 END {Following} > $2 ORDER BY end_offset LIMIT 1)),
+                    + (SELECT CASE WHEN start_offset > $2 THEN start_offset ELSE $2 END {Following} > $2
+                    ORDER BY end_offset LIMIT 1)),
                 $4)
             ORDER BY end_offset
             """,
             row => new OutputChunk(row.Long(), row.Time(), ColumnCodec.DecodeText(row.Bytes()), row.Bool()),
-            instance, offset, Math.Max(1, maxCharacters), long.MaxValue);
+            instance,
+            offset,
+            Math.Max(1, maxCharacters),
+            long.MaxValue
+        );
     }
 }

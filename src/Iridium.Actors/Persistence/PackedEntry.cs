@@ -5,13 +5,20 @@ namespace Iridium.Actors.Persistence;
 
 /// <summary>A journal entry or snapshot as it is stored: with a checksum, and possibly compressed.</summary>
 /// <param name="Size">The length of the data before compression.</param>
-internal sealed record PackedEntry(long SequenceNr, DateTimeOffset Timestamp, long Checksum, long Size, ReadOnlyMemory<byte> Data)
+internal sealed record PackedEntry(
+    long SequenceNr,
+    DateTimeOffset Timestamp,
+    long Checksum,
+    long Size,
+    ReadOnlyMemory<byte> Data
+)
 {
     public const int MinCompressedBytes = 2048;
 
     public static PackedEntry Pack(long instance, StoredEntry entry, bool compress)
     {
-        ReadOnlyMemory<byte> data = compress && entry.Data.Length >= MinCompressedBytes ? Compress(entry.Data) : entry.Data;
+        ReadOnlyMemory<byte> data =
+            compress && entry.Data.Length >= MinCompressedBytes ? Compress(entry.Data) : entry.Data;
         long checksum = ComputeChecksum(instance, entry.SequenceNr, entry.Timestamp, entry.Data.Length, data.Span);
         return new PackedEntry(entry.SequenceNr, entry.Timestamp, checksum, entry.Data.Length, data);
     }
@@ -19,8 +26,10 @@ internal sealed record PackedEntry(long SequenceNr, DateTimeOffset Timestamp, lo
     /// <returns>Null if the entry is corrupt.</returns>
     public StoredEntry? Unpack(long instance)
     {
-        if (Checksum != ComputeChecksum(instance, SequenceNr, Timestamp, Size, Data.Span)) return null;
-        if (Size == Data.Length) return new StoredEntry(SequenceNr, Timestamp, Data);
+        if (Checksum != ComputeChecksum(instance, SequenceNr, Timestamp, Size, Data.Span))
+            return null;
+        if (Size == Data.Length)
+            return new StoredEntry(SequenceNr, Timestamp, Data);
         byte[] data = GC.AllocateUninitializedArray<byte>((int)Size);
 
         // The checksum matched, so the decoder can only have failed to allocate its window.
@@ -30,7 +39,13 @@ internal sealed record PackedEntry(long SequenceNr, DateTimeOffset Timestamp, lo
     }
 
     // It covers the key too, so a row that was copied to another place is corrupt.
-    private static int ComputeChecksum(long instance, long sequenceNr, DateTimeOffset timestamp, long size, ReadOnlySpan<byte> data)
+    private static int ComputeChecksum(
+        long instance,
+        long sequenceNr,
+        DateTimeOffset timestamp,
+        long size,
+        ReadOnlySpan<byte> data
+    )
     {
         const long Prime = 1_099_511_628_211;
         long seed = unchecked((((((instance * Prime) + sequenceNr) * Prime) + timestamp.UtcTicks) * Prime) + size);
@@ -43,7 +58,9 @@ internal sealed record PackedEntry(long SequenceNr, DateTimeOffset Timestamp, lo
         try
         {
             byte[] buffer = GC.AllocateUninitializedArray<byte>(data.Length / 4 * 3);
-            return BrotliEncoder.TryCompress(data.Span, buffer, out int length, quality: 1, window: 20) ? buffer.AsMemory(0, length) : data;
+            return BrotliEncoder.TryCompress(data.Span, buffer, out int length, quality: 1, window: 20)
+                ? buffer.AsMemory(0, length)
+                : data;
         }
         catch (OutOfMemoryException)
         {

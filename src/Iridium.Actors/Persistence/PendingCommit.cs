@@ -10,10 +10,15 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
         : base(TaskCreationOptions.RunContinuationsAsynchronously)
     {
         Commit = commit;
-        if (commit.Entry is { } entry) Entry = PackedEntry.Pack(Instance, entry, compress: false);
-        if (commit.Snapshot is { } snapshot) Snapshot = PackedEntry.Pack(Instance, snapshot, compress: true);
+        if (commit.Entry is { } entry)
+            Entry = PackedEntry.Pack(Instance, entry, compress: false);
+        if (commit.Snapshot is { } snapshot)
+            Snapshot = PackedEntry.Pack(Instance, snapshot, compress: true);
         Bytes = (long)(Entry?.Data.Length ?? 0) + (Snapshot?.Data.Length ?? 0);
-        if (HasAttachments) Bytes += commit.Output.Sum(chunk => (long)chunk.Text.Length) + commit.Results.Sum(result => (long)result.Data.Length);
+        if (HasAttachments)
+            Bytes +=
+                commit.Output.Sum(chunk => (long)chunk.Text.Length)
+                + commit.Results.Sum(result => (long)result.Data.Length);
     }
 
     public ProgramCommit Commit { get; }
@@ -35,7 +40,9 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
 
     public bool ChangesTenant => Commit.State is not null || Commit.UsedCalls != 0 || Commit.UsedFuel != 0;
 
-    /// <summary>The statement that changes one row if the commit is accepted; null if it was rejected without one.</summary>
+    /// <summary>
+    /// The statement that changes one row if the commit is accepted; null if it was rejected without one.
+    /// </summary>
     public SqlStatement? Guard { get; set; }
 
     /// <summary>The outcome if it is not accepted.</summary>

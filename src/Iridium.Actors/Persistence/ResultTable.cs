@@ -12,47 +12,84 @@ internal static class ResultTable
     private const byte HashMarker = 0xFE;
 
     private const string SubtractStored = """
-        - COALESCE((SELECT length(data) FROM iridium_call WHERE instance = $1 AND key = $2 AND expires_at <= $3), 0) WHERE instance = $1
+        - COALESCE((SELECT length(data) FROM iridium_call WHERE instance = $1 AND key = $2 AND expires_at <= $3), 0)
+        WHERE instance = $1
         """;
 
     public static void Put(SqlTransaction transaction, long instance, StoredResult result)
     {
         byte[] key = EncodeKey(result.Key);
         transaction.Add(
-            $"UPDATE iridium_program SET unbilled_bytes = unbilled_bytes + $4 {SubtractStored}", instance, key, long.MaxValue, result.Data.Length);
+            $"UPDATE iridium_program SET unbilled_bytes = unbilled_bytes + $4 {SubtractStored}",
+            instance,
+            key,
+            long.MaxValue,
+            result.Data.Length
+        );
         transaction.Add(
             """
             INSERT INTO iridium_call (instance, key, expires_at, data) VALUES ($1, $2, $3, $4)
             ON CONFLICT (instance, key) DO UPDATE SET expires_at = excluded.expires_at, data = excluded.data
             """,
-            instance, key, result.ExpiresAt, result.Data);
+            instance,
+            key,
+            result.ExpiresAt,
+            result.Data
+        );
     }
 
-    public static Task<StoredResult?> FindAsync(SqlDatabase database, long instance, string key, DateTimeOffset now) => database.FindAsync(
-        "SELECT expires_at, data FROM iridium_call WHERE instance = $1 AND key = $2 AND expires_at > $3",
-        row => new StoredResult(key, row.Time(), row.Bytes()), instance, EncodeKey(key), now);
+    public static Task<StoredResult?> FindAsync(SqlDatabase database, long instance, string key, DateTimeOffset now) =>
+        database.FindAsync(
+            "SELECT expires_at, data FROM iridium_call WHERE instance = $1 AND key = $2 AND expires_at > $3",
+            row => new StoredResult(key, row.Time(), row.Bytes()),
+            instance,
+            EncodeKey(key),
+            now
+        );
 
     /// <summary>Deletes one page of expired results.</summary>
     /// <returns>Whether the page was full.</returns>
     public static async Task<bool> SweepAsync(SqlDatabase database, DateTimeOffset now, int limit)
     {
-        IReadOnlyList<(long Instance, byte[] Key)> expired = await database.QueryAsync(
-            "SELECT instance, key FROM iridium_call WHERE expires_at <= $1 ORDER BY expires_at LIMIT $2",
-            row => (row.Long(), row.Bytes()), now, limit).ConfigureAwait(false);
-        return expired.Count > 0 && await database.WriteAsync("sweep", async transaction =>
-        {
-            List<LockedProgram> programs = await CatalogTable.LockAsync(transaction, expired.Select(result => result.Instance)).ConfigureAwait(false);
-            foreach ((long instance, byte[] key) in expired)
-            {
-                transaction.Add($"UPDATE iridium_program SET unbilled_bytes = unbilled_bytes {SubtractStored}", instance, key, now);
-                transaction.Add("DELETE FROM iridium_call WHERE instance = $1 AND key = $2 AND expires_at <= $3", instance, key, now);
-            }
-            StoredBytes.Bill(transaction, programs);
-            return expired.Count == limit;
-        }).ConfigureAwait(false);
+        IReadOnlyList<(long Instance, byte[] Key)> expired = await database
+            .QueryAsync(
+                "SELECT instance, key FROM iridium_call WHERE expires_at <= $1 ORDER BY expires_at LIMIT $2",
+                row => (row.Long(), row.Bytes()),
+                now,
+                limit
+            )
+            .ConfigureAwait(false);
+        return expired.Count > 0
+            && await database
+                .WriteAsync("sweep", async transaction =>
+                {
+                    List<LockedProgram> programs = await CatalogTable
+                        .LockAsync(transaction, expired.Select(result => result.Instance))
+                        .ConfigureAwait(false);
+                    foreach ((long instance, byte[] key) in expired)
+                    {
+                        transaction.Add(
+                            $"UPDATE iridium_program SET unbilled_bytes = unbilled_bytes {SubtractStored}",
+                            instance,
+                            key,
+                            now
+                        );
+                        transaction.Add(
+                            "DELETE FROM iridium_call WHERE instance = $1 AND key = $2 AND expires_at <= $3",
+                            instance,
+                            key,
+                            now
+                        );
+                    }
+                    StoredBytes.Bill(transaction, programs);
+                    return expired.Count == limit;
+                })
+                .ConfigureAwait(false);
     }
 
     // PostgreSQL limits the size of an index entry.
     private static byte[] EncodeKey(string key) =>
-        ColumnCodec.Encode(key) is var bytes && bytes.Length <= MaxKeyBytes ? bytes : [HashMarker, .. SHA256.HashData(bytes)];
+        ColumnCodec.Encode(key) is var bytes && bytes.Length <= MaxKeyBytes
+            ? bytes
+            : [HashMarker, .. SHA256.HashData(bytes)];
 }

@@ -3,7 +3,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.Persistence;
 
-/// <summary>The store on SQLite or PostgreSQL. <see cref="StoreMigrations"/> has the schema, and <see cref="CommitBatch"/> the fencing.</summary>
+/// <summary>
+/// The store on SQLite or PostgreSQL. <see cref="StoreMigrations"/> has the schema, and <see cref="CommitBatch"/> the
+/// fencing.
+/// </summary>
 internal sealed class SqlProgramStore : IProgramStore
 {
     private readonly SqlDatabase _database;
@@ -12,11 +15,11 @@ internal sealed class SqlProgramStore : IProgramStore
     private readonly Deletions _deletions;
     private readonly Sweeper _sweeper;
 
-    /// <exception cref="StoreUnavailableException">The location is invalid. The database is not contacted yet.</exception>
+    /// <exception cref="StoreUnavailableException">
+    /// The location is invalid. The database is not contacted yet.
+    /// </exception>
     public SqlProgramStore(StoreOptions options, ILogger logger)
-        : this(SqlDatabase.Create(StoreLocation.Parse(options.Location), logger), options, logger)
-    {
-    }
+        : this(SqlDatabase.Create(StoreLocation.Parse(options.Location), logger), options, logger) { }
 
     public SqlProgramStore(SqlDatabase database, StoreOptions options, ILogger logger)
     {
@@ -37,7 +40,11 @@ internal sealed class SqlProgramStore : IProgramStore
     public Task<CommitOutcome> CommitAsync(ProgramCommit commit) => _writer.CommitAsync(commit);
 
     public async Task<ProgramRecord?> FindProgramAsync(ProgramId id) =>
-        (await _database.ReadAsync(transaction => ValueTask.FromResult(CatalogTable.Find(transaction, id))).ConfigureAwait(false)).Rows.SingleOrDefault();
+        (
+            await _database
+                .ReadAsync(transaction => ValueTask.FromResult(CatalogTable.Find(transaction, id)))
+                .ConfigureAwait(false)
+        ).Rows.SingleOrDefault();
 
     public Task<IReadOnlyList<ProgramRecord>> ListProgramsAsync(string tenant, ProgramQuery query, int limit) =>
         _database.ReadAsync(transaction => CatalogQueries.ListAsync(transaction, tenant, query, limit));
@@ -49,10 +56,16 @@ internal sealed class SqlProgramStore : IProgramStore
     public Task<IReadOnlyList<OutputChunk>> ReadOutputAsync(long instance, long offset, int maxCharacters) =>
         OutputTable.ReadAsync(_database, instance, offset, maxCharacters);
 
-    public Task<StoredResult?> FindResultAsync(long instance, string key, DateTimeOffset now) => ResultTable.FindAsync(_database, instance, key, now);
+    public Task<StoredResult?> FindResultAsync(long instance, string key, DateTimeOffset now) =>
+        ResultTable.FindAsync(_database, instance, key, now);
 
     public Task SetPreferredNodeAsync(long instance, string? alias) =>
-        _database.ExecuteAsync("move", "UPDATE iridium_program SET preferred_node = $2 WHERE instance = $1", instance, alias);
+        _database.ExecuteAsync(
+            "move",
+            "UPDATE iridium_program SET preferred_node = $2 WHERE instance = $1",
+            instance,
+            alias
+        );
 
     public Task<ProgramRecord?> DeleteProgramAsync(long instance) => _deletions.DeleteProgramAsync(instance);
 
@@ -60,15 +73,20 @@ internal sealed class SqlProgramStore : IProgramStore
 
     public Task<byte[]> GetBlobAsync(BlobHash hash) => BlobTable.GetAsync(_database, hash);
 
-    public Task<bool> AddDeploymentAsync(DeploymentRecord deployment) => DeploymentTable.AddAsync(_database, deployment);
+    public Task<bool> AddDeploymentAsync(DeploymentRecord deployment) =>
+        DeploymentTable.AddAsync(_database, deployment);
 
-    public Task<bool> SetCanaryAsync(DeploymentRecord deployment, int? percent) => DeploymentTable.SetCanaryAsync(_database, deployment, percent);
+    public Task<bool> SetCanaryAsync(DeploymentRecord deployment, int? percent) =>
+        DeploymentTable.SetCanaryAsync(_database, deployment, percent);
 
-    public Task<DeploymentRecord?> FindDeploymentAsync(string tenant, string name, int? version = null) => DeploymentTable.FindAsync(_database, tenant, name, version);
+    public Task<DeploymentRecord?> FindDeploymentAsync(string tenant, string name, int? version = null) =>
+        DeploymentTable.FindAsync(_database, tenant, name, version);
 
-    public Task<IReadOnlyList<DeploymentRecord>> ListVersionsAsync(string tenant, string name) => DeploymentTable.ListVersionsAsync(_database, tenant, name);
+    public Task<IReadOnlyList<DeploymentRecord>> ListVersionsAsync(string tenant, string name) =>
+        DeploymentTable.ListVersionsAsync(_database, tenant, name);
 
-    public Task<IReadOnlyList<int>> ListUsedVersionsAsync(string tenant, string name) => DeploymentTable.ListUsedVersionsAsync(_database, tenant, name);
+    public Task<IReadOnlyList<int>> ListUsedVersionsAsync(string tenant, string name) =>
+        DeploymentTable.ListUsedVersionsAsync(_database, tenant, name);
 
     public Task<IReadOnlyList<VersionUsage>> CountInstancesAsync(string tenant, string name, int rejectedVersion) =>
         DeploymentTable.CountInstancesAsync(_database, tenant, name, rejectedVersion);
@@ -76,18 +94,26 @@ internal sealed class SqlProgramStore : IProgramStore
     public Task<IReadOnlyList<DeploymentRecord>> ListDeploymentsAsync(string tenant, string? after, int limit) =>
         DeploymentTable.ListAsync(_database, tenant, after, limit);
 
-    public Task<bool> DeleteDeploymentAsync(string tenant, string name) => _deletions.DeleteDeploymentAsync(tenant, name);
+    public Task<bool> DeleteDeploymentAsync(string tenant, string name) =>
+        _deletions.DeleteDeploymentAsync(tenant, name);
 
     public async Task<bool> HasDeploymentsAsync() =>
-        (await _database.QueryAsync("SELECT tenant FROM iridium_deployment LIMIT 1", row => row.Long()).ConfigureAwait(false)).Count > 0;
+        (
+            await _database
+                .QueryAsync("SELECT tenant FROM iridium_deployment LIMIT 1", row => row.Long())
+                .ConfigureAwait(false)
+        ).Count > 0;
 
     public Task<TenantDescription?> FindTenantAsync(string tenant) => TenantTable.FindAsync(_database, tenant);
 
-    public Task<IReadOnlyList<TenantDescription>> ListTenantsAsync(string? after, int limit) => TenantTable.ListAsync(_database, after, limit);
+    public Task<IReadOnlyList<TenantDescription>> ListTenantsAsync(string? after, int limit) =>
+        TenantTable.ListAsync(_database, after, limit);
 
-    public Task UpdateTenantAsync(string tenant, TenantLimits? limits, bool? isSuspended) => TenantTable.UpdateAsync(_database, tenant, limits, isSuspended);
+    public Task UpdateTenantAsync(string tenant, TenantLimits? limits, bool? isSuspended) =>
+        TenantTable.UpdateAsync(_database, tenant, limits, isSuspended);
 
-    public Task AddUsageAsync(string tenant, long calls, long fuel) => TenantTable.AddUsageAsync(_database, tenant, calls, fuel);
+    public Task AddUsageAsync(string tenant, long calls, long fuel) =>
+        TenantTable.AddUsageAsync(_database, tenant, calls, fuel);
 
     public Task<bool> DeleteTenantAsync(string tenant) => _deletions.DeleteTenantAsync(tenant);
 
@@ -95,15 +121,18 @@ internal sealed class SqlProgramStore : IProgramStore
 
     public Task<TokenRecord?> FindTokenAsync(string id) => TokenTable.FindAsync(_database, id);
 
-    public Task<IReadOnlyList<TokenRecord>> ListTokensAsync(string? after, int limit) => TokenTable.ListAsync(_database, after, limit);
+    public Task<IReadOnlyList<TokenRecord>> ListTokensAsync(string? after, int limit) =>
+        TokenTable.ListAsync(_database, after, limit);
 
     public Task RevokeTokenAsync(string id) => TokenTable.RevokeAsync(_database, id);
 
     public Task AddWatchAsync(WatchRecord watch) => WatchTable.AddAsync(_database, watch);
 
-    public Task<IReadOnlyList<WatchRecord>> ListDueWatchesAsync(string? after, int limit) => WatchTable.ListDueAsync(_database, after, limit);
+    public Task<IReadOnlyList<WatchRecord>> ListDueWatchesAsync(string? after, int limit) =>
+        WatchTable.ListDueAsync(_database, after, limit);
 
-    public Task<IReadOnlyList<WatchRecord>> ListWatchesAsync(ProgramId target, int limit) => WatchTable.ListAsync(_database, target, limit);
+    public Task<IReadOnlyList<WatchRecord>> ListWatchesAsync(ProgramId target, int limit) =>
+        WatchTable.ListAsync(_database, target, limit);
 
     public Task RemoveWatchAsync(string key) => WatchTable.RemoveAsync(_database, key);
 

@@ -45,7 +45,13 @@ internal sealed class StoreActor : ReceiveActor, IWithTimers
     private void OnRefreshed()
     {
         _isRefreshing = false;
-        if (_isStale) OnRefresh();
-        else Timers.StartSingleTimer(nameof(Refresh), new Refresh(), _session.Problem is null ? LeasePolicy.RenewInterval : StoreSession.RetryInterval);
+        if (_isStale)
+            OnRefresh();
+        else
+            Timers.StartSingleTimer(
+                nameof(Refresh),
+                new Refresh(),
+                _session.Problem is null ? LeasePolicy.RenewInterval : StoreSession.RetryInterval
+            );
     }
 }

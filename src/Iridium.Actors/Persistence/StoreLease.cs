@@ -6,9 +6,9 @@ using Akka.Coordination;
 namespace Iridium.Actors.Persistence;
 
 /// <summary>
-/// The lease of the split-brain resolver's <c>lease-majority</c> strategy. Acquiring it evicts the unreachable members from the store, and an
-/// evicted member can never acquire it. So nothing has to expire: a side that was paused for an hour still loses, and the winner can
-/// lose its leader at once.
+/// The lease of the split-brain resolver's <c>lease-majority</c> strategy. Acquiring it evicts the unreachable members
+/// from the store, and an evicted member can never acquire it. So nothing has to expire: a side that was paused for an
+/// hour still loses, and the winner can lose its leader at once.
 /// </summary>
 internal sealed class StoreLease(LeaseSettings settings, ExtendedActorSystem system) : Lease(settings)
 {
@@ -30,7 +30,8 @@ internal sealed class StoreLease(LeaseSettings settings, ExtendedActorSystem sys
     {
         var cluster = Akka.Cluster.Cluster.Get(system);
         ClusterEvent.CurrentClusterState state = cluster.State;
-        if (system.GetExtension<Owner>() is not { } owner) return false;
+        if (system.GetExtension<Owner>() is not { } owner)
+            return false;
         HashSet<string> unreachable = [.. state.Unreachable.Select(member => $"{member.Address}")];
         Member[] voters = [.. state.Members.Where(member => member.Status is MemberStatus.Up or MemberStatus.Leaving)];
         // The failure that took a node may have taken the database's primary too, so a majority waits for its return.
@@ -40,7 +41,10 @@ internal sealed class StoreLease(LeaseSettings settings, ExtendedActorSystem sys
         {
             try
             {
-                return await owner.Table.TryEvictAsync(owner.Node, unreachable).WaitAsync(MinorityTimeout).ConfigureAwait(false);
+                return await owner
+                    .Table.TryEvictAsync(owner.Node, unreachable)
+                    .WaitAsync(MinorityTimeout)
+                    .ConfigureAwait(false);
             }
             catch (Exception outage) when (outage is StoreUnavailableException or TimeoutException)
             {

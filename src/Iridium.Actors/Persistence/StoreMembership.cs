@@ -7,8 +7,12 @@ using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.Persistence;
 
-/// <summary>Registers this node in the store, joins or founds the store's cluster, and stops the node if that cluster has evicted it.</summary>
-internal sealed class StoreMembership(ActorSystem system, Membership membership, MembershipTable table, ILogger logger) : IDisposable
+/// <summary>
+/// Registers this node in the store, joins or founds the store's cluster, and stops the node if that cluster has
+/// evicted it.
+/// </summary>
+internal sealed class StoreMembership(ActorSystem system, Membership membership, MembershipTable table, ILogger logger)
+    : IDisposable
 {
     private static readonly TimeSpan JoiningInterval = TimeSpan.FromMilliseconds(250);
 
@@ -57,12 +61,15 @@ internal sealed class StoreMembership(ActorSystem system, Membership membership,
             }
             catch (Exception failure)
             {
-                if (failure is not StoreUnavailableException) logger.OperationFailed(failure, "The heartbeat in the store");
+                if (failure is not StoreUnavailableException)
+                    logger.OperationFailed(failure, "The heartbeat in the store");
                 _observedSince = null;
-                if (!_isAdmitted) Report(failure.Message);
+                if (!_isAdmitted)
+                    Report(failure.Message);
             }
             bool isJoining = _observedSince is not null && !(_isAdmitted && _wasMember);
-            await Task.Delay(isJoining ? JoiningInterval : MembershipPolicy.HeartbeatInterval, _stopped.Token).ConfigureAwait(false);
+            await Task.Delay(isJoining ? JoiningInterval : MembershipPolicy.HeartbeatInterval, _stopped.Token)
+                .ConfigureAwait(false);
         }
     }
 
@@ -70,48 +77,81 @@ internal sealed class StoreMembership(ActorSystem system, Membership membership,
     {
         ClusterView view = membership.View;
         // A member that leaves before it was admitted must not found a cluster on its way out.
-        if (view.Self.IsLeaving && !_isAdmitted) return;
-        if (view.IsMember != _wasMember) (_wasMember, _observedSince) = (view.IsMember, null);
+        if (view.Self.IsLeaving && !_isAdmitted)
+            return;
+        if (view.IsMember != _wasMember)
+            (_wasMember, _observedSince) = (view.IsMember, null);
         var situation = new MemberSituation(NodeRecord.Of(view.Self), _isAdmitted)
         {
-            Cluster = view.IsMember ? view.MemberAddresses : [], Removed = view.Removed, Listening = _listening,
+            Cluster = view.IsMember ? view.MemberAddresses : [],
+            Removed = view.Removed,
+            Listening = _listening,
             Observed = _observedSince is { } since ? Stopwatch.GetElapsedTime(since) : TimeSpan.Zero,
         };
-        (MemberAction action, List<MemberRecord> rows) = await table.HeartbeatAsync(situation, membership.JoinProblem).ConfigureAwait(false);
+        (MemberAction action, List<MemberRecord> rows) = await table
+            .HeartbeatAsync(situation, membership.JoinProblem)
+            .ConfigureAwait(false);
         _observedSince ??= Stopwatch.GetTimestamp();
         _isAdmitted |= action is MemberAction.Found or MemberAction.Stay;
-        if (action == MemberAction.Found) logger.FoundedCluster();
-        if (action == MemberAction.Stop) Evicted();
-        else if (view.IsMember) membership.JoinProblem = null;
-        else if (!_joining.IsCompleted) return;
-        else if (_isAdmitted) _joining = membership.StartClusterAsync(_stopped.Token);
-        else await JoinAsync([.. rows.Where(row => row.IsAdmitted).Select(row => row.Node)]).ConfigureAwait(false);
+        if (action == MemberAction.Found)
+            logger.FoundedCluster();
+        if (action == MemberAction.Stop)
+            Evicted();
+        else if (view.IsMember)
+            membership.JoinProblem = null;
+        else if (!_joining.IsCompleted)
+            return;
+        else if (_isAdmitted)
+            _joining = membership.StartClusterAsync(_stopped.Token);
+        else
+            await JoinAsync([.. rows.Where(row => row.IsAdmitted).Select(row => row.Node)]).ConfigureAwait(false);
     }
 
     private void Evicted()
     {
-        if (membership.View.Self.IsLeaving || _cluster.IsTerminated) return;
+        if (membership.View.Self.IsLeaving || _cluster.IsTerminated)
+            return;
         logger.Evicted();
-        if (membership.View.IsMember) _cluster.Down(_cluster.SelfAddress);
-        else _ = CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClusterDowningReason.Instance);
+        if (membership.View.IsMember)
+            _cluster.Down(_cluster.SelfAddress);
+        else
+            _ = CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClusterDowningReason.Instance);
     }
 
     private async Task JoinAsync(NodeRecord[] members)
     {
         Address self = _cluster.SelfAddress;
-        NodeRecord[] candidates = [.. members.Where(member => member.Address != $"{self}" && IsCompatible(Address.Parse(member.Address)))];
-        PortStatus[] ports = await Task.WhenAll(candidates.Select(member => PortProbe.ProbeAsync(Address.Parse(member.Address)))).ConfigureAwait(false);
+        NodeRecord[] candidates =
+        [
+            .. members.Where(member => member.Address != $"{self}" && IsCompatible(Address.Parse(member.Address))),
+        ];
+        PortStatus[] ports = await Task.WhenAll(
+                candidates.Select(member => PortProbe.ProbeAsync(Address.Parse(member.Address)))
+            )
+            .ConfigureAwait(false);
         _listening = [.. candidates.Where((_, index) => ports[index] == PortStatus.Open).Select(member => member.Id)];
-        if (candidates.Where(member => _listening.Contains(member.Id)).MinBy(member => (_attempts.GetValueOrDefault(member.Id), member.Age)) is { } peer)
+        if (
+            candidates
+                .Where(member => _listening.Contains(member.Id))
+                .MinBy(member => (_attempts.GetValueOrDefault(member.Id), member.Age)) is
+            { } peer
+        )
         {
             _attempts[peer.Id] = _attempts.GetValueOrDefault(peer.Id) + 1;
             _joining = JoinAsync(peer);
             return;
         }
         NodeRecord nearest = (candidates.Length > 0 ? candidates : members).MinBy(member => member.Age)!;
-        Report(candidates.Length > 0 ? $"No member accepts connections, for example {nearest.Alias} at {nearest.Address}. Check the firewall and the members' public addresses."
-            : nearest.Address == $"{self}" ? $"The member {nearest.Alias} has this node's address, {self}. Give each node an address that the others can reach."
-            : $"The member {nearest.Alias} is at {nearest.Address}, and this node at {self}. All nodes need the same system name, and TLS on all or none.");
+        Report(
+            candidates.Length > 0
+                ? $"No member accepts connections, for example {nearest.Alias} at {nearest.Address}. "
+                    + $"Check the firewall and the members' public addresses."
+            : nearest.Address == $"{self}"
+                ? $"The member {nearest.Alias} has this node's address, {self}. "
+                    + $"Give each node an address that the others can reach."
+            : $"The member {nearest.Alias} is at {nearest.Address}, and this node at {self}. "
+                + $"All nodes need the same system name, and TLS on all or none."
+        );
 
         bool IsCompatible(Address other) => other.Protocol == self.Protocol && other.System == self.System;
     }
@@ -126,14 +166,16 @@ internal sealed class StoreMembership(ActorSystem system, Membership membership,
         {
             Report($"Joining {peer.Alias} at {peer.Address} failed. {failed.Message}");
             // The peer may be waiting for this node's predecessor to be removed, or may have rejected its certificate.
-            await Task.Delay(JoiningInterval * Math.Min(_attempts.GetValueOrDefault(peer.Id), 8), _stopped.Token).ConfigureAwait(false);
+            await Task.Delay(JoiningInterval * Math.Min(_attempts.GetValueOrDefault(peer.Id), 8), _stopped.Token)
+                .ConfigureAwait(false);
         }
     }
 
     private void Report(string problem)
     {
         membership.JoinProblem = problem;
-        if (_hasWarned || Stopwatch.GetElapsedTime(_startedAt) < WarnAfter) return;
+        if (_hasWarned || Stopwatch.GetElapsedTime(_startedAt) < WarnAfter)
+            return;
         _hasWarned = true;
         logger.NotJoined(problem);
     }

@@ -1,13 +1,22 @@
 namespace Iridium.Actors.Persistence;
 
 /// <summary>A row of the catalog.</summary>
-/// <param name="Instance">Distinguishes the program from earlier and later ones of the same name. Ids ascend with time.</param>
+/// <param name="Instance">
+/// Distinguishes the program from earlier and later ones of the same name. Ids ascend with time.
+/// </param>
 /// <param name="Id">The program's name.</param>
 /// <param name="Origin">What it was created from.</param>
 /// <param name="Epoch">The number of its latest activation. Commits of earlier ones are fenced.</param>
 /// <param name="State">What its latest checkpoint recorded.</param>
 /// <param name="PreferredNode">The alias of the node to activate it on, if that is available.</param>
-internal sealed record ProgramRecord(long Instance, ProgramId Id, ProgramOrigin Origin, long Epoch, CatalogState State, string? PreferredNode);
+internal sealed record ProgramRecord(
+    long Instance,
+    ProgramId Id,
+    ProgramOrigin Origin,
+    long Epoch,
+    CatalogState State,
+    string? PreferredNode
+);
 
 /// <summary>The part of a catalog row that is set when the program is created, upgraded or restored.</summary>
 /// <param name="Deployment">Empty for a program that an unnamed script started.</param>
@@ -15,14 +24,21 @@ internal sealed record ProgramRecord(long Instance, ProgramId Id, ProgramOrigin 
 /// <param name="Template">The hash of the blob that holds the program's serialized template.</param>
 /// <param name="Image">The hash of the blob that holds its image.</param>
 internal sealed record ProgramOrigin(
-    string Deployment, int Version, BlobHash Template, BlobHash Image, ProgramKind Kind, bool IsDurable, DateTimeOffset CreatedAt);
+    string Deployment,
+    int Version,
+    BlobHash Template,
+    BlobHash Image,
+    ProgramKind Kind,
+    bool IsDurable,
+    DateTimeOffset CreatedAt
+);
 
 /// <summary>The part of a catalog row that activations write.</summary>
 internal sealed record CatalogState
 {
     /// <summary>
-    /// <see cref="ProgramStatus.Running"/> from activation until graceful passivation, so it remains after a crash. Waiting, Throttled and
-    /// Restarting are never stored.
+    /// <see cref="ProgramStatus.Running"/> from activation until graceful passivation, so it remains after a crash.
+    /// Waiting, Throttled and Restarting are never stored.
     /// </summary>
     public ProgramStatus Status { get; init; }
 
@@ -50,14 +66,19 @@ internal sealed record CatalogState
     /// <summary>Why the program is stalled.</summary>
     public string? Detail { get; init; }
 
-    /// <summary>The waiting tasks of a passivated program, so that describing it activates nothing; null if there are none.</summary>
+    /// <summary>
+    /// The waiting tasks of a passivated program, so that describing it activates nothing; null if there are none.
+    /// </summary>
     public System.Collections.Immutable.ImmutableArray<ProgramTask>? Tasks { get; init; }
 
     public long Failures { get; init; }
 
     public ProgramFailure? LastFailure { get; init; }
 
-    /// <summary>The program is not upgraded to this version or an earlier one, because it rejected it or was restored; otherwise 0.</summary>
+    /// <summary>
+    /// The program is not upgraded to this version or an earlier one, because it rejected it or was restored; otherwise
+    /// 0.
+    /// </summary>
     public int HeldVersion { get; init; }
 
     /// <summary>Why it rejected <see cref="HeldVersion"/>; null if it was restored.</summary>
@@ -73,10 +94,18 @@ internal sealed record CatalogState
 /// <param name="Strikes">How many failed on probation or with an unexpected exception, in a row.</param>
 /// <param name="IsOnProbation">The committed marker: the program is the only suspect running on its node.</param>
 /// <param name="SkipsCall">An operator asked to fail the offending call at the next activation.</param>
-internal sealed record CrashRecord(int Interruptions, DateTimeOffset InterruptedAt, int Strikes, bool IsOnProbation, bool SkipsCall);
+internal sealed record CrashRecord(
+    int Interruptions,
+    DateTimeOffset InterruptedAt,
+    int Strikes,
+    bool IsOnProbation,
+    bool SkipsCall
+);
 
 /// <summary>Everything that one activation writes at once. It commits entirely or not at all.</summary>
-/// <param name="Program">The row as the activation knows it, with the activation's own epoch. Only identity, origin and epoch are read.</param>
+/// <param name="Program">
+/// The row as the activation knows it, with the activation's own epoch. Only identity, origin and epoch are read.
+/// </param>
 internal sealed record ProgramCommit(ProgramRecord Program, CommitKind Kind)
 {
     /// <summary>For <see cref="CommitKind.Create"/>: the tenant's limit of programs.</summary>
@@ -85,10 +114,15 @@ internal sealed record ProgramCommit(ProgramRecord Program, CommitKind Kind)
     /// <summary>The next journal entry.</summary>
     public StoredEntry? Entry { get; init; }
 
-    /// <summary>The state after the entry of the same sequence number, which is in this commit or an earlier one.</summary>
+    /// <summary>
+    /// The state after the entry of the same sequence number, which is in this commit or an earlier one.
+    /// </summary>
     public StoredEntry? Snapshot { get; init; }
 
-    /// <summary>Whether the history from the previous snapshot to <see cref="Snapshot"/> is exempt from the size limit, though not from the age limit.</summary>
+    /// <summary>
+    /// Whether the history from the previous snapshot to <see cref="Snapshot"/> is exempt from the size limit, though
+    /// not from the age limit.
+    /// </summary>
     public bool PinsHistory { get; init; }
 
     public IReadOnlyList<OutputChunk> Output { get; init; } = [];
@@ -100,8 +134,8 @@ internal sealed record ProgramCommit(ProgramRecord Program, CommitKind Kind)
     public CatalogState? State { get; init; }
 
     /// <summary>
-    /// Not null if the commit changes the row's origin: the blobs of the new origin that may not be stored yet. It requires
-    /// <see cref="State"/>, and the origin's version to exist.
+    /// Not null if the commit changes the row's origin: the blobs of the new origin that may not be stored yet. It
+    /// requires <see cref="State"/>, and the origin's version to exist.
     /// </summary>
     public IReadOnlyList<ReadOnlyMemory<byte>>? OriginBlobs { get; init; }
 
@@ -117,7 +151,9 @@ internal enum CommitKind
     /// <summary>Requires the row to have the commit's epoch.</summary>
     Append,
 
-    /// <summary>Inserts the row. Requires the name to be free, and the deployment's version to exist if there is one.</summary>
+    /// <summary>
+    /// Inserts the row. Requires the name to be free, and the deployment's version to exist if there is one.
+    /// </summary>
     Create,
 
     /// <summary>Requires the row to have the previous epoch, and advances it.</summary>
@@ -128,7 +164,9 @@ internal enum CommitOutcome
 {
     Committed,
 
-    /// <summary>A requirement of <see cref="CommitKind"/> failed, or the sequence number is taken. Nothing was written.</summary>
+    /// <summary>
+    /// A requirement of <see cref="CommitKind"/> failed, or the sequence number is taken. Nothing was written.
+    /// </summary>
     Fenced,
 
     /// <summary>The tenant has reached <see cref="ProgramCommit.MaxPrograms"/>. Nothing was written.</summary>
@@ -144,14 +182,24 @@ internal readonly record struct StoredEntry(long SequenceNr, DateTimeOffset Time
 /// <param name="OutputEnd">The offset after the last stored output.</param>
 internal sealed record StoredProgram(StoredEntry? Snapshot, IReadOnlyList<StoredEntry> Entries, long OutputEnd);
 
-/// <summary>All retained snapshots and entries, each in order. The entries start at 1 or after a snapshot, and can have gaps between snapshots.</summary>
+/// <summary>
+/// All retained snapshots and entries, each in order. The entries start at 1 or after a snapshot, and can have gaps
+/// between snapshots.
+/// </summary>
 internal sealed record StoredHistory(IReadOnlyList<StoredEntry> Snapshots, IReadOnlyList<StoredEntry> Entries);
 
 /// <summary>The result of a call, under its idempotency key or call id.</summary>
 internal sealed record StoredResult(string Key, DateTimeOffset ExpiresAt, ReadOnlyMemory<byte> Data);
 
 /// <summary>One version of a deployment.</summary>
-internal sealed record DeploymentRecord(string Tenant, string Name, int Version, BlobHash Template, BlobHash Image, DateTimeOffset DeployedAt)
+internal sealed record DeploymentRecord(
+    string Tenant,
+    string Name,
+    int Version,
+    BlobHash Template,
+    BlobHash Image,
+    DateTimeOffset DeployedAt
+)
 {
     public Canary? Canary { get; init; }
 }
@@ -171,11 +219,16 @@ internal sealed record NodeRecord(long Id, string Alias, string Address, string 
     /// <summary>How long ago it renewed its lease, by the database's clock.</summary>
     public TimeSpan Age { get; init; }
 
-    /// <summary>The qualified names of its host functions. They are written for operators, and not read back by a renewal.</summary>
+    /// <summary>
+    /// The qualified names of its host functions. They are written for operators, and not read back by a renewal.
+    /// </summary>
     public IReadOnlyList<string> HostFunctions { get; init; } = [];
 
     public static NodeRecord Of(Cluster.Peer self) =>
-        new(self.Profile.Id, self.Profile.Alias, self.Address.ToString(), LeasePolicy.CurrentProcess) { HostFunctions = self.Profile.HostFunctions };
+        new(self.Profile.Id, self.Profile.Alias, self.Address.ToString(), LeasePolicy.CurrentProcess)
+        {
+            HostFunctions = self.Profile.HostFunctions,
+        };
 }
 
 /// <summary>The result of renewing a node's lease.</summary>

@@ -7,13 +7,26 @@ using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.Persistence;
 
-/// <summary>This node's use of its store: whether it is open, whether it is the cluster's, and the node's lease on it. It is thread-safe.</summary>
+/// <summary>
+/// This node's use of its store: whether it is open, whether it is the cluster's, and the node's lease on it. It is
+/// thread-safe.
+/// </summary>
 /// <param name="store">Null if none is configured.</param>
-/// <param name="awaitsCluster">Whether the node joins a cluster by itself, and so must not use the store on its own.</param>
-internal sealed class StoreSession(IProgramStore? store, ActorSystem system, Membership membership, ClusterClock clock, ILogger logger, bool awaitsCluster)
+/// <param name="awaitsCluster">
+/// Whether the node joins a cluster by itself, and so must not use the store on its own.
+/// </param>
+internal sealed class StoreSession(
+    IProgramStore? store,
+    ActorSystem system,
+    Membership membership,
+    ClusterClock clock,
+    ILogger logger,
+    bool awaitsCluster
+)
 {
     private const string NotConfigured =
-        "This node has no store, which named programs need. Call UseSqlite, UsePostgreSql or UseInMemoryStore, or set iridium.store.location.";
+        "This node has no store, which named programs need. "
+        + "Call UseSqlite, UsePostgreSql or UseInMemoryStore, or set iridium.store.location.";
 
     /// <summary>How long to wait before an operation that failed in an outage is tried again.</summary>
     public static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(500);
@@ -50,9 +63,16 @@ internal sealed class StoreSession(IProgramStore? store, ActorSystem system, Mem
     /// <summary>Why the node cannot use the store at the moment; null if it can.</summary>
     public string? Problem { get; private set; } = store is null ? NotConfigured : null;
 
-    /// <summary>Whether <see cref="Problem"/> needs an operator, so that callers should be told rather than wait.</summary>
-    public bool IsProblemLasting => store is null || _mismatch is not null
-        || (_deniedSince != 0 && Stopwatch.GetElapsedTime(_deniedSince) > LeasePolicy.Duration + LeasePolicy.RenewInterval);
+    /// <summary>
+    /// Whether <see cref="Problem"/> needs an operator, so that callers should be told rather than wait.
+    /// </summary>
+    public bool IsProblemLasting =>
+        store is null
+        || _mismatch is not null
+        || (
+            _deniedSince != 0
+            && Stopwatch.GetElapsedTime(_deniedSince) > LeasePolicy.Duration + LeasePolicy.RenewInterval
+        );
 
     /// <summary>The registered nodes, as of the latest renewal.</summary>
     public IReadOnlyList<NodeRecord> Nodes { get; private set; } = [];
@@ -60,14 +80,19 @@ internal sealed class StoreSession(IProgramStore? store, ActorSystem system, Mem
     /// <inheritdoc cref="LeaseRenewal.Revision"/>
     public long Revision { get; private set; }
 
-    /// <exception cref="StoreUnavailableException">There is no store, it cannot be opened, or it is not the cluster's.</exception>
+    /// <exception cref="StoreUnavailableException">
+    /// There is no store, it cannot be opened, or it is not the cluster's.
+    /// </exception>
     public async ValueTask<IProgramStore> GetAsync()
     {
-        if (Store is null && !IsProblemLasting) await RefreshAsync().ConfigureAwait(false);
+        if (Store is null && !IsProblemLasting)
+            await RefreshAsync().ConfigureAwait(false);
         return Store ?? throw new StoreUnavailableException(Problem ?? "The store is not open.");
     }
 
-    /// <summary>Has a node without a cluster take the lease, which it does only when it has a named program to run.</summary>
+    /// <summary>
+    /// Has a node without a cluster take the lease, which it does only when it has a named program to run.
+    /// </summary>
     public Task DemandAsync()
     {
         _isDemanded = true;
@@ -75,23 +100,30 @@ internal sealed class StoreSession(IProgramStore? store, ActorSystem system, Mem
     }
 
     /// <summary>Reads the registered nodes without taking a lease.</summary>
-    public async Task<IReadOnlyList<NodeRecord>> PeekAsync() => (await store!.RenewLeaseAsync(Self, _ => false).ConfigureAwait(false)).Nodes;
+    public async Task<IReadOnlyList<NodeRecord>> PeekAsync() =>
+        (await store!.RenewLeaseAsync(Self, _ => false).ConfigureAwait(false)).Nodes;
 
-    /// <summary>Opens the store if necessary, and takes or renews the lease. Failures become <see cref="Problem"/>.</summary>
+    /// <summary>
+    /// Opens the store if necessary, and takes or renews the lease. Failures become <see cref="Problem"/>.
+    /// </summary>
     public async Task RefreshAsync()
     {
-        if (store is null) return;
+        if (store is null)
+            return;
         long seen = Volatile.Read(ref _refreshes);
         await _turn.WaitAsync().ConfigureAwait(false);
         try
         {
             // A refresh that started after this one was asked for has done its work.
-            if (_refreshes > seen) return;
+            if (_refreshes > seen)
+                return;
             Volatile.Write(ref _refreshes, seen + 1);
-            if (!_isOpen) await OpenAsync(store).ConfigureAwait(false);
+            if (!_isOpen)
+                await OpenAsync(store).ConfigureAwait(false);
             await NoteDeploymentsAsync(store).ConfigureAwait(false);
             SetProblem(FindMismatch() ?? (WantsLease() ? await RenewAsync(store).ConfigureAwait(false) : null));
-            if (_mismatch is not null) SetLease(false);
+            if (_mismatch is not null)
+                SetLease(false);
         }
         catch (Exception failure) when (failure is StoreUnavailableException or InvalidDataException)
         {
@@ -107,9 +139,17 @@ internal sealed class StoreSession(IProgramStore? store, ActorSystem system, Mem
     public async ValueTask<bool> IsDeadAsync(long node)
     {
         ClusterView view = membership.View;
-        if (view.Removed.Contains(node) || (Nodes.FirstOrDefault(known => known.Id == node) is { } record && LeasePolicy.IsDead(record, view))) return true;
+        if (
+            view.Removed.Contains(node)
+            || (Nodes.FirstOrDefault(known => known.Id == node) is { } record && LeasePolicy.IsDead(record, view))
+        )
+            return true;
         await RefreshAsync().ConfigureAwait(false);
-        return Problem is null && (Nodes.FirstOrDefault(known => known.Id == node) is not { } fresh || LeasePolicy.IsDead(fresh, membership.View));
+        return Problem is null
+            && (
+                Nodes.FirstOrDefault(known => known.Id == node) is not { } fresh
+                || LeasePolicy.IsDead(fresh, membership.View)
+            );
     }
 
     /// <summary>Stops or resumes advertising that this node accepts named programs.</summary>
@@ -119,16 +159,25 @@ internal sealed class StoreSession(IProgramStore? store, ActorSystem system, Mem
         Advertise();
     }
 
-    /// <summary>Gives up the lease until <see cref="Resume"/>. Programs that the node still owns are recovered elsewhere, or lost.</summary>
+    /// <summary>
+    /// Gives up the lease until <see cref="Resume"/>. Programs that the node still owns are recovered elsewhere, or
+    /// lost.
+    /// </summary>
     public async Task SuspendAsync()
     {
         _isSuspended = true;
         await _turn.WaitAsync().ConfigureAwait(false);
         try
         {
-            if (!HasLease) return;
+            if (!HasLease)
+                return;
             SetLease(false);
-            while (await store!.ReleaseNodeAsync(membership.View.Self.Profile.Id, clock.Now, ReleasePage).ConfigureAwait(false) > 0) continue;
+            while (
+                await store!
+                    .ReleaseNodeAsync(membership.View.Self.Profile.Id, clock.Now, ReleasePage)
+                    .ConfigureAwait(false) > 0
+            )
+                continue;
         }
         catch (StoreUnavailableException)
         {
@@ -140,7 +189,9 @@ internal sealed class StoreSession(IProgramStore? store, ActorSystem system, Mem
         }
     }
 
-    /// <summary>Closes the store when the node stops. Refreshes that are still in flight then fail, which is not reported.</summary>
+    /// <summary>
+    /// Closes the store when the node stops. Refreshes that are still in flight then fail, which is not reported.
+    /// </summary>
     public ValueTask CloseAsync()
     {
         _isClosed = true;
@@ -159,7 +210,12 @@ internal sealed class StoreSession(IProgramStore? store, ActorSystem system, Mem
 
     private NodeRecord Self => NodeRecord.Of(membership.View.Self);
 
-    private bool WantsLease() => !_isSuspended && (HasLease || (IsStandalone ? _isDemanded : membership.View is { IsUp: true, IsComplete: true, AliasHolder: null }));
+    private bool WantsLease() =>
+        !_isSuspended
+        && (
+            HasLease
+            || (IsStandalone ? _isDemanded : membership.View is { IsUp: true, IsComplete: true, AliasHolder: null })
+        );
 
     private async Task OpenAsync(IProgramStore opened)
     {
@@ -171,28 +227,44 @@ internal sealed class StoreSession(IProgramStore? store, ActorSystem system, Mem
 
     private async Task NoteDeploymentsAsync(IProgramStore opened)
     {
-        if (membership.View is { IsMember: true, Self.Profile.StoreHasDeployments: false } && await opened.HasDeploymentsAsync().ConfigureAwait(false))
+        if (
+            membership.View is { IsMember: true, Self.Profile.StoreHasDeployments: false }
+            && await opened.HasDeploymentsAsync().ConfigureAwait(false)
+        )
             membership.UpdateProfile(profile => profile with { StoreHasDeployments = true });
     }
 
     /// <remarks>
-    /// A store that lost to one with deployments does not win merely because the other's nodes are gone: this node would then report the
-    /// cluster's programs as missing. It needs a node that never saw the other store, or a better claim when those nodes return.
+    /// A store that lost to one with deployments does not win merely because the other's nodes are gone: this node
+    /// would then report the cluster's programs as missing. It needs a node that never saw the other store, or a better
+    /// claim when those nodes return.
     /// </remarks>
     private string? FindMismatch()
     {
         ClusterView view = membership.View;
         (string? own, NodeProfile[] nodes) = (view.Self.Profile.StoreId, [.. view.Nodes.Select(node => node.Profile)]);
-        foreach (NodeProfile other in nodes.Where(node => node.StoreId is not null && node.StoreId != own && _reportedMismatches.Add(node.Id)))
+        foreach (
+            NodeProfile other in nodes.Where(node =>
+                node.StoreId is not null && node.StoreId != own && _reportedMismatches.Add(node.Id)
+            )
+        )
             logger.StoreMismatch(other.Alias);
         NodeProfile[] winners = StoreElection.Elect(nodes);
         if (winners is [var winner, ..] && winner.StoreId != own)
         {
-            if (StoreElection.HasDeployments(winners)) _lostTo = winner.StoreId;
-            _mismatch = $"This node's store ({store!.Description}) is not the store of node {winner.Alias}, so its programs are unavailable. "
-                + "Calls are forwarded to the other nodes. Set the same iridium.store.location on all nodes, and restart those that had another.";
+            if (StoreElection.HasDeployments(winners))
+                _lostTo = winner.StoreId;
+            _mismatch =
+                $"This node's store ({store!.Description}) is not the store of node {winner.Alias}, so its "
+                + $"programs are unavailable. "
+                + "Calls are forwarded to the other nodes. "
+                + "Set the same iridium.store.location on all nodes, and restart those that had another.";
         }
-        else if (_lostTo is null || nodes.Any(node => node.StoreId == _lostTo) || winners.Any(node => !node.IsStoreRejected))
+        else if (
+            _lostTo is null
+            || nodes.Any(node => node.StoreId == _lostTo)
+            || winners.Any(node => !node.IsStoreRejected)
+        )
         {
             (_mismatch, _lostTo) = (null, null);
         }
@@ -205,32 +277,43 @@ internal sealed class StoreSession(IProgramStore? store, ActorSystem system, Mem
         ClusterView view = membership.View;
         NodeRecord? rival = null;
         long began = Stopwatch.GetTimestamp();
-        LeaseRenewal renewal = await renewed.RenewLeaseAsync(Self, nodes => (rival = LeasePolicy.FindRival(nodes, view)) is null).ConfigureAwait(false);
+        LeaseRenewal renewal = await renewed
+            .RenewLeaseAsync(Self, nodes => (rival = LeasePolicy.FindRival(nodes, view)) is null)
+            .ConfigureAwait(false);
         clock.Synchronize(renewal.Now, Stopwatch.GetElapsedTime(began));
         (Nodes, Revision) = (renewal.Nodes, renewal.Revision);
-        _deniedSince = renewal.IsGranted ? 0 : _deniedSince == 0 ? began : _deniedSince;
+        _deniedSince =
+            renewal.IsGranted ? 0
+            : _deniedSince == 0 ? began
+            : _deniedSince;
         SetLease(renewal.IsGranted);
-        return renewal.IsGranted ? null
-            : $"The store ({renewed.Description}) is in use by another cluster, that of node {rival!.Alias} at {rival.Address}. Join it, or set another iridium.store.location.";
+        return renewal.IsGranted
+            ? null
+            : $"The store ({renewed.Description}) is in use by another cluster, that of node {rival!.Alias} at "
+                + $"{rival.Address}. Join it, or set another iridium.store.location.";
     }
 
     private void SetLease(bool hasLease)
     {
-        if (HasLease == hasLease) return;
+        if (HasLease == hasLease)
+            return;
         HasLease = hasLease;
         Advertise();
         system.EventStream.Publish(new LeaseChanged(hasLease));
     }
 
-    private void Advertise() => membership.UpdateProfile(profile => profile with { AcceptsNamedPrograms = HasLease && !_isDraining });
+    private void Advertise() =>
+        membership.UpdateProfile(profile => profile with { AcceptsNamedPrograms = HasLease && !_isDraining });
 
     private void SetProblem(string? problem)
     {
         Problem = problem;
         // The lease of a cluster that was killed takes a few seconds to expire, which is not worth a warning.
         string? reported = _deniedSince != 0 && !IsProblemLasting ? null : problem;
-        if (reported == _reported || _isClosed) return;
+        if (reported == _reported || _isClosed)
+            return;
         membership.SetStoreProblem(_reported = reported);
-        if (reported is not null) logger.StoreProblem(reported);
+        if (reported is not null)
+            logger.StoreProblem(reported);
     }
 }

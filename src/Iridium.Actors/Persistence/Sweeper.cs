@@ -2,19 +2,28 @@ using Iridium.Actors.Persistence.Sql;
 
 namespace Iridium.Actors.Persistence;
 
-/// <summary>Housekeeping in short transactions. Each step finds its work through an index, and writes only if there is any.</summary>
+/// <summary>
+/// Housekeeping in short transactions. Each step finds its work through an index, and writes only if there is any.
+/// </summary>
 internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
 {
     private const int PageSize = 256;
     private const int MaxPurgedRows = 4096;
 
-    private static readonly string[] DataTables = ["iridium_journal", "iridium_snapshot", "iridium_output", "iridium_call"];
+    private static readonly string[] DataTables =
+    [
+        "iridium_journal",
+        "iridium_snapshot",
+        "iridium_output",
+        "iridium_call",
+    ];
 
     /// <returns>Whether more work is waiting.</returns>
     public async Task<bool> SweepAsync(DateTimeOffset now)
     {
         // A program's idempotency keys are deleted with it, and a repeated call would then run again in a new instance.
-        TimeSpan endedRetention = options.EndedRetention > options.ResultRetention ? options.EndedRetention : options.ResultRetention;
+        TimeSpan endedRetention =
+            options.EndedRetention > options.ResultRetention ? options.EndedRetention : options.ResultRetention;
         bool hasMore = await DeleteEndedAsync(HistoryRetention.Cutoff(now, endedRetention)).ConfigureAwait(false);
         hasMore |= await PurgeAsync().ConfigureAwait(false);
         hasMore |= await ResultTable.SweepAsync(database, now, MaxPurgedRows / 4).ConfigureAwait(false);
@@ -25,59 +34,119 @@ internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
 
     private async Task<bool> DeleteEndedAsync(DateTimeOffset cutoff)
     {
-        IReadOnlyList<long> page = await database.QueryAsync(
-            """
-            SELECT instance FROM iridium_program {index iridium_program_ended}
-            WHERE ended_at <= $1 AND owner IS NULL AND wake_at IS NULL ORDER BY ended_at LIMIT $2
-            """,
-            row => row.Long(), cutoff, PageSize).ConfigureAwait(false);
-        return page.Count > 0 && await database.WriteAsync("sweep", async transaction =>
-        {
-            List<LockedProgram> programs = await CatalogTable.LockAsync(transaction, page).ConfigureAwait(false);
-            Deletions.Delete(
-                transaction, programs.FindAll(program => program.Record.State is { Owner: null, WakeAt: null } state && state.EndedAt <= cutoff));
-            return page.Count == PageSize;
-        }).ConfigureAwait(false);
+        IReadOnlyList<long> page = await database
+            .QueryAsync(
+                """
+                SELECT instance FROM iridium_program {index iridium_program_ended}
+                WHERE ended_at <= $1 AND owner IS NULL AND wake_at IS NULL ORDER BY ended_at LIMIT $2
+                """,
+                row => row.Long(),
+                cutoff,
+                PageSize
+            )
+            .ConfigureAwait(false);
+        return page.Count > 0
+            && await database
+                .WriteAsync("sweep", async transaction =>
+                {
+                    List<LockedProgram> programs = await CatalogTable
+                        .LockAsync(transaction, page)
+                        .ConfigureAwait(false);
+                    Deletions.Delete(
+                        transaction,
+                        programs.FindAll(program =>
+                            program.Record.State is { Owner: null, WakeAt: null } state && state.EndedAt <= cutoff
+                        )
+                    );
+                    return page.Count == PageSize;
+                })
+                .ConfigureAwait(false);
     }
 
     private async Task<bool> PurgeAsync()
     {
-        long[] page = [.. await database.QueryAsync(
-            "SELECT instance FROM iridium_tombstone ORDER BY instance LIMIT $1", row => row.Long(), PageSize).ConfigureAwait(false)];
-        return page.Length > 0 && await database.WriteAsync("sweep", async transaction =>
-        {
-            List<SqlStatement> deletions = [.. DataTables.Select(table => transaction.Add(
-                $$"""DELETE FROM {{table}} WHERE {rows FROM {{table}} WHERE instance {in $1} LIMIT $2}""", page, MaxPurgedRows))];
-            string isEmpty = string.Join(" AND ", DataTables.Select(
-                table => $"NOT EXISTS (SELECT 1 FROM {table} d WHERE d.instance = iridium_tombstone.instance)"));
-            transaction.Add($$"""DELETE FROM iridium_tombstone WHERE instance {in $1} AND {{isEmpty}}""", page);
-            await transaction.FlushAsync().ConfigureAwait(false);
-            return page.Length == PageSize || deletions.Exists(deletion => deletion.Changes == MaxPurgedRows);
-        }).ConfigureAwait(false);
+        long[] page =
+        [
+            .. await database
+                .QueryAsync(
+                    "SELECT instance FROM iridium_tombstone ORDER BY instance LIMIT $1",
+                    row => row.Long(),
+                    PageSize
+                )
+                .ConfigureAwait(false),
+        ];
+        return page.Length > 0
+            && await database
+                .WriteAsync("sweep", async transaction =>
+                {
+                    List<SqlStatement> deletions =
+                    [
+                        .. DataTables.Select(table =>
+                            transaction.Add(
+                                $$"""DELETE FROM {{table}} WHERE {rows FROM {{table}} WHERE instance {in $1} LIMIT $2}""",
+                                page,
+                                MaxPurgedRows
+                            )
+                        ),
+                    ];
+                    string isEmpty = string.Join(
+                        " AND ",
+                        DataTables.Select(table =>
+                            $"NOT EXISTS (SELECT 1 FROM {table} d WHERE d.instance = iridium_tombstone.instance)"
+                        )
+                    );
+                    transaction.Add($$"""DELETE FROM iridium_tombstone WHERE instance {in $1} AND {{isEmpty}}""", page);
+                    await transaction.FlushAsync().ConfigureAwait(false);
+                    return page.Length == PageSize || deletions.Exists(deletion => deletion.Changes == MaxPurgedRows);
+                })
+                .ConfigureAwait(false);
     }
 
     private async Task<bool> PruneByAgeAsync(DateTimeOffset cutoff)
     {
         const int Programs = PageSize / 8;
-        IReadOnlyList<long> page = await database.QueryAsync(
-            "SELECT instance FROM iridium_program WHERE oldest_at < $1 ORDER BY oldest_at LIMIT $2", row => row.Long(), cutoff, Programs).ConfigureAwait(false);
-        return page.Count > 0 && await database.WriteAsync("sweep", async transaction =>
-        {
-            List<LockedProgram> programs = await CatalogTable.LockAsync(transaction, page).ConfigureAwait(false);
-            var found = programs.ConvertAll(program => (
-                program.Instance,
-                History: HistoryRetention.FindBounds(transaction, program.Instance, options.MaxHistoryBytes, cutoff),
-                Output: OutputTable.FindFirstSince(transaction, program.Instance, cutoff)));
-            await transaction.FlushAsync().ConfigureAwait(false);
-            foreach ((long instance, var history, var output) in found)
-            {
-                (long Offset, DateTimeOffset Timestamp)? kept = output.Rows is [var first] ? first : null;
-                OutputTable.DeleteUpTo(transaction, instance, kept?.Offset ?? long.MaxValue);
-                transaction.Add("UPDATE iridium_program SET oldest_at = $2 WHERE instance = $1", instance, kept?.Timestamp);
-                HistoryRetention.Prune(transaction, instance, history.Rows);
-            }
-            StoredBytes.Bill(transaction, programs);
-            return page.Count == Programs;
-        }).ConfigureAwait(false);
+        IReadOnlyList<long> page = await database
+            .QueryAsync(
+                "SELECT instance FROM iridium_program WHERE oldest_at < $1 ORDER BY oldest_at LIMIT $2",
+                row => row.Long(),
+                cutoff,
+                Programs
+            )
+            .ConfigureAwait(false);
+        return page.Count > 0
+            && await database
+                .WriteAsync("sweep", async transaction =>
+                {
+                    List<LockedProgram> programs = await CatalogTable
+                        .LockAsync(transaction, page)
+                        .ConfigureAwait(false);
+                    var found = programs.ConvertAll(program =>
+                        (
+                            program.Instance,
+                            History: HistoryRetention.FindBounds(
+                                transaction,
+                                program.Instance,
+                                options.MaxHistoryBytes,
+                                cutoff
+                            ),
+                            Output: OutputTable.FindFirstSince(transaction, program.Instance, cutoff)
+                        )
+                    );
+                    await transaction.FlushAsync().ConfigureAwait(false);
+                    foreach ((long instance, var history, var output) in found)
+                    {
+                        (long Offset, DateTimeOffset Timestamp)? kept = output.Rows is [var first] ? first : null;
+                        OutputTable.DeleteUpTo(transaction, instance, kept?.Offset ?? long.MaxValue);
+                        transaction.Add(
+                            "UPDATE iridium_program SET oldest_at = $2 WHERE instance = $1",
+                            instance,
+                            kept?.Timestamp
+                        );
+                        HistoryRetention.Prune(transaction, instance, history.Rows);
+                    }
+                    StoredBytes.Bill(transaction, programs);
+                    return page.Count == Programs;
+                })
+                .ConfigureAwait(false);
     }
 }

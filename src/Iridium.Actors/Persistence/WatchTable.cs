@@ -5,41 +5,72 @@ namespace Iridium.Actors.Persistence;
 /// <summary>Watches. Adding one and ending a program both hold the tenant's lock, so no end is missed.</summary>
 internal static class WatchTable
 {
-    public static Task AddAsync(SqlDatabase database, WatchRecord watch) => database.WriteAsync("watch", async transaction =>
-    {
-        LockedTenant tenant = await TenantTable.CreateAndLockAsync(transaction, watch.Watched.Tenant).ConfigureAwait(false);
-        return transaction.Add(
-            """
-            INSERT INTO iridium_watch (key, tenant, watched, target, function, arguments, is_due) VALUES ($1, $2, $3, $4, $5, $6,
-                CASE WHEN (SELECT status FROM iridium_program WHERE tenant = $2 AND name = $3) < $7 THEN 0 ELSE 1 END)
-            ON CONFLICT DO NOTHING
-            """,
-            ColumnCodec.Encode(watch.Key), tenant.Id, watch.Watched.Name, ColumnCodec.Encode(watch.Target), ColumnCodec.Encode(watch.Function),
-            watch.Arguments, (long)ProgramStatus.Completed);
-    });
+    public static Task AddAsync(SqlDatabase database, WatchRecord watch) =>
+        database.WriteAsync("watch", async transaction =>
+        {
+            LockedTenant tenant = await TenantTable
+                .CreateAndLockAsync(transaction, watch.Watched.Tenant)
+                .ConfigureAwait(false);
+            return transaction.Add(
+                """
+                INSERT INTO iridium_watch (key, tenant, watched, target, function, arguments, is_due)
+                    VALUES ($1, $2, $3, $4, $5, $6,
+                    CASE WHEN (SELECT status FROM iridium_program WHERE tenant = $2 AND name = $3) < $7 THEN 0
+                    ELSE 1 END)
+                ON CONFLICT DO NOTHING
+                """,
+                ColumnCodec.Encode(watch.Key),
+                tenant.Id,
+                watch.Watched.Name,
+                ColumnCodec.Encode(watch.Target),
+                ColumnCodec.Encode(watch.Function),
+                watch.Arguments,
+                (long)ProgramStatus.Completed
+            );
+        });
 
     public static void MakeDue(SqlTransaction transaction, long tenant, string watched) =>
-        transaction.Add("UPDATE iridium_watch SET is_due = 1 WHERE tenant = $1 AND watched = $2 AND is_due = 0", tenant, watched);
+        transaction.Add(
+            "UPDATE iridium_watch SET is_due = 1 WHERE tenant = $1 AND watched = $2 AND is_due = 0",
+            tenant,
+            watched
+        );
 
-    public static Task<IReadOnlyList<WatchRecord>> ListDueAsync(SqlDatabase database, string? after, int limit) => database.QueryAsync(
-        """
-        SELECT w.key, (SELECT t.name FROM iridium_tenant t WHERE t.id = w.tenant), w.watched, w.target, w.function, w.arguments
-        FROM iridium_watch w {index iridium_watch_due}
-        WHERE w.is_due = 1 AND w.key > $1 AND (SELECT t.is_suspended FROM iridium_tenant t WHERE t.id = w.tenant) = 0 ORDER BY w.key LIMIT $2
-        """,
-        Read, ColumnCodec.Encode(after ?? ""), limit);
+    public static Task<IReadOnlyList<WatchRecord>> ListDueAsync(SqlDatabase database, string? after, int limit) =>
+        database.QueryAsync(
+            """
+            SELECT w.key, (SELECT t.name FROM iridium_tenant t WHERE t.id = w.tenant), w.watched, w.target, w.function,
+                w.arguments
+            FROM iridium_watch w {index iridium_watch_due}
+            WHERE w.is_due = 1 AND w.key > $1 AND (SELECT t.is_suspended FROM iridium_tenant t
+                WHERE t.id = w.tenant) = 0 ORDER BY w.key LIMIT $2
+            """,
+            Read,
+            ColumnCodec.Encode(after ?? ""),
+            limit
+        );
 
-    public static Task<IReadOnlyList<WatchRecord>> ListAsync(SqlDatabase database, ProgramId target, int limit) => database.QueryAsync(
-        """
-        SELECT w.key, t.name, w.watched, w.target, w.function, w.arguments
-        FROM iridium_tenant t JOIN iridium_watch w ON w.tenant = t.id WHERE t.name = $1 AND w.target = $2 LIMIT $3
-        """,
-        Read, target.Tenant, ColumnCodec.Encode(target.Name), limit);
+    public static Task<IReadOnlyList<WatchRecord>> ListAsync(SqlDatabase database, ProgramId target, int limit) =>
+        database.QueryAsync(
+            """
+            SELECT w.key, t.name, w.watched, w.target, w.function, w.arguments
+            FROM iridium_tenant t JOIN iridium_watch w ON w.tenant = t.id WHERE t.name = $1 AND w.target = $2 LIMIT $3
+            """,
+            Read,
+            target.Tenant,
+            ColumnCodec.Encode(target.Name),
+            limit
+        );
 
     public static Task RemoveAsync(SqlDatabase database, string key) =>
         database.ExecuteAsync("watch", "DELETE FROM iridium_watch WHERE key = $1", ColumnCodec.Encode(key));
 
-    private static WatchRecord Read(SqlRow row) => new(
-        ColumnCodec.DecodeText(row.Bytes()), new ProgramId(row.Text(), row.Text()), ColumnCodec.DecodeText(row.Bytes()),
-        ColumnCodec.DecodeText(row.Bytes()), row.Bytes());
+    private static WatchRecord Read(SqlRow row) =>
+        new(
+            ColumnCodec.DecodeText(row.Bytes()),
+            new ProgramId(row.Text(), row.Text()),
+            ColumnCodec.DecodeText(row.Bytes()),
+            ColumnCodec.DecodeText(row.Bytes()),
+            row.Bytes()
+        );
 }

@@ -20,19 +20,27 @@ internal sealed record Describe(ImmutableArray<ProgramId> Programs) : INodeReque
 
 internal sealed record Descriptions(ImmutableArray<ProgramDescription> Programs) : IResponse;
 
-/// <summary>Stops activations whose catalog rows were deleted: one instance, a deployment's instances, or with neither all of the tenant's.</summary>
+/// <summary>
+/// Stops activations whose catalog rows were deleted: one instance, a deployment's instances, or with neither all of
+/// the tenant's.
+/// </summary>
 internal sealed record Evict(string? Name = null, long Instance = 0, string? Deployment = null) : INodeRequest;
 
 /// <summary>Reloads the tenant's limits and suspension, and drops its cached deployments.</summary>
 internal sealed record RefreshTenant : INodeRequest;
 
-/// <summary>Reads the tenant for a node that lacks the cluster's store. The reply is <see cref="TenantFound"/>.</summary>
+/// <summary>
+/// Reads the tenant for a node that lacks the cluster's store. The reply is <see cref="TenantFound"/>.
+/// </summary>
 internal sealed record FindTenant : INodeRequest;
 
 /// <param name="Tenant">Null if the store does not know it.</param>
 internal sealed record TenantFound(TenantDescription? Tenant) : IResponse;
 
-/// <summary>Offers the active programs of a deployment its stored versions. After <see cref="Done"/>, the node starts no call on an older one.</summary>
+/// <summary>
+/// Offers the active programs of a deployment its stored versions. After <see cref="Done"/>, the node starts no call on
+/// an older one.
+/// </summary>
 internal sealed record RefreshDeployment(string Name) : INodeRequest;
 
 /// <summary>Passivates a program if it is active on the node, because its catalog row was taken from it.</summary>
@@ -51,11 +59,17 @@ internal sealed record RecentActivity(NodeActivity Activity) : IResponse;
 /// <summary>Passivates the node's durable programs and stops it from activating named programs.</summary>
 internal sealed record Drain : INodeRequest;
 
-/// <summary>Asks a NodeActor for a program's VmActor. The reply, possibly from another node, is <see cref="Activated"/> or <see cref="NotActivated"/>.</summary>
+/// <summary>
+/// Asks a NodeActor for a program's VmActor. The reply, possibly from another node, is <see cref="Activated"/> or
+/// <see cref="NotActivated"/>.
+/// </summary>
 /// <param name="Creation">Null if the program must not be created.</param>
 /// <param name="Hops">How often the request was redirected.</param>
-/// <param name="ReleasedBy">The id of a node that has confirmed that it does not run the program, although the catalog may name it.</param>
-internal sealed record Activate(ProgramId Program, Creation? Creation, int Hops = 0, long ReleasedBy = 0) : IIridiumMessage;
+/// <param name="ReleasedBy">
+/// The id of a node that has confirmed that it does not run the program, although the catalog may name it.
+/// </param>
+internal sealed record Activate(ProgramId Program, Creation? Creation, int Hops = 0, long ReleasedBy = 0)
+    : IIridiumMessage;
 
 /// <summary>The sender is the program's VmActor.</summary>
 internal sealed record Activated : IIridiumMessage;

@@ -2,7 +2,10 @@ using System.Collections.Immutable;
 
 namespace Iridium.Actors.Protocol;
 
-/// <summary>The envelope of every request to a program or a node. Its sender repeats it until it gets a final <see cref="Reply"/>.</summary>
+/// <summary>
+/// The envelope of every request to a program or a node. Its sender repeats it until it gets a final
+/// <see cref="Reply"/>.
+/// </summary>
 /// <param name="Program">The recipient. For an <see cref="INodeRequest"/> its name is empty.</param>
 internal sealed record Request(ProgramId Program, IRequest Body) : IIridiumMessage
 {
@@ -18,13 +21,19 @@ internal sealed record Request(ProgramId Program, IRequest Body) : IIridiumMessa
     /// <summary>Ascends for each sender, with gaps. The recipient deduplicates calls and lines by it.</summary>
     public long Number { get; init; }
 
-    /// <summary>The number that the recipient must have accepted before this request; 0 for none. This keeps pipelined requests in order.</summary>
+    /// <summary>
+    /// The number that the recipient must have accepted before this request; 0 for none. This keeps pipelined requests
+    /// in order.
+    /// </summary>
     public long Previous { get; init; }
 
     /// <summary>The sender needs no result of a call below this number.</summary>
     public long Acknowledged { get; init; }
 
-    /// <summary>The instance that has accepted the request, so that a successor of the same name does not run it again; otherwise 0.</summary>
+    /// <summary>
+    /// The instance that has accepted the request, so that a successor of the same name does not run it again;
+    /// otherwise 0.
+    /// </summary>
     public long Instance { get; init; }
 
     /// <summary>How to create the program if it does not exist; null if it must not be created.</summary>
@@ -33,7 +42,9 @@ internal sealed record Request(ProgramId Program, IRequest Body) : IIridiumMessa
     public Reply ReplyWith(IResponse body, long instance = 0) => new(Correlation, Attempt, body, instance);
 }
 
-/// <param name="Instance">Not 0 if the sender is the program's VmActor, which later requests can then address directly.</param>
+/// <param name="Instance">
+/// Not 0 if the sender is the program's VmActor, which later requests can then address directly.
+/// </param>
 internal sealed record Reply(long Correlation, int Attempt, IResponse Body, long Instance) : IIridiumMessage;
 
 internal interface IRequest : IIridiumMessage;
@@ -53,7 +64,10 @@ internal enum CallMode
     OneWay,
 }
 
-/// <summary>Calls a function, creating the instance if necessary. The reply is <see cref="Returned"/>, <see cref="Accepted"/> or <see cref="Failed"/>.</summary>
+/// <summary>
+/// Calls a function, creating the instance if necessary. The reply is <see cref="Returned"/>, <see cref="Accepted"/> or
+/// <see cref="Failed"/>.
+/// </summary>
 /// <param name="Function">Empty to wait only for the top-level code.</param>
 internal sealed record Invoke(string Function, byte[] Arguments, CallMode Mode) : IRequest
 {
@@ -79,23 +93,32 @@ internal sealed record Creation(string? Template, string? Node, string? SourceHa
 {
     public static Creation FromDeployment { get; } = new(null, null);
 
-    /// <summary>With a template: an existing program may also be any version of this module of a deployment, as <c>deployment/module</c>.</summary>
+    /// <summary>
+    /// With a template: an existing program may also be any version of this module of a deployment, as
+    /// <c>deployment/module</c>.
+    /// </summary>
     public string? Lineage { get; init; }
 }
 
 /// <param name="Line">Null closes the input.</param>
 internal sealed record WriteLine(string? Line) : IRequest;
 
-/// <summary>The reply is the call's result, <see cref="Accepted"/> while it is pending, or a <see cref="Failed"/>.</summary>
+/// <summary>
+/// The reply is the call's result, <see cref="Accepted"/> while it is pending, or a <see cref="Failed"/>.
+/// </summary>
 /// <param name="Key">A <see cref="CallId.Key"/>.</param>
 /// <param name="Waits">Whether the result follows <see cref="Accepted"/> when there is one.</param>
 internal sealed record GetResult(string Key, bool Waits) : IRequest;
 
-/// <summary>The reply is <see cref="Accepted"/> if the call was pending, its result if it had one, or a <see cref="Failed"/>.</summary>
+/// <summary>
+/// The reply is <see cref="Accepted"/> if the call was pending, its result if it had one, or a <see cref="Failed"/>.
+/// </summary>
 /// <param name="Key">A <see cref="CallId.Key"/>.</param>
 internal sealed record CancelCall(string Key) : IRequest;
 
-/// <summary>Evaluates a Python expression on a copy of the program. The reply is <see cref="Returned"/> or <see cref="Failed"/>.</summary>
+/// <summary>
+/// Evaluates a Python expression on a copy of the program. The reply is <see cref="Returned"/> or <see cref="Failed"/>.
+/// </summary>
 internal sealed record Query(string Expression) : IRequest;
 
 /// <summary>A long poll for what a subscriber has not seen. The reply is <see cref="Updates"/>.</summary>
@@ -104,7 +127,8 @@ internal sealed record Query(string Expression) : IRequest;
 /// <param name="Run">The latest run that was seen to start.</param>
 /// <param name="InputRequest">The latest <see cref="Updates.InputRequest"/> that was seen.</param>
 /// <param name="Node">The id of the node that replied last.</param>
-internal sealed record ReadUpdates(long Subscriber, long Offset, int Exits, int Run, long InputRequest, long Node) : IRequest;
+internal sealed record ReadUpdates(long Subscriber, long Offset, int Exits, int Run, long InputRequest, long Node)
+    : IRequest;
 
 internal sealed record Unsubscribe(long Subscriber) : IRequest;
 
@@ -115,13 +139,18 @@ internal sealed record ReadVariables(VariableQuery Query) : IRequest;
 
 internal sealed record Terminate : IRequest;
 
-/// <summary>The reply is <see cref="Done"/> when the program runs on that node, which the catalog already names as preferred.</summary>
+/// <summary>
+/// The reply is <see cref="Done"/> when the program runs on that node, which the catalog already names as preferred.
+/// </summary>
 internal sealed record MoveTo(string Node) : IRequest;
 
 /// <summary>Activates a passivated program. The reply is <see cref="Done"/> when its owner is committed.</summary>
 internal sealed record Wake : IRequest;
 
-/// <summary>Upgrades a program now if it can be, even to a version that it has rejected. The reply is its <see cref="Descriptions"/> afterward.</summary>
+/// <summary>
+/// Upgrades a program now if it can be, even to a version that it has rejected. The reply is its
+/// <see cref="Descriptions"/> afterward.
+/// </summary>
 internal sealed record Upgrade : IRequest;
 
 /// <summary>Copies an in-memory program for a plan. The reply is <see cref="StateCopied"/>.</summary>
@@ -137,7 +166,10 @@ internal sealed record Done : IResponse;
 /// <summary>The request was not accepted, and should be repeated after a delay.</summary>
 internal sealed record Busy(string Reason) : IResponse;
 
-/// <summary>The request arrived before its <see cref="Request.Previous"/> one, or the activation is gone. It should be repeated at once.</summary>
+/// <summary>
+/// The request arrived before its <see cref="Request.Previous"/> one, or the activation is gone. It should be repeated
+/// at once.
+/// </summary>
 internal sealed record Resend : IResponse;
 
 internal sealed record Returned(byte[] Value) : IResponse;
@@ -145,7 +177,8 @@ internal sealed record Returned(byte[] Value) : IResponse;
 /// <param name="Type">The Python exception's class, the limit's name, or the missing function.</param>
 internal sealed record Failed(FailureKind Kind, string Message, string Type = "", string Traceback = "") : IResponse
 {
-    public static Failed Deleted(ProgramId program) => new(FailureKind.Ended, $"The program '{program}' was deleted before the call completed.");
+    public static Failed Deleted(ProgramId program) =>
+        new(FailureKind.Ended, $"The program '{program}' was deleted before the call completed.");
 }
 
 /// <remarks>The numbers are stored.</remarks>
@@ -165,12 +198,21 @@ internal enum FailureKind
     StoreUnavailable = 12,
 }
 
-/// <param name="Start">The oldest offset in the node's memory. Older output of a durable program is in the store.</param>
+/// <param name="Start">
+/// The oldest offset in the node's memory. Older output of a durable program is in the store.
+/// </param>
 /// <param name="Exit">The next exit, if <paramref name="Output"/> reaches it.</param>
 /// <param name="Run">The run that the output belongs to.</param>
 /// <param name="InputRequest">Not 0 if the script waits for a line; different for each wait.</param>
 internal sealed record Updates(
-    long Start, ImmutableArray<OutputChunk> Output, ProgramExit? Exit, int Run, long InputRequest, long Node, ProgramAttached Owner) : IResponse
+    long Start,
+    ImmutableArray<OutputChunk> Output,
+    ProgramExit? Exit,
+    int Run,
+    long InputRequest,
+    long Node,
+    ProgramAttached Owner
+) : IResponse
 {
     /// <summary>The instance whose older output can be read from the store; 0 if it is not durable.</summary>
     public long StoredAs { get; init; }

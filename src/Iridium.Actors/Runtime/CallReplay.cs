@@ -5,8 +5,9 @@ using Iridium.Palladium.Exchange;
 namespace Iridium.Actors.Runtime;
 
 /// <summary>
-/// Gives a live copy of a program the calls of its journal again, at their recorded times, and notes what each call returns and calls. The
-/// old code gets its host calls' results by their numbers. The new code gets the result of the old code's most similar host call.
+/// Gives a live copy of a program the calls of its journal again, at their recorded times, and notes what each call
+/// returns and calls. The old code gets its host calls' results by their numbers. The new code gets the result of the
+/// old code's most similar host call.
 /// </summary>
 internal sealed class CallReplay
 {
@@ -18,12 +19,21 @@ internal sealed class CallReplay
     private int _position;
     private int _current = -1;
 
-    /// <param name="baseline">The finished replay on the old code; null if this is it. Only the latest replay that was given it can be compared.</param>
+    /// <param name="baseline">
+    /// The finished replay on the old code; null if this is it. Only the latest replay that was given it can be
+    /// compared.
+    /// </param>
     /// <param name="drain">Runs the copy until it waits.</param>
-    public CallReplay(ProgramRuntime runtime, ProgramEvent[] events, CallReplay? baseline, Action<ProgramRuntime, DateTimeOffset> drain)
+    public CallReplay(
+        ProgramRuntime runtime,
+        ProgramEvent[] events,
+        CallReplay? baseline,
+        Action<ProgramRuntime, DateTimeOffset> drain
+    )
     {
         (Runtime, _events, _baseline, _drain) = (runtime, events, baseline, drain);
-        foreach (Exchange exchange in baseline?._exchanges ?? []) exchange.Match = null;
+        foreach (Exchange exchange in baseline?._exchanges ?? [])
+            exchange.Match = null;
         Now = StartOf(events);
         runtime.Activate(Now);
     }
@@ -42,7 +52,15 @@ internal sealed class CallReplay
     /// <summary>A call to a host function or another program.</summary>
     /// <param name="Input">The index of the input that caused it.</param>
     /// <param name="Number">Its number among the host calls.</param>
-    private sealed record Exchange(int Input, string Name, string Text, byte[] Arguments, uint Checksum, long Number, ProgramEffect Effect)
+    private sealed record Exchange(
+        int Input,
+        string Name,
+        string Text,
+        byte[] Arguments,
+        uint Checksum,
+        long Number,
+        ProgramEffect Effect
+    )
     {
         public Exchange? Match { get; set; }
 
@@ -62,7 +80,8 @@ internal sealed class CallReplay
 
     private DataDifference Difference => new(Runtime.Execution.Current!.Machine.Values!);
 
-    public static DateTimeOffset StartOf(ProgramEvent[] events) => events.Select(TimeOf).FirstOrDefault(time => time is not null) ?? DateTimeOffset.UnixEpoch;
+    public static DateTimeOffset StartOf(ProgramEvent[] events) =>
+        events.Select(TimeOf).FirstOrDefault(time => time is not null) ?? DateTimeOffset.UnixEpoch;
 
     public void Run()
     {
@@ -70,107 +89,164 @@ internal sealed class CallReplay
         {
             ProgramEvent happened = _events[_position];
             // A call reads the clock after it was accepted, so the reading follows it in the journal.
-            DateTimeOffset? time = (_events.ElementAtOrDefault(_position + 1) is { ClockRead.Count: > 0 } reading ? TimeOf(reading) : null) ?? TimeOf(happened);
-            if (time > Now) Now = time.Value;
-            if (happened.CallAccepted is { Function.Length: > 0 } call) Invoke(call);
-            else if (happened.HasTimerFired) Begin($"timer {Runtime.Timers.FirstOrDefault()?.Function}()");
-            else if (_baseline is null && happened.HostResult is { RetryDue: 0 } result) Record(result);
-            if (happened.ClockRead is null || _events.ElementAtOrDefault(_position + 1) is not { HasTimerFired: true }) Settle();
+            DateTimeOffset? time = (
+                _events.ElementAtOrDefault(_position + 1) is { ClockRead.Count: > 0 } reading ? TimeOf(reading) : null
+            ) ?? TimeOf(happened);
+            if (time > Now)
+                Now = time.Value;
+            if (happened.CallAccepted is { Function.Length: > 0 } call)
+                Invoke(call);
+            else if (happened.HasTimerFired)
+                Begin($"timer {Runtime.Timers.FirstOrDefault()?.Function}()");
+            else if (_baseline is null && happened.HostResult is { RetryDue: 0 } result)
+                Record(result);
+            if (happened.ClockRead is null || _events.ElementAtOrDefault(_position + 1) is not { HasTimerFired: true })
+                Settle();
         }
     }
 
-    /// <summary>Returns how many calls both versions ran, and the first difference of each, with the call's index.</summary>
+    /// <summary>
+    /// Returns how many calls both versions ran, and the first difference of each, with the call's index.
+    /// </summary>
     public (int Calls, List<(int Call, ReplayDifference Difference)> Differences) Compare(string program)
     {
         (int calls, List<(int, ReplayDifference)> differences) = (0, []);
         // Tasks that were waiting at the start can make calls before any input does.
-        if (DifferenceOfCalls(-1) is { } early) (calls, differences) = (1, [(-1, new ReplayDifference(program, "a waiting task", early))]);
+        if (DifferenceOfCalls(-1) is { } early)
+            (calls, differences) = (1, [(-1, new ReplayDifference(program, "a waiting task", early))]);
         for (int index = 0; index < _inputs.Count && !_inputs[index].IsSkipped; index++, calls++)
         {
-            if (DifferenceOf(index) is { } description) differences.Add((index, new ReplayDifference(program, _baseline!._inputs[index].Label, description)));
+            if (DifferenceOf(index) is { } description)
+                differences.Add((index, new ReplayDifference(program, _baseline!._inputs[index].Label, description)));
         }
         return (calls, differences);
     }
 
-    private static DateTimeOffset? TimeOf(ProgramEvent happened) => happened switch
-    {
-        { ClockRead: { } reading } => DateTimeOffset.UnixEpoch.AddTicks(reading.Wall * TimeSpan.TicksPerMicrosecond),
-        { CallAccepted.At: > 0 and var at } => DateTimeOffset.FromUnixTimeMilliseconds(at),
-        _ => null,
-    };
+    private static DateTimeOffset? TimeOf(ProgramEvent happened) =>
+        happened switch
+        {
+            { ClockRead: { } reading } => DateTimeOffset.UnixEpoch.AddTicks(
+                reading.Wall * TimeSpan.TicksPerMicrosecond
+            ),
+            { CallAccepted.At: > 0 and var at } => DateTimeOffset.FromUnixTimeMilliseconds(at),
+            _ => null,
+        };
 
-    private static bool AreSame(IResponse? one, IResponse? other) => (one, other) switch
-    {
-        (Returned left, Returned right) => left.Value.AsSpan().SequenceEqual(right.Value),
-        (Failed left, Failed right) => left.Message == right.Message,
-        _ => one is null && other is null,
-    };
+    private static bool AreSame(IResponse? one, IResponse? other) =>
+        (one, other) switch
+        {
+            (Returned left, Returned right) => left.Value.AsSpan().SequenceEqual(right.Value),
+            (Failed left, Failed right) => left.Message == right.Message,
+            _ => one is null && other is null,
+        };
 
     private string? DifferenceOfCalls(int index)
     {
         foreach (Exchange made in _exchanges.Where(exchange => exchange.Input == index))
         {
-            if (made.Match is null) return $"calls {made.Text}, which it did not";
-            if (made.Match.Checksum == made.Checksum) continue;
-            return made.Text != made.Match.Text ? $"calls {made.Text}, was {made.Match.Text}"
+            if (made.Match is null)
+                return $"calls {made.Text}, which it did not";
+            if (made.Match.Checksum == made.Checksum)
+                continue;
+            return made.Text != made.Match.Text
+                ? $"calls {made.Text}, was {made.Match.Text}"
                 : $"calls {made.Name}() differently: {Difference.OfArguments(made.Match.Arguments, made.Arguments)}";
         }
-        return _baseline!._exchanges.Find(exchange => exchange.Input == index && exchange.Match is null) is { } dropped ? $"no longer calls {dropped.Text}" : null;
+        return _baseline!._exchanges.Find(exchange => exchange.Input == index && exchange.Match is null) is { } dropped
+            ? $"no longer calls {dropped.Text}"
+            : null;
     }
 
     private string? DifferenceOf(int index)
     {
-        if (DifferenceOfCalls(index) is { } difference) return difference;
+        if (DifferenceOfCalls(index) is { } difference)
+            return difference;
         (Input was, Input now) = (_baseline!._inputs[index], _inputs[index]);
         // A timer has no caller, so only its failure is a response.
         string none = was.Label.StartsWith("timer ", StringComparison.Ordinal) ? "no error" : "still waiting";
         // Previews are shortened, so they can look alike, or differ only in where they were cut.
-        return AreSame(was.Response, now.Response) ? null : (was.Response, now.Response) switch
-        {
-            (Returned left, Returned right) when was.Result == now.Result || IsShortened(was.Result) && IsShortened(now.Result) => Difference.Of("result", left.Value, right.Value),
-            (Failed left, Failed right) when was.Result == now.Result => Difference.Of("message", left.Message, right.Message),
-            _ => $"{was.Result ?? none} -> {now.Result ?? none}",
-        };
+        return AreSame(was.Response, now.Response)
+            ? null
+            : (was.Response, now.Response) switch
+            {
+                (Returned left, Returned right)
+                    when was.Result == now.Result || IsShortened(was.Result) && IsShortened(now.Result) =>
+                    Difference.Of("result", left.Value, right.Value),
+                (Failed left, Failed right) when was.Result == now.Result => Difference.Of(
+                    "message",
+                    left.Message,
+                    right.Message
+                ),
+                _ => $"{was.Result ?? none} -> {now.Result ?? none}",
+            };
 
         static bool IsShortened(string? preview) => preview!.Contains("...", StringComparison.Ordinal);
     }
 
     private void Begin(string label)
     {
-        bool isSkipped = _baseline is not null && (_inputs is [.., { IsSkipped: true }]
-            || (Runtime.Execution.Current!.IsRunning && _exchanges.Exists(exchange => exchange is { IsDone: false, Match: null })));
+        bool isSkipped =
+            _baseline is not null
+            && (
+                _inputs is [.., { IsSkipped: true }]
+                || (
+                    Runtime.Execution.Current!.IsRunning
+                    && _exchanges.Exists(exchange => exchange is { IsDone: false, Match: null })
+                )
+            );
         _inputs.Add(new Input(label) { IsSkipped = isSkipped });
-        if (!Runtime.Execution.Current!.IsRunning) _current = _inputs.Count - 1;
+        if (!Runtime.Execution.Current!.IsRunning)
+            _current = _inputs.Count - 1;
     }
 
     private void Invoke(Call call)
     {
         Begin(_baseline is null ? $"{call.Function}({Preview.Arguments(call.Arguments.Memory)})" : "");
-        var invoke = new Invoke(call.Function, call.Arguments.ToByteArray(), CallMode.Call) { DelayMilliseconds = call.Due > 0 ? Math.Max(1, call.Due / 1000 - call.At) : 0 };
-        Runtime.Handle(new Requester(new Request(new ProgramId("", ""), invoke) { Sender = long.MinValue, Number = _inputs.Count }, _inputs[^1]), Now);
+        var invoke = new Invoke(call.Function, call.Arguments.ToByteArray(), CallMode.Call)
+        {
+            DelayMilliseconds = call.Due > 0 ? Math.Max(1, call.Due / 1000 - call.At) : 0,
+        };
+        Runtime.Handle(
+            new Requester(
+                new Request(new ProgramId("", ""), invoke) { Sender = long.MinValue, Number = _inputs.Count },
+                _inputs[^1]
+            ),
+            Now
+        );
     }
 
     private void Record(HostResult result)
     {
-        if (_exchanges.Find(exchange => exchange.Number == result.Number && exchange.Result is null) is { } made) (made.Result, made.CompletedAt) = (result, _position);
+        if (_exchanges.Find(exchange => exchange.Number == result.Number && exchange.Result is null) is { } made)
+            (made.Result, made.CompletedAt) = (result, _position);
     }
 
-    /// <summary>Runs the copy, and gives it the results that had arrived by now, until it waits for later events.</summary>
+    /// <summary>
+    /// Runs the copy, and gives it the results that had arrived by now, until it waits for later events.
+    /// </summary>
     private void Settle()
     {
         do
         {
             Runtime.Tick(Now);
             _drain(Runtime, Now);
-            while (Runtime.TryTakeEffect(out ProgramEffect? effect)) Observe(effect);
-            foreach ((_, ProgramFailure failure) in Runtime.TakeFailures().Where(_ => _current >= 0 && _inputs[_current].Response is null))
+            while (Runtime.TryTakeEffect(out ProgramEffect? effect))
+                Observe(effect);
+            foreach (
+                (_, ProgramFailure failure) in Runtime
+                    .TakeFailures()
+                    .Where(_ => _current >= 0 && _inputs[_current].Response is null)
+            )
                 Respond(_inputs[_current], new Failed(FailureKind.Raised, failure.Message));
-        }
-        while (_exchanges.Find(HasResult) is { } ready && Complete(ready));
+        } while (_exchanges.Find(HasResult) is { } ready && Complete(ready));
     }
 
-    private bool HasResult(Exchange made) => !made.IsDone
-        && (made.Effect is ProgramEffect.Send { Invoke.Mode: CallMode.OneWay } || (made.Match ?? made) is { Result: not null } source && source.CompletedAt <= _position);
+    private bool HasResult(Exchange made) =>
+        !made.IsDone
+        && (
+            made.Effect is ProgramEffect.Send { Invoke.Mode: CallMode.OneWay }
+            || (made.Match ?? made) is { Result: not null } source && source.CompletedAt <= _position
+        );
 
     private bool Complete(Exchange made)
     {
@@ -178,10 +254,16 @@ internal sealed class CallReplay
         HostResult? result = (_baseline is null ? made : made.Match)?.Result;
         if (made.Effect is ProgramEffect.Send send)
         {
-            Runtime.CompleteMessage(send.Number, send.Invoke.Mode == CallMode.OneWay ? new Accepted()
-                : result!.Type.Length == 0 ? new Returned(result.Value.ToByteArray()) : new Failed(FailureKind.Raised, result.Message, result.Type), Now);
+            Runtime.CompleteMessage(
+                send.Number,
+                send.Invoke.Mode == CallMode.OneWay ? new Accepted()
+                    : result!.Type.Length == 0 ? new Returned(result.Value.ToByteArray())
+                    : new Failed(FailureKind.Raised, result.Message, result.Type),
+                Now
+            );
         }
-        else Runtime.CompleteHostCall(made.Number, result!.ToData(), Now);
+        else
+            Runtime.CompleteHostCall(made.Number, result!.ToData(), Now);
         return true;
     }
 
@@ -191,29 +273,63 @@ internal sealed class CallReplay
         {
             case ProgramEffect.Respond { To.Address: Input input, Response: Returned or Failed } respond:
                 Respond(input, respond.Response);
-                if (_current >= 0 && ReferenceEquals(_inputs[_current], input) && _current + 1 < _inputs.Count && Runtime.Execution.Current!.IsRunning) _current++;
+                if (
+                    _current >= 0
+                    && ReferenceEquals(_inputs[_current], input)
+                    && _current + 1 < _inputs.Count
+                    && Runtime.Execution.Current!.IsRunning
+                )
+                    _current++;
                 break;
             case ProgramEffect.CallHost { Number: > 0 } call:
                 (string name, byte[] arguments) = Runtime.Describe(call);
                 string tuple = Preview.Value(arguments);
-                Add(name, name.Split('.')[^1] + (tuple.EndsWith(",)", StringComparison.Ordinal) ? $"{tuple[..^2]})" : tuple), arguments, call.Number, effect);
+                Add(
+                    name,
+                    name.Split('.')[^1] + (tuple.EndsWith(",)", StringComparison.Ordinal) ? $"{tuple[..^2]})" : tuple),
+                    arguments,
+                    call.Number,
+                    effect
+                );
                 break;
             case ProgramEffect.Send send:
                 string function = $"{send.Program}.{send.Invoke.Function}";
-                Add(function, $"{function}({Preview.Arguments(send.Invoke.Arguments)})", send.Invoke.Arguments, Runtime.HostCallOf(send), effect);
+                Add(
+                    function,
+                    $"{function}({Preview.Arguments(send.Invoke.Arguments)})",
+                    send.Invoke.Arguments,
+                    Runtime.HostCallOf(send),
+                    effect
+                );
                 break;
         }
     }
 
     private void Respond(Input input, IResponse response) =>
-        (input.Response, input.Result) = (response, response is Returned returned ? Preview.Value(returned.Value) : ((Failed)response).Message.Split('\n')[0]);
+        (input.Response, input.Result) = (
+            response,
+            response is Returned returned ? Preview.Value(returned.Value) : ((Failed)response).Message.Split('\n')[0]
+        );
 
     private void Add(string name, string text, byte[] arguments, long number, ProgramEffect effect)
     {
-        var made = new Exchange(_current, name, text, arguments, System.IO.Hashing.Crc32.HashToUInt32(arguments), number, effect);
+        var made = new Exchange(
+            _current,
+            name,
+            text,
+            arguments,
+            System.IO.Hashing.Crc32.HashToUInt32(arguments),
+            number,
+            effect
+        );
         _exchanges.Add(made);
         // The same request in the same call is the best match, and another request to the same function the next best.
-        made.Match = _baseline?._exchanges.Where(other => other.Match is null && other.Name == name && (other.Input == _current || other.Checksum == made.Checksum))
+        made.Match = _baseline
+            ?._exchanges.Where(other =>
+                other.Match is null
+                && other.Name == name
+                && (other.Input == _current || other.Checksum == made.Checksum)
+            )
             .MinBy(other => (other.Input != _current, other.Checksum != made.Checksum));
         made.Match?.Match = made;
     }

@@ -5,7 +5,9 @@ using Iridium.Palladium.Exchange;
 
 namespace Iridium.Actors.Runtime;
 
-/// <summary>Begins a service's calls and the steps of its event loop, one at a time, and turns their outcomes into results.</summary>
+/// <summary>
+/// Begins a service's calls and the steps of its event loop, one at a time, and turns their outcomes into results.
+/// </summary>
 internal sealed class CallRunner
 {
     /// <summary>A caller that was passivated sooner than this asks again by itself at once.</summary>
@@ -26,9 +28,25 @@ internal sealed class CallRunner
     private bool _needsSnapshot;
 
     public CallRunner(
-        ProgramContext context, EventLog log, OutputGate gate, Inbox inbox, ProgramOutput output, HostCallBroker host, FailureLog failures, ProgramSnapshot snapshot)
+        ProgramContext context,
+        EventLog log,
+        OutputGate gate,
+        Inbox inbox,
+        ProgramOutput output,
+        HostCallBroker host,
+        FailureLog failures,
+        ProgramSnapshot snapshot
+    )
     {
-        (_context, _log, _gate, _inbox, _output, _host, _failures) = (context, log, gate, inbox, output, host, failures);
+        (_context, _log, _gate, _inbox, _output, _host, _failures) = (
+            context,
+            log,
+            gate,
+            inbox,
+            output,
+            host,
+            failures
+        );
         _chooser = new StepChooser(inbox, host.Operations, log.Clock, snapshot.Loop);
         (Calls, InitializationFailure) = (snapshot.Calls, snapshot.InitializationFailure);
     }
@@ -51,11 +69,14 @@ internal sealed class CallRunner
 
     public bool CanStep(ProgramLoop loop) => _chooser.CanStep(loop);
 
-    /// <summary>Notes the work that a new activation inherits, and wakes the callers that the previous one may not have woken.</summary>
+    /// <summary>
+    /// Notes the work that a new activation inherits, and wakes the callers that the previous one may not have woken.
+    /// </summary>
     public void Resume()
     {
         (_inheritedCalls, _inheritedFirst) = (Calls + _inbox.TaskCount + _inbox.Count, _inbox.First);
-        foreach (string caller in _callersToWake ?? []) _gate.Emit(new ProgramEffect.WakeCaller(caller));
+        foreach (string caller in _callersToWake ?? [])
+            _gate.Emit(new ProgramEffect.WakeCaller(caller));
         _callersToWake = null;
     }
 
@@ -68,18 +89,27 @@ internal sealed class CallRunner
     /// <param name="at">Unix milliseconds.</param>
     public void FailPendingCalls(CallResult failure, long at)
     {
-        foreach (ScheduledCall timer in _host.Schedule.Timers) _inbox.Complete(timer.Call, failure.Clone(), at);
-        foreach (Call task in _inbox.RemoveTasks()) _inbox.Complete(task, failure.Clone(), at);
-        while (_inbox.Count > 0) _inbox.Complete(_inbox.Dequeue(), failure.Clone(), at);
+        foreach (ScheduledCall timer in _host.Schedule.Timers)
+            _inbox.Complete(timer.Call, failure.Clone(), at);
+        foreach (Call task in _inbox.RemoveTasks())
+            _inbox.Complete(task, failure.Clone(), at);
+        while (_inbox.Count > 0)
+            _inbox.Complete(_inbox.Dequeue(), failure.Clone(), at);
     }
 
-    /// <summary>Fails the call that is running or next, or the next host function of top-level code. It must precede <see cref="Resume"/>.</summary>
+    /// <summary>
+    /// Fails the call that is running or next, or the next host function of top-level code. It must precede
+    /// <see cref="Resume"/>.
+    /// </summary>
     public void SkipCall(ProgramMachine current)
     {
         _host.SkipsHostCall = current is { IsRunning: true, Function: null };
-        if (TrySkipOperations() || _host.SkipsHostCall || (IsEnding && !current.IsRunning) || TrySkipStep(current)) return;
-        while (_inbox.First is { Function: "" } waiting) _inbox.Complete(_inbox.Dequeue(), new CallResult(), waiting.At);
-        if (_inbox.First is not { } call) return;
+        if (TrySkipOperations() || _host.SkipsHostCall || (IsEnding && !current.IsRunning) || TrySkipStep(current))
+            return;
+        while (_inbox.First is { Function: "" } waiting)
+            _inbox.Complete(_inbox.Dequeue(), new CallResult(), waiting.At);
+        if (_inbox.First is not { } call)
+            return;
         _host.Cancel();
         current.Skip();
         _host.Confirm();
@@ -88,11 +118,17 @@ internal sealed class CallRunner
         Finish(current, _inbox.Dequeue(), Skipped(call.Function));
     }
 
-    /// <remarks>The previous activation may have got further into the first call than the journal shows, so that one counts as started.</remarks>
+    /// <remarks>
+    /// The previous activation may have got further into the first call than the journal shows, so that one counts as
+    /// started.
+    /// </remarks>
     public bool HasStarted(Call call, ProgramMachine current) =>
-        _inbox.IsTask(call) || (ReferenceEquals(_inbox.First, call) && (current.IsInPlainCall || ReferenceEquals(_inheritedFirst, call)));
+        _inbox.IsTask(call)
+        || (ReferenceEquals(_inbox.First, call) && (current.IsInPlainCall || ReferenceEquals(_inheritedFirst, call)));
 
-    /// <summary>Raises <c>CancelledError</c> in a task at its next step, and in a plain call when it is blocked.</summary>
+    /// <summary>
+    /// Raises <c>CancelledError</c> in a task at its next step, and in a plain call when it is blocked.
+    /// </summary>
     /// <returns>The response to the request.</returns>
     public IResponse RequestCancel(Call call)
     {
@@ -109,7 +145,8 @@ internal sealed class CallRunner
 
     public void RequireSnapshot()
     {
-        if (!_log.IsLive || !_context.Template.IsDurable) return;
+        if (!_log.IsLive || !_context.Template.IsDurable)
+            return;
         _needsSnapshot = true;
         _gate.RequireCommit();
     }
@@ -124,24 +161,30 @@ internal sealed class CallRunner
                 break;
             case LoopRequest.Failed { Failure: var failure } failed:
                 var result = CallResult.Failed(FailureKind.Raised, failure.Message, failure.Type, failure.Traceback);
-                if (failed.CallNumber == 0) _failures.ReportUnobserved(failed.Function, result);
-                if (_inbox.RemoveTask(failed.CallNumber) is not { } task) return;
+                if (failed.CallNumber == 0)
+                    _failures.ReportUnobserved(failed.Function, result);
+                if (_inbox.RemoveTask(failed.CallNumber) is not { } task)
+                    return;
                 Finish(current, task, result);
                 break;
             default:
                 return;
         }
-        if (current.Step != LoopStep.None) current.RenewFuel();
+        if (current.Step != LoopStep.None)
+            current.RenewFuel();
     }
 
     /// <param name="at">Unix milliseconds.</param>
     public void Complete(Call call, CallResult result, long at)
     {
         _inbox.Complete(call, result, at);
-        if (call.Caller.Length == 0) return;
+        if (call.Caller.Length == 0)
+            return;
         // The activation that completed the call first may have failed before it woke the caller.
-        if (!_log.IsLive) (_callersToWake ??= []).Add(call.Caller);
-        else if (at - call.At > WakeAfterMilliseconds) _gate.Emit(new ProgramEffect.WakeCaller(call.Caller));
+        if (!_log.IsLive)
+            (_callersToWake ??= []).Add(call.Caller);
+        else if (at - call.At > WakeAfterMilliseconds)
+            _gate.Emit(new ProgramEffect.WakeCaller(call.Caller));
     }
 
     /// <summary>Begins the next call, or the next step of the event loop.</summary>
@@ -158,7 +201,8 @@ internal sealed class CallRunner
         ProgramLoop loop = current.Calls!.Loop;
         if (_chooser.HasChoice(loop))
         {
-            if (!_log.TrySynchronize()) return false;
+            if (!_log.TrySynchronize())
+                return false;
             if (_chooser.Choose(loop) is (not LoopStep.None and var step, var argument))
             {
                 current.Begin(step, argument);
@@ -166,12 +210,15 @@ internal sealed class CallRunner
             }
         }
         (Call call, _inheritedFirst) = (_inbox.First!, null);
-        if (_log.IsLive && call is { At: > 0, Due: 0 }) Telemetry.QueueTime.Record(Math.Max(0, _log.Clock.Now.ToUnixTimeMilliseconds() - call.At) / 1e3);
-        if (call.Function.Length == 0) _inbox.Complete(_inbox.Dequeue(), new CallResult(), call.At);
+        if (_log.IsLive && call is { At: > 0, Due: 0 })
+            Telemetry.QueueTime.Record(Math.Max(0, _log.Clock.Now.ToUnixTimeMilliseconds() - call.At) / 1e3);
+        if (call.Function.Length == 0)
+            _inbox.Complete(_inbox.Dequeue(), new CallResult(), call.At);
         else
         {
             _log.Observer?.CallStarted(call);
-            if (current.Begin(call) is { } rejected) Finish(current, _inbox.Dequeue(), rejected);
+            if (current.Begin(call) is { } rejected)
+                Finish(current, _inbox.Dequeue(), rejected);
         }
         return true;
     }
@@ -179,18 +226,30 @@ internal sealed class CallRunner
     /// <summary>Handles the end of the top-level code, a plain call or a step.</summary>
     public void Finish(ProgramMachine current, CallResult result)
     {
-        if (current.Step == LoopStep.None) Finish(current, current.Function is null ? null : _inbox.Dequeue(), result);
-        else if (result.Failure != 0) FailStep(current, result);
+        if (current.Step == LoopStep.None)
+            Finish(current, current.Function is null ? null : _inbox.Dequeue(), result);
+        else if (result.Failure != 0)
+            FailStep(current, result);
     }
 
     private static CallResult Skipped(string function) =>
-        CallResult.Failed(FailureKind.Faulted, $"{function}() was skipped by an operator, because it crashed its node.", "Skipped");
+        CallResult.Failed(
+            FailureKind.Faulted,
+            $"{function}() was skipped by an operator, because it crashed its node.",
+            "Skipped"
+        );
 
-    /// <summary>Fails the host functions that tasks await. If any is in flight, it is the likeliest cause of a crash.</summary>
+    /// <summary>
+    /// Fails the host functions that tasks await. If any is in flight, it is the likeliest cause of a crash.
+    /// </summary>
     private bool TrySkipOperations()
     {
         Operation[] functions = _host.Operations.Functions;
-        foreach (HostResult skipped in functions.Select(function => _host.Operations.ToEvent(function, HostCallBroker.Skipped)))
+        foreach (
+            HostResult skipped in functions.Select(function =>
+                _host.Operations.ToEvent(function, HostCallBroker.Skipped)
+            )
+        )
         {
             _log.Record(new ProgramEvent { OperationCompleted = skipped });
             _host.Operations.Complete(skipped);
@@ -202,8 +261,14 @@ internal sealed class CallRunner
     /// <summary>Treats the step of the event loop that is running or next as if it had exceeded a limit.</summary>
     private bool TrySkipStep(ProgramMachine current)
     {
-        if (_context.Template.ProgramKind != ProgramKind.Service || current.Calls!.Loop is not { } loop || (current.IsRunning ? current.Step == LoopStep.None : !loop.HasReady)) return false;
-        if (!current.IsRunning) current.Begin(LoopStep.Run, 0);
+        if (
+            _context.Template.ProgramKind != ProgramKind.Service
+            || current.Calls!.Loop is not { } loop
+            || (current.IsRunning ? current.Step == LoopStep.None : !loop.HasReady)
+        )
+            return false;
+        if (!current.IsRunning)
+            current.Begin(LoopStep.Run, 0);
         _host.Cancel();
         current.Skip();
         current.Calls!.RollBack();
@@ -213,19 +278,25 @@ internal sealed class CallRunner
         return true;
     }
 
-    /// <summary>Handles a step that has exceeded a limit and was undone, or that the event loop itself could not complete.</summary>
+    /// <summary>
+    /// Handles a step that has exceeded a limit and was undone, or that the event loop itself could not complete.
+    /// </summary>
     private void FailStep(ProgramMachine current, CallResult result)
     {
         bool isUndone = result.FailureKind != FailureKind.Raised;
-        if (isUndone) RequireSnapshot();
+        if (isUndone)
+            RequireSnapshot();
         if (current.Step == LoopStep.Adopt)
         {
-            if (_inbox.RemoveTask(current.StepArgument) is { } call) Finish(current, call, result);
+            if (_inbox.RemoveTask(current.StepArgument) is { } call)
+                Finish(current, call, result);
         }
         else if (current.Step == LoopStep.Run && isUndone)
         {
-            if (_inbox.RemoveTask(current.Calls!.Loop.FirstReady.Call) is { } call) Finish(current, call, result);
-            else _failures.ReportUnobserved(current.Function!, result);
+            if (_inbox.RemoveTask(current.Calls!.Loop.FirstReady.Call) is { } call)
+                Finish(current, call, result);
+            else
+                _failures.ReportUnobserved(current.Function!, result);
             current.Begin(LoopStep.Abort, 0);
         }
         else
@@ -234,7 +305,8 @@ internal sealed class CallRunner
             current.Calls!.DropTasks();
             _host.Operations.Undo(0);
             _failures.ReportUnobserved("asyncio", result);
-            foreach (Call call in _inbox.RemoveTasks()) Finish(current, call, result.Clone());
+            foreach (Call call in _inbox.RemoveTasks())
+                Finish(current, call, result.Clone());
         }
     }
 
@@ -243,16 +315,27 @@ internal sealed class CallRunner
     {
         _log.Observer?.CallFinished(call, result);
         _log.Step(result.Failure == 0 ? result.Value.Span : Encoding.UTF8.GetBytes(result.Type), current.Fuel);
-        // A result leaves only once the journal proves its call, so that nothing after a crash can overtake it: a query, a skip or an upgrade.
-        if (_log.IsLive && _context.Template.IsDurable) _log.RecordProgress();
+        // A result leaves only once the journal proves its call, so that nothing after a crash can overtake it: a
+        // query, a skip or an upgrade.
+        if (_log.IsLive && _context.Template.IsDurable)
+            _log.RecordProgress();
         // No replay should have to reproduce the exact instruction at which a limit was reached.
-        if (result.FailureKind == FailureKind.Limit) RequireSnapshot();
+        if (result.FailureKind == FailureKind.Limit)
+            RequireSnapshot();
         // The caller that cancelled a call expects it to end that way.
-        if (result.Failure != 0 && call is { CallMode: not CallMode.Call } && result.Type != CallResult.Cancelled) _failures.ReportUnobserved(call.Function, result);
-        else if ((result.Failure != 0 && call is null) || result.FailureKind is FailureKind.Limit or FailureKind.Faulted)
+        if (result.Failure != 0 && call is { CallMode: not CallMode.Call } && result.Type != CallResult.Cancelled)
+            _failures.ReportUnobserved(call.Function, result);
+        else if (
+            (result.Failure != 0 && call is null) || result.FailureKind is FailureKind.Limit or FailureKind.Faulted
+        )
             _failures.Report(call?.Function ?? "", result.Type, result.Message, result.Traceback);
         // Its caller has stopped waiting. A replay may apply that event earlier, so the failure is not counted.
-        else if (result.Failure != 0 && _log.IsLive && call is { IsRetained: true, IdempotencyKey: "" } && result.Type != CallResult.Cancelled)
+        else if (
+            result.Failure != 0
+            && _log.IsLive
+            && call is { IsRetained: true, IdempotencyKey: "" }
+            && result.Type != CallResult.Cancelled
+        )
             _failures.ReportUncounted(call.Function, result);
         _output.Flush(_log.Clock.Now);
         if (call is null)

@@ -7,7 +7,10 @@ namespace Iridium.Actors.Runtime;
 /// <param name="frame">A local variable's frame; null for a variable of the main module.</param>
 internal sealed class ChangeSearch(HistoryCursor cursor, HistoryStepper stepper, string[] steps, SourcePoint? frame)
 {
-    /// <summary>Into how many parts an interval that contains the change is divided, when the value is too large to compare at every line.</summary>
+    /// <summary>
+    /// Into how many parts an interval that contains the change is divided, when the value is too large to compare at
+    /// every line.
+    /// </summary>
     private const int Parts = 16;
 
     /// <summary>How many values can be compared in the time of one instruction.</summary>
@@ -33,8 +36,10 @@ internal sealed class ChangeSearch(HistoryCursor cursor, HistoryStepper stepper,
         while (after.Lines - before.Lines > 1)
         {
             cursor.GoTo(before.Position);
-            if (Scan(after.Position, includesFirst: true, (after.Lines - before.Lines) / Parts) is not { } closer) break;
-            if (closer.After.Lines - closer.Before.Lines >= after.Lines - before.Lines) break;
+            if (Scan(after.Position, includesFirst: true, (after.Lines - before.Lines) / Parts) is not { } closer)
+                break;
+            if (closer.After.Lines - closer.Before.Lines >= after.Lines - before.Lines)
+                break;
             (before, after) = closer;
         }
         cursor.GoTo(after.Position);
@@ -45,18 +50,25 @@ internal sealed class ChangeSearch(HistoryCursor cursor, HistoryStepper stepper,
         long old = before.Position;
         if (isByLine && before.Replacements != after.Replacements)
         {
-            // The last line before an upgrade has no stop after it, so its effect is visible only at its last instruction.
+            // The last line before an upgrade has no stop after it, so its effect is visible only at its last
+            // instruction.
             long last = LastInstructionOf(before, after.Position);
             cursor.GoTo(last);
             isByLine = Tree()?.Fingerprint(steps, out _) == after.Fingerprint;
-            if (!isByLine) old = last;
+            if (!isByLine)
+                old = last;
         }
         cursor.GoTo(old);
         var change = new VariableChange(before.Fingerprint is null ? null : Tree()?.Preview(steps), newValue, isByLine);
         // A preview is short, and need not reach what has changed.
-        if (later is not null && change.Before == change.After && Tree()?.FindChangedPart(steps, later) is { Steps.Length: > 0 } part)
+        if (
+            later is not null
+            && change.Before == change.After
+            && Tree()?.FindChangedPart(steps, later) is { Steps.Length: > 0 } part
+        )
             change = new VariableChange(part.Before, part.After, isByLine) { Part = string.Concat(steps) + part.Steps };
-        if (!change.IsByLine) cursor.GoTo(after.Position);
+        if (!change.IsByLine)
+            cursor.GoTo(after.Position);
         return change;
     }
 
@@ -69,7 +81,9 @@ internal sealed class ChangeSearch(HistoryCursor cursor, HistoryStepper stepper,
     }
 
     /// <summary>Returns the last two consecutive samples that differ.</summary>
-    /// <param name="stride">The lines between samples; null to space them so that comparing takes about as long as running.</param>
+    /// <param name="stride">
+    /// The lines between samples; null to space them so that comparing takes about as long as running.
+    /// </param>
     private (Sample Before, Sample After)? Scan(long end, bool includesFirst, long? stride)
     {
         var lines = new LineTracker(cursor, includesFirst);
@@ -77,8 +91,10 @@ internal sealed class ChangeSearch(HistoryCursor cursor, HistoryStepper stepper,
         (long count, long due) = (0, 0);
         stepper.ScanTo(end, () =>
         {
-            if (!lines.Advance()) return;
-            if ((stride is null ? cursor.Position : count) >= due) Take(isEnd: false);
+            if (!lines.Advance())
+                return;
+            if ((stride is null ? cursor.Position : count) >= due)
+                Take(isEnd: false);
             count++;
         });
         Take(isEnd: true);
@@ -89,13 +105,25 @@ internal sealed class ChangeSearch(HistoryCursor cursor, HistoryStepper stepper,
             long cost = 0;
             int? fingerprint = Tree()?.Fingerprint(steps, out cost);
             // A coroutine keeps its variables while other code runs.
-            if (fingerprint is null && frame is { Coroutine: not null }) return;
-            bool isNewFrame = frame is { } local && lines.Last is { IsMidLine: false, Point.IsFunctionStart: true } stop && stop.Position == cursor.Position
-                && stop.Point.Function == local.Function && (stop.IsNewCall || local.Coroutine is not null);
+            if (fingerprint is null && frame is { Coroutine: not null })
+                return;
+            bool isNewFrame =
+                frame is { } local
+                && lines.Last is { IsMidLine: false, Point.IsFunctionStart: true } stop
+                && stop.Position == cursor.Position
+                && stop.Point.Function == local.Function
+                && (stop.IsNewCall || local.Coroutine is not null);
             var sample = new Sample(cursor.Position, fingerprint, cursor.Replacements, count);
-            if (isNewFrame && !isEnd && fingerprint != 0) change = (sample with { Fingerprint = null }, sample);
-            else if (previous is { } earlier && earlier.Fingerprint != fingerprint && fingerprint is not null) change = (earlier, sample);
-            (previous, due) = (sample, stride is { } every ? count + every : cost < FreeCost ? 0 : cursor.Position + cost / ValuesPerInstruction);
+            if (isNewFrame && !isEnd && fingerprint != 0)
+                change = (sample with { Fingerprint = null }, sample);
+            else if (previous is { } earlier && earlier.Fingerprint != fingerprint && fingerprint is not null)
+                change = (earlier, sample);
+            (previous, due) = (
+                sample,
+                stride is { } every ? count + every
+                : cost < FreeCost ? 0
+                : cursor.Position + cost / ValuesPerInstruction
+            );
         }
     }
 
@@ -103,10 +131,12 @@ internal sealed class ChangeSearch(HistoryCursor cursor, HistoryStepper stepper,
     private VariableTree? Tree()
     {
         Vm.Values.ValueMachine machine = cursor.Machine.Values!;
-        if (frame is not { } wanted) return new VariableTree(machine, 0);
+        if (frame is not { } wanted)
+            return new VariableTree(machine, 0);
         foreach (SourcePoint point in SourcePoint.OfStack(machine))
         {
-            if (point.Function == wanted.Function && (wanted.Coroutine is not null || point.Depth == wanted.Depth)) return new VariableTree(machine, point.Depth);
+            if (point.Function == wanted.Function && (wanted.Coroutine is not null || point.Depth == wanted.Depth))
+                return new VariableTree(machine, point.Depth);
         }
         return null;
     }

@@ -1,15 +1,17 @@
 namespace Iridium.Actors.Runtime;
 
 /// <summary>
-/// Recognizes a request that its sender repeats, and keeps each result until the sender has acknowledged it. A program accepts a sender's
-/// requests in order, so one number per sender is enough.
+/// Recognizes a request that its sender repeats, and keeps each result until the sender has acknowledged it. A program
+/// accepts a sender's requests in order, so one number per sender is enough.
 /// </summary>
 internal sealed class DeduplicationTable
 {
     /// <summary>Senders that have been silent for this long are removed.</summary>
     private const long RetentionMilliseconds = 7 * TimeSpan.MillisecondsPerDay;
 
-    /// <summary>Results that have not been requested again in this time are dropped; a lost reply is requested within seconds.</summary>
+    /// <summary>
+    /// Results that have not been requested again in this time are dropped; a lost reply is requested within seconds.
+    /// </summary>
     private const long ResultRetentionMilliseconds = TimeSpan.MillisecondsPerDay;
 
     /// <summary>Beyond this size, the results of the senders that have been silent longest are dropped early.</summary>
@@ -20,7 +22,10 @@ internal sealed class DeduplicationTable
 
     private const int SenderBytes = 200;
 
-    /// <summary>A sender acknowledges nothing beyond a call that it still waits for. Its results that are older than this are given up.</summary>
+    /// <summary>
+    /// A sender acknowledges nothing beyond a call that it still waits for. Its results that are older than this are
+    /// given up.
+    /// </summary>
     private const long MaxUnacknowledgedMilliseconds = 60_000;
 
     /// <summary>The same beyond this number.</summary>
@@ -29,7 +34,10 @@ internal sealed class DeduplicationTable
     private readonly Dictionary<long, SenderState> _senders;
     private readonly Func<IEnumerable<long>>? _waiting;
 
-    /// <param name="waiting">Returns the senders whose calls have no result yet. They may repeat those at any time, so they are never removed.</param>
+    /// <param name="waiting">
+    /// Returns the senders whose calls have no result yet. They may repeat those at any time, so they are never
+    /// removed.
+    /// </param>
     public DeduplicationTable(IEnumerable<SenderState> restored, Func<IEnumerable<long>>? waiting = null)
     {
         _waiting = waiting;
@@ -46,11 +54,16 @@ internal sealed class DeduplicationTable
     {
         if (!_senders.TryGetValue(id, out SenderState? sender))
         {
-            if (Bytes > 2L * MaxBytes) Expire();
+            if (Bytes > 2L * MaxBytes)
+                Expire();
             _senders.Add(id, sender = new SenderState { Id = id });
             Bytes += SenderBytes;
         }
-        (sender.Number, sender.Acknowledged, sender.At) = (Math.Max(sender.Number, number), Math.Max(sender.Acknowledged, acknowledged), at);
+        (sender.Number, sender.Acknowledged, sender.At) = (
+            Math.Max(sender.Number, number),
+            Math.Max(sender.Acknowledged, acknowledged),
+            at
+        );
         while (sender.Results is [{ } oldest, ..] && oldest.Number < sender.Acknowledged)
         {
             sender.Results.RemoveAt(0);
@@ -58,11 +71,17 @@ internal sealed class DeduplicationTable
         }
     }
 
-    /// <summary>Removes the sender's oldest result if a long call holds back its acknowledgement. The store must keep it instead.</summary>
+    /// <summary>
+    /// Removes the sender's oldest result if a long call holds back its acknowledgement. The store must keep it
+    /// instead.
+    /// </summary>
     public CallResult? TakeUnacknowledged(long id)
     {
-        if (_senders.GetValueOrDefault(id) is not { Results: [{ } oldest, ..] } sender
-            || (sender.At - oldest.At < MaxUnacknowledgedMilliseconds && sender.Results.Count <= MaxUnacknowledged)) return null;
+        if (
+            _senders.GetValueOrDefault(id) is not { Results: [{ } oldest, ..] } sender
+            || (sender.At - oldest.At < MaxUnacknowledgedMilliseconds && sender.Results.Count <= MaxUnacknowledged)
+        )
+            return null;
         sender.Results.RemoveAt(0);
         Bytes -= oldest.Size;
         return oldest;
@@ -71,16 +90,19 @@ internal sealed class DeduplicationTable
     /// <param name="now">Unix milliseconds. A sender does not count as silent for the time in which it waited.</param>
     public void Keep(long id, CallResult result, long now = 0)
     {
-        if (!_senders.TryGetValue(id, out SenderState? sender) || result.Number < sender.Acknowledged) return;
+        if (!_senders.TryGetValue(id, out SenderState? sender) || result.Number < sender.Acknowledged)
+            return;
         sender.At = Math.Max(sender.At, now);
         // Async calls complete in any order, and acknowledgements remove results from the front.
         int index = sender.Results.Count;
-        while (index > 0 && sender.Results[index - 1].Number > result.Number) index--;
+        while (index > 0 && sender.Results[index - 1].Number > result.Number)
+            index--;
         sender.Results.Insert(index, result);
         Bytes += result.Size;
     }
 
-    public CallResult? Find(long sender, long number) => _senders.GetValueOrDefault(sender)?.Results.FirstOrDefault(result => result.Number == number);
+    public CallResult? Find(long sender, long number) =>
+        _senders.GetValueOrDefault(sender)?.Results.FirstOrDefault(result => result.Number == number);
 
     public IEnumerable<SenderState> Save()
     {
@@ -98,9 +120,12 @@ internal sealed class DeduplicationTable
         foreach ((int rank, SenderState sender) in byAge.Index())
         {
             long silence = byAge[0].At - sender.At;
-            if (silence > ResultRetentionMilliseconds || Bytes > MaxBytes) sender.Results.Clear();
-            if ((silence > RetentionMilliseconds || rank >= MaxSenders) && !waiting.Contains(sender.Id)) _senders.Remove(sender.Id);
-            else Bytes += SizeOf(sender);
+            if (silence > ResultRetentionMilliseconds || Bytes > MaxBytes)
+                sender.Results.Clear();
+            if ((silence > RetentionMilliseconds || rank >= MaxSenders) && !waiting.Contains(sender.Id))
+                _senders.Remove(sender.Id);
+            else
+                Bytes += SizeOf(sender);
         }
     }
 }

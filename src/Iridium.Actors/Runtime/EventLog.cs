@@ -6,11 +6,13 @@ using Google.Protobuf;
 namespace Iridium.Actors.Runtime;
 
 /// <summary>
-/// A program's journal in both directions: during recovery it supplies the recorded events, and afterwards it records new ones.
+/// A program's journal in both directions: during recovery it supplies the recorded events, and afterwards it records
+/// new ones.
 /// </summary>
 /// <remarks>
-/// Live, an event can arrive while the machine computes. A replay applies it as early as the order of the events allows. The two agree because
-/// the machine observes state that events change only at a <see cref="TrySynchronize">synchronization point</see>, which is itself recorded.
+/// Live, an event can arrive while the machine computes. A replay applies it as early as the order of the events
+/// allows. The two agree because the machine observes state that events change only at a
+/// <see cref="TrySynchronize">synchronization point</see>, which is itself recorded.
 /// </remarks>
 internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long sequenceNr)
 {
@@ -39,28 +41,48 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
 
     public bool HasMoreToReplay => _replay.Count > 0 || _readsLeft > 0 || Progress.IsBehind;
 
-    public static uint HashOf(string alias) => alias.Length == 0 ? 0 : XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(alias));
+    public static uint HashOf(string alias) =>
+        alias.Length == 0 ? 0 : XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(alias));
 
     public void Load(JournalEntry entry)
     {
         SequenceNr++;
         foreach (ProgramEvent recorded in entry.Events)
         {
-            if (recorded.EngineChanged is { } engine) Engine = engine;
-            else if (recorded.Moved is { } move) Node = HashOf(move.Node);
-            else if (recorded.Created is null) _replay.Enqueue(recorded);
+            if (recorded.EngineChanged is { } engine)
+                Engine = engine;
+            else if (recorded.Moved is { } move)
+                Node = HashOf(move.Node);
+            else if (recorded.Created is null)
+                _replay.Enqueue(recorded);
         }
-        if (entry.Progress is not { } progress) return;
+        if (entry.Progress is not { } progress)
+            return;
         Progress.Expect(progress, checksFuel: Engine.Equals(Engine.Current));
         _recordedSteps = progress.Steps;
     }
 
     /// <summary>Takes the next recorded event.</summary>
-    /// <param name="isBlocked">If not, an event that the machine must first reach is left. No other may wait, because a script need never block again.</param>
+    /// <param name="isBlocked">
+    /// If not, an event that the machine must first reach is left. No other may wait, because a script need never block
+    /// again.
+    /// </param>
     public bool TryReplay(bool isBlocked, [NotNullWhen(true)] out ProgramEvent? recorded)
     {
-        bool isDue = _readsLeft == 0 && _replay.TryPeek(out ProgramEvent? next)
-            && (isBlocked || next is not ({ ClockRead.Count: > 0 } or { HostCallCompleted: not null } or { Exited: not null } or { Upgraded: not null } or { Restored: not null }));
+        bool isDue =
+            _readsLeft == 0
+            && _replay.TryPeek(out ProgramEvent? next)
+            && (
+                isBlocked
+                || next
+                    is not (
+                        { ClockRead.Count: > 0 }
+                        or { HostCallCompleted: not null }
+                        or { Exited: not null }
+                        or { Upgraded: not null }
+                        or { Restored: not null }
+                    )
+            );
         recorded = isDue ? _replay.Dequeue() : null;
         if (recorded?.ClockRead is { } reading)
         {
@@ -74,7 +96,8 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
     public JournalEntry Remaining()
     {
         var entry = new JournalEntry();
-        if (_readsLeft > 0) entry.Events.Add(new ProgramEvent { ClockRead = new ClockReading(Clock.Reading) { Count = _readsLeft } });
+        if (_readsLeft > 0)
+            entry.Events.Add(new ProgramEvent { ClockRead = new ClockReading(Clock.Reading) { Count = _readsLeft } });
         entry.Events.AddRange(_replay);
         return entry;
     }
@@ -82,7 +105,8 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
     public void GoLive()
     {
         IsLive = true;
-        if (!Engine.Equals(Engine.Current)) Record(new ProgramEvent { EngineChanged = Engine = Engine.Current });
+        if (!Engine.Equals(Engine.Current))
+            Record(new ProgramEvent { EngineChanged = Engine = Engine.Current });
     }
 
     /// <summary>Records a move if the program last ran on another node.</summary>
@@ -90,14 +114,28 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
     {
         (uint previous, Node) = (Node, HashOf(alias));
         if (previous != 0 && previous != Node)
-            Record(new ProgramEvent { Moved = new Move { Node = alias, IsFailover = isFailover, Steps = Progress.Steps, Position = position } });
+            Record(
+                new ProgramEvent
+                {
+                    Moved = new Move
+                    {
+                        Node = alias,
+                        IsFailover = isFailover,
+                        Steps = Progress.Steps,
+                        Position = position,
+                    },
+                }
+            );
     }
 
-    /// <summary>Sets the time for what follows. The program reads one time until the next call of this method.</summary>
+    /// <summary>
+    /// Sets the time for what follows. The program reads one time until the next call of this method.
+    /// </summary>
     public void Advance(DateTimeOffset now)
     {
         _openReading = null;
-        if (IsLive) Clock.Advance(now);
+        if (IsLive)
+            Clock.Advance(now);
     }
 
     public void Record(ProgramEvent happened)
@@ -106,20 +144,27 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
         gate.Record(happened);
     }
 
-    /// <summary>Records the time behind a deadline that is set or has passed, so that no later activation's monotonic clock is earlier.</summary>
+    /// <summary>
+    /// Records the time behind a deadline that is set or has passed, so that no later activation's monotonic clock is
+    /// earlier.
+    /// </summary>
     public void RecordTime() => Record(new ProgramEvent { ClockRead = Clock.Reading });
 
-    /// <summary>Reads the clock, which also means that the same events have been applied live and in a replay.</summary>
+    /// <summary>
+    /// Reads the clock, which also means that the same events have been applied live and in a replay.
+    /// </summary>
     /// <returns>False if a replay must first apply more events.</returns>
     public bool TrySynchronize()
     {
         if (!IsLive)
         {
-            if (_readsLeft == 0) return false;
+            if (_readsLeft == 0)
+                return false;
             _readsLeft--;
             return true;
         }
-        if (_openReading is null) RecordTime();
+        if (_openReading is null)
+            RecordTime();
         _openReading!.Count++;
         return true;
     }
@@ -134,14 +179,16 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
     /// <summary>Makes the next commit record the steps that no entry proves yet.</summary>
     public void RecordProgress()
     {
-        if (Progress.Steps > _recordedSteps) RequireEntry();
+        if (Progress.Steps > _recordedSteps)
+            RequireEntry();
     }
 
     /// <returns>The serialized entry; null if there is nothing to record.</returns>
     public byte[]? TakeEntry()
     {
         List<ProgramEvent> events = gate.TakeCommit();
-        if (events.Count == 0 && !_needsEntry) return null;
+        if (events.Count == 0 && !_needsEntry)
+            return null;
         (_openReading, _needsEntry, _recordedSteps) = (null, false, Progress.Steps);
         SequenceNr++;
         return new JournalEntry { Events = { events }, Progress = Progress.Current }.ToByteArray();
@@ -150,12 +197,20 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
     /// <summary>Notes a step of the program, and checks it against the journal.</summary>
     public void Step(ReadOnlySpan<byte> outcome, long fuel)
     {
-        if (Progress.Step(outcome, fuel) is { } difference) throw Diverged(difference);
+        if (Progress.Step(outcome, fuel) is { } difference)
+            throw Diverged(difference);
     }
 
-    public ReplayDivergenceException Diverged(string how) => new(
-        $"The replay diverged after {Progress.Steps:N0} steps: {how}. Iridium {Engine.ToText()} wrote the journal, and this is "
-        + (Engine.Equals(Engine.Current)
-            ? "the same build, so please report it as a bug. Restore the program to an earlier event, which undoes the later ones, or delete it."
-            : $"{Engine.Current.ToText()}. Resume the program on the version that wrote it and stop that node gracefully, or delete the program."));
+    public ReplayDivergenceException Diverged(string how) =>
+        new(
+            $"The replay diverged after {Progress.Steps:N0} steps: {how}. "
+                + $"Iridium {Engine.ToText()} wrote the journal, and this is "
+                + (
+                    Engine.Equals(Engine.Current)
+                        ? "the same build, so please report it as a bug. "
+                            + "Restore the program to an earlier event, which undoes the later ones, or delete it."
+                        : $"{Engine.Current.ToText()}. Resume the program on the version that wrote it and stop "
+                            + $"that node gracefully, or delete the program."
+                )
+        );
 }

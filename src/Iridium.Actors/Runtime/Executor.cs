@@ -5,7 +5,10 @@ using Iridium.Vm.Execution;
 
 namespace Iridium.Actors.Runtime;
 
-/// <summary>Drives a program's machine: it runs it, replies to its requests, and ends and restarts runs. A service's calls are left to <see cref="CallRunner"/>.</summary>
+/// <summary>
+/// Drives a program's machine: it runs it, replies to its requests, and ends and restarts runs. A service's calls are
+/// left to <see cref="CallRunner"/>.
+/// </summary>
 internal sealed class Executor : IExecutionState
 {
     /// <summary>What starting or finishing a call counts against a slice's fuel.</summary>
@@ -29,18 +32,42 @@ internal sealed class Executor : IExecutionState
     private bool _isClosed;
 
     public Executor(
-        ProgramContext context, EventLog log, OutputGate gate, Inbox inbox, ScriptInput input, ProgramOutput output, HostCallBroker host, ProgramSnapshot snapshot)
+        ProgramContext context,
+        EventLog log,
+        OutputGate gate,
+        Inbox inbox,
+        ScriptInput input,
+        ProgramOutput output,
+        HostCallBroker host,
+        ProgramSnapshot snapshot
+    )
     {
-        (_context, _log, _gate, _inbox, _input, _output, _host, _identity) = (context, log, gate, inbox, input, output, host, snapshot.Identity);
+        (_context, _log, _gate, _inbox, _input, _output, _host, _identity) = (
+            context,
+            log,
+            gate,
+            inbox,
+            input,
+            output,
+            host,
+            snapshot.Identity
+        );
         _random = new RandomSequence(_identity.Secret.Memory, snapshot.RandomNumbers);
         _id = _random.ProgramId;
         Failures = new FailureLog(log, output, snapshot.Failures);
         Service = new CallRunner(context, log, gate, inbox, output, host, Failures, snapshot);
-        (RunExit, _recentRestarts, Run) = (snapshot.Exit, snapshot.RecentRestarts, Kind == ProgramKind.Interactive ? 0 : Math.Max(1, snapshot.Run));
-        if (context.Image is not null) Current = Load(snapshot.Machine ?? new MachineState());
+        (RunExit, _recentRestarts, Run) = (
+            snapshot.Exit,
+            snapshot.RecentRestarts,
+            Kind == ProgramKind.Interactive ? 0 : Math.Max(1, snapshot.Run)
+        );
+        if (context.Image is not null)
+            Current = Load(snapshot.Machine ?? new MachineState());
         _finalFuel = Current?.Fuel ?? 0;
         // Python's first argument is the program's own name.
-        _arguments = Current?.Calls is null ? context.Template.Arguments : [context.Template.File, .. context.Template.Arguments];
+        _arguments = Current?.Calls is null
+            ? context.Template.Arguments
+            : [context.Template.File, .. context.Template.Arguments];
     }
 
     public CallRunner Service { get; }
@@ -69,30 +96,64 @@ internal sealed class Executor : IExecutionState
     public ProgramStatus Status =>
         HasEnded ? (ProgramStatus)RunExit!.Status
         : RestartDue is not null ? ProgramStatus.Restarting
-        : CanRun || IsWaitingForCommit || (_host.Pending is not null && !_host.IsSleeping) || _host.Operations.IsCallingHost ? ProgramStatus.Running
+        : CanRun
+        || IsWaitingForCommit
+        || (_host.Pending is not null && !_host.IsSleeping)
+        || _host.Operations.IsCallingHost
+            ? ProgramStatus.Running
         : ProgramStatus.Waiting;
 
     public long InputRequest => IsInRun && IsWaitingForLine ? _log.Progress.Steps + 1 : 0;
 
-    public string? Detail => Kind != ProgramKind.Service || !IsInRun || !Current!.IsRunning ? null
-        : (Current.Function is null ? ("in its top-level code", _inbox.Count) : (Current.Function.Length == 0 ? "in its event loop" : $"in {Current.Function}()", _inbox.Count - (Current.IsInPlainCall ? 1 : 0))) switch
-        {
-            (var place, 0) => place,
-            (var place, 1) => $"{place}, 1 call queued",
-            var (place, queued) => $"{place}, {queued:N0} calls queued",
-        };
+    public string? Detail =>
+        Kind != ProgramKind.Service || !IsInRun || !Current!.IsRunning
+            ? null
+            : (
+                Current.Function is null
+                    ? ("in its top-level code", _inbox.Count)
+                    : (
+                        Current.Function.Length == 0 ? "in its event loop" : $"in {Current.Function}()",
+                        _inbox.Count - (Current.IsInPlainCall ? 1 : 0)
+                    )
+            ) switch
+            {
+                (var place, 0) => place,
+                (var place, 1) => $"{place}, 1 call queued",
+                var (place, queued) => $"{place}, {queued:N0} calls queued",
+            };
 
     public bool IsWaitingForCommit => Service.IsWaitingForCommit;
 
-    public bool CanRun => IsInRun && _host.Pending is null && !IsWaitingForLine && !IsWaitingForCommit
-        && (Current!.IsRunning || _inbox.Count > 0 || Service.IsEnding || _newLimits is not null || (Loop is { } loop && Service.CanStep(loop)));
+    public bool CanRun =>
+        IsInRun
+        && _host.Pending is null
+        && !IsWaitingForLine
+        && !IsWaitingForCommit
+        && (
+            Current!.IsRunning
+            || _inbox.Count > 0
+            || Service.IsEnding
+            || _newLimits is not null
+            || (Loop is { } loop && Service.CanStep(loop))
+        );
 
-    /// <summary>When the event loop's next timer lets the program run, on the monotonic clock; null if it can run already, or is busy.</summary>
-    public long? LoopDeadline => IsInRun && !Current!.IsRunning && Loop?.NextTimer is { } due && due > _log.Clock.Monotonic ? due : null;
+    /// <summary>
+    /// When the event loop's next timer lets the program run, on the monotonic clock; null if it can run already, or is
+    /// busy.
+    /// </summary>
+    public long? LoopDeadline =>
+        IsInRun && !Current!.IsRunning && Loop?.NextTimer is { } due && due > _log.Clock.Monotonic ? due : null;
 
     /// <summary>Whether a service is between calls and steps, or a script waits for a line or sleeps.</summary>
-    public bool CanUpgrade => IsInRun && !Service.IsEnding && Current!.Calls is not null
-        && (Kind == ProgramKind.Service ? !Current.IsRunning : _host.IsSleeping || Current.Machine.PendingRequest is { Kind: HostRequestKind.Line });
+    public bool CanUpgrade =>
+        IsInRun
+        && !Service.IsEnding
+        && Current!.Calls is not null
+        && (
+            Kind == ProgramKind.Service
+                ? !Current.IsRunning
+                : _host.IsSleeping || Current.Machine.PendingRequest is { Kind: HostRequestKind.Line }
+        );
 
     /// <summary>The response to a new call or line if the program has ended; otherwise null.</summary>
     public IResponse? EndedResponse => HasEnded ? EndedResult().ToResponse() : null;
@@ -104,13 +165,16 @@ internal sealed class Executor : IExecutionState
 
     private bool IsInRun => Current is not null && RunExit is null;
 
-    private bool IsWaitingForLine => Current!.Machine.PendingRequest is { Kind: HostRequestKind.Line } && !_input.CanRead;
+    private bool IsWaitingForLine =>
+        Current!.Machine.PendingRequest is { Kind: HostRequestKind.Line } && !_input.CanRead;
 
     /// <summary>Emits what a new activation must repeat.</summary>
     public void Resume()
     {
-        if (Run > 0) StartedRun();
-        if (RunExit is not null) EmitExit();
+        if (Run > 0)
+            StartedRun();
+        if (RunExit is not null)
+            EmitExit();
         _host.Resume(Current, Limits);
         Service.Resume();
     }
@@ -119,21 +183,27 @@ internal sealed class Executor : IExecutionState
     /// <returns>False if it is blocked.</returns>
     public bool TryStep(IEngine engine, ref long fuel)
     {
-        if (!CanRun) return false;
+        if (!CanRun)
+            return false;
         ProgramMachine current = Current!;
         if (!current.IsRunning)
         {
             fuel -= StepFuel;
             return TryContinueService(current);
         }
-        if (current.HasReturnedCoroutine) current.Begin(LoopStep.Adopt, _inbox.StartTask());
+        if (current.HasReturnedCoroutine)
+            current.Begin(LoopStep.Adopt, _inbox.StartTask());
         if (Kind == ProgramKind.Service && current.TryFinish() is { } result)
         {
             Finish(current, result, ref fuel);
             return true;
         }
         RunResult state = current.Machine.State;
-        if (state.Ended) return TryExit(state.Stop is Stop.Halted or Stop.RanOff ? ProgramStatus.Completed : ProgramStatus.Failed, state.Code);
+        if (state.Ended)
+            return TryExit(
+                state.Stop is Stop.Halted or Stop.RanOff ? ProgramStatus.Completed : ProgramStatus.Failed,
+                state.Code
+            );
         if (current.Machine.PendingRequest is { } request)
         {
             fuel -= request.Kind == HostRequestKind.Function ? StepFuel : 1;
@@ -141,24 +211,38 @@ internal sealed class Executor : IExecutionState
         }
         long slice = Kind == ProgramKind.Service ? Math.Clamp(current.CallFuelLeft, 1, fuel) : fuel;
         fuel -= Math.Max(1, engine.Run(current.Machine, slice, _output.Printed).FuelUsed);
-        if (_output.Printed.Count > 0) _output.LiveTraceParent = !_log.IsLive ? null : current.Calls is null ? "" : _host.TraceParentOf(current) ?? "";
-        // A slice that ends early for its output also ends the turn, so that the output can be delivered and its rate limited.
-        if (_output.Printed.Count > 0 && current.Machine.State.Stop == Stop.OutOfFuel) fuel = 0;
+        if (_output.Printed.Count > 0)
+            _output.LiveTraceParent =
+                !_log.IsLive ? null
+                : current.Calls is null ? ""
+                : _host.TraceParentOf(current) ?? "";
+        // A slice that ends early for its output also ends the turn, so that the output can be delivered and its rate
+        // limited.
+        if (_output.Printed.Count > 0 && current.Machine.State.Stop == Stop.OutOfFuel)
+            fuel = 0;
         return true;
     }
 
     public void SetLimits(RecordedLimits limits)
     {
         _newLimits = Kind == ProgramKind.Service && !limits.Equals(Limits) ? limits : null;
-        if (_newLimits is not null && IsInRun && !Current!.IsRunning && _inbox.Count == 0 && !Service.IsEnding) ApplyNewLimits(Current);
+        if (_newLimits is not null && IsInRun && !Current!.IsRunning && _inbox.Count == 0 && !Service.IsEnding)
+            ApplyNewLimits(Current);
     }
 
-    /// <summary>Continues on the machine that an upgrade has made, with the template that the context now has.</summary>
+    /// <summary>
+    /// Continues on the machine that an upgrade has made, with the template that the context now has.
+    /// </summary>
     public void Replace(Machine machine, long hostCalls, long randomNumbers)
     {
         ProgramMachine old = Current!;
         // A history's positions are amounts of fuel, and the states before and after the upgrade need different ones.
-        var state = new MachineState { IsRunning = old.IsRunning, Fuel = old.Fuel + 1, HostCalls = hostCalls };
+        var state = new MachineState
+        {
+            IsRunning = old.IsRunning,
+            Fuel = old.Fuel + 1,
+            HostCalls = hostCalls,
+        };
         Current = new ProgramMachine(machine, _id, Limits, _context.Id.Tenant, _context.Host, old.Module, state);
         (_identity, _random.Position) = (new Identity(_identity) { Template = _context.Template.Hash }, randomNumbers);
         _arguments = [_context.Template.File, .. _context.Template.Arguments];
@@ -172,7 +256,8 @@ internal sealed class Executor : IExecutionState
     /// <returns>False if the program had already ended.</returns>
     public bool Terminate()
     {
-        if (HasEnded) return false;
+        if (HasEnded)
+            return false;
         _isClosed = true;
         Service.RequireSnapshot();
         _output.SkipStored();
@@ -182,15 +267,25 @@ internal sealed class Executor : IExecutionState
     /// <inheritdoc cref="CallRunner.SkipCall"/>
     public void SkipCall()
     {
-        if (IsInRun) Service.SkipCall(Current!);
+        if (IsInRun)
+            Service.SkipCall(Current!);
     }
 
     /// <summary>Starts the next run of an interactive session on a machine that its prompt has prepared.</summary>
     /// <returns>The number of the run.</returns>
     public int Evaluate(Machine machine, IReadOnlyList<string> arguments)
     {
-        var state = new MachineState { IsRunning = true, Fuel = Fuel, HostCalls = Current?.HostCalls ?? 0 };
-        (Current, RunExit, _arguments) = (new ProgramMachine(machine, _id, Limits, _context.Id.Tenant, _context.Host, "", state), null, arguments);
+        var state = new MachineState
+        {
+            IsRunning = true,
+            Fuel = Fuel,
+            HostCalls = Current?.HostCalls ?? 0,
+        };
+        (Current, RunExit, _arguments) = (
+            new ProgramMachine(machine, _id, Limits, _context.Id.Tenant, _context.Host, "", state),
+            null,
+            arguments
+        );
         _input.Reset();
         Run++;
         StartedRun();
@@ -200,28 +295,42 @@ internal sealed class Executor : IExecutionState
     /// <summary>Ends the current run of an interactive session.</summary>
     public void Interrupt()
     {
-        if (IsInRun) TryExit(ProgramStatus.Terminated, 0);
+        if (IsInRun)
+            TryExit(ProgramStatus.Terminated, 0);
     }
 
     /// <summary>Applies the end of a run.</summary>
     public void Exit(RunExit exit)
     {
         _output.Flush(_log.Clock.Now);
-        bool canEnd = IsInRun && (Kind == ProgramKind.Service ? Service.IsEnding && !Current!.IsRunning : Current!.Machine.State.Ended);
-        if (!canEnd && exit.Status != (int)ProgramStatus.Terminated) throw _log.Diverged("it waits where it had ended");
+        bool canEnd =
+            IsInRun
+            && (Kind == ProgramKind.Service ? Service.IsEnding && !Current!.IsRunning : Current!.Machine.State.Ended);
+        if (!canEnd && exit.Status != (int)ProgramStatus.Terminated)
+            throw _log.Diverged("it waits where it had ended");
         _log.Observer?.RunEnded(exit);
         (_finalFuel, RunExit) = (Fuel, exit);
-        if (exit.RecentRestarts.Count > 0) _recentRestarts = exit.RecentRestarts;
+        if (exit.RecentRestarts.Count > 0)
+            _recentRestarts = exit.RecentRestarts;
         _host.Cancel();
         _host.Operations.Undo(0);
-        if (exit.Status != (int)ProgramStatus.Terminated) _log.Step(BitConverter.GetBytes(Current!.Machine.State.Code), Fuel);
-        if (exit.Status == (int)ProgramStatus.Failed && Kind == ProgramKind.Script) Failures.ReportCrash(Current!.Machine, new LimitFailure(Limits, _context.Id.Tenant));
+        if (exit.Status != (int)ProgramStatus.Terminated)
+            _log.Step(BitConverter.GetBytes(Current!.Machine.State.Code), Fuel);
+        if (exit.Status == (int)ProgramStatus.Failed && Kind == ProgramKind.Script)
+            Failures.ReportCrash(Current!.Machine, new LimitFailure(Limits, _context.Id.Tenant));
         // The timers of a script that completes still fire, and so do a prompt's.
-        bool keepsTimers = Kind == ProgramKind.Interactive ? !_isClosed : Kind == ProgramKind.Script && exit is { Status: (int)ProgramStatus.Completed, RestartDue: 0 };
-        while (!keepsTimers && _host.Schedule.NextTimer is { } timer) _inbox.Complete(_host.Schedule.RemoveTimer(timer.Number)!.Call, EndedResult(), exit.At);
-        foreach (Call task in _inbox.RemoveTasks()) Service.Complete(task, EndedResult(), exit.At);
-        while (_inbox.Count > 0) Service.Complete(_inbox.Dequeue(), EndedResult(), exit.At);
-        if (_log.IsLive) EmitExit();
+        bool keepsTimers =
+            Kind == ProgramKind.Interactive
+                ? !_isClosed
+                : Kind == ProgramKind.Script && exit is { Status: (int)ProgramStatus.Completed, RestartDue: 0 };
+        while (!keepsTimers && _host.Schedule.NextTimer is { } timer)
+            _inbox.Complete(_host.Schedule.RemoveTimer(timer.Number)!.Call, EndedResult(), exit.At);
+        foreach (Call task in _inbox.RemoveTasks())
+            Service.Complete(task, EndedResult(), exit.At);
+        while (_inbox.Count > 0)
+            Service.Complete(_inbox.Dequeue(), EndedResult(), exit.At);
+        if (_log.IsLive)
+            EmitExit();
     }
 
     public void Restart()
@@ -229,14 +338,16 @@ internal sealed class Executor : IExecutionState
         // Host calls keep counting, because the next run must not repeat the idempotency keys of the last.
         (Current, RunExit) = (Load(new MachineState { Fuel = Fuel, HostCalls = Current!.HostCalls + 1 }), null);
         Run++;
-        if (_log.IsLive) StartedRun();
+        if (_log.IsLive)
+            StartedRun();
     }
 
     public CrashReport Report()
     {
         Machine machine = Current!.Machine;
         List<VmEvent> events = _runStarted is { } started ? [VmEvent.Started(machine, started)] : [];
-        if (RunExit is not null && machine.State.Ended) events.Add(VmEvent.Ended(machine, machine.State, DateTimeOffset.FromUnixTimeMilliseconds(RunExit.At)));
+        if (RunExit is not null && machine.State.Ended)
+            events.Add(VmEvent.Ended(machine, machine.State, DateTimeOffset.FromUnixTimeMilliseconds(RunExit.At)));
         return CrashReport.Of(machine, events) with { Traceback = PythonTraceback.StateOf(machine) };
     }
 
@@ -251,20 +362,26 @@ internal sealed class Executor : IExecutionState
 
     private ProgramMachine Load(MachineState state) => Load(state, Limits);
 
-    private ProgramMachine Load(MachineState state, RecordedLimits limits) => ProgramMachine.Load(_context, _id, limits, state);
+    private ProgramMachine Load(MachineState state, RecordedLimits limits) =>
+        ProgramMachine.Load(_context, _id, limits, state);
 
     private void Finish(ProgramMachine current, CallResult result, ref long fuel)
     {
-        if (result.FailureKind == FailureKind.Limit && current.Calls!.WasUndone) _host.Undo(current);
+        if (result.FailureKind == FailureKind.Limit && current.Calls!.WasUndone)
+            _host.Undo(current);
         _host.Confirm();
         Service.Finish(current, result);
         // Undoing a call takes time but no fuel, so the turn ends.
-        if (result.FailureKind == FailureKind.Limit) fuel = 0;
+        if (result.FailureKind == FailureKind.Limit)
+            fuel = 0;
     }
 
     private bool TryContinueService(ProgramMachine current)
     {
-        if (Service.IsEnding) return Service.InitializationFailure is null ? TryExit(ProgramStatus.Completed, 0) : TryExit(ProgramStatus.Failed, 1);
+        if (Service.IsEnding)
+            return Service.InitializationFailure is null
+                ? TryExit(ProgramStatus.Completed, 0)
+                : TryExit(ProgramStatus.Failed, 1);
         if (_newLimits is not null && !Service.HasInheritedCalls)
         {
             ApplyNewLimits(current);
@@ -273,7 +390,10 @@ internal sealed class Executor : IExecutionState
         return Service.TryBeginNext(current);
     }
 
-    /// <remarks>This waits for the calls that were queued at activation, because they may already have completed once, under the old limits.</remarks>
+    /// <remarks>
+    /// This waits for the calls that were queued at activation, because they may already have completed once, under the
+    /// old limits.
+    /// </remarks>
     private void ApplyNewLimits(ProgramMachine current)
     {
         (RecordedLimits limits, _newLimits) = (_newLimits!, null);
@@ -285,7 +405,10 @@ internal sealed class Executor : IExecutionState
         catch (InvalidDataException)
         {
             // The heap is already larger than the new limit, so it keeps the old one.
-            Current = Load(state, limits = new RecordedLimits(limits) { HeapBytes = Limits.HeapBytes, HeapSource = Limits.HeapSource });
+            Current = Load(
+                state,
+                limits = new RecordedLimits(limits) { HeapBytes = Limits.HeapBytes, HeapSource = Limits.HeapSource }
+            );
         }
         _identity = new Identity(_identity) { Limits = limits };
         Service.RequireSnapshot();
@@ -298,7 +421,8 @@ internal sealed class Executor : IExecutionState
             case HostRequestKind.Function:
                 _output.Flush(_log.Clock.Now);
                 HostCallRequest call = current.Calls!.ReadHostCall(_context.Id.Tenant, Limits.PayloadBytes);
-                if (call is not (LoopRequest.Returned or LoopRequest.Failed)) return _host.TryStart(current, call, Limits);
+                if (call is not (LoopRequest.Returned or LoopRequest.Failed))
+                    return _host.TryStart(current, call, Limits);
                 if (current.AbortIfOutOfMemory(call) is { } aborted)
                 {
                     Finish(current, aborted, ref fuel);
@@ -308,8 +432,13 @@ internal sealed class Executor : IExecutionState
                 current.Calls.CompleteHostCall(HostResultData.None);
                 return true;
             case HostRequestKind.Clock:
-                if (!_log.TrySynchronize()) return false;
-                current.Machine.Reply(new HostReply.Milliseconds(request.Index == 1 ? _log.Clock.MonotonicMilliseconds : _log.Clock.WallMilliseconds));
+                if (!_log.TrySynchronize())
+                    return false;
+                current.Machine.Reply(
+                    new HostReply.Milliseconds(
+                        request.Index == 1 ? _log.Clock.MonotonicMilliseconds : _log.Clock.WallMilliseconds
+                    )
+                );
                 return true;
             case HostRequestKind.Random:
                 current.Machine.Reply(new HostReply.Number(_random.Next()));
@@ -321,8 +450,13 @@ internal sealed class Executor : IExecutionState
                 current.Machine.Reply(ReplyOf(line));
                 return true;
             default:
-                current.Machine.Reply(ReplyOf(request.Index >= 0
-                    ? _arguments.ElementAtOrDefault(request.Index) : _context.Template.Environment.ElementAtOrDefault(-1 - request.Index)));
+                current.Machine.Reply(
+                    ReplyOf(
+                        request.Index >= 0
+                            ? _arguments.ElementAtOrDefault(request.Index)
+                            : _context.Template.Environment.ElementAtOrDefault(-1 - request.Index)
+                    )
+                );
                 return true;
         }
 
@@ -331,11 +465,24 @@ internal sealed class Executor : IExecutionState
 
     private bool TryExit(ProgramStatus status, int code)
     {
-        if (!_log.IsLive) return false;
-        var exit = new RunExit { At = _log.Clock.Now.ToUnixTimeMilliseconds(), Status = (int)status, Code = code };
+        if (!_log.IsLive)
+            return false;
+        var exit = new RunExit
+        {
+            At = _log.Clock.Now.ToUnixTimeMilliseconds(),
+            Status = (int)status,
+            Code = code,
+        };
         if (status != ProgramStatus.Terminated)
-            RestartLimits.Decide(exit, (RestartPolicy)_context.Template.Restart, _context.Options.Vm.Restart, _recentRestarts, _log.Clock.Monotonic);
-        if (exit.RestartDue > 0) _log.RecordTime();
+            RestartLimits.Decide(
+                exit,
+                (RestartPolicy)_context.Template.Restart,
+                _context.Options.Vm.Restart,
+                _recentRestarts,
+                _log.Clock.Monotonic
+            );
+        if (exit.RestartDue > 0)
+            _log.RecordTime();
         _log.Record(new ProgramEvent { Exited = exit });
         // The catalog must have an in-memory program's end, too, before it is reported.
         _gate.RequireCommit();
@@ -343,7 +490,9 @@ internal sealed class Executor : IExecutionState
         return true;
     }
 
-    private CallResult EndedResult() => Service.InitializationFailure?.Clone() ?? CallResult.Failed(FailureKind.Ended, EndedMessage(_context.Id, (ProgramStatus)RunExit!.Status));
+    private CallResult EndedResult() =>
+        Service.InitializationFailure?.Clone()
+        ?? CallResult.Failed(FailureKind.Ended, EndedMessage(_context.Id, (ProgramStatus)RunExit!.Status));
 
     /// <summary>Tells a caller how a program ended.</summary>
     public static string EndedMessage(ProgramId id, ProgramStatus status)
@@ -367,11 +516,16 @@ internal sealed class Executor : IExecutionState
     private void EmitExit()
     {
         var status = (ProgramStatus)RunExit!.Status;
-        _gate.Emit(new ProgramEffect.Exited(new ProgramExit(status, RunExit.Code, Fuel, Math.Max(1, Run))
-        {
-            Result = Current?.Machine.State,
-            Crash = status == ProgramStatus.Failed ? Report() : null,
-            RestartsIn = RunExit.RestartDue > 0 ? TimeSpan.FromMilliseconds(RunExit.Backoff) : null,
-        }, HasEnded));
+        _gate.Emit(
+            new ProgramEffect.Exited(
+                new ProgramExit(status, RunExit.Code, Fuel, Math.Max(1, Run))
+                {
+                    Result = Current?.Machine.State,
+                    Crash = status == ProgramStatus.Failed ? Report() : null,
+                    RestartsIn = RunExit.RestartDue > 0 ? TimeSpan.FromMilliseconds(RunExit.Backoff) : null,
+                },
+                HasEnded
+            )
+        );
     }
 }

@@ -15,18 +15,37 @@ internal sealed class FailureLog(EventLog log, ProgramOutput output, long count)
     public void Report(string function, string type, string message, string traceback)
     {
         CallResult shortened = CallResult.Failed(FailureKind.Raised, message, type, traceback);
-        (_untaken ??= []).Add((++Count, new ProgramFailure(log.Clock.Now, function, shortened.Type, shortened.Message, shortened.Traceback)));
+        (_untaken ??= []).Add(
+            (
+                ++Count,
+                new ProgramFailure(log.Clock.Now, function, shortened.Type, shortened.Message, shortened.Traceback)
+            )
+        );
     }
 
     /// <summary>Reports a failure that a replay would not repeat.</summary>
     public void ReportUncounted(string function, CallResult result) =>
-        (_untaken ??= []).Add((0, new ProgramFailure(log.Clock.Now, function, result.Type, result.Message, result.Traceback)));
+        (_untaken ??= []).Add(
+            (0, new ProgramFailure(log.Clock.Now, function, result.Type, result.Message, result.Traceback))
+        );
 
-    /// <summary>Reports the failure of a call or task that nobody waits for, and prints it to the program's standard error.</summary>
+    /// <summary>
+    /// Reports the failure of a call or task that nobody waits for, and prints it to the program's standard error.
+    /// </summary>
     public void ReportUnobserved(string function, CallResult result)
     {
-        Report(function, result.FailureKind == FailureKind.MissingFunction ? "AttributeError" : result.Type, result.Message, result.Traceback);
-        output.Printed.Add(new VmEffect.Print(result.Traceback.Length > 0 ? result.Traceback : $"{result.Message}\n") { IsError = true });
+        Report(
+            function,
+            result.FailureKind == FailureKind.MissingFunction ? "AttributeError" : result.Type,
+            result.Message,
+            result.Traceback
+        );
+        output.Printed.Add(
+            new VmEffect.Print(result.Traceback.Length > 0 ? result.Traceback : $"{result.Message}\n")
+            {
+                IsError = true,
+            }
+        );
         output.Flush(log.Clock.Now);
     }
 
@@ -43,14 +62,21 @@ internal sealed class FailureLog(EventLog log, ProgramOutput output, long count)
             string message = limits.MessageOf("The script", machine.State.Fault);
             Report("", "Crash", message, $"{PythonTraceback.LocationOf(machine)}{message}\n");
         }
-        else Report("", "Crash", $"The program {machine.State.ToText()}.", PythonTraceback.Of(machine) ?? "");
+        else
+            Report("", "Crash", $"The program {machine.State.ToText()}.", PythonTraceback.Of(machine) ?? "");
     }
 
-    /// <summary>Returns the new failures to log and keep, each with the number of failures so far. A replay repeats them with the same numbers.</summary>
+    /// <summary>
+    /// Returns the new failures to log and keep, each with the number of failures so far. A replay repeats them with
+    /// the same numbers.
+    /// </summary>
     /// <remarks>The number is 0 for a failure that is not counted, and that no replay repeats.</remarks>
     public IReadOnlyList<(long Count, ProgramFailure Failure)> Take()
     {
-        (IReadOnlyList<(long, ProgramFailure)> failures, _untaken) = (_untaken ?? (IReadOnlyList<(long, ProgramFailure)>)[], null);
+        (IReadOnlyList<(long, ProgramFailure)> failures, _untaken) = (
+            _untaken ?? (IReadOnlyList<(long, ProgramFailure)>)[],
+            null
+        );
         return failures;
     }
 }

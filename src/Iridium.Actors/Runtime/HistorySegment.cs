@@ -3,40 +3,69 @@ namespace Iridium.Actors.Runtime;
 /// <summary>A journal entry or a snapshot, with the time at which it was written.</summary>
 internal readonly record struct HistoryItem(long SequenceNr, DateTimeOffset Time, ReadOnlyMemory<byte> Data);
 
-/// <summary>A snapshot and the journal entries up to the next one. A replay never crosses from one segment to the next.</summary>
+/// <summary>
+/// A snapshot and the journal entries up to the next one. A replay never crosses from one segment to the next.
+/// </summary>
 /// <param name="Snapshot">Null at the program's start.</param>
 /// <param name="Position">The fuel used at its start.</param>
 /// <param name="Steps">The <see cref="Progress.Steps"/> at its start.</param>
-internal sealed record HistorySegment(ProgramContext Context, HistoryItem? Snapshot, IReadOnlyList<HistoryItem> Entries, long Position, long Steps)
+internal sealed record HistorySegment(
+    ProgramContext Context,
+    HistoryItem? Snapshot,
+    IReadOnlyList<HistoryItem> Entries,
+    long Position,
+    long Steps
+)
 {
     /// <summary>When it starts.</summary>
     public DateTimeOffset Time => Snapshot?.Time ?? Entries[0].Time;
 
     /// <summary>The deployment's version that it runs. Reading it restores no machine.</summary>
-    public int Version => Context.For(Snapshot is { } snapshot
-        ? SnapshotHeader.Parser.WithDiscardUnknownFields(true).ParseFrom(snapshot.Data.Span).Identity
-        : JournalEntry.Parser.ParseFrom(Entries[0].Data.Span).Events[0].Created).Template.Version;
+    public int Version =>
+        Context
+            .For(
+                Snapshot is { } snapshot
+                    ? SnapshotHeader.Parser.WithDiscardUnknownFields(true).ParseFrom(snapshot.Data.Span).Identity
+                    : JournalEntry.Parser.ParseFrom(Entries[0].Data.Span).Events[0].Created
+            )
+            .Template.Version;
 
     /// <summary>The restore that ends it; null if none does.</summary>
-    public VersionChange? FinalRestore => FinalEvents.LastOrDefault(happened => happened.Restored is not null)?.Restored;
+    public VersionChange? FinalRestore =>
+        FinalEvents.LastOrDefault(happened => happened.Restored is not null)?.Restored;
 
     /// <summary>The upgrade that ends it; null if none does, or its entries were pruned.</summary>
-    public VersionChange? FinalUpgrade => FinalEvents.LastOrDefault(happened => happened.Upgraded is not null)?.Upgraded;
+    public VersionChange? FinalUpgrade =>
+        FinalEvents.LastOrDefault(happened => happened.Upgraded is not null)?.Upgraded;
 
-    private IEnumerable<ProgramEvent> FinalEvents => Entries is [.., var last] ? JournalEntry.Parser.ParseFrom(last.Data.Span).Events : [];
+    private IEnumerable<ProgramEvent> FinalEvents =>
+        Entries is [.., var last] ? JournalEntry.Parser.ParseFrom(last.Data.Span).Events : [];
 
     /// <param name="snapshots">In order.</param>
     /// <param name="entries">In order. Whole segments may be missing.</param>
     /// <exception cref="InvalidDataException">There is no history.</exception>
-    public static List<HistorySegment> Split(ProgramContext context, IReadOnlyList<HistoryItem> snapshots, IReadOnlyList<HistoryItem> entries)
+    public static List<HistorySegment> Split(
+        ProgramContext context,
+        IReadOnlyList<HistoryItem> snapshots,
+        IReadOnlyList<HistoryItem> entries
+    )
     {
         List<HistorySegment> segments = [];
         var remaining = new Queue<HistoryItem>(entries);
-        if (TakeBefore(0) is [{ SequenceNr: 1 }, ..] earliest) segments.Add(new HistorySegment(context, null, earliest, 0, 0));
+        if (TakeBefore(0) is [{ SequenceNr: 1 }, ..] earliest)
+            segments.Add(new HistorySegment(context, null, earliest, 0, 0));
         for (int index = 0; index < snapshots.Count; index++)
         {
             ProgramSnapshot state = ProgramSnapshot.Parser.ParseFrom(snapshots[index].Data.Span);
-            segments.Add(new HistorySegment(context, snapshots[index], TakeBefore(index + 1), state.Machine.Fuel, state.Progress?.Steps ?? 0));
+            segments.Add(
+                new HistorySegment(
+                    context,
+                    snapshots[index],
+                    TakeBefore(index + 1),
+                    state.Machine.Fuel,
+                    state.Progress?.Steps ?? 0
+                )
+            );
         }
         return segments.Count > 0 ? segments : throw new InvalidDataException("The program has no history.");
 
@@ -44,10 +73,12 @@ internal sealed record HistorySegment(ProgramContext Context, HistoryItem? Snaps
         {
             List<HistoryItem> taken = [];
             long last = snapshot < snapshots.Count ? snapshots[snapshot].SequenceNr : long.MaxValue;
-            while (remaining.TryPeek(out HistoryItem entry) && entry.SequenceNr <= last) taken.Add(remaining.Dequeue());
+            while (remaining.TryPeek(out HistoryItem entry) && entry.SequenceNr <= last)
+                taken.Add(remaining.Dequeue());
             return taken;
         }
     }
 
-    public ProgramRuntime Restore() => ProgramRuntime.Recover(Context, Snapshot?.Data, 0, Entries.Select(entry => entry.Data), storedOutputEnd: 0);
+    public ProgramRuntime Restore() =>
+        ProgramRuntime.Recover(Context, Snapshot?.Data, 0, Entries.Select(entry => entry.Data), storedOutputEnd: 0);
 }

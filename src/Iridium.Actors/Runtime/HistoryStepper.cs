@@ -2,7 +2,10 @@ using Iridium.Palladium.Debugging;
 
 namespace Iridium.Actors.Runtime;
 
-/// <summary>Moves a cursor by lines and instructions. A program runs only forward, so going back means replaying the stretch before the cursor.</summary>
+/// <summary>
+/// Moves a cursor by lines and instructions. A program runs only forward, so going back means replaying the stretch
+/// before the cursor.
+/// </summary>
 internal sealed class HistoryStepper(HistoryCursor cursor, CancellationToken cancellationToken)
 {
     /// <summary>The instructions that one search may run singly: a few seconds.</summary>
@@ -18,7 +21,9 @@ internal sealed class HistoryStepper(HistoryCursor cursor, CancellationToken can
     private long _scanned;
 
     /// <summary>Scans ever longer stretches that end at the current position, until one is enough.</summary>
-    /// <param name="search">Scans from the cursor's position, and is told whether that is the start of the history.</param>
+    /// <param name="search">
+    /// Scans from the cursor's position, and is told whether that is the start of the history.
+    /// </param>
     /// <returns>False if none was enough. The cursor is then at the start of the longest.</returns>
     public bool SearchBack(Func<bool, bool> search)
     {
@@ -28,43 +33,58 @@ internal sealed class HistoryStepper(HistoryCursor cursor, CancellationToken can
             long before = _scanned;
             bool isAll = here - distance <= cursor.Start;
             cursor.GoTo(here - distance);
-            if (search(isAll)) return true;
-            if (!isAll && (_scanned - before) * WindowGrowth <= MaxScanned) continue;
+            if (search(isAll))
+                return true;
+            if (!isAll && (_scanned - before) * WindowGrowth <= MaxScanned)
+                continue;
             cursor.GoTo(here - distance);
             return false;
         }
     }
 
     /// <summary>Runs to a position, calling an action before each instruction on the way.</summary>
-    public void ScanTo(long end, Action visit) => cursor.Scan(() =>
-    {
-        if (cursor.Position >= end) return true;
-        _scanned++;
-        visit();
-        return false;
-    }, cancellationToken);
+    public void ScanTo(long end, Action visit) =>
+        cursor.Scan(
+            () =>
+            {
+                if (cursor.Position >= end)
+                    return true;
+                _scanned++;
+                visit();
+                return false;
+            },
+            cancellationToken
+        );
 
     public bool StepInstructions(int count)
     {
         long here = cursor.Position;
-        if (count > 0) return cursor.Scan(() => count-- == 0, cancellationToken) || count == 0;
+        if (count > 0)
+            return cursor.Scan(() => count-- == 0, cancellationToken) || count == 0;
         return SearchBack(_ =>
         {
             var positions = new Queue<long>();
             ScanTo(here, () => Keep(positions, cursor.Position, -count));
-            if (positions.Count == -count) cursor.GoTo(positions.Peek());
+            if (positions.Count == -count)
+                cursor.GoTo(positions.Peek());
             return positions.Count == -count;
         });
     }
 
     public bool StepForward(StepKind kind)
     {
-        if (kind == StepKind.Into || new LineTracker(cursor).Last is not { } origin) return Forward(_ => true);
+        if (kind == StepKind.Into || new LineTracker(cursor).Last is not { } origin)
+            return Forward(_ => true);
         if (origin.Point.Coroutine is null)
-            return Forward(stop => stop.IsNewCall || stop.Point.Depth < origin.Point.Depth || (kind == StepKind.Over && stop.Point.Depth == origin.Point.Depth && !IsRestOfLine(stop)));
+            return Forward(stop =>
+                stop.IsNewCall
+                || stop.Point.Depth < origin.Point.Depth
+                || (kind == StepKind.Over && stop.Point.Depth == origin.Point.Depth && !IsRestOfLine(stop))
+            );
         return Forward(stop =>
         {
-            if (!stop.IsSameCoroutine(origin) || (stop.Point.IsFunctionStart && stop.Generation != origin.Generation)) return origin.Point.HasCoroutineEnded;
+            if (!stop.IsSameCoroutine(origin) || (stop.Point.IsFunctionStart && stop.Generation != origin.Generation))
+                return origin.Point.HasCoroutineEnded;
             origin = stop with { Point = stop.Point with { Line = origin.Point.Line } };
             return kind == StepKind.Over && !IsRestOfLine(stop);
         });
@@ -74,10 +94,14 @@ internal sealed class HistoryStepper(HistoryCursor cursor, CancellationToken can
 
     public bool StepBack(StepKind kind, int count)
     {
-        if (kind == StepKind.Into || new LineTracker(cursor).Last is not { Point: var origin }) return Back(_ => true, count);
-        if (kind == StepKind.Out) return Back(stop => stop.Point.Depth < origin.Depth || stop.IsNewCall, count);
-        if (origin.Coroutine is null) return Back(stop => stop.Point.Depth <= origin.Depth && !stop.IsMidLine, count);
-        if (origin.IsFunctionStart) return Back(_ => true, count);
+        if (kind == StepKind.Into || new LineTracker(cursor).Last is not { Point: var origin })
+            return Back(_ => true, count);
+        if (kind == StepKind.Out)
+            return Back(stop => stop.Point.Depth < origin.Depth || stop.IsNewCall, count);
+        if (origin.Coroutine is null)
+            return Back(stop => stop.Point.Depth <= origin.Depth && !stop.IsMidLine, count);
+        if (origin.IsFunctionStart)
+            return Back(_ => true, count);
         return Back(stop => stop.Point.Function == origin.Function && !stop.IsMidLine, count, isWithinCoroutine: true);
     }
 
@@ -85,7 +109,11 @@ internal sealed class HistoryStepper(HistoryCursor cursor, CancellationToken can
     public bool Forward(Func<LineStop, bool> matches)
     {
         var lines = new LineTracker(cursor);
-        return cursor.Scan(() => ++_scanned > MaxScanned || (lines.Advance() && matches(lines.Last!.Value)), cancellationToken) && _scanned <= MaxScanned;
+        return cursor.Scan(
+                () => ++_scanned > MaxScanned || (lines.Advance() && matches(lines.Last!.Value)),
+                cancellationToken
+            )
+            && _scanned <= MaxScanned;
     }
 
     /// <summary>Moves back by a number of stops that match.</summary>
@@ -97,16 +125,20 @@ internal sealed class HistoryStepper(HistoryCursor cursor, CancellationToken can
             var (lines, stops) = (new LineTracker(cursor, isAll), new Queue<LineStop>());
             ScanTo(here, () =>
             {
-                if (lines.Advance() && matches(lines.Last!.Value)) Keep(stops, lines.Last.Value, isWithinCoroutine ? MaxInterleavedStops : count);
+                if (lines.Advance() && matches(lines.Last!.Value))
+                    Keep(stops, lines.Last.Value, isWithinCoroutine ? MaxInterleavedStops : count);
             });
             LineStop? origin = isWithinCoroutine ? new LineTracker(cursor).Last : null;
             LineStop[] found = [.. stops.Where(stop => origin?.IsSameCoroutine(stop) ?? true).TakeLast(count)];
-            if (found.Length == count) cursor.GoTo(found[0].Position);
+            if (found.Length == count)
+                cursor.GoTo(found[0].Position);
             return found.Length == count;
         });
     }
 
-    /// <summary>Moves from the end of a failed call to the line that raised its exception, or else to its last line.</summary>
+    /// <summary>
+    /// Moves from the end of a failed call to the line that raised its exception, or else to its last line.
+    /// </summary>
     /// <param name="start">Where the call started.</param>
     /// <param name="type">The exception's class.</param>
     public void BackToRaise(long start, long end, string type)
@@ -123,7 +155,8 @@ internal sealed class HistoryStepper(HistoryCursor cursor, CancellationToken can
             {
                 Check();
                 running = cursor.Machine.Values!;
-                if (lines.Advance()) last = cursor.Position;
+                if (lines.Advance())
+                    last = cursor.Position;
             });
             Check();
             // A limit is not an exception, so a longer search would find nothing.
@@ -131,7 +164,8 @@ internal sealed class HistoryStepper(HistoryCursor cursor, CancellationToken can
 
             void Check()
             {
-                if (SourcePoint.TakeRaised(running) == type && last >= start) raised = last;
+                if (SourcePoint.TakeRaised(running) == type && last >= start)
+                    raised = last;
             }
         });
         cursor.GoTo(raised ?? last ?? start);
@@ -140,6 +174,7 @@ internal sealed class HistoryStepper(HistoryCursor cursor, CancellationToken can
     private static void Keep<T>(Queue<T> latest, T item, int count)
     {
         latest.Enqueue(item);
-        if (latest.Count > count) latest.Dequeue();
+        if (latest.Count > count)
+            latest.Dequeue();
     }
 }

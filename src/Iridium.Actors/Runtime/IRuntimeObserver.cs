@@ -4,38 +4,24 @@ namespace Iridium.Actors.Runtime;
 /// <remarks>Each method that reports a step is called before the step is counted.</remarks>
 internal interface IRuntimeObserver
 {
-    void CallStarted(Call call)
-    {
-    }
+    void CallStarted(Call call) { }
 
     /// <param name="call">Null for a service's top-level code.</param>
-    void CallFinished(Call? call, CallResult result)
-    {
-    }
+    void CallFinished(Call? call, CallResult result) { }
 
     /// <summary>Returns the W3C <c>traceparent</c> for what a running call causes; null if it is not traced.</summary>
     string? TraceParentOf(Call call) => null;
 
     /// <summary>The machine's pending request has started, and will complete by an event.</summary>
-    void HostCallStarted(long number)
-    {
-    }
+    void HostCallStarted(long number) { }
 
     /// <summary>A task has started a host call that it awaits.</summary>
-    void OperationStarted(Operation operation)
-    {
-    }
+    void OperationStarted(Operation operation) { }
 
-    void HostCallCompleted(HostResult result)
-    {
-    }
+    void HostCallCompleted(HostResult result) { }
 
     /// <param name="line">Null at the end of the input.</param>
-    void LineRead(string? line)
-    {
-    }
+    void LineRead(string? line) { }
 
-    void RunEnded(RunExit exit)
-    {
-    }
+    void RunEnded(RunExit exit) { }
 }

@@ -3,7 +3,9 @@ using Iridium.Actors.Protocol;
 
 namespace Iridium.Actors.Runtime;
 
-/// <summary>The calls that a program has accepted, from their arrival until their results are acknowledged or stored.</summary>
+/// <summary>
+/// The calls that a program has accepted, from their arrival until their results are acknowledged or stored.
+/// </summary>
 internal sealed class Inbox
 {
     /// <summary>The bytes that queued calls may take, beyond one call of any size.</summary>
@@ -23,11 +25,17 @@ internal sealed class Inbox
     public Inbox(OutputGate gate, ProgramSnapshot snapshot)
     {
         _gate = gate;
-        Deduplication = new DeduplicationTable(snapshot.Senders, () => _pending.Values.Select(pending => pending.Call.Sender));
-        foreach (Call call in snapshot.Queue.Concat(snapshot.Timers.Select(timer => timer.Call))) Track(call);
-        foreach (Call call in snapshot.Queue) Enqueue(call);
-        if (snapshot.Loop is not { } loop) return;
-        foreach ((long number, Call call) in loop.Tasks) AddTask(number, call);
+        Deduplication = new DeduplicationTable(snapshot.Senders, () =>
+            _pending.Values.Select(pending => pending.Call.Sender)
+        );
+        foreach (Call call in snapshot.Queue.Concat(snapshot.Timers.Select(timer => timer.Call)))
+            Track(call);
+        foreach (Call call in snapshot.Queue)
+            Enqueue(call);
+        if (snapshot.Loop is not { } loop)
+            return;
+        foreach ((long number, Call call) in loop.Tasks)
+            AddTask(number, call);
         _cancellations.AddRange(loop.Cancellations.Select(CallKey.Parse));
         _tasksStarted = loop.TasksStarted;
     }
@@ -55,7 +63,10 @@ internal sealed class Inbox
     public bool HasCancellations => _cancellations.Count > 0;
 
     /// <summary>The number of the first task that has yet to be cancelled; 0 if there is none.</summary>
-    public long NextCancelledTask => _cancellations.Count == 0 ? 0 : _cancellations.Select(key => _pending[key].Number).FirstOrDefault(number => number != 0);
+    public long NextCancelledTask =>
+        _cancellations.Count == 0
+            ? 0
+            : _cancellations.Select(key => _pending[key].Number).FirstOrDefault(number => number != 0);
 
     public Call? First => _queue.TryPeek(out Call? first) ? first : null;
 
@@ -70,8 +81,12 @@ internal sealed class Inbox
 
     public bool HasUntakenResults => _untaken.Count > 0;
 
-    /// <summary>Far more one-way calls may queue than others, so that two programs that send to each other do not block each other.</summary>
-    public bool IsFull(CallMode mode, int maxCalls) => Bytes - OwnBytes >= MaxBytes || (mode != CallMode.OneWay && Count >= maxCalls);
+    /// <summary>
+    /// Far more one-way calls may queue than others, so that two programs that send to each other do not block each
+    /// other.
+    /// </summary>
+    public bool IsFull(CallMode mode, int maxCalls) =>
+        Bytes - OwnBytes >= MaxBytes || (mode != CallMode.OneWay && Count >= maxCalls);
 
     public bool Knows(CallKey key) => _pending.ContainsKey(key) || FindResult(key) is not null;
 
@@ -80,13 +95,15 @@ internal sealed class Inbox
     /// <summary>Returns the call in the queue that one of the program's own timers has made.</summary>
     public Call? FindCallOfTimer(long number) => _queuedByTimer.GetValueOrDefault(number);
 
-    public CallResult? FindResult(CallKey key) => _unstored.GetValueOrDefault(key) ?? Deduplication.Find(key.Sender, key.Number);
+    public CallResult? FindResult(CallKey key) =>
+        _unstored.GetValueOrDefault(key) ?? Deduplication.Find(key.Sender, key.Number);
 
     /// <summary>Registers an accepted call, which is queued separately because it may be delayed.</summary>
     public void Accept(Call call)
     {
         Deduplication.Accept(call.Sender, call.Number, call.Acknowledged, call.At);
-        while (Deduplication.TakeUnacknowledged(call.Sender) is { } old) Store(CallKey.Of(call.Sender, old.Number, null), old);
+        while (Deduplication.TakeUnacknowledged(call.Sender) is { } old)
+            Store(CallKey.Of(call.Sender, old.Number, null), old);
         Track(call);
     }
 
@@ -109,8 +126,10 @@ internal sealed class Inbox
         for (int left = _queue.Count; left > 0; left--)
         {
             Call next = _queue.Dequeue();
-            if (ReferenceEquals(next, call)) Account(call, -1);
-            else _queue.Enqueue(next);
+            if (ReferenceEquals(next, call))
+                Account(call, -1);
+            else
+                _queue.Enqueue(next);
         }
     }
 
@@ -119,9 +138,15 @@ internal sealed class Inbox
     public long StartTask()
     {
         Call queued = Dequeue();
-        // The task has its own copy of the arguments, and may wait for days. The original may still be in an event that is not serialized.
-        var call = new Call(queued) { Arguments = ByteString.Empty, Request = queued.IdempotencyKey.Length > 0 ? queued.RequestHash : 0 };
-        if (_pending.TryGetValue(call.Key, out PendingCall? pending) && ReferenceEquals(pending.Call, queued)) (pending.Call, pending.Number) = (call, _tasksStarted + 1);
+        // The task has its own copy of the arguments, and may wait for days. The original may still be in an event that
+        // is not serialized.
+        var call = new Call(queued)
+        {
+            Arguments = ByteString.Empty,
+            Request = queued.IdempotencyKey.Length > 0 ? queued.RequestHash : 0,
+        };
+        if (_pending.TryGetValue(call.Key, out PendingCall? pending) && ReferenceEquals(pending.Call, queued))
+            (pending.Call, pending.Number) = (call, _tasksStarted + 1);
         _tasks.Add(++_tasksStarted, call);
         return _tasksStarted;
     }
@@ -143,10 +168,12 @@ internal sealed class Inbox
     /// <summary>Notes that a call that has started is to get a <c>CancelledError</c>.</summary>
     public void RequestCancellation(CallKey key)
     {
-        if (_pending.ContainsKey(key) && !_cancellations.Contains(key)) _cancellations.Add(key);
+        if (_pending.ContainsKey(key) && !_cancellations.Contains(key))
+            _cancellations.Add(key);
     }
 
-    public bool IsCancellationRequested(Call? call) => _cancellations.Count > 0 && call is not null && _cancellations.Contains(call.Key);
+    public bool IsCancellationRequested(Call? call) =>
+        _cancellations.Count > 0 && call is not null && _cancellations.Contains(call.Key);
 
     public void ClearCancellation(Call call) => _cancellations.Remove(call.Key);
 
@@ -158,15 +185,25 @@ internal sealed class Inbox
         _unconfirmed.Add((requester, pending));
 
         static Requester[] Replace(Requester[] waiters, Requester repeated) =>
-            [.. waiters.Where(waiter => waiter.Request.Correlation != repeated.Request.Correlation || !Equals(waiter.Address, repeated.Address)), repeated];
+            [
+                .. waiters.Where(waiter =>
+                    waiter.Request.Correlation != repeated.Request.Correlation
+                    || !Equals(waiter.Address, repeated.Address)
+                ),
+                repeated,
+            ];
     }
 
-    /// <summary>Confirms the calls that have not completed in the turn in which they arrived. For the others, the result is confirmation enough.</summary>
+    /// <summary>
+    /// Confirms the calls that have not completed in the turn in which they arrived. For the others, the result is
+    /// confirmation enough.
+    /// </summary>
     public void ConfirmAccepted()
     {
         foreach ((Requester requester, PendingCall call) in _unconfirmed)
         {
-            if (!call.IsCompleted) _gate.Emit(new ProgramEffect.Respond(requester, new Accepted()));
+            if (!call.IsCompleted)
+                _gate.Emit(new ProgramEffect.Respond(requester, new Accepted()));
         }
         _unconfirmed.Clear();
     }
@@ -174,29 +211,40 @@ internal sealed class Inbox
     /// <summary>Keeps a call's result in the store, because its caller has stopped waiting.</summary>
     public void Retain(CallKey key)
     {
-        if (FindPending(key) is { } call) call.IsRetained = true;
-        else if (!_unstored.ContainsKey(key) && FindResult(key) is { } result) Store(key, result);
+        if (FindPending(key) is { } call)
+            call.IsRetained = true;
+        else if (!_unstored.ContainsKey(key) && FindResult(key) is { } result)
+            Store(key, result);
     }
 
     /// <param name="now">Unix milliseconds, from which the result's retention is counted.</param>
     public void Complete(Call call, CallResult result, long now)
     {
         // During a replay, the key may already belong to a later call.
-        if (!_pending.TryGetValue(call.Key, out PendingCall? pending) || !ReferenceEquals(pending.Call, call)) return;
+        if (!_pending.TryGetValue(call.Key, out PendingCall? pending) || !ReferenceEquals(pending.Call, call))
+            return;
         _pending.Remove(call.Key);
         pending.IsCompleted = true;
         ClearCancellation(call);
-        (result.Number, result.At) = (call.Number, Math.Max(Math.Max(call.At, call.Due / TimeSpan.MicrosecondsPerMillisecond), now));
-        if (call.IdempotencyKey.Length > 0) result.Request = call.RequestHash;
-        if (call.IsRetained) Store(call.Key, result);
-        else Deduplication.Keep(call.Sender, result, now);
-        foreach (Requester waiter in pending.Waiters) _gate.Emit(new ProgramEffect.Respond(waiter, result.ToResponse()));
+        (result.Number, result.At) = (
+            call.Number,
+            Math.Max(Math.Max(call.At, call.Due / TimeSpan.MicrosecondsPerMillisecond), now)
+        );
+        if (call.IdempotencyKey.Length > 0)
+            result.Request = call.RequestHash;
+        if (call.IsRetained)
+            Store(call.Key, result);
+        else
+            Deduplication.Keep(call.Sender, result, now);
+        foreach (Requester waiter in pending.Waiters)
+            _gate.Emit(new ProgramEffect.Respond(waiter, result.ToResponse()));
     }
 
     /// <summary>Returns the results for the next commit. They stay in memory until <see cref="Stored"/>.</summary>
     public IReadOnlyList<(CallKey Key, CallResult Result)> TakeResults()
     {
-        if (_untaken.Count == 0) return [];
+        if (_untaken.Count == 0)
+            return [];
         List<(CallKey, CallResult)> results = _untaken;
         _untaken = [];
         return results;
@@ -212,15 +260,20 @@ internal sealed class Inbox
 
     public void Stored(IReadOnlyList<(CallKey Key, CallResult Result)> results)
     {
-        foreach ((CallKey key, _) in results) _unstored.Remove(key);
+        foreach ((CallKey key, _) in results)
+            _unstored.Remove(key);
     }
 
-    /// <remarks>Results that are not stored yet are omitted: they are written in the same commit as the snapshot, or in an earlier one.</remarks>
+    /// <remarks>
+    /// Results that are not stored yet are omitted: they are written in the same commit as the snapshot, or in an
+    /// earlier one.
+    /// </remarks>
     public void Save(ProgramSnapshot snapshot)
     {
         snapshot.Queue.AddRange(_queue);
         snapshot.Senders.AddRange(Deduplication.Save());
-        if (_tasksStarted == 0 && _cancellations.Count == 0) return;
+        if (_tasksStarted == 0 && _cancellations.Count == 0)
+            return;
         LoopState loop = snapshot.Loop ??= new LoopState();
         loop.Tasks.Add(_tasks);
         loop.Cancellations.AddRange(_cancellations.Select(key => key.ToString()));
@@ -231,13 +284,15 @@ internal sealed class Inbox
     {
         _tasks.Add(number, call);
         Track(call);
-        if (_pending.TryGetValue(call.Key, out PendingCall? pending)) pending.Number = number;
+        if (_pending.TryGetValue(call.Key, out PendingCall? pending))
+            pending.Number = number;
     }
 
     private void Track(Call call)
     {
         // During a replay, a key can recur after its result had expired.
-        if (call.Sender != 0 && (call.IsRetained || call.CallMode != CallMode.OneWay)) _pending[call.Key] = new PendingCall(call);
+        if (call.Sender != 0 && (call.IsRetained || call.CallMode != CallMode.OneWay))
+            _pending[call.Key] = new PendingCall(call);
     }
 
     private void Store(CallKey key, CallResult result)
@@ -249,8 +304,11 @@ internal sealed class Inbox
     private void Account(Call call, int sign)
     {
         Bytes += sign * call.Size;
-        if (call.Timer != 0 && sign > 0) _queuedByTimer[call.Timer] = call;
-        else if (call.Timer != 0 && ReferenceEquals(FindCallOfTimer(call.Timer), call)) _queuedByTimer.Remove(call.Timer);
-        if (call.Sender == 0) OwnBytes += sign * call.Size;
+        if (call.Timer != 0 && sign > 0)
+            _queuedByTimer[call.Timer] = call;
+        else if (call.Timer != 0 && ReferenceEquals(FindCallOfTimer(call.Timer), call))
+            _queuedByTimer.Remove(call.Timer);
+        if (call.Sender == 0)
+            OwnBytes += sign * call.Size;
     }
 }

@@ -31,22 +31,30 @@ internal sealed partial class Template
     /// <summary>Returns a template for one module of an image.</summary>
     /// <param name="hash">The hash under which the image is stored.</param>
     /// <param name="module">Empty for the first module.</param>
-    public static Template For(VerifiedImage image, string hash, string file, ProgramKind kind, string module = "") => new()
-    {
-        File = file,
-        Image = hash,
-        Module = module,
-        Kind = (int)kind,
-        // A started module is identified by its own source alone, because its image also contains the module that started it.
-        SourceHash = Convert.ToHexString(image.SourceHash(module).Span) + (module.Length > 0 ? "" : Convert.ToHexString(image.SourceHash().Span)),
-        HostFunctions = { image.Version == InstructionSet.ValueVersion ? HostImports.Of(image) : [] },
-        Migrations = { ProgramUpgrades.MigrationsOf(image) },
-    };
+    public static Template For(VerifiedImage image, string hash, string file, ProgramKind kind, string module = "") =>
+        new()
+        {
+            File = file,
+            Image = hash,
+            Module = module,
+            Kind = (int)kind,
+            // A started module is identified by its own source alone, because its image also contains the module that
+            // started it.
+            SourceHash =
+                Convert.ToHexString(image.SourceHash(module).Span)
+                + (module.Length > 0 ? "" : Convert.ToHexString(image.SourceHash().Span)),
+            HostFunctions = { image.Version == InstructionSet.ValueVersion ? HostImports.Of(image) : [] },
+            Migrations = { ProgramUpgrades.MigrationsOf(image) },
+        };
 
-    /// <summary>Returns whether two templates have the same source and settings, whichever compiler made their images.</summary>
+    /// <summary>
+    /// Returns whether two templates have the same source and settings, whichever compiler made their images.
+    /// </summary>
     public bool IsEquivalentTo(Template other) =>
-        (SourceHash, Kind, IsDurable, Restart, IsInputClosed) == (other.SourceHash, other.Kind, other.IsDurable, other.Restart, other.IsInputClosed)
-        && Arguments.Equals(other.Arguments) && Environment.Equals(other.Environment);
+        (SourceHash, Kind, IsDurable, Restart, IsInputClosed)
+            == (other.SourceHash, other.Kind, other.IsDurable, other.Restart, other.IsInputClosed)
+        && Arguments.Equals(other.Arguments)
+        && Environment.Equals(other.Environment);
 
     public bool HasSource(string hash) =>
         SourceHash.StartsWith(hash, StringComparison.Ordinal) || hash.StartsWith(SourceHash, StringComparison.Ordinal);
@@ -54,13 +62,18 @@ internal sealed partial class Template
 
 internal sealed partial class Engine
 {
-    /// <summary>This process's engine. Any change to the VM or its library can change prices, so the build is part of it.</summary>
-    public static Engine Current { get; } = new()
-    {
-        Version = typeof(Engine).Assembly.GetName().Version!.ToString(3),
-        Build = Crc32.HashToUInt32(
-            [.. typeof(Machine).Module.ModuleVersionId.ToByteArray(), .. typeof(PythonScript).Module.ModuleVersionId.ToByteArray()]),
-    };
+    /// <summary>
+    /// This process's engine. Any change to the VM or its library can change prices, so the build is part of it.
+    /// </summary>
+    public static Engine Current { get; } =
+        new()
+        {
+            Version = typeof(Engine).Assembly.GetName().Version!.ToString(3),
+            Build = Crc32.HashToUInt32([
+                .. typeof(Machine).Module.ModuleVersionId.ToByteArray(),
+                .. typeof(PythonScript).Module.ModuleVersionId.ToByteArray(),
+            ]),
+        };
 
     public string ToText() => $"{Version}+{Build:x8}";
 }
@@ -68,7 +81,9 @@ internal sealed partial class Engine
 internal sealed partial class RecordedLimits
 {
     /// <summary>What a stored 0 stands for. Recorded limits must keep their meaning, so these never change.</summary>
-    public const int DefaultTasks = 20_000, DefaultTimers = 20_000, DefaultHostCalls = 10_000;
+    public const int DefaultTasks = 20_000,
+        DefaultTimers = 20_000,
+        DefaultHostCalls = 10_000;
 
     public int MaxTasks
     {
@@ -93,15 +108,22 @@ internal sealed partial class HostResult
 {
     /// <param name="request">The checksum of the function's name and arguments.</param>
     /// <param name="failedAttempts">Before this one.</param>
-    public static HostResult Of(long number, uint request, HostResultData result, int failedAttempts, ProgramClock clock) => new()
-    {
-        Number = number,
-        Request = request,
-        Value = result.Value?.ToByteString() ?? ByteString.Empty,
-        Type = result.Type,
-        Message = result.Message.AsStored(),
-        RetryDue = result.Retry?.DelayAfter(failedAttempts + 1) is { } delay ? clock.After(delay) : 0,
-    };
+    public static HostResult Of(
+        long number,
+        uint request,
+        HostResultData result,
+        int failedAttempts,
+        ProgramClock clock
+    ) =>
+        new()
+        {
+            Number = number,
+            Request = request,
+            Value = result.Value?.ToByteString() ?? ByteString.Empty,
+            Type = result.Type,
+            Message = result.Message.AsStored(),
+            RetryDue = result.Retry?.DelayAfter(failedAttempts + 1) is { } delay ? clock.After(delay) : 0,
+        };
 
     public HostResultData ToData() => new(Type.Length == 0 ? Value.ToArrayWithoutCopy() : null, Type, Message);
 }
@@ -140,9 +162,16 @@ internal sealed partial class CallResult
     public int Size => 200 + Value.Length + 2 * (Message.Length + Traceback.Length);
 
     public static CallResult Failed(FailureKind kind, string message, string type = "", string traceback = "") =>
-        new() { Failure = (int)kind, Message = Shorten(message), Type = Shorten(type), Traceback = Shorten(traceback) };
+        new()
+        {
+            Failure = (int)kind,
+            Message = Shorten(message),
+            Type = Shorten(type),
+            Traceback = Shorten(traceback),
+        };
 
-    public IResponse ToResponse() => Failure == 0 ? new Returned(Value.ToArrayWithoutCopy()) : new Failed(FailureKind, Message, Type, Traceback);
+    public IResponse ToResponse() =>
+        Failure == 0 ? new Returned(Value.ToArrayWithoutCopy()) : new Failed(FailureKind, Message, Type, Traceback);
 
     private static string Shorten(string text) => text.Length <= MaxText ? text : $"{text[..MaxText]}…";
 }
@@ -151,14 +180,20 @@ internal static class ByteStrings
 {
     /// <summary>The caller must not change the array.</summary>
     public static byte[] ToArrayWithoutCopy(this ByteString bytes) =>
-        MemoryMarshal.TryGetArray(bytes.Memory, out ArraySegment<byte> segment) && segment.Count == segment.Array!.Length
-            ? segment.Array : bytes.ToByteArray();
+        MemoryMarshal.TryGetArray(bytes.Memory, out ArraySegment<byte> segment)
+        && segment.Count == segment.Array!.Length
+            ? segment.Array
+            : bytes.ToByteArray();
 
     public static ByteString ToByteString(this byte[] bytes) => UnsafeByteOperations.UnsafeWrap(bytes);
 
-    /// <summary>Replaces unpaired surrogates as protobuf does, so that live execution sees what a replay will.</summary>
+    /// <summary>
+    /// Replaces unpaired surrogates as protobuf does, so that live execution sees what a replay will.
+    /// </summary>
     public static string AsStored(this string text) =>
-        text.AsSpan().ContainsAnyInRange('\uD800', '\uDFFF') ? Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(text)) : text;
+        text.AsSpan().ContainsAnyInRange('\uD800', '\uDFFF')
+            ? Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(text))
+            : text;
 }
 
 internal sealed partial class ProgramEvent

@@ -2,7 +2,9 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Iridium.Actors.Runtime;
 
-/// <summary>Collects events for the next commit, and holds back each effect until all events before it are committed.</summary>
+/// <summary>
+/// Collects events for the next commit, and holds back each effect until all events before it are committed.
+/// </summary>
 /// <param name="isDurable">If not, events are dropped, and only <see cref="RequireCommit"/> closes the gate.</param>
 internal sealed class OutputGate(bool isDurable)
 {
@@ -25,7 +27,8 @@ internal sealed class OutputGate(bool isDurable)
 
     public void Record(ProgramEvent programEvent)
     {
-        if (!isDurable) return;
+        if (!isDurable)
+            return;
         _events.Add(programEvent);
         NeedsCommit = true;
     }
@@ -48,14 +51,20 @@ internal sealed class OutputGate(bool isDurable)
     /// <summary>Drops the effects that are held back, and returns the recipients of the responses among them.</summary>
     public List<Requester> TakeRequesters()
     {
-        List<Requester> requesters = [.. _effects.Select(held => held.Effect).OfType<ProgramEffect.Respond>().Select(respond => respond.To)];
+        List<Requester> requesters =
+        [
+            .. _effects.Select(held => held.Effect).OfType<ProgramEffect.Respond>().Select(respond => respond.To),
+        ];
         _effects.Clear();
         return requesters;
     }
 
     public bool TryRelease([NotNullWhen(true)] out ProgramEffect? effect)
     {
-        effect = _effects.TryPeek(out (long Commit, ProgramEffect Effect) first) && HasCommitted(first.Commit) ? _effects.Dequeue().Effect : null;
+        effect =
+            _effects.TryPeek(out (long Commit, ProgramEffect Effect) first) && HasCommitted(first.Commit)
+                ? _effects.Dequeue().Effect
+                : null;
         return effect is not null;
     }
 }

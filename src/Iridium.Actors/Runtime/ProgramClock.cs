@@ -1,8 +1,8 @@
 namespace Iridium.Actors.Runtime;
 
 /// <summary>
-/// A program's view of time. The monotonic clock is the wall clock plus a skew that grows whenever the wall clock is seen to go back, so
-/// sleeps and timers keep their length when a node's clock is corrected or the program moves.
+/// A program's view of time. The monotonic clock is the wall clock plus a skew that grows whenever the wall clock is
+/// seen to go back, so sleeps and timers keep their length when a node's clock is corrected or the program moves.
 /// </summary>
 internal sealed class ProgramClock(ClockReading? restored)
 {
@@ -23,7 +23,8 @@ internal sealed class ProgramClock(ClockReading? restored)
     public void Advance(DateTimeOffset now)
     {
         long wall = (now - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
-        if (wall < _wall) _skew += _wall - wall;
+        if (wall < _wall)
+            _skew += _wall - wall;
         _wall = wall;
     }
 
@@ -32,7 +33,9 @@ internal sealed class ProgramClock(ClockReading? restored)
     public long After(TimeSpan delay) => Monotonic + Math.Max(0, delay.Ticks / TimeSpan.TicksPerMicrosecond);
 
     /// <summary>Returns the last microsecond of a Unix millisecond on the monotonic clock.</summary>
-    public long EndOfMillisecond(long unixMilliseconds) => (unixMilliseconds + 1) * TimeSpan.MicrosecondsPerMillisecond - 1 + _skew;
+    public long EndOfMillisecond(long unixMilliseconds) =>
+        (unixMilliseconds + 1) * TimeSpan.MicrosecondsPerMillisecond - 1 + _skew;
 
-    public DateTimeOffset ToWall(long deadline) => DateTimeOffset.UnixEpoch.AddTicks((deadline - _skew) * TimeSpan.TicksPerMicrosecond);
+    public DateTimeOffset ToWall(long deadline) =>
+        DateTimeOffset.UnixEpoch.AddTicks((deadline - _skew) * TimeSpan.TicksPerMicrosecond);
 }

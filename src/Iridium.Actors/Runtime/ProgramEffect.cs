@@ -4,7 +4,9 @@ using Iridium.Vm.Image;
 
 namespace Iridium.Actors.Runtime;
 
-/// <summary>Something that a program does to the outside. The runtime releases it only after its causes are committed.</summary>
+/// <summary>
+/// Something that a program does to the outside. The runtime releases it only after its causes are committed.
+/// </summary>
 internal abstract record ProgramEffect
 {
     public sealed record Respond(Requester To, IResponse Response) : ProgramEffect;
@@ -14,8 +16,13 @@ internal abstract record ProgramEffect
     /// <param name="TraceParent">Of the call that the program is in; empty if that is not traced.</param>
     public sealed record Log(Vm.Execution.VmEffect.Log Record, string TraceParent) : ProgramEffect;
 
-    /// <summary>Performs a host function, or a request of the module <c>iridium</c> that needs the store or another program.</summary>
-    /// <param name="Number">Identifies the host call in <see cref="ProgramRuntime.CompleteHostCall(long, HostResultData, DateTimeOffset)"/>. It is the same after a replay.</param>
+    /// <summary>
+    /// Performs a host function, or a request of the module <c>iridium</c> that needs the store or another program.
+    /// </summary>
+    /// <param name="Number">
+    /// Identifies the host call in <see cref="ProgramRuntime.CompleteHostCall(long, HostResultData, DateTimeOffset)"/>.
+    /// It is the same after a replay.
+    /// </param>
     /// <param name="Image">The image of the requesting machine, from which <c>start()</c> creates programs.</param>
     public sealed record CallHost(long Number, HostCallRequest Request, VerifiedImage Image) : ProgramEffect
     {
@@ -23,8 +30,12 @@ internal abstract record ProgramEffect
         public string TraceParent { get; init; } = "";
     }
 
-    /// <summary>Delivers a call to another program. The outcome goes to <see cref="ProgramRuntime.CompleteMessage"/>.</summary>
-    /// <param name="Acknowledged">The program needs no result below this number, as of the commit that releases the effect.</param>
+    /// <summary>
+    /// Delivers a call to another program. The outcome goes to <see cref="ProgramRuntime.CompleteMessage"/>.
+    /// </summary>
+    /// <param name="Acknowledged">
+    /// The program needs no result below this number, as of the commit that releases the effect.
+    /// </param>
     public sealed record Send(long Number, string Program, Invoke Invoke, long Acknowledged) : ProgramEffect;
 
     /// <summary>The program no longer waits for the result of a <see cref="Send"/>.</summary>
@@ -33,7 +44,9 @@ internal abstract record ProgramEffect
     /// <summary>The program no longer waits for the result of a <see cref="CallHost"/>.</summary>
     public sealed record CancelHostCall(long Number) : ProgramEffect;
 
-    /// <summary>Activates a program that awaits a result. It asks again by itself if this is lost, but much later.</summary>
+    /// <summary>
+    /// Activates a program that awaits a result. It asks again by itself if this is lost, but much later.
+    /// </summary>
     public sealed record WakeCaller(string Program) : ProgramEffect;
 
     public sealed record Started(int Run) : ProgramEffect;
@@ -48,7 +61,12 @@ internal sealed record Requester(Request Request, object? Address);
 /// <summary>What must be written in one transaction before <see cref="ProgramRuntime.Committed"/> is called.</summary>
 /// <param name="SequenceNr">Of <paramref name="Entry"/>, or of the latest entry if there is none.</param>
 internal sealed record RuntimeCommit(
-    long SequenceNr, byte[]? Entry, byte[]? Snapshot, IReadOnlyList<(CallKey Key, CallResult Result)> Results, IReadOnlyList<OutputChunk> Output);
+    long SequenceNr,
+    byte[]? Entry,
+    byte[]? Snapshot,
+    IReadOnlyList<(CallKey Key, CallResult Result)> Results,
+    IReadOnlyList<OutputChunk> Output
+);
 
 /// <summary>A replay did not do what the journal records. The program must not continue on this engine.</summary>
 internal sealed class ReplayDivergenceException(string message) : Exception(message);

@@ -3,7 +3,10 @@ using Iridium.Vm.Execution;
 
 namespace Iridium.Actors.Runtime;
 
-/// <summary>Gives what a program prints its offsets, and keeps it until it is stored. A replay prints the same text at the same offsets.</summary>
+/// <summary>
+/// Gives what a program prints its offsets, and keeps it until it is stored. A replay prints the same text at the same
+/// offsets.
+/// </summary>
 /// <param name="end">The offset at the snapshot.</param>
 /// <param name="storedEnd">Output before this offset is already in the store, and is not emitted again.</param>
 internal sealed class ProgramOutput(OutputGate gate, bool isDurable, long end, long storedEnd)
@@ -25,15 +28,20 @@ internal sealed class ProgramOutput(OutputGate gate, bool isDurable, long end, l
     /// <summary>Turns <see cref="Printed"/> into chunks.</summary>
     public void Flush(DateTimeOffset now)
     {
-        if (Printed.Count == 0) return;
+        if (Printed.Count == 0)
+            return;
         var text = new StringBuilder();
         bool isError = false;
         foreach (VmEffect effect in Printed)
         {
-            // A record follows its own text, so one at or before the stored offset was reported by an earlier activation.
-            if (effect is VmEffect.Log record && End + text.Length > storedEnd && LiveTraceParent is { } trace) gate.Emit(new ProgramEffect.Log(record, trace));
-            if (effect is not VmEffect.Print print) continue;
-            if (print.IsError != isError) Emit(text, isError, now);
+            // A record follows its own text, so one at or before the stored offset was reported by an earlier
+            // activation.
+            if (effect is VmEffect.Log record && End + text.Length > storedEnd && LiveTraceParent is { } trace)
+                gate.Emit(new ProgramEffect.Log(record, trace));
+            if (effect is not VmEffect.Print print)
+                continue;
+            if (print.IsError != isError)
+                Emit(text, isError, now);
             isError = print.IsError;
             text.Append(print.Text);
         }
@@ -41,12 +49,15 @@ internal sealed class ProgramOutput(OutputGate gate, bool isDurable, long end, l
         Printed.Clear();
     }
 
-    /// <summary>Continues after the stored output, because the code that had printed the rest of it is not run again.</summary>
+    /// <summary>
+    /// Continues after the stored output, because the code that had printed the rest of it is not run again.
+    /// </summary>
     public void SkipStored() => End = Math.Max(End, storedEnd);
 
     public IReadOnlyList<OutputChunk> Take()
     {
-        if (_untaken.Count == 0) return [];
+        if (_untaken.Count == 0)
+            return [];
         List<OutputChunk> chunks = _untaken;
         (_untaken, UntakenCharacters) = ([], 0);
         return chunks;
@@ -59,10 +70,12 @@ internal sealed class ProgramOutput(OutputGate gate, bool isDurable, long end, l
         for (int start = (int)Math.Clamp(storedEnd - End, 0, text.Length), length; start < text.Length; start += length)
         {
             length = Math.Min(MaxChunk, text.Length - start);
-            if (length > 1 && char.IsHighSurrogate(text[start + length - 1])) length--;
+            if (length > 1 && char.IsHighSurrogate(text[start + length - 1]))
+                length--;
             var chunk = new OutputChunk(End + start, now, text.Substring(start, length), isError);
             gate.Emit(new ProgramEffect.Print(chunk));
-            if (!isDurable) continue;
+            if (!isDurable)
+                continue;
             _untaken.Add(chunk);
             UntakenCharacters += length;
         }

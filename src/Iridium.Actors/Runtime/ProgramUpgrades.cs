@@ -9,7 +9,9 @@ using Iridium.Vm.Image;
 namespace Iridium.Actors.Runtime;
 
 /// <summary>A version that a program should be upgraded to.</summary>
-/// <param name="Watches">The calls that the program's watches will make. The store holds them, and the new version must accept them.</param>
+/// <param name="Watches">
+/// The calls that the program's watches will make. The store holds them, and the new version must accept them.
+/// </param>
 internal sealed record UpgradeOffer(ProgramVersion Target, IReadOnlyList<Call> Watches)
 {
     public int Version => Target.Template.Version;
@@ -29,11 +31,19 @@ internal sealed record UpgradeOutcome(int Version, long Fuel)
 }
 
 /// <summary>
-/// Upgrades a program at the first point where that is allowed. The upgrade is one event, which is committed together with a snapshot and
-/// the program's new origin, so a crash leaves the program wholly on one version.
+/// Upgrades a program at the first point where that is allowed. The upgrade is one event, which is committed together
+/// with a snapshot and the program's new origin, so a crash leaves the program wholly on one version.
 /// </summary>
 internal sealed class ProgramUpgrades(
-    ProgramContext context, EventLog log, OutputGate gate, Inbox inbox, ScriptInput input, HostCallBroker host, Executor executor, ProgramSnapshot snapshot)
+    ProgramContext context,
+    EventLog log,
+    OutputGate gate,
+    Inbox inbox,
+    ScriptInput input,
+    HostCallBroker host,
+    Executor executor,
+    ProgramSnapshot snapshot
+)
 {
     private const int MaxReason = 4000;
 
@@ -56,29 +66,48 @@ internal sealed class ProgramUpgrades(
     /// <summary>Whether the program is at a point where it may be upgraded.</summary>
     public bool IsPossible => log.IsLive && !IsUntaken && executor.CanUpgrade && !HasInheritedWork;
 
-    /// <summary>Whether the program waits for the commit of its upgrade to be taken, whose snapshot must be the state right after it.</summary>
+    /// <summary>
+    /// Whether the program waits for the commit of its upgrade to be taken, whose snapshot must be the state right
+    /// after it.
+    /// </summary>
     public bool IsUntaken { get; private set; }
 
     /// <summary>Whether an upgrade's watches or starts are in flight.</summary>
     public bool HasDeferredRequests => _deferred.Count > 0;
 
     /// <remarks>
-    /// The previous activation may have started its next call, or read its lines, and called a host function. That work must make the same
-    /// call under the same idempotency key, so it runs on the same code. A call that was accepted while this upgrade was pending has not started.
+    /// The previous activation may have started its next call, or read its lines, and called a host function. That work
+    /// must make the same call under the same idempotency key, so it runs on the same code. A call that was accepted
+    /// while this upgrade was pending has not started.
     /// </remarks>
-    private bool HasInheritedWork => input.Reads < _inheritedReads
-        || (_inheritedCall is not null && _inheritedCall.AwaitsVersion != _offer?.Version && inbox.Queued.Contains(_inheritedCall));
+    private bool HasInheritedWork =>
+        input.Reads < _inheritedReads
+        || (
+            _inheritedCall is not null
+            && _inheritedCall.AwaitsVersion != _offer?.Version
+            && inbox.Queued.Contains(_inheritedCall)
+        );
 
-    public static IEnumerable<string> MigrationsOf(VerifiedImage image) => image.Version == Vm.Isa.InstructionSet.ValueVersion ? Upgrader.MigrationsOf(image) : [];
+    public static IEnumerable<string> MigrationsOf(VerifiedImage image) =>
+        image.Version == Vm.Isa.InstructionSet.ValueVersion ? Upgrader.MigrationsOf(image) : [];
 
     public void Offer(UpgradeOffer offer)
     {
-        if (offer.Version <= context.Template.Version) return;
+        if (offer.Version <= context.Template.Version)
+            return;
         // Later calls were meant for the new version. If it lacks their functions, they fail, and the upgrade does not.
-        (_offer, _queuedAtOffer) = (offer, new HashSet<Call>(inbox.Queued.Where(call => call.AwaitsVersion != offer.Version), ReferenceEqualityComparer.Instance));
+        (_offer, _queuedAtOffer) = (
+            offer,
+            new HashSet<Call>(
+                inbox.Queued.Where(call => call.AwaitsVersion != offer.Version),
+                ReferenceEqualityComparer.Instance
+            )
+        );
     }
 
-    /// <summary>Lets a copy upgrade before its queued calls, which have had no effect that a repetition must match.</summary>
+    /// <summary>
+    /// Lets a copy upgrade before its queued calls, which have had no effect that a repetition must match.
+    /// </summary>
     public void ClearInheritedCall() => _inheritedCall = null;
 
     /// <summary>Notes what the previous activation has left, and repeats its deferred requests.</summary>
@@ -86,35 +115,61 @@ internal sealed class ProgramUpgrades(
     {
         _inheritedCall = inbox.Queued.FirstOrDefault(call => call.Function.Length > 0);
         _inheritedReads = input.Reads + input.Count;
-        foreach (DeferredRequest request in _deferred) Emit(request);
+        foreach (DeferredRequest request in _deferred)
+            Emit(request);
     }
 
     /// <returns>False if no upgrade is due. Otherwise <see cref="TakeOutcome"/> says how it went.</returns>
     public bool TryUpgrade(IEngine engine)
     {
-        if (!IsDue) return false;
+        if (!IsDue)
+            return false;
         (UpgradeOffer offer, HashSet<Call> queued) = (_offer!, _queuedAtOffer!);
         (_offer, _queuedAtOffer, _inheritedCall) = (null, null, null);
-        // The calls that have waited for the upgrade must not reach the host before a rejection is stored, or a crash could let them run on both versions.
+        // The calls that have waited for the upgrade must not reach the host before a rejection is stored, or a crash
+        // could let them run on both versions.
         log.RequireEntry();
         (Template target, VerifiedImage image) = offer.Target;
         Template current = context.Template;
-        if (target.HostFunctions.Except(context.Host?.Names ?? Enumerable.Empty<string>()).FirstOrDefault() is { } missing)
+        if (
+            target.HostFunctions.Except(context.Host?.Names ?? Enumerable.Empty<string>()).FirstOrDefault() is
+            { } missing
+        )
         {
-            _outcome = new UpgradeOutcome(offer.Version, 0) { Rejection = $"Its node lacks the host function {missing}(). Add it there, and run `iridium upgrade {target.Deployment}`." };
+            _outcome = new UpgradeOutcome(offer.Version, 0)
+            {
+                Rejection =
+                    $"Its node lacks the host function {missing}(). "
+                    + $"Add it there, and run `iridium upgrade {target.Deployment}`.",
+            };
             return true;
         }
         var staging = new UpgradeHost(context, target, log.Clock, host.Schedule, inbox, executor)
         {
-            Watches = offer.Watches, Queued = [.. inbox.Queued.Where(call => call.Function.Length > 0 && (call.Sender == 0 || call.Due > 0 || queued.Contains(call)))],
+            Watches = offer.Watches,
+            Queued =
+            [
+                .. inbox.Queued.Where(call =>
+                    call.Function.Length > 0 && (call.Sender == 0 || call.Due > 0 || queued.Contains(call))
+                ),
+            ],
         };
-        UpgradeResult result = Upgrader.Run(new UpgradeRequest(executor.Current!.Machine, image, staging)
-        {
-            Module = current.Module, OldVersionNumber = current.Version, Fuel = executor.Limits.CallFuel, Prune = target.Prunes,
-            MaxPayloadBytes = executor.Limits.PayloadBytes,
-        });
-        _outcome = result is UpgradeResult.Upgraded upgraded ? Commit(upgraded, offer.Target, staging)
-            : new UpgradeOutcome(offer.Version, result.FuelUsed) { Rejection = ReasonOf((UpgradeResult.Rejected)result) };
+        UpgradeResult result = Upgrader.Run(
+            new UpgradeRequest(executor.Current!.Machine, image, staging)
+            {
+                Module = current.Module,
+                OldVersionNumber = current.Version,
+                Fuel = executor.Limits.CallFuel,
+                Prune = target.Prunes,
+                MaxPayloadBytes = executor.Limits.PayloadBytes,
+            }
+        );
+        _outcome = result is UpgradeResult.Upgraded upgraded
+            ? Commit(upgraded, offer.Target, staging)
+            : new UpgradeOutcome(offer.Version, result.FuelUsed)
+            {
+                Rejection = ReasonOf((UpgradeResult.Rejected)result),
+            };
         return true;
     }
 
@@ -138,10 +193,16 @@ internal sealed class ProgramUpgrades(
 
     private UpgradeOutcome Commit(UpgradeResult.Upgraded upgraded, ProgramVersion target, UpgradeHost staging)
     {
-        (Template template, List<ReadOnlyMemory<byte>> blobs, VerifiedImage image) = (target.Template, [], upgraded.Machine.Image);
+        (Template template, List<ReadOnlyMemory<byte>> blobs, VerifiedImage image) = (
+            target.Template,
+            [],
+            upgraded.Machine.Image
+        );
         if (image != target.Image)
         {
-            (string hash, byte[] bytes) = LinkedImages.GetValue(image, static linked => linked.ToBytes() is var data ? Tuple.Create(Template.HashOf(data), data) : null!);
+            (string hash, byte[] bytes) = LinkedImages.GetValue(image, static linked =>
+                linked.ToBytes() is var data ? Tuple.Create(Template.HashOf(data), data) : null!
+            );
             template = new Template(template) { Image = hash };
             blobs.Add(bytes);
         }
@@ -149,35 +210,61 @@ internal sealed class ProgramUpgrades(
         {
             template = new Template(template)
             {
-                File = child.File, Module = child.Module, Kind = child.Kind, IsDurable = child.IsDurable, Restart = child.Restart, IsInputClosed = child.IsInputClosed,
+                File = child.File,
+                Module = child.Module,
+                Kind = child.Kind,
+                IsDurable = child.IsDurable,
+                Restart = child.Restart,
+                IsInputClosed = child.IsInputClosed,
                 SourceHash = Convert.ToHexString(target.Image.SourceHash(child.Module).Span),
             };
             template.Arguments.Clear();
             template.Environment.Clear();
         }
-        if (!ReferenceEquals(template, target.Template)) blobs.Add(template.ToByteArray());
+        if (!ReferenceEquals(template, target.Template))
+            blobs.Add(template.ToByteArray());
         // The timers that migrations have set count from this time.
         log.RecordTime();
-        log.Record(new ProgramEvent
-        {
-            Upgraded = new VersionChange
+        log.Record(
+            new ProgramEvent
             {
-                From = context.Template.Version, To = template.Version, At = log.Clock.Now.ToUnixTimeMilliseconds(), Migrations = { upgraded.Report.Migrations },
-            },
-        });
+                Upgraded = new VersionChange
+                {
+                    From = context.Template.Version,
+                    To = template.Version,
+                    At = log.Clock.Now.ToUnixTimeMilliseconds(),
+                    Migrations = { upgraded.Report.Migrations },
+                },
+            }
+        );
         gate.RequireCommit();
         (context.Template, context.Image, IsUntaken) = (template, image, true);
         executor.Replace(upgraded.Machine, staging.HostCalls, staging.RandomNumbers);
         staging.ApplyTimers();
         _deferred.AddRange(staging.Deferred);
-        foreach (DeferredRequest request in staging.Deferred) Emit(request);
-        return new UpgradeOutcome(template.Version, upgraded.FuelUsed) { Code = new ProgramVersion(template, image), Blobs = blobs, Report = upgraded.Report };
+        foreach (DeferredRequest request in staging.Deferred)
+            Emit(request);
+        return new UpgradeOutcome(template.Version, upgraded.FuelUsed)
+        {
+            Code = new ProgramVersion(template, image),
+            Blobs = blobs,
+            Report = upgraded.Report,
+        };
     }
 
-    private void Emit(DeferredRequest deferred) => gate.Emit(new ProgramEffect.CallHost(
-        deferred.Number,
-        deferred.Module.Length > 0
-            ? new HostCallRequest.Start(deferred.Module, deferred.Program, deferred.Node, deferred.IsDurable)
-            : new HostCallRequest.Watch(deferred.Watched, deferred.Program is "" ? null : deferred.Program, deferred.Call.Function, deferred.Call.Arguments.ToByteArray()),
-        context.Image!));
+    private void Emit(DeferredRequest deferred) =>
+        gate.Emit(
+            new ProgramEffect.CallHost(
+                deferred.Number,
+                deferred.Module.Length > 0
+                    ? new HostCallRequest.Start(deferred.Module, deferred.Program, deferred.Node, deferred.IsDurable)
+                    : new HostCallRequest.Watch(
+                        deferred.Watched,
+                        deferred.Program is "" ? null : deferred.Program,
+                        deferred.Call.Function,
+                        deferred.Call.Arguments.ToByteArray()
+                    ),
+                context.Image!
+            )
+        );
 }

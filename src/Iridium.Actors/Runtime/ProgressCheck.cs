@@ -3,7 +3,9 @@ using System.Numerics;
 
 namespace Iridium.Actors.Runtime;
 
-/// <summary>Keeps a running checksum of a program's steps, and compares a replay with the progress that the journal recorded.</summary>
+/// <summary>
+/// Keeps a running checksum of a program's steps, and compares a replay with the progress that the journal recorded.
+/// </summary>
 internal sealed class ProgressCheck(Progress? restored)
 {
     private readonly Queue<(Progress Progress, bool ChecksFuel)> _expected = [];
@@ -15,12 +17,19 @@ internal sealed class ProgressCheck(Progress? restored)
     /// <summary>Whether the replay has yet to repeat a recorded step.</summary>
     public bool IsBehind => _expected.Count > 0;
 
-    public Progress Current => new() { Steps = Steps, Checksum = _checksum, Fuel = _fuel };
+    public Progress Current =>
+        new()
+        {
+            Steps = Steps,
+            Checksum = _checksum,
+            Fuel = _fuel,
+        };
 
     /// <param name="checksFuel">False if another engine, whose prices may differ, recorded the progress.</param>
     public void Expect(Progress progress, bool checksFuel)
     {
-        if (progress.Steps > Steps) _expected.Enqueue((progress, checksFuel));
+        if (progress.Steps > Steps)
+            _expected.Enqueue((progress, checksFuel));
     }
 
     /// <returns>How the step differs from the recorded one; null if it does not.</returns>
@@ -31,8 +40,10 @@ internal sealed class ProgressCheck(Progress? restored)
         while (_expected.TryPeek(out (Progress Progress, bool ChecksFuel) next) && next.Progress.Steps == Steps)
         {
             _expected.Dequeue();
-            if (next.Progress.Checksum != _checksum) return "a call has another result than it had";
-            if (next.ChecksFuel && next.Progress.Fuel != fuel) return $"it used {fuel:N0} fuel where it had used {next.Progress.Fuel:N0}";
+            if (next.Progress.Checksum != _checksum)
+                return "a call has another result than it had";
+            if (next.ChecksFuel && next.Progress.Fuel != fuel)
+                return $"it used {fuel:N0} fuel where it had used {next.Progress.Fuel:N0}";
         }
         return null;
     }

@@ -3,7 +3,9 @@ using System.Security.Cryptography;
 
 namespace Iridium.Actors.Runtime;
 
-/// <summary>A program's random numbers. Each is derived from a secret and its position, so none has to be journaled.</summary>
+/// <summary>
+/// A program's random numbers. Each is derived from a secret and its position, so none has to be journaled.
+/// </summary>
 internal sealed class RandomSequence(ReadOnlyMemory<byte> secret, long position)
 {
     private const int BlockNumbers = 16;
@@ -16,7 +18,10 @@ internal sealed class RandomSequence(ReadOnlyMemory<byte> secret, long position)
     /// <summary>The program's public id, which idempotency keys show. It does not reveal the secret.</summary>
     public Guid ProgramId => new(SHA256.HashData(secret.Span).AsSpan(0, 16));
 
-    /// <summary>Returns a number that cannot be predicted without the secret, as Python's <c>secrets</c> and <c>uuid4</c> require.</summary>
+    /// <summary>
+    /// Returns a number that cannot be predicted without the secret, as Python's <c>secrets</c> and <c>uuid4</c>
+    /// require.
+    /// </summary>
     public int Next()
     {
         (long index, long offset) = Math.DivRem(Position++, BlockNumbers);

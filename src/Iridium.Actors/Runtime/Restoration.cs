@@ -3,24 +3,52 @@ using Iridium.Actors.Protocol;
 
 namespace Iridium.Actors.Runtime;
 
-/// <summary>Combines an earlier state of a program with the parts of its present that the outside has seen, and that must not go back.</summary>
+/// <summary>
+/// Combines an earlier state of a program with the parts of its present that the outside has seen, and that must not go
+/// back.
+/// </summary>
 internal static class Restoration
 {
-    /// <summary>An activation may have made more host calls and sends than the journal shows, and their numbers must not be used again.</summary>
+    /// <summary>
+    /// An activation may have made more host calls and sends than the journal shows, and their numbers must not be used
+    /// again.
+    /// </summary>
     private const long NumberGap = 1L << 32;
 
-    /// <summary>Returns a service to the state before the plain call or step that it is in, and drops that call.</summary>
+    /// <summary>
+    /// Returns a service to the state before the plain call or step that it is in, and drops that call.
+    /// </summary>
     public static void UndoRunningCall(ProgramSnapshot state)
     {
-        if (state.Machine is not { IsRunning: true, HasFunction: true } running) return;
-        if (running.Step == 0) state.Queue.RemoveAt(0);
-        Replace(state.Timers, state.Timers.Where(timer => timer.Number <= running.HostCallsBefore).Concat(state.CancelledTimers.Where(timer => timer.Number != 0)));
+        if (state.Machine is not { IsRunning: true, HasFunction: true } running)
+            return;
+        if (running.Step == 0)
+            state.Queue.RemoveAt(0);
+        Replace(
+            state.Timers,
+            state
+                .Timers.Where(timer => timer.Number <= running.HostCallsBefore)
+                .Concat(state.CancelledTimers.Where(timer => timer.Number != 0))
+        );
         Replace(state.Queue, state.Queue.Where(call => call.Timer <= running.HostCallsBefore));
         state.CancelledTimers.Clear();
-        if (state.EndsInStep) (state.EndsAfterCall, state.EndsInStep) = (false, false);
-        (state.Machine, state.Pending) = (new MachineState { Machine = running.BeforeCall, Fuel = running.Fuel, HostCalls = running.HostCalls }, null);
-        if (state.Loop is not { } loop) return;
-        Replace(loop.Results, loop.Taken.Concat(loop.Results).Where(result => result.Number <= running.HostCallsBefore));
+        if (state.EndsInStep)
+            (state.EndsAfterCall, state.EndsInStep) = (false, false);
+        (state.Machine, state.Pending) = (
+            new MachineState
+            {
+                Machine = running.BeforeCall,
+                Fuel = running.Fuel,
+                HostCalls = running.HostCalls,
+            },
+            null
+        );
+        if (state.Loop is not { } loop)
+            return;
+        Replace(
+            loop.Results,
+            loop.Taken.Concat(loop.Results).Where(result => result.Number <= running.HostCallsBefore)
+        );
         Replace(loop.Operations, loop.Operations.Where(operation => operation.Number <= running.HostCallsBefore));
         loop.Taken.Clear();
     }
@@ -37,16 +65,29 @@ internal static class Restoration
         Replace(past.Senders, present.Senders);
         Replace(past.Outgoing, present.Outgoing);
         (past.Machine.HostCalls, past.Machine.Fuel) = (present.Machine.HostCalls + NumberGap, present.Machine.Fuel + 1);
-        (past.Messages, past.DelayedCalls, past.RandomNumbers) = (present.Messages + NumberGap, present.DelayedCalls, present.RandomNumbers + NumberGap);
-        (past.Progress, past.Clock, past.OutputEnd, past.Identity.Engine) = (present.Progress, present.Clock, present.OutputEnd, present.Identity.Engine);
+        (past.Messages, past.DelayedCalls, past.RandomNumbers) = (
+            present.Messages + NumberGap,
+            present.DelayedCalls,
+            present.RandomNumbers + NumberGap
+        );
+        (past.Progress, past.Clock, past.OutputEnd, past.Identity.Engine) = (
+            present.Progress,
+            present.Clock,
+            present.OutputEnd,
+            present.Identity.Engine
+        );
         past.Identity.Node = present.Identity.Node;
         (past.Calls, past.Failures, past.Run) = (present.Calls, present.Failures, present.Run);
-        if (past.Pending is { Message: > 0 }) past.Pending.Message = ++past.Messages;
-        if (past.Loop is not { } loop) return;
+        if (past.Pending is { Message: > 0 })
+            past.Pending.Message = ++past.Messages;
+        if (past.Loop is not { } loop)
+            return;
         // The tasks continue, but their callers have had their results or failures.
-        foreach (long task in loop.Tasks.Keys.ToArray()) loop.Tasks[task] = new Call { Function = loop.Tasks[task].Function, Mode = (int)CallMode.OneWay };
+        foreach (long task in loop.Tasks.Keys.ToArray())
+            loop.Tasks[task] = new Call { Function = loop.Tasks[task].Function, Mode = (int)CallMode.OneWay };
         loop.Cancellations.Clear();
-        foreach (Operation call in loop.Operations.Where(operation => operation.Message > 0)) call.Message = ++past.Messages;
+        foreach (Operation call in loop.Operations.Where(operation => operation.Message > 0))
+            call.Message = ++past.Messages;
     }
 
     private static void Replace<T>(RepeatedField<T> field, IEnumerable<T> items)

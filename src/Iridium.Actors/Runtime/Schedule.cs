@@ -13,8 +13,10 @@ internal sealed class Schedule
 
     public Schedule(ProgramSnapshot snapshot)
     {
-        foreach (ScheduledCall timer in snapshot.Timers) AddTimer(timer);
-        foreach (ScheduledCall message in snapshot.Outgoing) AddOutgoing(message);
+        foreach (ScheduledCall timer in snapshot.Timers)
+            AddTimer(timer);
+        foreach (ScheduledCall message in snapshot.Outgoing)
+            AddOutgoing(message);
         (Messages, _delayedCalls) = (snapshot.Messages, snapshot.DelayedCalls);
     }
 
@@ -43,17 +45,32 @@ internal sealed class Schedule
         Bytes += timer.Call.Size;
     }
 
-    /// <summary>Adds a client's delayed call. Those are numbered downward, because the program numbers its own timers upward.</summary>
-    public void AddDelayed(Call call) => AddTimer(new ScheduledCall { Number = -++_delayedCalls, Due = call.Due, Call = call });
+    /// <summary>
+    /// Adds a client's delayed call. Those are numbered downward, because the program numbers its own timers upward.
+    /// </summary>
+    public void AddDelayed(Call call) =>
+        AddTimer(
+            new ScheduledCall
+            {
+                Number = -++_delayedCalls,
+                Due = call.Due,
+                Call = call,
+            }
+        );
 
     /// <returns>False if the call is not delayed, or has become due.</returns>
     public bool RemoveDelayed(Call call) =>
-        _byDue.GetViewBetween((call.Due, 0, 0), (call.Due, long.MaxValue, 0)).Select(entry => _timers[entry.Number])
-            .FirstOrDefault(timer => ReferenceEquals(timer.Call, call)) is { } found && RemoveTimer(found.Number) is not null;
+        _byDue
+            .GetViewBetween((call.Due, 0, 0), (call.Due, long.MaxValue, 0))
+            .Select(entry => _timers[entry.Number])
+            .FirstOrDefault(timer => ReferenceEquals(timer.Call, call))
+            is { } found
+        && RemoveTimer(found.Number) is not null;
 
     public ScheduledCall? RemoveTimer(long number)
     {
-        if (!_timers.Remove(number, out ScheduledCall? timer)) return null;
+        if (!_timers.Remove(number, out ScheduledCall? timer))
+            return null;
         _byDue.Remove(OrderOf(timer));
         Bytes -= timer.Call.Size;
         return timer;
@@ -62,17 +79,31 @@ internal sealed class Schedule
     /// <returns>The message, with its number.</returns>
     public ScheduledCall Post(string program, Call call)
     {
-        var message = new ScheduledCall { Number = NextMessageNumber(), Program = program, Call = call };
+        var message = new ScheduledCall
+        {
+            Number = NextMessageNumber(),
+            Program = program,
+            Call = call,
+        };
         AddOutgoing(message);
         return message;
     }
 
     /// <summary>Adds a message that already has its number.</summary>
-    public void Keep(long number, string program, Call call) => AddOutgoing(new ScheduledCall { Number = number, Program = program, Call = call });
+    public void Keep(long number, string program, Call call) =>
+        AddOutgoing(
+            new ScheduledCall
+            {
+                Number = number,
+                Program = program,
+                Call = call,
+            }
+        );
 
     public void Delivered(long number)
     {
-        if (_outgoing.Remove(number, out ScheduledCall? message)) Bytes -= message.Call.Size;
+        if (_outgoing.Remove(number, out ScheduledCall? message))
+            Bytes -= message.Call.Size;
     }
 
     public void Save(ProgramSnapshot snapshot)

@@ -9,7 +9,8 @@ internal sealed class ScriptInput
 
     public ScriptInput(ProgramSnapshot snapshot, bool isClosed)
     {
-        foreach (string line in snapshot.Lines) Add(line);
+        foreach (string line in snapshot.Lines)
+            Add(line);
         IsClosed = isClosed || snapshot.IsInputClosed;
     }
 
@@ -42,7 +43,8 @@ internal sealed class ScriptInput
     public string? Read()
     {
         Reads++;
-        if (_lines.TryDequeue(out string? line)) Bytes -= 2 * line.Length;
+        if (_lines.TryDequeue(out string? line))
+            Bytes -= 2 * line.Length;
         return line;
     }
 

@@ -5,7 +5,13 @@ using Iridium.Vm.Execution;
 namespace Iridium.Actors.Runtime;
 
 /// <summary>Tries an upgrade on copies of one program. Nothing that the copies do leaves them.</summary>
-internal sealed class UpgradeTrial(ProgramContext context, UpgradeOffer offer, IEngine engine, DateTimeOffset now, CancellationToken cancellationToken)
+internal sealed class UpgradeTrial(
+    ProgramContext context,
+    UpgradeOffer offer,
+    IEngine engine,
+    DateTimeOffset now,
+    CancellationToken cancellationToken
+)
 {
     private const int SliceFuel = 1_000_000;
 
@@ -23,7 +29,8 @@ internal sealed class UpgradeTrial(ProgramContext context, UpgradeOffer offer, I
     public UpgradeOutcome? Upgrade(ReadOnlyMemory<byte>? snapshot, IEnumerable<ReadOnlyMemory<byte>> entries)
     {
         ProgramRuntime copy = Replay(snapshot, entries);
-        for (long limit = Fuel + Limits(copy); Fuel < limit && Run(copy, () => copy.RunCopy(engine, SliceFuel));) continue;
+        for (long limit = Fuel + Limits(copy); Fuel < limit && Run(copy, () => copy.RunCopy(engine, SliceFuel)); )
+            continue;
         bool isInCall = copy.Execution.Current is { IsRunning: true, Function: not null };
         if (isInCall)
         {
@@ -32,7 +39,8 @@ internal sealed class UpgradeTrial(ProgramContext context, UpgradeOffer offer, I
             copy = ProgramRuntime.Recover(context, state.ToByteArray(), 0, [], 0);
         }
         copy.Activate(now);
-        if (isInCall) copy.Upgrades.ClearInheritedCall();
+        if (isInCall)
+            copy.Upgrades.ClearInheritedCall();
         UpgradeOutcome? outcome = Upgrade(copy, offer, now);
         _upgraded = isInCall ? null : copy.Execution.Current!.Machine;
         return outcome;
@@ -44,39 +52,56 @@ internal sealed class UpgradeTrial(ProgramContext context, UpgradeOffer offer, I
     {
         ProgramRuntime copy = ProgramRuntime.Create(context, new byte[16], limits);
         copy.Activate(now);
-        while (copy.CanRun && copy.Execution.Current!.IsRunning && copy.Execution.Current.HostCalls == 0) Drain(copy, now, once: true);
-        if (!copy.Execution.HasFailedToInitialize || copy.Execution.Current!.HostCalls > 0) return null;
+        while (copy.CanRun && copy.Execution.Current!.IsRunning && copy.Execution.Current.HostCalls == 0)
+            Drain(copy, now, once: true);
+        if (!copy.Execution.HasFailedToInitialize || copy.Execution.Current!.HostCalls > 0)
+            return null;
         ProgramFailure failure = copy.TakeFailures()[0].Failure;
-        return failure.Traceback.Length > 0 ? $"The top-level code raised {failure.Message}.\n{failure.Traceback}".TrimEnd() : failure.Message;
+        return failure.Traceback.Length > 0
+            ? $"The top-level code raised {failure.Message}.\n{failure.Traceback}".TrimEnd()
+            : failure.Message;
     }
 
     /// <summary>Runs the latest calls of a history on the old and on the new code, and compares what they do.</summary>
-    /// <param name="snapshot">The state before <paramref name="entries"/>, which all ran on the program's current version.</param>
-    public (int Calls, List<ReplayDifference> Differences) ReplayCalls(ReadOnlyMemory<byte>? snapshot, IReadOnlyList<ReadOnlyMemory<byte>> entries, int calls)
+    /// <param name="snapshot">
+    /// The state before <paramref name="entries"/>, which all ran on the program's current version.
+    /// </param>
+    public (int Calls, List<ReplayDifference> Differences) ReplayCalls(
+        ReadOnlyMemory<byte>? snapshot,
+        IReadOnlyList<ReadOnlyMemory<byte>> entries,
+        int calls
+    )
     {
         JournalEntry[] parsed = [.. entries.Select(entry => JournalEntry.Parser.ParseFrom(entry.Span))];
         int first = parsed.Length;
-        for (int found = 0; first > 0 && found < calls;) found += parsed[--first].Events.Count(IsCall);
+        for (int found = 0; first > 0 && found < calls; )
+            found += parsed[--first].Events.Count(IsCall);
         // The upgrade needs a point between calls, so the comparison begins at the first such point from there on.
         for (; parsed.Skip(first).Any(entry => entry.Events.Any(IsCall)); first++)
         {
             ProgramEvent[] events = [.. parsed.Skip(first).SelectMany(entry => entry.Events)];
             // A program's first calls are committed together with its creation, before its top-level code has finished.
             bool isFromStart = snapshot is null && first == 0;
-            ProgramRuntime old = Replay(snapshot, isFromStart ? [new JournalEntry { Events = { events[0] } }.ToByteArray()] : entries.Take(first));
+            ProgramRuntime old = Replay(
+                snapshot,
+                isFromStart ? [new JournalEntry { Events = { events[0] } }.ToByteArray()] : entries.Take(first)
+            );
             if (isFromStart)
             {
                 DateTimeOffset created = CallReplay.StartOf(events);
                 old.Activate(created);
                 Drain(old, created);
             }
-            for (long limit = Fuel + Limits(old); Fuel < limit && Run(old, () => old.RunCopy(engine, SliceFuel));) continue;
-            if (!old.Execution.Current!.IsRunning && !old.Execution.HasEnded) return Compare(old.Fork().Snapshot, events);
+            for (long limit = Fuel + Limits(old); Fuel < limit && Run(old, () => old.RunCopy(engine, SliceFuel)); )
+                continue;
+            if (!old.Execution.Current!.IsRunning && !old.Execution.HasEnded)
+                return Compare(old.Fork().Snapshot, events);
         }
         return (0, []);
     }
 
-    public static bool IsCall(ProgramEvent happened) => happened.CallAccepted is { Function.Length: > 0 } || happened.HasTimerFired;
+    public static bool IsCall(ProgramEvent happened) =>
+        happened.CallAccepted is { Function.Length: > 0 } || happened.HasTimerFired;
 
     private static long Limits(ProgramRuntime copy) => Math.Min(copy.Limits.CallFuel, long.MaxValue / 4);
 
@@ -84,24 +109,45 @@ internal sealed class UpgradeTrial(ProgramContext context, UpgradeOffer offer, I
     {
         var before = new CallReplay(ProgramRuntime.Recover(context, start, 0, [], 0), events, null, Drain);
         before.Run();
-        (int calls, List<(int Call, ReplayDifference Difference)> differences) = CompareUpgraded(offer, start, events, before);
+        (int calls, List<(int Call, ReplayDifference Difference)> differences) = CompareUpgraded(
+            offer,
+            start,
+            events,
+            before
+        );
         if (differences.Count > 0)
         {
-            // Any upgrade changes the heap, and so the point at which a limit is reached. A difference that unchanged code has too says nothing about the new code.
-            var unchanged = new ProgramVersion(new Template(context.Template) { Version = offer.Version, Prunes = false }, context.Image!);
-            differences.RemoveAll(CompareUpgraded(offer with { Target = unchanged }, start, events, before).Differences.Contains);
+            // Any upgrade changes the heap, and so the point at which a limit is reached. A difference that unchanged
+            // code has too says nothing about the new code.
+            var unchanged = new ProgramVersion(
+                new Template(context.Template) { Version = offer.Version, Prunes = false },
+                context.Image!
+            );
+            differences.RemoveAll(
+                CompareUpgraded(offer with { Target = unchanged }, start, events, before).Differences.Contains
+            );
         }
         return (calls, [.. differences.Select(one => one.Difference)]);
     }
 
-    private (int Calls, List<(int Call, ReplayDifference Difference)> Differences) CompareUpgraded(UpgradeOffer target, byte[] start, ProgramEvent[] events, CallReplay before)
+    private (int Calls, List<(int Call, ReplayDifference Difference)> Differences) CompareUpgraded(
+        UpgradeOffer target,
+        byte[] start,
+        ProgramEvent[] events,
+        CallReplay before
+    )
     {
         var after = new CallReplay(ProgramRuntime.Recover(context, start, 0, [], 0), events, before, Drain);
         // An earlier state can reject an upgrade that the present one accepts.
-        if (Upgrade(after.Runtime, target, after.Now) is not { Rejection: null }) return (0, []);
+        if (Upgrade(after.Runtime, target, after.Now) is not { Rejection: null })
+            return (0, []);
         after.Runtime.SetRandomPosition(ProgramSnapshot.Parser.ParseFrom(start).RandomNumbers);
         after.Run();
-        if (ReferenceEquals(target, offer) && _upgraded is not null && after.Runtime.Execution.Current is { IsRunning: false } replayed)
+        if (
+            ReferenceEquals(target, offer)
+            && _upgraded is not null
+            && after.Runtime.Execution.Current is { IsRunning: false } replayed
+        )
             Warnings = StateShape.Compare(_upgraded.Values!, replayed.Machine.Values!);
         return after.Compare(context.Id.Name);
     }
@@ -109,14 +155,16 @@ internal sealed class UpgradeTrial(ProgramContext context, UpgradeOffer offer, I
     private ProgramRuntime Replay(ReadOnlyMemory<byte>? snapshot, IEnumerable<ReadOnlyMemory<byte>> entries)
     {
         ProgramRuntime copy = ProgramRuntime.Recover(context, snapshot, 0, entries, storedOutputEnd: long.MaxValue / 2);
-        while (copy.IsRecovering) Run(copy, () => copy.RunCopy(engine, SliceFuel));
+        while (copy.IsRecovering)
+            Run(copy, () => copy.RunCopy(engine, SliceFuel));
         return copy;
     }
 
     private UpgradeOutcome? Upgrade(ProgramRuntime copy, UpgradeOffer target, DateTimeOffset time)
     {
         copy.Upgrades.Offer(target);
-        for (long limit = Fuel + Limits(copy); Fuel < limit && copy.CanRun && copy.Upgrades.IsPending;) Drain(copy, time, once: true);
+        for (long limit = Fuel + Limits(copy); Fuel < limit && copy.CanRun && copy.Upgrades.IsPending; )
+            Drain(copy, time, once: true);
         UpgradeOutcome? outcome = copy.Upgrades.TakeOutcome();
         Fuel += outcome?.Fuel ?? 0;
         return outcome;
@@ -136,8 +184,7 @@ internal sealed class UpgradeTrial(ProgramContext context, UpgradeOffer offer, I
                 copy.DiscardCommit();
                 return true;
             });
-        }
-        while (!once && copy.CanRun && Fuel < limit);
+        } while (!once && copy.CanRun && Fuel < limit);
     }
 
     private bool Run(ProgramRuntime copy, Func<bool> slice)

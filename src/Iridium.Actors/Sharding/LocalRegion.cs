@@ -5,7 +5,9 @@ using Iridium.Actors.Protocol;
 
 namespace Iridium.Actors.Sharding;
 
-/// <summary>The parent of the <see cref="ProgramEntity"/>s on a node without a cluster, in place of the shard region.</summary>
+/// <summary>
+/// The parent of the <see cref="ProgramEntity"/>s on a node without a cluster, in place of the shard region.
+/// </summary>
 internal sealed class LocalRegion : ReceiveActor
 {
     private readonly Dictionary<ProgramId, IActorRef> _entities = [];
@@ -16,12 +18,14 @@ internal sealed class LocalRegion : ReceiveActor
         Props props = ProgramEntity.Props(routes);
         Receive<Request>(request =>
         {
-            if (!_entities.TryGetValue(request.Program, out IActorRef? entity)) _programs[_entities[request.Program] = entity = Context.ActorOf(props)] = request.Program;
+            if (!_entities.TryGetValue(request.Program, out IActorRef? entity))
+                _programs[_entities[request.Program] = entity = Context.ActorOf(props)] = request.Program;
             entity.Forward(request);
         });
         Receive<Passivate>(passivate =>
         {
-            if (_programs.Remove(Sender, out ProgramId? program)) _entities.Remove(program);
+            if (_programs.Remove(Sender, out ProgramId? program))
+                _entities.Remove(program);
             Sender.Tell(passivate.StopMessage);
         });
     }

@@ -5,8 +5,8 @@ using Iridium.Palladium.Exchange;
 namespace Iridium.Actors.Testing;
 
 /// <summary>
-/// Connects a test to its <see cref="VirtualCluster"/>. The modules that the test imports run in the test's own machine, so their timers
-/// are kept here, and <c>advance()</c> in <c>_testing.py</c> fetches those that are due.
+/// Connects a test to its <see cref="VirtualCluster"/>. The modules that the test imports run in the test's own
+/// machine, so their timers are kept here, and <c>advance()</c> in <c>_testing.py</c> fetches those that are due.
 /// </summary>
 internal sealed class TestEnvironment : VirtualEnvironment
 {
@@ -23,12 +23,18 @@ internal sealed class TestEnvironment : VirtualEnvironment
     public TestEnvironment(VirtualCluster cluster)
     {
         (_cluster, _began) = (cluster, cluster.Now);
-        _timers = new ProgramTimers(Id, _clock, _schedule, new Inbox(new OutputGate(isDurable: false), new ProgramSnapshot()));
+        _timers = new ProgramTimers(
+            Id,
+            _clock,
+            _schedule,
+            new Inbox(new OutputGate(isDurable: false), new ProgramSnapshot())
+        );
     }
 
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
-    private double SecondsToNextTimer => _schedule.NextTimer is { } timer ? Math.Max(0, timer.Due - _clock.Monotonic) / 1e6 : double.PositiveInfinity;
+    private double SecondsToNextTimer =>
+        _schedule.NextTimer is { } timer ? Math.Max(0, timer.Due - _clock.Monotonic) / 1e6 : double.PositiveInfinity;
 
     public override DateTimeOffset GetUtcNow() => _cluster.Now;
 
@@ -52,21 +58,47 @@ internal sealed class TestEnvironment : VirtualEnvironment
     {
         switch (request)
         {
-            case HostCallRequest.Invalid invalid: return invalid.Error;
-            case HostCallRequest.Me: return HostResultData.OfProgram(Id.Name);
-            case HostCallRequest.Info: return HostResultData.OfObject(new { Id.Tenant, Deployment = Id.Name, Key = "", Version = 1 });
-            case HostCallRequest.CancelTimer cancel: return _timers.Cancel(cancel, running: null);
+            case HostCallRequest.Invalid invalid:
+                return invalid.Error;
+            case HostCallRequest.Me:
+                return HostResultData.OfProgram(Id.Name);
+            case HostCallRequest.Info:
+                return HostResultData.OfObject(
+                    new
+                    {
+                        Id.Tenant,
+                        Deployment = Id.Name,
+                        Key = "",
+                        Version = 1,
+                    }
+                );
+            case HostCallRequest.CancelTimer cancel:
+                return _timers.Cancel(cancel, running: null);
             case HostCallRequest.Send send when send.Program is null || send.ReturnsTimer:
                 var call = new Call { Function = send.Function, Arguments = send.Arguments.ToByteString() };
-                return _timers.Set(new ScheduledCall { Number = ++_numbers, Program = send.Program ?? "", Call = call }, send);
+                return _timers.Set(
+                    new ScheduledCall
+                    {
+                        Number = ++_numbers,
+                        Program = send.Program ?? "",
+                        Call = call,
+                    },
+                    send
+                );
             case HostCallRequest.Send send:
-                return _cluster.Wait(done => _cluster.Invoke(send.Program!, new Invoke(send.Function, send.Arguments, CallMode.OneWay), done));
+                return _cluster.Wait(done =>
+                    _cluster.Invoke(send.Program!, new Invoke(send.Function, send.Arguments, CallMode.OneWay), done)
+                );
             case HostCallRequest.Call other:
-                return _cluster.Wait(done => _cluster.Invoke(other.Program, new Invoke(other.Function, other.Arguments, CallMode.Call), done));
+                return _cluster.Wait(done =>
+                    _cluster.Invoke(other.Program, new Invoke(other.Function, other.Arguments, CallMode.Call), done)
+                );
             case HostCallRequest.End end when end.Program == Id.Name:
-                while (_schedule.NextTimer is { } timer) _schedule.RemoveTimer(timer.Number);
+                while (_schedule.NextTimer is { } timer)
+                    _schedule.RemoveTimer(timer.Number);
                 return HostResultData.None;
-            default: return _cluster.Wait(done => _cluster.Perform(Id.Name, request, done));
+            default:
+                return _cluster.Wait(done => _cluster.Perform(Id.Name, request, done));
         }
     }
 
@@ -78,7 +110,8 @@ internal sealed class TestEnvironment : VirtualEnvironment
             ScheduledCall timer = _schedule.RemoveTimer(_schedule.NextTimer!.Number)!;
             _timers.Repeat(timer);
             _dueArguments = timer.Call.Arguments.ToArrayWithoutCopy();
-            if (timer.Program.Length == 0) return HostResultData.OfObject(timer.Call.Function);
+            if (timer.Program.Length == 0)
+                return HostResultData.OfObject(timer.Call.Function);
             Perform(new HostCallRequest.Send(timer.Program, timer.Call.Function, _dueArguments, TimeSpan.Zero));
         }
         return HostResultData.OfObject(SecondsToNextTimer);

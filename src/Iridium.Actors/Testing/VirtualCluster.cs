@@ -9,14 +9,23 @@ using Iridium.Vm.Image;
 namespace Iridium.Actors.Testing;
 
 /// <summary>
-/// The programs of one test: each is a <see cref="ProgramRuntime"/> in memory, and all run on the test's thread and its virtual clock.
-/// Every module that the test imports is a deployment of the same name.
+/// The programs of one test: each is a <see cref="ProgramRuntime"/> in memory, and all run on the test's thread and its
+/// virtual clock. Every module that the test imports is a deployment of the same name.
 /// </summary>
-internal sealed class VirtualCluster(VerifiedImage image, Limits limits, DateTimeOffset start, Action<string> output, CancellationToken cancellationToken)
+internal sealed class VirtualCluster(
+    VerifiedImage image,
+    Limits limits,
+    DateTimeOffset start,
+    Action<string> output,
+    CancellationToken cancellationToken
+)
 {
     private const int SliceFuel = 100_000;
 
-    /// <summary>How many timers may fire while the test waits for one result. A schedule would otherwise keep a deadlock going for ever.</summary>
+    /// <summary>
+    /// How many timers may fire while the test waits for one result. A schedule would otherwise keep a deadlock going
+    /// for ever.
+    /// </summary>
     private const int MaxWakeUps = 1_000_000;
 
     private readonly IridiumOptions _options = new();
@@ -32,19 +41,29 @@ internal sealed class VirtualCluster(VerifiedImage image, Limits limits, DateTim
 
     public void Advance(TimeSpan time)
     {
-        DateTimeOffset end = Now.AddTicks((time.Ticks + 9) / TimeSpan.TicksPerMicrosecond * TimeSpan.TicksPerMicrosecond);
-        while (NextWakeUp is { } next && next <= end) RunAt(next);
+        DateTimeOffset end = Now.AddTicks(
+            (time.Ticks + 9) / TimeSpan.TicksPerMicrosecond * TimeSpan.TicksPerMicrosecond
+        );
+        while (NextWakeUp is { } next && next <= end)
+            RunAt(next);
         Now = end;
     }
 
-    /// <summary>Starts an operation, and runs the programs until it completes. Time passes if nothing else can complete it.</summary>
+    /// <summary>
+    /// Starts an operation, and runs the programs until it completes. Time passes if nothing else can complete it.
+    /// </summary>
     public HostResultData Wait(Action<Action<HostResultData>> begin)
     {
         HostResultData? result = null;
         begin(outcome => result = outcome);
         RunAt(Now);
-        for (int left = MaxWakeUps; result is null && left > 0 && NextWakeUp is { } next; left--) RunAt(next);
-        return result ?? HostResultData.Error("RuntimeError", "deadlock: the call waits for something that never happens; use send() to continue without its result");
+        for (int left = MaxWakeUps; result is null && left > 0 && NextWakeUp is { } next; left--)
+            RunAt(next);
+        return result
+            ?? HostResultData.Error(
+                "RuntimeError",
+                "deadlock: the call waits for something that never happens; use send() to continue without its result"
+            );
     }
 
     public void Invoke(string program, Invoke invoke, Action<HostResultData> done) =>
@@ -57,8 +76,11 @@ internal sealed class VirtualCluster(VerifiedImage image, Limits limits, DateTim
         {
             case HostCallRequest.Start started:
                 string name = started.Name.Length > 0 ? started.Name : $"{started.Module}-{++_requests}";
-                if (!IsRunning(name)) Create(name, started.Module);
-                Invoke(name, new Invoke("", [], CallMode.Call), result => done(result.Value is null ? result : HostResultData.OfProgram(name)));
+                if (!IsRunning(name))
+                    Create(name, started.Module);
+                Invoke(name, new Invoke("", [], CallMode.Call), result =>
+                    done(result.Value is null ? result : HostResultData.OfProgram(name))
+                );
                 break;
             case HostCallRequest.Find find:
                 done(IsRunning(find.Program) ? HostResultData.OfProgram(find.Program) : HostResultData.None);
@@ -71,7 +93,13 @@ internal sealed class VirtualCluster(VerifiedImage image, Limits limits, DateTim
                 done(HostResultData.None);
                 break;
             default:
-                done(HostResultData.Error("HostError", "a test has no host functions and cannot watch a program itself; put fakes into a module such as host.py"));
+                done(
+                    HostResultData.Error(
+                        "HostError",
+                        "a test has no host functions and cannot watch a program itself; put fakes into a "
+                            + "module such as host.py"
+                    )
+                );
                 break;
         }
     }
@@ -81,14 +109,30 @@ internal sealed class VirtualCluster(VerifiedImage image, Limits limits, DateTim
     private ProgramRuntime Create(string name, string module)
     {
         var id = ProgramId.Parse(ProgramId.DefaultTenant, name);
-        var template = new Template { File = $"{module}.py", Module = module, Kind = (int)ProgramKind.Service, Deployment = module, Version = 1 };
+        var template = new Template
+        {
+            File = $"{module}.py",
+            Module = module,
+            Kind = (int)ProgramKind.Service,
+            Deployment = module,
+            Version = 1,
+        };
         var recorded = new RecordedLimits
         {
-            HeapSource = LimitSource.Test, FuelSource = LimitSource.Test,
-            HeapBytes = _options.Vm.MaxHeapBytes, StackSlots = Vm.Isa.Limits.Default.StackSlots, CallFuel = limits.Fuel, OutputBytes = int.MaxValue,
-            PayloadBytes = _options.Limits.MaxPayloadBytes, CallTimeout = (long)_options.Limits.CallTimeout.TotalMilliseconds,
+            HeapSource = LimitSource.Test,
+            FuelSource = LimitSource.Test,
+            HeapBytes = _options.Vm.MaxHeapBytes,
+            StackSlots = Vm.Isa.Limits.Default.StackSlots,
+            CallFuel = limits.Fuel,
+            OutputBytes = int.MaxValue,
+            PayloadBytes = _options.Limits.MaxPayloadBytes,
+            CallTimeout = (long)_options.Limits.CallTimeout.TotalMilliseconds,
         };
-        var program = ProgramRuntime.Create(new ProgramContext(id, template, image, null, _options), RandomNumberGenerator.GetBytes(16), recorded);
+        var program = ProgramRuntime.Create(
+            new ProgramContext(id, template, image, null, _options),
+            RandomNumberGenerator.GetBytes(16),
+            recorded
+        );
         program.Activate(Now);
         return _programs[name] = program;
     }
@@ -96,19 +140,34 @@ internal sealed class VirtualCluster(VerifiedImage image, Limits limits, DateTim
     private void Deliver(string name, IRequest body, long sender, long number, Action<IResponse> done)
     {
         string deployment = name.Split('/')[0];
-        ProgramRuntime? program = _programs.GetValueOrDefault(name) ?? (body is Invoke && PythonListing.HasOwnModule(image, deployment) ? Create(name, deployment) : null);
-        var request = new Request(new ProgramId(ProgramId.DefaultTenant, name), body) { Sender = sender, Number = number, Correlation = ++_requests };
-        if (program is null) done(new Failed(FailureKind.NotFound, $"there is no program '{name}'; import the module {deployment} in the test to deploy it"));
-        else program.Handle(new Requester(request, done), Now);
+        ProgramRuntime? program = _programs.GetValueOrDefault(name)
+            ?? (body is Invoke && PythonListing.HasOwnModule(image, deployment) ? Create(name, deployment) : null);
+        var request = new Request(new ProgramId(ProgramId.DefaultTenant, name), body)
+        {
+            Sender = sender,
+            Number = number,
+            Correlation = ++_requests,
+        };
+        if (program is null)
+            done(
+                new Failed(
+                    FailureKind.NotFound,
+                    $"there is no program '{name}'; import the module {deployment} in the test to deploy it"
+                )
+            );
+        else
+            program.Handle(new Requester(request, done), Now);
     }
 
     private void RunAt(DateTimeOffset time)
     {
-        if (time > Now) Now = time;
-        for (bool isBusy = true; isBusy;)
+        if (time > Now)
+            Now = time;
+        for (bool isBusy = true; isBusy; )
         {
             isBusy = _watches.Count > 0 && NotifyWatchers();
-            for (int index = 0; index < _programs.Count; index++) isBusy |= Run(index);
+            for (int index = 0; index < _programs.Count; index++)
+                isBusy |= Run(index);
         }
     }
 
@@ -116,7 +175,8 @@ internal sealed class VirtualCluster(VerifiedImage image, Limits limits, DateTim
     {
         (string Watcher, HostCallRequest.Watch Watch)[] due = [.. _watches.Where(one => !IsRunning(one.Watch.Watched))];
         _watches.RemoveAll(due.Contains);
-        foreach ((string watcher, HostCallRequest.Watch watch) in due) Invoke(watcher, new Invoke(watch.Function, watch.Arguments, CallMode.OneWay), _ => { });
+        foreach ((string watcher, HostCallRequest.Watch watch) in due)
+            Invoke(watcher, new Invoke(watch.Function, watch.Arguments, CallMode.OneWay), _ => { });
         return due.Length > 0;
     }
 
@@ -125,18 +185,24 @@ internal sealed class VirtualCluster(VerifiedImage image, Limits limits, DateTim
     {
         cancellationToken.ThrowIfCancellationRequested();
         (string name, ProgramRuntime program) = _programs.GetAt(index);
-        if (program.NextWakeUp <= Now) program.Tick(Now);
+        if (program.NextWakeUp <= Now)
+            program.Tick(Now);
         (bool isBusy, long before) = (program.CanRun, program.Execution.Fuel);
-        if (isBusy) program.RunSlice(Interpreter.Instance, SliceFuel, Now);
+        if (isBusy)
+            program.RunSlice(Interpreter.Instance, SliceFuel, Now);
         if ((_fuel += program.Execution.Fuel - before) > limits.Fuel)
-            throw new LimitException(nameof(Limits.Fuel), $"The programs of the test were ended after {limits.Fuel} instructions: see Limits.Fuel.");
+            throw new LimitException(
+                nameof(Limits.Fuel),
+                $"The programs of the test were ended after {limits.Fuel} instructions: see Limits.Fuel."
+            );
         program.TakeFailures();
         if (program.NeedsCommit)
         {
             program.TakeCommit(withSnapshot: false);
             program.Committed();
         }
-        for (; program.TryTakeEffect(out ProgramEffect? effect); isBusy = true) Perform(name, program, sender: index + 2, effect);
+        for (; program.TryTakeEffect(out ProgramEffect? effect); isBusy = true)
+            Perform(name, program, sender: index + 2, effect);
         return isBusy;
     }
 
@@ -144,14 +210,17 @@ internal sealed class VirtualCluster(VerifiedImage image, Limits limits, DateTim
     {
         switch (effect)
         {
-            case ProgramEffect.Respond respond when respond is not { Response: Accepted, To.Request.Body: Invoke { Mode: CallMode.Call } }:
+            case ProgramEffect.Respond respond
+                when respond is not { Response: Accepted, To.Request.Body: Invoke { Mode: CallMode.Call } }:
                 ((Action<IResponse>)respond.To.Address!)(respond.Response);
                 break;
             case ProgramEffect.Print print:
                 output(print.Chunk.Text);
                 break;
             case ProgramEffect.Send send:
-                Deliver(send.Program, send.Invoke, sender, ++_requests, response => program.CompleteMessage(send.Number, response, Now));
+                Deliver(send.Program, send.Invoke, sender, ++_requests, response =>
+                    program.CompleteMessage(send.Number, response, Now)
+                );
                 break;
             case ProgramEffect.CallHost call:
                 Perform(name, call.Request, result => program.CompleteHostCall(call.Number, result, Now));

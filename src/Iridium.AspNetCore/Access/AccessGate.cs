@@ -21,32 +21,51 @@ internal sealed class AccessGate
         Audit = ActivatorUtilities.GetServiceOrCreateInstance<AuditLog>(services);
         AuthorizationOptions authorization = services.GetRequiredService<IOptions<AuthorizationOptions>>().Value;
         foreach ((IridiumRoles role, _, string name) in RoleNames.All)
-            if (authorization.GetPolicy(name) is { } policy) _policies[role] = policy;
+            if (authorization.GetPolicy(name) is { } policy)
+                _policies[role] = policy;
     }
 
     public AuditLog Audit { get; }
 
     /// <param name="roles">The caller needs one of them.</param>
-    /// <param name="isClusterWide">Whether the route affects or shows more than one tenant, so that a bound identity cannot use it.</param>
+    /// <param name="isClusterWide">
+    /// Whether the route affects or shows more than one tenant, so that a bound identity cannot use it.
+    /// </param>
     /// <param name="routeTenant">The tenant that the path names, if it does.</param>
     /// <param name="allowsLinks">Whether a browser may open the route by following a link from another site.</param>
     /// <exception cref="ApiProblem">The request is rejected, and the audit log has an entry for it.</exception>
     public async ValueTask<(Caller Caller, string Tenant)> AdmitAsync(
-        HttpContext context, IridiumRoles roles, bool isClusterWide, string? routeTenant = null, bool allowsLinks = false)
+        HttpContext context,
+        IridiumRoles roles,
+        bool isClusterWide,
+        string? routeTenant = null,
+        bool allowsLinks = false
+    )
     {
         Caller? caller = null;
         string? tenant = null;
         try
         {
-            if (RequestOrigin.IsCrossSite(context.Request, _options.AllowedOrigins) && !(allowsLinks && RequestOrigin.IsNavigation(context.Request)))
-                throw ApiProblem.Forbidden("Requests from other sites' pages are rejected. Add the origin to IridiumApiOptions.AllowedOrigins to allow it.");
+            if (
+                RequestOrigin.IsCrossSite(context.Request, _options.AllowedOrigins)
+                && !(allowsLinks && RequestOrigin.IsNavigation(context.Request))
+            )
+                throw ApiProblem.Forbidden(
+                    "Requests from other sites' pages are rejected. "
+                        + "Add the origin to IridiumApiOptions.AllowedOrigins to allow it."
+                );
             caller = await IdentifyAsync(context);
             string? header = context.Request.Headers[TenantHeader];
             tenant = routeTenant ?? header ?? (caller.IsBound ? caller.Tenants[0] : ProgramId.DefaultTenant);
-            if (!caller.HasAny(roles)) throw ApiProblem.Forbidden(MissingRole(caller, roles));
-            if (caller.IsBound && isClusterWide) throw ApiProblem.Forbidden("This route needs an identity that is not bound to a tenant.");
+            if (!caller.HasAny(roles))
+                throw ApiProblem.Forbidden(MissingRole(caller, roles));
+            if (caller.IsBound && isClusterWide)
+                throw ApiProblem.Forbidden("This route needs an identity that is not bound to a tenant.");
             if (!caller.CanAccess(tenant) || !caller.CanAccess(header ?? tenant))
-                throw ApiProblem.Forbidden($"This identity is bound to the tenant {string.Join(", ", caller.Tenants)}, and cannot access another.");
+                throw ApiProblem.Forbidden(
+                    $"This identity is bound to the tenant {string.Join(", ", caller.Tenants)}, and cannot "
+                        + $"access another."
+                );
             return (caller, tenant);
         }
         catch (ApiProblem problem)
@@ -57,9 +76,13 @@ internal sealed class AccessGate
     }
 
     private static string MissingRole(Caller caller, IridiumRoles roles) =>
-        $"This route needs the role {string.Join(" or ", RoleNames.Of(roles))}. " + (caller.Roles == IridiumRoles.None
-            ? $"The identity has no role: give it an '{IridiumAuthorization.RoleClaim}' claim, or define a policy such as '{IridiumAuthorization.AdminPolicy}'."
-            : $"The identity has {string.Join(", ", RoleNames.Of(caller.Roles))}.");
+        $"This route needs the role {string.Join(" or ", RoleNames.Of(roles))}. "
+        + (
+            caller.Roles == IridiumRoles.None
+                ? $"The identity has no role: give it an '{IridiumAuthorization.RoleClaim}' claim, or define a "
+                    + $"policy such as '{IridiumAuthorization.AdminPolicy}'."
+                : $"The identity has {string.Join(", ", RoleNames.Of(caller.Roles))}."
+        );
 
     private async ValueTask<Caller> IdentifyAsync(HttpContext context)
     {
@@ -71,16 +94,34 @@ internal sealed class AccessGate
         }
 
         Endpoint? endpoint = context.GetEndpoint();
-        bool isConfigured = _options.RequireAuthentication || _policies.Count > 0
-            || endpoint?.Metadata.GetMetadata<IAuthorizeData>() is not null || endpoint?.Metadata.GetMetadata<AuthorizationPolicy>() is not null;
+        bool isConfigured =
+            _options.RequireAuthentication
+            || _policies.Count > 0
+            || endpoint?.Metadata.GetMetadata<IAuthorizeData>() is not null
+            || endpoint?.Metadata.GetMetadata<AuthorizationPolicy>() is not null;
         ClaimsPrincipal user = context.User;
         bool isAuthenticated = user.Identities.Any(identity => identity.IsAuthenticated);
-        if (isAuthenticated && (isConfigured || user.HasClaim(claim => claim.Type is IridiumAuthorization.RoleClaim or IridiumAuthorization.TenantClaim)))
+        if (
+            isAuthenticated
+            && (
+                isConfigured
+                || user.HasClaim(claim =>
+                    claim.Type is IridiumAuthorization.RoleClaim or IridiumAuthorization.TenantClaim
+                )
+            )
+        )
             return await CallerOfAsync(context, user);
         if (isConfigured || (_tokens is not null && await _tokens.AnyAsync()))
-            throw context.Request.Headers.Authorization.Count > 0 ? ApiProblem.InvalidToken() : ApiProblem.MissingToken();
-        return endpoint?.Metadata.GetMetadata<IAllowAnonymous>() is null && RequestOrigin.WhyNotLoopback(context) is { } reason
-            ? throw ApiProblem.Forbidden($"Until authorization is configured or a token is created, only loopback requests are served. This one is not: {reason}.")
+            throw context.Request.Headers.Authorization.Count > 0
+                ? ApiProblem.InvalidToken()
+                : ApiProblem.MissingToken();
+        return
+            endpoint?.Metadata.GetMetadata<IAllowAnonymous>() is null
+            && RequestOrigin.WhyNotLoopback(context) is { } reason
+            ? throw ApiProblem.Forbidden(
+                $"Until authorization is configured or a token is created, only loopback requests are served. "
+                    + $"This one is not: {reason}."
+            )
             : Caller.Anonymous;
     }
 
@@ -90,11 +131,18 @@ internal sealed class AccessGate
         foreach ((IridiumRoles role, string name, _) in RoleNames.All)
         {
             bool hasRole = _policies.TryGetValue(role, out AuthorizationPolicy? policy)
-                ? (await context.RequestServices.GetRequiredService<IAuthorizationService>().AuthorizeAsync(user, context, policy)).Succeeded
+                ? (
+                    await context
+                        .RequestServices.GetRequiredService<IAuthorizationService>()
+                        .AuthorizeAsync(user, context, policy)
+                ).Succeeded
                 : user.HasClaim(IridiumAuthorization.RoleClaim, name);
-            if (hasRole) roles |= role;
+            if (hasRole)
+                roles |= role;
         }
-        string who = user.Identity?.Name ?? (user.FindFirst("sub") ?? user.FindFirst(ClaimTypes.NameIdentifier))?.Value ?? "unnamed user";
+        string who = user.Identity?.Name
+            ?? (user.FindFirst("sub") ?? user.FindFirst(ClaimTypes.NameIdentifier))?.Value
+            ?? "unnamed user";
         return new Caller(who, roles, [.. user.FindAll(IridiumAuthorization.TenantClaim).Select(claim => claim.Value)]);
     }
 }

@@ -6,7 +6,9 @@ namespace Iridium.AspNetCore.Access;
 /// <summary>Logs who changed what, and who was rejected. It never logs credentials or the arguments of calls.</summary>
 internal sealed partial class AuditLog(ILoggerFactory loggers, TimeProvider? time = null)
 {
-    /// <summary>Anyone can cause rejections, and a flood of them must not push the changes out of a log of limited size.</summary>
+    /// <summary>
+    /// Anyone can cause rejections, and a flood of them must not push the changes out of a log of limited size.
+    /// </summary>
     private const int MaxRejectionsPerMinute = 1000;
 
     private const int MaxTextLength = 600;
@@ -20,9 +22,19 @@ internal sealed partial class AuditLog(ILoggerFactory loggers, TimeProvider? tim
     /// <param name="detail">What the request changed, if its path does not say.</param>
     public void Changed(HttpContext context, LogLevel level, Caller caller, string tenant, string? detail)
     {
-        if (!_logger.IsEnabled(level)) return;
-        LogChange(_logger, level, Clean(caller.Name), AddressOf(context), Clean(tenant), context.Request.Method, PathOf(context),
-            context.Response.StatusCode, Clean(detail ?? "-"));
+        if (!_logger.IsEnabled(level))
+            return;
+        LogChange(
+            _logger,
+            level,
+            Clean(caller.Name),
+            AddressOf(context),
+            Clean(tenant),
+            context.Request.Method,
+            PathOf(context),
+            context.Response.StatusCode,
+            Clean(detail ?? "-")
+        );
     }
 
     public void Rejected(HttpContext context, Caller? caller, string? tenant, ApiProblem problem)
@@ -31,32 +43,73 @@ internal sealed partial class AuditLog(ILoggerFactory loggers, TimeProvider? tim
         {
             if (_time.GetUtcNow() is var now && now >= _windowEnd)
             {
-                if (_rejections > MaxRejectionsPerMinute) LogOmitted(_logger, _rejections - MaxRejectionsPerMinute);
+                if (_rejections > MaxRejectionsPerMinute)
+                    LogOmitted(_logger, _rejections - MaxRejectionsPerMinute);
                 (_windowEnd, _rejections) = (now.AddMinutes(1), 0);
             }
-            if (++_rejections == MaxRejectionsPerMinute + 1) LogFlood(_logger, MaxRejectionsPerMinute);
-            if (_rejections > MaxRejectionsPerMinute) return;
+            if (++_rejections == MaxRejectionsPerMinute + 1)
+                LogFlood(_logger, MaxRejectionsPerMinute);
+            if (_rejections > MaxRejectionsPerMinute)
+                return;
         }
-        LogRejection(_logger, Clean(caller?.Name ?? "unknown"), AddressOf(context), Clean(tenant ?? "-"), Clean(context.Request.Method), PathOf(context),
-            problem.Status, Clean(problem.Message));
+        LogRejection(
+            _logger,
+            Clean(caller?.Name ?? "unknown"),
+            AddressOf(context),
+            Clean(tenant ?? "-"),
+            Clean(context.Request.Method),
+            PathOf(context),
+            problem.Status,
+            Clean(problem.Message)
+        );
     }
 
     private static string AddressOf(HttpContext context) => context.Connection.RemoteIpAddress?.ToString() ?? "-";
 
-    private static string PathOf(HttpContext context) => Clean($"{context.Request.PathBase}{context.Request.Path}{context.Request.QueryString}");
+    private static string PathOf(HttpContext context) =>
+        Clean($"{context.Request.PathBase}{context.Request.Path}{context.Request.QueryString}");
 
     /// <summary>Callers choose these values, and must not be able to forge entries with them.</summary>
-    private static string Clean(string text) => string.Concat(text.Take(MaxTextLength).Select(letter => char.IsControl(letter) ? '?' : letter));
+    private static string Clean(string text) =>
+        string.Concat(text.Take(MaxTextLength).Select(letter => char.IsControl(letter) ? '?' : letter));
 
-    [LoggerMessage(EventId = 1, Message = "{Caller} from {Address}, tenant {Tenant}: {Method} {Path} -> {Status} {Detail}")]
+    [LoggerMessage(
+        EventId = 1,
+        Message = "{Caller} from {Address}, tenant {Tenant}: {Method} {Path} -> {Status} {Detail}"
+    )]
     private static partial void LogChange(
-        ILogger logger, LogLevel level, string caller, string address, string tenant, string method, string path, int status, string detail);
+        ILogger logger,
+        LogLevel level,
+        string caller,
+        string address,
+        string tenant,
+        string method,
+        string path,
+        int status,
+        string detail
+    );
 
-    [LoggerMessage(2, LogLevel.Warning, "Rejected {Caller} from {Address}, tenant {Tenant}: {Method} {Path} -> {Status} {Detail}")]
+    [LoggerMessage(
+        2,
+        LogLevel.Warning,
+        "Rejected {Caller} from {Address}, tenant {Tenant}: {Method} {Path} -> {Status} {Detail}"
+    )]
     private static partial void LogRejection(
-        ILogger logger, string caller, string address, string tenant, string method, string path, int status, string detail);
+        ILogger logger,
+        string caller,
+        string address,
+        string tenant,
+        string method,
+        string path,
+        int status,
+        string detail
+    );
 
-    [LoggerMessage(3, LogLevel.Warning, "More than {Limit} requests were rejected within a minute. The rest of that minute's are only counted.")]
+    [LoggerMessage(
+        3,
+        LogLevel.Warning,
+        "More than {Limit} requests were rejected within a minute. The rest of that minute's are only counted."
+    )]
     private static partial void LogFlood(ILogger logger, int limit);
 
     [LoggerMessage(4, LogLevel.Warning, "{Count} rejected requests were not logged.")]

@@ -13,5 +13,6 @@ internal static class RoleNames
         (IridiumRoles.Admin, "admin", IridiumAuthorization.AdminPolicy),
     ];
 
-    public static IEnumerable<string> Of(IridiumRoles roles) => All.Where(one => roles.HasFlag(one.Role)).Select(one => one.Name);
+    public static IEnumerable<string> Of(IridiumRoles roles) =>
+        All.Where(one => roles.HasFlag(one.Role)).Select(one => one.Name);
 }

@@ -3,8 +3,8 @@ using System.Collections.Concurrent;
 namespace Iridium.AspNetCore.Access;
 
 /// <summary>
-/// Keeps the store off the path of most requests. While the store is unavailable, recent results stay valid, so that operators and
-/// metrics collectors keep their access when they need it most.
+/// Keeps the store off the path of most requests. While the store is unavailable, recent results stay valid, so that
+/// operators and metrics collectors keep their access when they need it most.
 /// </summary>
 internal sealed class TokenCache(IServiceProvider services, TimeProvider? time = null)
 {
@@ -36,19 +36,25 @@ internal sealed class TokenCache(IServiceProvider services, TimeProvider? time =
 
     /// <summary>The request's bearer token, if it is one of Iridium's.</summary>
     public static string? SecretOf(HttpRequest request) =>
-        request.Headers.Authorization.ToString().Split(' ', 2, StringSplitOptions.TrimEntries) is [var scheme, var secret]
-        && scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase) && secret.StartsWith(IssuedToken.SecretPrefix, StringComparison.Ordinal)
-            ? secret : null;
+        request.Headers.Authorization.ToString().Split(' ', 2, StringSplitOptions.TrimEntries)
+            is [var scheme, var secret]
+        && scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase)
+        && secret.StartsWith(IssuedToken.SecretPrefix, StringComparison.Ordinal)
+            ? secret
+            : null;
 
     public async ValueTask<AccessToken?> ValidateAsync(string secret)
     {
         Entry<AccessToken?>? known = _valid.GetValueOrDefault(secret);
-        Entry<AccessToken?> entry = await RefreshAsync(known,
-            cancellation => known is null ? LookUpAsync(secret, cancellation) : Tokens.ValidateAsync(secret, cancellation));
-        if (entry.Value is null) _valid.TryRemove(secret, out _);
+        Entry<AccessToken?> entry = await RefreshAsync(known, cancellation =>
+            known is null ? LookUpAsync(secret, cancellation) : Tokens.ValidateAsync(secret, cancellation)
+        );
+        if (entry.Value is null)
+            _valid.TryRemove(secret, out _);
         else if (!ReferenceEquals(entry, known))
         {
-            if (known is null && _valid.Count >= MaxEntries) _valid.Clear();
+            if (known is null && _valid.Count >= MaxEntries)
+                _valid.Clear();
             _valid[secret] = entry;
         }
         return entry.Value?.ExpiresAt <= _time.GetUtcNow() ? null : entry.Value;
@@ -56,12 +62,19 @@ internal sealed class TokenCache(IServiceProvider services, TimeProvider? time =
 
     /// <summary>Whether a token has ever been created. Revoking all tokens does not open the API again.</summary>
     public async ValueTask<bool> AnyAsync() =>
-        _any is { Value: true } || (_any = await RefreshAsync(_any, cancellation => Tokens.ListAsync(cancellation).AnyAsync(cancellation).AsTask())).Value;
+        _any is { Value: true }
+        || (
+            _any = await RefreshAsync(_any, cancellation =>
+                Tokens.ListAsync(cancellation).AnyAsync(cancellation).AsTask()
+            )
+        ).Value;
 
     /// <summary>Makes a change through this node take effect at once.</summary>
     public void Invalidate() => Interlocked.Increment(ref _generation);
 
-    /// <summary>Anyone can send unknown tokens, and a flood of them must not take the store's connections from the programs.</summary>
+    /// <summary>
+    /// Anyone can send unknown tokens, and a flood of them must not take the store's connections from the programs.
+    /// </summary>
     private async Task<AccessToken?> LookUpAsync(string secret, CancellationToken cancellationToken)
     {
         await _lookups.WaitAsync(cancellationToken);
@@ -79,12 +92,24 @@ internal sealed class TokenCache(IServiceProvider services, TimeProvider? time =
     {
         (long now, int generation) = (_time.GetTimestamp(), Volatile.Read(ref _generation));
         TimeSpan age = known?.Generation == generation ? _time.GetElapsedTime(known.ReadAt, now) : TimeSpan.MaxValue;
-        if (age < MaxAge) return new(known!);
-        if (age >= MaxAgeDuringOutage) return new(ReadAsync(null, read, now, generation));
-        lock (known!) return new(known.Refresh is { IsCompleted: false } running ? running : known.Refresh = ReadAsync(known, read, now, generation));
+        if (age < MaxAge)
+            return new(known!);
+        if (age >= MaxAgeDuringOutage)
+            return new(ReadAsync(null, read, now, generation));
+        lock (known!)
+            return new(
+                known.Refresh is { IsCompleted: false } running
+                    ? running
+                    : known.Refresh = ReadAsync(known, read, now, generation)
+            );
     }
 
-    private static async Task<Entry<T>> ReadAsync<T>(Entry<T>? fallback, Func<CancellationToken, Task<T>> read, long now, int generation)
+    private static async Task<Entry<T>> ReadAsync<T>(
+        Entry<T>? fallback,
+        Func<CancellationToken, Task<T>> read,
+        long now,
+        int generation
+    )
     {
         using var timeout = new CancellationTokenSource(fallback is null ? StoreTimeout : RefreshTimeout);
         try
@@ -94,8 +119,12 @@ internal sealed class TokenCache(IServiceProvider services, TimeProvider? time =
         catch (Exception outage) when (outage is StoreUnavailableException or OperationCanceledException)
         {
             // The caller is not authenticated yet, so the message has no details of the store.
-            return fallback ?? throw new StoreUnavailableException(
-                "Access cannot be checked, because the store that holds the tokens is unavailable. The node's log says why.", outage);
+            return fallback
+                ?? throw new StoreUnavailableException(
+                    "Access cannot be checked, because the store that holds the tokens is unavailable. "
+                        + "The node's log says why.",
+                    outage
+                );
         }
     }
 }

@@ -5,7 +5,8 @@ using Microsoft.AspNetCore.Authentication;
 namespace Iridium.AspNetCore.Access;
 
 /// <summary>Presents a token as a user with claims, so that the host's own authorization accepts it.</summary>
-internal sealed class TokenHandler(TokenCache tokens, AuditLog audit, IAuthenticationSchemeProvider schemes) : IAuthenticationHandler
+internal sealed class TokenHandler(TokenCache tokens, AuditLog audit, IAuthenticationSchemeProvider schemes)
+    : IAuthenticationHandler
 {
     private HttpContext _context = null!;
     private ApiProblem? _failure;
@@ -20,14 +21,24 @@ internal sealed class TokenHandler(TokenCache tokens, AuditLog audit, IAuthentic
 
     public async Task<AuthenticateResult> AuthenticateAsync()
     {
-        if (TokenCache.SecretOf(_context.Request) is not { } secret) return AuthenticateResult.NoResult();
+        if (TokenCache.SecretOf(_context.Request) is not { } secret)
+            return AuthenticateResult.NoResult();
         try
         {
-            if (await tokens.ValidateAsync(secret) is not { } token) return AuthenticateResult.Fail(_failure = ApiProblem.InvalidToken());
-            var identity = new ClaimsIdentity([new Claim(ClaimTypes.Name, NameOf(token))], IridiumAuthorization.TokenScheme);
-            identity.AddClaims(RoleNames.Of(token.Roles).Select(role => new Claim(IridiumAuthorization.RoleClaim, role)));
-            if (token.Tenant is { } tenant) identity.AddClaim(new Claim(IridiumAuthorization.TenantClaim, tenant));
-            return AuthenticateResult.Success(new AuthenticationTicket(new ClaimsPrincipal(identity), IridiumAuthorization.TokenScheme));
+            if (await tokens.ValidateAsync(secret) is not { } token)
+                return AuthenticateResult.Fail(_failure = ApiProblem.InvalidToken());
+            var identity = new ClaimsIdentity(
+                [new Claim(ClaimTypes.Name, NameOf(token))],
+                IridiumAuthorization.TokenScheme
+            );
+            identity.AddClaims(
+                RoleNames.Of(token.Roles).Select(role => new Claim(IridiumAuthorization.RoleClaim, role))
+            );
+            if (token.Tenant is { } tenant)
+                identity.AddClaim(new Claim(IridiumAuthorization.TenantClaim, tenant));
+            return AuthenticateResult.Success(
+                new AuthenticationTicket(new ClaimsPrincipal(identity), IridiumAuthorization.TokenScheme)
+            );
         }
         catch (StoreUnavailableException outage)
         {
@@ -35,17 +46,27 @@ internal sealed class TokenHandler(TokenCache tokens, AuditLog audit, IAuthentic
         }
     }
 
-    public Task ChallengeAsync(AuthenticationProperties? properties) => RejectAsync(_failure ?? ApiProblem.MissingToken());
+    public Task ChallengeAsync(AuthenticationProperties? properties) =>
+        RejectAsync(_failure ?? ApiProblem.MissingToken());
 
     public Task ForbidAsync(AuthenticationProperties? properties) =>
         RejectAsync(ApiProblem.Forbidden("The application's authorization policy rejected this identity."));
 
     private async Task RejectAsync(ApiProblem problem)
     {
-        audit.Rejected(_context, _context.User.Identity?.Name is { } name ? new Caller(name, IridiumRoles.None, []) : null, null, problem);
-        if (_context.Response.HasStarted) return;
-        // A policy with several schemes challenges each in turn, and a body would keep the later ones from setting headers.
-        if ((await schemes.GetAllSchemesAsync()).Count() > 1) problem.WriteHeaders(_context.Response);
-        else await problem.WriteAsync(_context.Response);
+        audit.Rejected(
+            _context,
+            _context.User.Identity?.Name is { } name ? new Caller(name, IridiumRoles.None, []) : null,
+            null,
+            problem
+        );
+        if (_context.Response.HasStarted)
+            return;
+        // A policy with several schemes challenges each in turn, and a body would keep the later ones from setting
+        // headers.
+        if ((await schemes.GetAllSchemesAsync()).Count() > 1)
+            problem.WriteHeaders(_context.Response);
+        else
+            await problem.WriteAsync(_context.Response);
     }
 }

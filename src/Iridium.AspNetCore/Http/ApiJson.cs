@@ -8,20 +8,25 @@ namespace Iridium.AspNetCore.Http;
 /// <summary>The API's JSON format, which does not depend on the host's settings.</summary>
 internal static class ApiJson
 {
-    public static JsonSerializerOptions Options { get; } = new()
-    {
-        PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
-        // People read these responses. The headers of ProtectResponse keep a browser from treating one as markup.
-        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-        // A misspelled limit or address must not be taken for a missing one.
-        UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
-        RespectNullableAnnotations = true,
-        RespectRequiredConstructorParameters = true,
-        // Type hints nest up to 32 deep, and each takes two levels of a schema.
-        MaxDepth = 128,
-        TypeInfoResolver = new DefaultJsonTypeInfoResolver(),
-        Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase, allowIntegerValues: false), new ProgramIdConverter() },
-    };
+    public static JsonSerializerOptions Options { get; } =
+        new()
+        {
+            PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
+            // People read these responses. The headers of ProtectResponse keep a browser from treating one as markup.
+            Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+            // A misspelled limit or address must not be taken for a missing one.
+            UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
+            RespectNullableAnnotations = true,
+            RespectRequiredConstructorParameters = true,
+            // Type hints nest up to 32 deep, and each takes two levels of a schema.
+            MaxDepth = 128,
+            TypeInfoResolver = new DefaultJsonTypeInfoResolver(),
+            Converters =
+            {
+                new JsonStringEnumConverter(JsonNamingPolicy.CamelCase, allowIntegerValues: false),
+                new ProgramIdConverter(),
+            },
+        };
 
     /// <summary>Responses contain what programs printed and returned, which is untrusted, and can be private.</summary>
     public static void ProtectResponse(HttpResponse response)
@@ -36,6 +41,7 @@ internal static class ApiJson
         public override ProgramId Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
             throw new NotSupportedException("Requests name programs in their paths.");
 
-        public override void Write(Utf8JsonWriter writer, ProgramId value, JsonSerializerOptions options) => writer.WriteStringValue(value.Name);
+        public override void Write(Utf8JsonWriter writer, ProgramId value, JsonSerializerOptions options) =>
+            writer.WriteStringValue(value.Name);
     }
 }

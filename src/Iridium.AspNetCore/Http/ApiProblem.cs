@@ -22,16 +22,21 @@ internal sealed record Problem(string Type, string Title, int Status, string Det
     public DeploymentPlan? Plan { get; init; }
 }
 
-/// <param name="Traceback">Null for a caller without the role <c>read</c>, because it shows source code and the values of variables.</param>
+/// <param name="Traceback">
+/// Null for a caller without the role <c>read</c>, because it shows source code and the values of variables.
+/// </param>
 internal sealed record ProgramError(string Type, string Message, string? Traceback);
 
 /// <param name="Text">The error as a compiler prints it, with its source line.</param>
 internal sealed record SourceProblem(string File, int Line, int Column, string Kind, string Message, string Text)
 {
-    public static SourceProblem From(SourceError error) => new(error.File, error.Line, error.Column, $"{error.Kind}", error.Message, error.ToText());
+    public static SourceProblem From(SourceError error) =>
+        new(error.File, error.Line, error.Column, $"{error.Kind}", error.Message, error.ToText());
 }
 
-/// <summary>Ends a request with an error response. <see cref="From"/> is the one table from exceptions to status codes.</summary>
+/// <summary>
+/// Ends a request with an error response. <see cref="From"/> is the one table from exceptions to status codes.
+/// </summary>
 /// <param name="code">The last part of the problem's type, on which clients can rely.</param>
 /// <param name="detail">What happened, and what to change.</param>
 internal sealed class ApiProblem(int status, string code, string detail) : Exception(detail)
@@ -51,9 +56,14 @@ internal sealed class ApiProblem(int status, string code, string detail) : Excep
     public static ApiProblem BadRequest(string detail) => new(400, "invalid-request", detail);
 
     public static ApiProblem MissingToken() =>
-        new(401, "unauthenticated", "This API needs credentials. Send 'Authorization: Bearer TOKEN'; the iridium command reads IRIDIUM_TOKEN.");
+        new(
+            401,
+            "unauthenticated",
+            "This API needs credentials. Send 'Authorization: Bearer TOKEN'; the iridium command reads IRIDIUM_TOKEN."
+        );
 
-    public static ApiProblem InvalidToken() => new(401, "unauthenticated", "The token is invalid, revoked or expired. Ask an administrator for a new one.");
+    public static ApiProblem InvalidToken() =>
+        new(401, "unauthenticated", "The token is invalid, revoked or expired. Ask an administrator for a new one.");
 
     public static ApiProblem Forbidden(string detail) => new(403, "forbidden", detail);
 
@@ -63,59 +73,92 @@ internal sealed class ApiProblem(int status, string code, string detail) : Excep
 
     public static ApiProblem TooLarge(string detail) => new(413, "too-large", detail);
 
-    public static ApiProblem Overloaded(string detail) => new(429, "overloaded", detail) { RetryAfter = TimeSpan.FromSeconds(1) };
+    public static ApiProblem Overloaded(string detail) =>
+        new(429, "overloaded", detail) { RetryAfter = TimeSpan.FromSeconds(1) };
 
-    public static ApiProblem Unavailable(string detail) => new(503, "unavailable", detail) { RetryAfter = TimeSpan.FromSeconds(1) };
+    public static ApiProblem Unavailable(string detail) =>
+        new(503, "unavailable", detail) { RetryAfter = TimeSpan.FromSeconds(1) };
 
     public static ApiProblem InvalidArguments(ArgumentException cause) =>
         new(400, "invalid-arguments", cause.Message) { Error = new("TypeError", cause.Message, null) };
 
     /// <returns>Null for an exception that is a bug.</returns>
-    public static ApiProblem? From(Exception failure, bool showsState = false) => failure switch
-    {
-        ApiProblem problem => problem,
-        BadHttpRequestException { StatusCode: 408 } => new(408, "request-timeout", "The body arrived too slowly. Send it without pauses."),
-        BadHttpRequestException { StatusCode: 413 } => TooLarge(failure.Message),
-        BadHttpRequestException => BadRequest(failure.Message),
-        ArgumentException invalid => BadRequest(invalid.Message.Split(" (Parameter '")[0]),
-        InvalidScriptException invalid => new(400, "invalid-source", $"The source has {invalid.Errors.Length} error(s). Nothing was changed.")
+    public static ApiProblem? From(Exception failure, bool showsState = false) =>
+        failure switch
         {
-            Errors = [.. invalid.Errors.Select(SourceProblem.From)],
-        },
-        TenantSuspendedException => new(403, "tenant-suspended", failure.Message),
-        ProgramNotFoundException or CallNotFoundException => NotFound(failure.Message),
-        MissingFunctionException => new(404, "function-not-found", failure.Message),
-        IdempotencyKeyConflictException => new(409, "idempotency-key-conflict", failure.Message),
-        ProgramEndedException => new(409, "program-ended", failure.Message),
-        ProgramFaultedException => new(409, "program-faulted", failure.Message),
-        PayloadTooLargeException => TooLarge(failure.Message),
-        UncaughtException raised => Failed(raised.Type, raised.Message, showsState ? raised.Traceback : null),
-        LimitException limit => Failed($"{limit.Limit}Limit", limit.Message, showsState ? limit.Traceback : null),
-        InvalidResultException => Failed("TypeError", $"The result cannot be converted to JSON. {failure.Message}", null),
-        PythonException => Failed(failure.GetType().Name, failure.Message, null),
-        QuotaExceededException quota => new(429, "quota-exceeded", failure.Message) { RetryAfter = quota.RetryAfter ?? TimeSpan.FromMinutes(1) },
-        NodeUnavailableException or StoreUnavailableException => Unavailable(failure.Message),
-        CallTimeoutException timeout => new(504, "timeout", failure.Message) { CallId = timeout.CallId },
-        IridiumTimeoutException => new(504, "timeout", failure.Message),
-        DeploymentRejectedException { Plan: { } plan } => new(409, "upgrade-rejected", failure.Message) { Plan = plan },
-        IridiumException => Conflict(failure.Message),
-        _ => null,
-    };
+            ApiProblem problem => problem,
+            BadHttpRequestException { StatusCode: 408 } => new(
+                408,
+                "request-timeout",
+                "The body arrived too slowly. Send it without pauses."
+            ),
+            BadHttpRequestException { StatusCode: 413 } => TooLarge(failure.Message),
+            BadHttpRequestException => BadRequest(failure.Message),
+            ArgumentException invalid => BadRequest(invalid.Message.Split(" (Parameter '")[0]),
+            InvalidScriptException invalid => new(
+                400,
+                "invalid-source",
+                $"The source has {invalid.Errors.Length} error(s). Nothing was changed."
+            )
+            {
+                Errors = [.. invalid.Errors.Select(SourceProblem.From)],
+            },
+            TenantSuspendedException => new(403, "tenant-suspended", failure.Message),
+            ProgramNotFoundException or CallNotFoundException => NotFound(failure.Message),
+            MissingFunctionException => new(404, "function-not-found", failure.Message),
+            IdempotencyKeyConflictException => new(409, "idempotency-key-conflict", failure.Message),
+            ProgramEndedException => new(409, "program-ended", failure.Message),
+            ProgramFaultedException => new(409, "program-faulted", failure.Message),
+            PayloadTooLargeException => TooLarge(failure.Message),
+            UncaughtException raised => Failed(raised.Type, raised.Message, showsState ? raised.Traceback : null),
+            LimitException limit => Failed($"{limit.Limit}Limit", limit.Message, showsState ? limit.Traceback : null),
+            InvalidResultException => Failed(
+                "TypeError",
+                $"The result cannot be converted to JSON. {failure.Message}",
+                null
+            ),
+            PythonException => Failed(failure.GetType().Name, failure.Message, null),
+            QuotaExceededException quota => new(429, "quota-exceeded", failure.Message)
+            {
+                RetryAfter = quota.RetryAfter ?? TimeSpan.FromMinutes(1),
+            },
+            NodeUnavailableException or StoreUnavailableException => Unavailable(failure.Message),
+            CallTimeoutException timeout => new(504, "timeout", failure.Message) { CallId = timeout.CallId },
+            IridiumTimeoutException => new(504, "timeout", failure.Message),
+            DeploymentRejectedException { Plan: { } plan } => new(409, "upgrade-rejected", failure.Message)
+            {
+                Plan = plan,
+            },
+            IridiumException => Conflict(failure.Message),
+            _ => null,
+        };
 
     private static ApiProblem Failed(string type, string message, string? traceback) =>
         new(422, "function-failed", message) { Error = new(type, message, traceback) };
 
-    public Problem ToBody() => new($"urn:iridium:problem:{code}", char.ToUpperInvariant(code[0]) + code[1..].Replace('-', ' '), status, Message)
-    {
-        Exception = Error, CallId = CallId?.ToString(), Errors = Errors, Plan = Plan,
-    };
+    public Problem ToBody() =>
+        new(
+            $"urn:iridium:problem:{code}",
+            char.ToUpperInvariant(code[0]) + code[1..].Replace('-', ' '),
+            status,
+            Message
+        )
+        {
+            Exception = Error,
+            CallId = CallId?.ToString(),
+            Errors = Errors,
+            Plan = Plan,
+        };
 
     public void WriteHeaders(HttpResponse response)
     {
         ApiJson.ProtectResponse(response);
         response.StatusCode = status;
-        if (status == StatusCodes.Status401Unauthorized) response.Headers.WWWAuthenticate = "Bearer";
-        if (RetryAfter is { } delay) response.Headers.RetryAfter = Math.Max(1, Math.Ceiling(delay.TotalSeconds)).ToString(CultureInfo.InvariantCulture);
+        if (status == StatusCodes.Status401Unauthorized)
+            response.Headers.WWWAuthenticate = "Bearer";
+        if (RetryAfter is { } delay)
+            response.Headers.RetryAfter = Math.Max(1, Math.Ceiling(delay.TotalSeconds))
+                .ToString(CultureInfo.InvariantCulture);
     }
 
     public async Task WriteAsync(HttpResponse response)

@@ -5,14 +5,23 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace Iridium.AspNetCore.Http;
 
-/// <summary>An admitted request: its caller, its validated inputs, its deadline and its share of the memory budget.</summary>
+/// <summary>
+/// An admitted request: its caller, its validated inputs, its deadline and its share of the memory budget.
+/// </summary>
 internal sealed class ApiRequest : IDisposable
 {
     private readonly ApiRoute _route;
     private readonly MemoryBudget.Reservation _memory;
     private readonly CancellationTokenSource _deadline;
 
-    public ApiRequest(HttpContext context, ApiRoute route, Caller caller, IIridiumClient client, IridiumApiOptions options, MemoryBudget.Reservation memory)
+    public ApiRequest(
+        HttpContext context,
+        ApiRoute route,
+        Caller caller,
+        IIridiumClient client,
+        IridiumApiOptions options,
+        MemoryBudget.Reservation memory
+    )
     {
         (Context, _route, Caller, Client, Options, _memory) = (context, route, caller, client, options, memory);
         _deadline = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
@@ -36,7 +45,8 @@ internal sealed class ApiRequest : IDisposable
 
     /// <summary>The path under which the API is mounted.</summary>
     public string BasePath =>
-        Context.Request.PathBase + string.Join('/', Context.Request.Path.ToUriComponent().TrimEnd('/').Split('/')[..^_route.Pattern.Count('/')]);
+        Context.Request.PathBase
+        + string.Join('/', Context.Request.Path.ToUriComponent().TrimEnd('/').Split('/')[..^_route.Pattern.Count('/')]);
 
     public static string Shorten(string text, int length = 80) => text.Length <= length ? text : $"{text[..length]}...";
 
@@ -47,19 +57,32 @@ internal sealed class ApiRequest : IDisposable
     public void Reserve(long bytes)
     {
         if (!_memory.TryResize(_memory.Bytes + bytes))
-            throw ApiProblem.Overloaded("Too many large requests are in flight (IridiumApiOptions.MaxBufferedBytes). Retry later, or send fewer at once.");
+            throw ApiProblem.Overloaded(
+                "Too many large requests are in flight (IridiumApiOptions.MaxBufferedBytes). "
+                    + "Retry later, or send fewer at once."
+            );
     }
 
     /// <summary>A segment of the path; empty if the route has none of that name.</summary>
     public string Segment(string name)
     {
-        if (Context.Request.RouteValues[name] is not string value) return "";
-        if (!value.Contains('%')) return value;
+        if (Context.Request.RouteValues[name] is not string value)
+            return "";
+        if (!value.Contains('%'))
+            return value;
         // The server decodes %25 but not %2F, so only the raw target tells the key "a/b" from the key "a%2Fb".
-        string[] raw = Context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?')[0].TrimEnd('/').Split('/');
+        string[] raw = Context
+            .Features.GetRequiredFeature<IHttpRequestFeature>()
+            .RawTarget.Split('?')[0]
+            .TrimEnd('/')
+            .Split('/');
         string[] pattern = _route.Pattern.Split('/');
-        string decoded = Uri.UnescapeDataString(raw.ElementAtOrDefault(^(pattern.Length - Array.IndexOf(pattern, $"{{{name}}}"))) ?? "");
-        return WithSlashes(decoded) == WithSlashes(value) ? decoded : throw ApiProblem.BadRequest("The path must not contain '.' or '..' segments.");
+        string decoded = Uri.UnescapeDataString(
+            raw.ElementAtOrDefault(^(pattern.Length - Array.IndexOf(pattern, $"{{{name}}}"))) ?? ""
+        );
+        return WithSlashes(decoded) == WithSlashes(value)
+            ? decoded
+            : throw ApiProblem.BadRequest("The path must not contain '.' or '..' segments.");
 
         static string WithSlashes(string text) => text.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase);
     }
@@ -72,18 +95,26 @@ internal sealed class ApiRequest : IDisposable
             _ => throw ApiProblem.BadRequest($"'{parameter.Name}' must be given only once."),
         };
 
-    public bool Flag(ApiParameter parameter) => Text(parameter)?.ToLowerInvariant() switch
-    {
-        null or "false" => false,
-        "" or "true" => true,
-        _ => throw ApiProblem.BadRequest($"'{parameter.Name}' must be true or false."),
-    };
+    public bool Flag(ApiParameter parameter) =>
+        Text(parameter)?.ToLowerInvariant() switch
+        {
+            null or "false" => false,
+            "" or "true" => true,
+            _ => throw ApiProblem.BadRequest($"'{parameter.Name}' must be true or false."),
+        };
 
-    public long? Number(ApiParameter parameter, long min, long max) => Text(parameter) is not { } text ? null
-        : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number) && number >= min && number <= max ? number
-        : throw ApiProblem.BadRequest($"'{parameter.Name}' must be an integer from {min} to {max}, not '{Shorten(text)}'.");
+    public long? Number(ApiParameter parameter, long min, long max) =>
+        Text(parameter) is not { } text ? null
+        : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number)
+        && number >= min
+        && number <= max
+            ? number
+        : throw ApiProblem.BadRequest(
+            $"'{parameter.Name}' must be an integer from {min} to {max}, not '{Shorten(text)}'."
+        );
 
-    public TimeSpan? Time(ApiParameter parameter, TimeSpan max) => Text(parameter) is { } text ? Duration.Parse(text, parameter.Name, max) : null;
+    public TimeSpan? Time(ApiParameter parameter, TimeSpan max) =>
+        Text(parameter) is { } text ? Duration.Parse(text, parameter.Name, max) : null;
 
     public async Task<T> ReadAsync<T>(int? maxBytes = null)
     {
@@ -91,14 +122,19 @@ internal sealed class ApiRequest : IDisposable
         string problem = "must be a JSON object";
         try
         {
-            if (body?.RootElement.ValueKind == JsonValueKind.Object) return body.Deserialize<T>(ApiJson.Options)!;
+            if (body?.RootElement.ValueKind == JsonValueKind.Object)
+                return body.Deserialize<T>(ApiJson.Options)!;
         }
         catch (JsonException invalid)
         {
             // The serializer's own message names .NET types.
-            problem = invalid.Path is null or "$" ? "lacks a required property" : $"has an unknown property or a value of the wrong type at {Shorten(invalid.Path)}";
+            problem = invalid.Path is null or "$"
+                ? "lacks a required property"
+                : $"has an unknown property or a value of the wrong type at {Shorten(invalid.Path)}";
         }
-        IEnumerable<string> names = ApiJson.Options.GetTypeInfo(typeof(T)).Properties.Select(one => one.IsRequired ? $"{one.Name} (required)" : one.Name);
+        IEnumerable<string> names = ApiJson
+            .Options.GetTypeInfo(typeof(T))
+            .Properties.Select(one => one.IsRequired ? $"{one.Name} (required)" : one.Name);
         throw ApiProblem.BadRequest($"The body {problem}. Its properties are {string.Join(", ", names)}.");
     }
 
@@ -109,8 +145,11 @@ internal sealed class ApiRequest : IDisposable
         // The response stays in memory for as long as the client takes to read it.
         if (!_memory.TryResize(2L * json.Length))
         {
-            throw ApiProblem.Unavailable("The request was carried out, but too many large responses are in flight (IridiumApiOptions.MaxBufferedBytes). "
-                + "Retry later; repeat a call only if it had an Idempotency-Key.");
+            throw ApiProblem.Unavailable(
+                "The request was carried out, but too many large responses are in flight "
+                    + "(IridiumApiOptions.MaxBufferedBytes). "
+                    + "Retry later; repeat a call only if it had an Idempotency-Key."
+            );
         }
         RenewDeadline();
         Context.Response.ContentType = "application/json; charset=utf-8";

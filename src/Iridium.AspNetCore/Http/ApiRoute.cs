@@ -2,11 +2,22 @@ using System.Collections.Immutable;
 
 namespace Iridium.AspNetCore.Http;
 
-/// <summary>One row of the route table, from which routing, access control, the audit log and the OpenAPI document all follow.</summary>
+/// <summary>
+/// One row of the route table, from which routing, access control, the audit log and the OpenAPI document all follow.
+/// </summary>
 /// <param name="Name">The operation's id in the OpenAPI document.</param>
-/// <param name="Pattern">The path below the prefix. <c>[/{key}]</c> stands for two routes, with and without that segment.</param>
+/// <param name="Pattern">
+/// The path below the prefix. <c>[/{key}]</c> stands for two routes, with and without that segment.
+/// </param>
 /// <param name="Roles">A caller needs one of them.</param>
-internal sealed record ApiRoute(string Name, string Method, string Pattern, IridiumRoles Roles, string Summary, ApiHandler Handler)
+internal sealed record ApiRoute(
+    string Name,
+    string Method,
+    string Pattern,
+    IridiumRoles Roles,
+    string Summary,
+    ApiHandler Handler
+)
 {
     public const IridiumRoles AnyRole = IridiumRoles.Read | IridiumRoles.Call | IridiumRoles.Deploy;
 
@@ -24,9 +35,21 @@ internal sealed record ApiRoute(string Name, string Method, string Pattern, Irid
     /// <summary>The query parameters and headers that the route reads. Other query parameters are rejected.</summary>
     public ImmutableArray<ApiParameter> Parameters { get; init; } = [];
 
-    public IEnumerable<ApiRoute> Expand() => Pattern.Contains(OptionalKey, StringComparison.Ordinal)
-        ? [this with { Pattern = Pattern.Replace(OptionalKey, "/{key}") }, this with { Name = $"{Name}Singleton", Pattern = Pattern.Replace(OptionalKey, "") }]
-        : [this];
+    public IEnumerable<ApiRoute> Expand() =>
+        Pattern.Contains(OptionalKey, StringComparison.Ordinal)
+            ?
+            [
+                this with
+                {
+                    Pattern = Pattern.Replace(OptionalKey, "/{key}"),
+                },
+                this with
+                {
+                    Name = $"{Name}Singleton",
+                    Pattern = Pattern.Replace(OptionalKey, ""),
+                },
+            ]
+            : [this];
 }
 
 /// <param name="Type">Its type in JSON Schema.</param>
@@ -34,7 +57,12 @@ internal sealed record ApiParameter(string Name, string Type, string Description
 
 /// <summary>The code of a route, with the types of its request and response.</summary>
 /// <param name="Result">The type of the response or of each event; null if there is no content.</param>
-internal sealed record ApiHandler(Func<ApiRequest, Task> RunAsync, Type? Body, Type? Result, int Status = StatusCodes.Status200OK)
+internal sealed record ApiHandler(
+    Func<ApiRequest, Task> RunAsync,
+    Type? Body,
+    Type? Result,
+    int Status = StatusCodes.Status200OK
+)
 {
     public bool IsStream { get; private init; }
 
@@ -42,12 +70,20 @@ internal sealed record ApiHandler(Func<ApiRequest, Task> RunAsync, Type? Body, T
         new(async request => await request.WriteAsync(await handle(request)), null, typeof(TResult));
 
     public static ApiHandler Json<TBody, TResult>(Func<ApiRequest, TBody, Task<TResult>> handle) =>
-        Json(async request => await handle(request, await request.ReadAsync<TBody>())) with { Body = typeof(TBody) };
+        Json(async request => await handle(request, await request.ReadAsync<TBody>())) with
+        {
+            Body = typeof(TBody),
+        };
 
-    public static ApiHandler NoContent(Func<ApiRequest, Task> handle) => new(handle, null, null, StatusCodes.Status204NoContent);
+    public static ApiHandler NoContent(Func<ApiRequest, Task> handle) =>
+        new(handle, null, null, StatusCodes.Status204NoContent);
 
     public static ApiHandler NoContent<TBody>(Func<ApiRequest, TBody, Task> handle) =>
-        NoContent(async request => await handle(request, await request.ReadAsync<TBody>())) with { Body = typeof(TBody) };
+        NoContent(async request => await handle(request, await request.ReadAsync<TBody>())) with
+        {
+            Body = typeof(TBody),
+        };
 
-    public static ApiHandler Stream<TEvent>(Func<ApiRequest, Task> handle) => new(handle, null, typeof(TEvent)) { IsStream = true };
+    public static ApiHandler Stream<TEvent>(Func<ApiRequest, Task> handle) =>
+        new(handle, null, typeof(TEvent)) { IsStream = true };
 }

@@ -13,11 +13,26 @@ internal static class Duration
     public static TimeSpan Parse(string text, string name, TimeSpan max)
     {
         string digits = text.TrimEnd("mshd".ToCharArray());
-        double unit = text[digits.Length..] switch { "ms" => 0.001, "s" or "" => 1, "m" => 60, "h" => 3600, "d" => 86_400, _ => double.NaN };
-        if (!double.TryParse(digits, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out double count) || !(count * unit >= 0))
-            throw ApiProblem.BadRequest($"'{name}' must be a duration such as 500ms, 30s, 5m, 2h or 7d, not '{ApiRequest.Shorten(text)}'.");
+        double unit = text[digits.Length..] switch
+        {
+            "ms" => 0.001,
+            "s" or "" => 1,
+            "m" => 60,
+            "h" => 3600,
+            "d" => 86_400,
+            _ => double.NaN,
+        };
+        if (
+            !double.TryParse(digits, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out double count)
+            || !(count * unit >= 0)
+        )
+            throw ApiProblem.BadRequest(
+                $"'{name}' must be a duration such as 500ms, 30s, 5m, 2h or 7d, not '{ApiRequest.Shorten(text)}'."
+            );
         return count * unit <= max.TotalSeconds
             ? TimeSpan.FromSeconds(count * unit)
-            : throw ApiProblem.BadRequest($"'{name}' must be at most {(max.Days > 0 ? $"{max.Days}d" : $"{max.TotalMinutes}m")}.");
+            : throw ApiProblem.BadRequest(
+                $"'{name}' must be at most {(max.Days > 0 ? $"{max.Days}d" : $"{max.TotalMinutes}m")}."
+            );
     }
 }

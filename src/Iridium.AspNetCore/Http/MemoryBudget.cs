@@ -2,12 +2,14 @@ namespace Iridium.AspNetCore.Http;
 
 /// <summary>The memory that the bodies and results in flight share.</summary>
 /// <remarks>
-/// A caller can start large requests up to half of it. Those may grow to three quarters, so that some complete however many arrive. Only a
-/// single request can take more.
+/// A caller can start large requests up to half of it. Those may grow to three quarters, so that some complete however
+/// many arrive. Only a single request can take more.
 /// </remarks>
 internal sealed class MemoryBudget(long limit)
 {
-    /// <summary>What each request may use outside the budget, so that large requests cannot starve small ones.</summary>
+    /// <summary>
+    /// What each request may use outside the budget, so that large requests cannot starve small ones.
+    /// </summary>
     private const long Allowance = 32 << 10;
 
     private readonly Dictionary<string, long> _usedBy = [];
@@ -23,10 +25,13 @@ internal sealed class MemoryBudget(long limit)
         {
             long own = _usedBy.GetValueOrDefault(account);
             long share = held == 0 ? limit / 2 : limit / 4 * 3;
-            if (change > 0 && (_used + change > limit || (own > held && own + change > share))) return false;
+            if (change > 0 && (_used + change > limit || (own > held && own + change > share)))
+                return false;
             _used += change;
-            if (own + change == 0) _usedBy.Remove(account);
-            else _usedBy[account] = own + change;
+            if (own + change == 0)
+                _usedBy.Remove(account);
+            else
+                _usedBy[account] = own + change;
             return true;
         }
     }
@@ -38,11 +43,14 @@ internal sealed class MemoryBudget(long limit)
     {
         public long Bytes { get; private set; }
 
-        /// <returns>False if the budget has no room, in which case the reservation is unchanged. Shrinking always succeeds.</returns>
+        /// <returns>
+        /// False if the budget has no room, in which case the reservation is unchanged. Shrinking always succeeds.
+        /// </returns>
         public bool TryResize(long bytes)
         {
             (long held, long wanted) = (budget.ChargeFor(Bytes), budget.ChargeFor(bytes));
-            if (wanted != held && !budget.TryCharge(account, held, wanted - held)) return false;
+            if (wanted != held && !budget.TryCharge(account, held, wanted - held))
+                return false;
             Bytes = bytes;
             return true;
         }

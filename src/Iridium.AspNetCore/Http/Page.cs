@@ -11,7 +11,11 @@ internal static class Page
 
     public static readonly ApiParameter After = new("after", "string", "The value of 'next' of the previous page.");
 
-    public static readonly ApiParameter Limit = new("limit", "integer", $"The size of the page, up to {MaxSize}. The default is {DefaultSize}.");
+    public static readonly ApiParameter Limit = new(
+        "limit",
+        "integer",
+        $"The size of the page, up to {MaxSize}. The default is {DefaultSize}."
+    );
 
     /// <param name="items">The list from the page's first item on.</param>
     public static async Task<Page<T>> TakeAsync<T>(ApiRequest request, IAsyncEnumerable<T> items, Func<T, string> keyOf)
@@ -22,6 +26,16 @@ internal static class Page
     }
 
     /// <param name="items">The whole list, ordered by key.</param>
-    public static Task<Page<T>> SkipAndTakeAsync<T>(ApiRequest request, IAsyncEnumerable<T> items, Func<T, string> keyOf) =>
-        TakeAsync(request, request.Text(After) is { } after ? items.SkipWhile(item => string.CompareOrdinal(keyOf(item), after) <= 0) : items, keyOf);
+    public static Task<Page<T>> SkipAndTakeAsync<T>(
+        ApiRequest request,
+        IAsyncEnumerable<T> items,
+        Func<T, string> keyOf
+    ) =>
+        TakeAsync(
+            request,
+            request.Text(After) is { } after
+                ? items.SkipWhile(item => string.CompareOrdinal(keyOf(item), after) <= 0)
+                : items,
+            keyOf
+        );
 }

@@ -5,15 +5,23 @@ using Microsoft.Extensions.Options;
 
 namespace Iridium.AspNetCore.Http;
 
-/// <summary>What happens around every route: access control, limits, errors as problem details, and the audit log.</summary>
+/// <summary>
+/// What happens around every route: access control, limits, errors as problem details, and the audit log.
+/// </summary>
 internal sealed partial class RequestPipeline
 {
-    /// <summary>Compiling and replaying are queued for the whole node. With this limit, no caller can fill those queues.</summary>
+    /// <summary>
+    /// Compiling and replaying are queued for the whole node. With this limit, no caller can fill those queues.
+    /// </summary>
     private const int MaxCostlyPerCaller = 4;
 
     private const int MaxCostlyQueuedPerCaller = 200;
 
-    private readonly PartitionedRateLimiter<string> _costly = Limit(caller => caller, MaxCostlyPerCaller, MaxCostlyQueuedPerCaller);
+    private readonly PartitionedRateLimiter<string> _costly = Limit(
+        caller => caller,
+        MaxCostlyPerCaller,
+        MaxCostlyQueuedPerCaller
+    );
     private readonly IServiceProvider _services;
     private readonly IridiumApiOptions _options;
     private readonly AccessGate _gate;
@@ -29,7 +37,9 @@ internal sealed partial class RequestPipeline
         _budget = new MemoryBudget(_options.MaxBufferedBytes);
         _logger = services.GetRequiredService<ILoggerFactory>().CreateLogger("Iridium.Api");
         _limiter = PartitionedRateLimiter.CreateChained(
-            Limit(caller => caller, _options.MaxConcurrentRequestsPerCaller), Limit(_ => "", _options.MaxConcurrentRequests));
+            Limit(caller => caller, _options.MaxConcurrentRequestsPerCaller),
+            Limit(_ => "", _options.MaxConcurrentRequests)
+        );
     }
 
     // Resolved on first use, because resolving it while routes are mapped could start the actor system too early.
@@ -42,11 +52,19 @@ internal sealed partial class RequestPipeline
         try
         {
             ApiJson.ProtectResponse(context.Response);
-            (caller, tenant) = await _gate.AdmitAsync(context, route.Roles, route.IsClusterWide, context.Request.RouteValues["tenant"] as string);
+            (caller, tenant) = await _gate.AdmitAsync(
+                context,
+                route.Roles,
+                route.IsClusterWide,
+                context.Request.RouteValues["tenant"] as string
+            );
             string account = caller.IsBound ? $"tenant {tenant}" : $"user {caller.Name}";
             using RateLimitLease lease = _limiter.AttemptAcquire(account);
             if (!lease.IsAcquired)
-                throw ApiProblem.Overloaded("Too many requests are in flight (IridiumApiOptions.MaxConcurrentRequests and MaxConcurrentRequestsPerCaller). Retry later.");
+                throw ApiProblem.Overloaded(
+                    "Too many requests are in flight (IridiumApiOptions.MaxConcurrentRequests and "
+                        + "MaxConcurrentRequestsPerCaller). Retry later."
+                );
             CheckQuery(context.Request, route);
             request = new ApiRequest(context, route, caller, Client.ForTenant(tenant), _options, _budget.For(account));
             using RateLimitLease? turn = route.IsCostly ? await WaitForTurnAsync(request, account) : null;
@@ -61,7 +79,13 @@ internal sealed partial class RequestPipeline
         {
             request?.Dispose();
             if (caller is not null && route.Method != HttpMethods.Get)
-                _gate.Audit.Changed(context, route.IsTraffic ? LogLevel.Debug : LogLevel.Information, caller, tenant, request?.AuditDetail);
+                _gate.Audit.Changed(
+                    context,
+                    route.IsTraffic ? LogLevel.Debug : LogLevel.Information,
+                    caller,
+                    tenant,
+                    request?.AuditDetail
+                );
         }
     }
 
@@ -71,34 +95,48 @@ internal sealed partial class RequestPipeline
         {
             RateLimitLease turn = await _costly.AcquireAsync(account, 1, request.Cancellation);
             request.RenewDeadline();
-            if (turn.IsAcquired) return turn;
+            if (turn.IsAcquired)
+                return turn;
         }
         catch (OperationCanceledException)
         {
             // The request has had no effect, which a timeout would not tell.
         }
-        throw ApiProblem.Overloaded($"Too many deploys, plans or replays of this caller are waiting. Send at most {MaxCostlyPerCaller} at once.");
+        throw ApiProblem.Overloaded(
+            $"Too many deploys, plans or replays of this caller are waiting. Send at most {MaxCostlyPerCaller} at once."
+        );
     }
 
     private static void CheckQuery(HttpRequest request, ApiRoute route)
     {
-        if (!request.QueryString.HasValue || route.Pattern.Contains('*')) return;
-        string[] known = [.. route.Parameters.Where(parameter => !parameter.IsHeader).Select(parameter => parameter.Name)];
-        if (request.Query.Keys.Except(known).FirstOrDefault() is not { } unknown) return;
+        if (!request.QueryString.HasValue || route.Pattern.Contains('*'))
+            return;
+        string[] known =
+        [
+            .. route.Parameters.Where(parameter => !parameter.IsHeader).Select(parameter => parameter.Name),
+        ];
+        if (request.Query.Keys.Except(known).FirstOrDefault() is not { } unknown)
+            return;
         throw ApiProblem.BadRequest(
-            $"'{ApiRequest.Shorten(unknown)}' is not a query parameter of this route, which has {(known.Length == 0 ? "none" : string.Join(", ", known))}.");
+            $"'{ApiRequest.Shorten(unknown)}' is not a query parameter of this route, which has "
+                + $"{(known.Length == 0 ? "none" : string.Join(", ", known))}."
+        );
     }
 
     private async Task FailAsync(HttpContext context, Exception failure, Caller? caller)
     {
-        if (context.Response.HasStarted) context.Abort();
-        else if (context.RequestAborted.IsCancellationRequested) context.Response.StatusCode = StatusCodes.Status499ClientClosedRequest;
-        else await ProblemOf(context, failure, caller).WriteAsync(context.Response);
+        if (context.Response.HasStarted)
+            context.Abort();
+        else if (context.RequestAborted.IsCancellationRequested)
+            context.Response.StatusCode = StatusCodes.Status499ClientClosedRequest;
+        else
+            await ProblemOf(context, failure, caller).WriteAsync(context.Response);
     }
 
     private ApiProblem ProblemOf(HttpContext context, Exception failure, Caller? caller)
     {
-        if (ApiProblem.From(failure, showsState: caller?.HasAny(IridiumRoles.Read) == true) is { } problem) return problem;
+        if (ApiProblem.From(failure, showsState: caller?.HasAny(IridiumRoles.Read) == true) is { } problem)
+            return problem;
         if (failure is OperationCanceledException or ObjectDisposedException)
         {
             return _services.GetRequiredService<IIridiumCluster>().Status is { IsReady: false } status
@@ -106,18 +144,38 @@ internal sealed partial class RequestPipeline
                 : new ApiProblem(504, "timeout", "The request did not complete in time. It may still take effect.");
         }
         LogFailure(_logger, failure, context.GetEndpoint()?.DisplayName, context.TraceIdentifier);
-        return new ApiProblem(500, "internal-error", $"The request failed because of a bug. The node's log has the details, under {context.TraceIdentifier}.");
+        return new ApiProblem(
+            500,
+            "internal-error",
+            $"The request failed because of a bug. The node's log has the details, under {context.TraceIdentifier}."
+        );
     }
 
-    private static PartitionedRateLimiter<string> Limit(Func<string, string> partition, int permits, int queued = 0) => PartitionedRateLimiter.Create<string, string>(
-        caller => RateLimitPartition.GetConcurrencyLimiter(partition(caller), _ => new ConcurrencyLimiterOptions { PermitLimit = permits, QueueLimit = queued }));
+    private static PartitionedRateLimiter<string> Limit(Func<string, string> partition, int permits, int queued = 0) =>
+        PartitionedRateLimiter.Create<string, string>(caller =>
+            RateLimitPartition.GetConcurrencyLimiter(partition(caller), _ => new ConcurrencyLimiterOptions
+            {
+                PermitLimit = permits,
+                QueueLimit = queued,
+            })
+        );
 
     private static IridiumApiOptions Validate(IridiumApiOptions options) =>
-        options is { MaxBodyBytes: > 0, MaxSourceBytes: > 0, MaxJsonValues: > 0, MaxBufferedBytes: > 0, MaxConcurrentRequests: > 0 }
-            and { MaxConcurrentRequestsPerCaller: > 0, RequestTimeout: { Ticks: > 0, TotalDays: <= 1 } }
+        options
+            is {
+                    MaxBodyBytes: > 0,
+                    MaxSourceBytes: > 0,
+                    MaxJsonValues: > 0,
+                    MaxBufferedBytes: > 0,
+                    MaxConcurrentRequests: > 0
+                }
+                and { MaxConcurrentRequestsPerCaller: > 0, RequestTimeout: { Ticks: > 0, TotalDays: <= 1 } }
             ? options
             : throw new OptionsValidationException(
-                Options.DefaultName, typeof(IridiumApiOptions), ["Every limit of IridiumApiOptions must be above zero, and RequestTimeout at most a day."]);
+                Options.DefaultName,
+                typeof(IridiumApiOptions),
+                ["Every limit of IridiumApiOptions must be above zero, and RequestTimeout at most a day."]
+            );
 
     [LoggerMessage(1, LogLevel.Error, "{Route} failed (request {Request}).")]
     private static partial void LogFailure(ILogger logger, Exception failure, string? route, string request);

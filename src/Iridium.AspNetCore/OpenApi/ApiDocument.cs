@@ -14,12 +14,25 @@ internal static class ApiDocument
         {
             ApiHandler handler = route.Handler;
             JsonObject operation = builder.AddOperation(
-                route.Method, route.Pattern, route.Name, route.Parameters, handler.Body is null ? null : builder.SchemaOf(handler.Body), handler.Status,
-                handler.Result is null ? null : builder.SchemaOf(handler.Result), handler.IsStream ? "text/event-stream" : "application/json");
+                route.Method,
+                route.Pattern,
+                route.Name,
+                route.Parameters,
+                handler.Body is null ? null : builder.SchemaOf(handler.Body),
+                handler.Status,
+                handler.Result is null ? null : builder.SchemaOf(handler.Result),
+                handler.IsStream ? "text/event-stream" : "application/json"
+            );
             operation["summary"] = route.Summary;
             operation["description"] =
-                $"Needs the role {string.Join(" or ", RoleNames.Of(route.Roles))}{(route.IsClusterWide ? ", not bound to a tenant" : "")}.";
+                $"Needs the role "
+                + $"{string.Join(" or ", RoleNames.Of(route.Roles))}{(route.IsClusterWide ? ", not bound to a tenant" : "")}.";
         }
-        return builder.Build(request, "Iridium", "v1", "Calls and manages durable Python programs. Errors are RFC 9457 problem details.");
+        return builder.Build(
+            request,
+            "Iridium",
+            "v1",
+            "Calls and manages durable Python programs. Errors are RFC 9457 problem details."
+        );
     }
 }

@@ -8,17 +8,25 @@ using Microsoft.AspNetCore.Routing.Patterns;
 namespace Iridium.AspNetCore.OpenApi;
 
 /// <summary>Builds an OpenAPI 3.1 document.</summary>
-/// <remarks>Microsoft.AspNetCore.OpenApi needs its own registration and describes .NET endpoints only, not functions that are deployed at run time.</remarks>
+/// <remarks>
+/// Microsoft.AspNetCore.OpenApi needs its own registration and describes .NET endpoints only, not functions that are
+/// deployed at run time.
+/// </remarks>
 /// <param name="schemas">The schemas that are known already, by name.</param>
 internal sealed class OpenApiBuilder(JsonObject schemas)
 {
     private static readonly ApiParameter Tenant = new(
-        AccessGate.TenantHeader, "string", "The tenant. The default is the one that the identity is bound to, or 'default'.", IsHeader: true);
+        AccessGate.TenantHeader,
+        "string",
+        "The tenant. The default is the one that the identity is bound to, or 'default'.",
+        IsHeader: true
+    );
 
     private static readonly JsonSchemaExporterOptions ExporterOptions = new()
     {
         TreatNullObliviousAsNonNullable = true,
-        TransformSchemaNode = (context, schema) => context.TypeInfo.Type == typeof(ProgramId) ? new JsonObject { ["type"] = "string" } : schema,
+        TransformSchemaNode = (context, schema) =>
+            context.TypeInfo.Type == typeof(ProgramId) ? new JsonObject { ["type"] = "string" } : schema,
     };
 
     private readonly JsonObject _paths = [];
@@ -29,71 +37,124 @@ internal sealed class OpenApiBuilder(JsonObject schemas)
 
     public JsonObject SchemaOf(Type type)
     {
-        if (type == typeof(JsonElement)) return [];
-        if (type == typeof(JsonObject)) return new JsonObject { ["type"] = "object" };
-        if ((type.IsArray ? type.GetElementType() : type.IsInterface ? type.GenericTypeArguments[0] : null) is { } item)
+        if (type == typeof(JsonElement))
+            return [];
+        if (type == typeof(JsonObject))
+            return new JsonObject { ["type"] = "object" };
+        if (
+            (
+                type.IsArray ? type.GetElementType()
+                : type.IsInterface ? type.GenericTypeArguments[0]
+                : null
+            ) is
+            { } item
+        )
             return new JsonObject { ["type"] = "array", ["items"] = SchemaOf(item) };
-        if (_names.TryGetValue(type, out string? known)) return Reference(known);
+        if (_names.TryGetValue(type, out string? known))
+            return Reference(known);
 
         JsonNode schema = ApiJson.Options.GetJsonSchemaAsNode(type, ExporterOptions);
         Normalize(schema, schema);
-        return Reference(_names[type] = Register(type.IsGenericType ? $"{type.GenericTypeArguments[0].Name}Page" : type.Name, schema));
+        return Reference(
+            _names[type] = Register(type.IsGenericType ? $"{type.GenericTypeArguments[0].Name}Page" : type.Name, schema)
+        );
     }
 
     /// <param name="body">The schema of the request; null if it has no body.</param>
     /// <param name="result">The schema of the response; null if it has no content.</param>
     public JsonObject AddOperation(
-        string method, string path, string id, IEnumerable<ApiParameter> parameters, JsonObject? body, int status, JsonObject? result,
-        string resultType = "application/json")
+        string method,
+        string path,
+        string id,
+        IEnumerable<ApiParameter> parameters,
+        JsonObject? body,
+        int status,
+        JsonObject? result,
+        string resultType = "application/json"
+    )
     {
         var operation = new JsonObject
         {
             ["operationId"] = id,
-            ["parameters"] = new JsonArray(
-            [
-                .. RoutePatternFactory.Parse(path).Parameters.Select(segment => Parameter(segment.Name, "path", "string", null)),
-                .. parameters.Append(Tenant).Select(one => Parameter(one.Name, one.IsHeader ? "header" : "query", one.Type, one.Description)),
+            ["parameters"] = new JsonArray([
+                .. RoutePatternFactory
+                    .Parse(path)
+                    .Parameters.Select(segment => Parameter(segment.Name, "path", "string", null)),
+                .. parameters
+                    .Append(Tenant)
+                    .Select(one => Parameter(one.Name, one.IsHeader ? "header" : "query", one.Type, one.Description)),
             ]),
             ["responses"] = new JsonObject
             {
                 [$"{status}"] = Response("Success.", resultType, result),
-                ["4XX"] = Response("The request was rejected, or the function failed (422).", "application/problem+json", SchemaOf(typeof(Problem))),
-                ["5XX"] = Response("The node is unavailable (503), or the wait timed out (504).", "application/problem+json", SchemaOf(typeof(Problem))),
+                ["4XX"] = Response(
+                    "The request was rejected, or the function failed (422).",
+                    "application/problem+json",
+                    SchemaOf(typeof(Problem))
+                ),
+                ["5XX"] = Response(
+                    "The node is unavailable (503), or the wait timed out (504).",
+                    "application/problem+json",
+                    SchemaOf(typeof(Problem))
+                ),
             },
         };
-        if (body is not null) operation["requestBody"] = new JsonObject { ["required"] = body.Count > 0, ["content"] = Content("application/json", body) };
+        if (body is not null)
+            operation["requestBody"] = new JsonObject
+            {
+                ["required"] = body.Count > 0,
+                ["content"] = Content("application/json", body),
+            };
         (_paths[path] ??= new JsonObject())[method.ToLowerInvariant()] = operation;
         return operation;
     }
 
-    public JsonObject Build(ApiRequest request, string title, string version, string description) => new()
-    {
-        ["openapi"] = "3.1.0",
-        ["info"] = new JsonObject { ["title"] = title, ["version"] = version, ["description"] = description },
-        ["servers"] = new JsonArray(new JsonObject { ["url"] = $"{request.Context.Request.Scheme}://{request.Context.Request.Host}{request.BasePath}" }),
-        ["security"] = new JsonArray(new JsonObject { ["bearer"] = new JsonArray() }, new JsonObject()),
-        ["paths"] = _paths,
-        ["components"] = new JsonObject
+    public JsonObject Build(ApiRequest request, string title, string version, string description) =>
+        new()
         {
-            ["schemas"] = schemas,
-            ["securitySchemes"] = new JsonObject { ["bearer"] = new JsonObject { ["type"] = "http", ["scheme"] = "bearer" } },
-        },
-    };
+            ["openapi"] = "3.1.0",
+            ["info"] = new JsonObject
+            {
+                ["title"] = title,
+                ["version"] = version,
+                ["description"] = description,
+            },
+            ["servers"] = new JsonArray(
+                new JsonObject
+                {
+                    ["url"] = $"{request.Context.Request.Scheme}://{request.Context.Request.Host}{request.BasePath}",
+                }
+            ),
+            ["security"] = new JsonArray(new JsonObject { ["bearer"] = new JsonArray() }, new JsonObject()),
+            ["paths"] = _paths,
+            ["components"] = new JsonObject
+            {
+                ["schemas"] = schemas,
+                ["securitySchemes"] = new JsonObject
+                {
+                    ["bearer"] = new JsonObject { ["type"] = "http", ["scheme"] = "bearer" },
+                },
+            },
+        };
 
     /// <summary>
-    /// Inlines the exporter's references, which are relative to the schema and not to the document, and lets responses gain properties
-    /// without breaking generated clients.
+    /// Inlines the exporter's references, which are relative to the schema and not to the document, and lets responses
+    /// gain properties without breaking generated clients.
     /// </summary>
     private static void Normalize(JsonNode? node, JsonNode root)
     {
-        if (node is not JsonObject schema) return;
+        if (node is not JsonObject schema)
+            return;
         if (schema["$ref"] is JsonValue pointer && schema.Remove("$ref"))
         {
             JsonNode target = ((string)pointer!).Split('/').Skip(1).Aggregate(root, (parent, name) => parent[name]!);
-            foreach ((string name, JsonNode? value) in target.AsObject()) schema[name] = value?.DeepClone();
+            foreach ((string name, JsonNode? value) in target.AsObject())
+                schema[name] = value?.DeepClone();
         }
-        if (schema["additionalProperties"] is JsonValue) schema.Remove("additionalProperties");
-        foreach ((_, JsonNode? child) in schema) Normalize(child, root);
+        if (schema["additionalProperties"] is JsonValue)
+            schema.Remove("additionalProperties");
+        foreach ((_, JsonNode? child) in schema)
+            Normalize(child, root);
     }
 
     private string Register(string name, JsonNode schema)
@@ -106,15 +167,25 @@ internal sealed class OpenApiBuilder(JsonObject schemas)
 
     private static JsonObject Reference(string name) => new() { ["$ref"] = $"#/components/schemas/{name}" };
 
-    private static JsonObject Content(string type, JsonObject schema) => new() { [type] = new JsonObject { ["schema"] = schema } };
+    private static JsonObject Content(string type, JsonObject schema) =>
+        new() { [type] = new JsonObject { ["schema"] = schema } };
 
     private static JsonObject Response(string description, string type, JsonObject? schema) =>
-        schema is null ? new() { ["description"] = description } : new() { ["description"] = description, ["content"] = Content(type, schema) };
+        schema is null
+            ? new() { ["description"] = description }
+            : new() { ["description"] = description, ["content"] = Content(type, schema) };
 
     private static JsonObject Parameter(string name, string place, string type, string? description)
     {
-        var parameter = new JsonObject { ["name"] = name, ["in"] = place, ["required"] = place == "path", ["schema"] = new JsonObject { ["type"] = type } };
-        if (description is not null) parameter["description"] = description;
+        var parameter = new JsonObject
+        {
+            ["name"] = name,
+            ["in"] = place,
+            ["required"] = place == "path",
+            ["schema"] = new JsonObject { ["type"] = type },
+        };
+        if (description is not null)
+            parameter["description"] = description;
         return parameter;
     }
 }

@@ -19,15 +19,28 @@ internal static class ActorTree
     public static ActorList? List(IActorRef root, string start, int depth)
     {
         string[] names = start.Split('/', StringSplitOptions.RemoveEmptyEntries);
-        IActorRef? actor = names.Aggregate((IActorRef?)root, (parent, name) => ChildrenOf(parent).FirstOrDefault(child => child.Path.Name == name));
-        if (actor is null) return null;
-        List<ActorEntry> actors = [.. Walk(actor, new ActorEntry("/" + string.Join('/', names), 0), depth).Take(MaxActors + 1)];
+        IActorRef? actor = names.Aggregate((IActorRef?)root, (parent, name) =>
+            ChildrenOf(parent).FirstOrDefault(child => child.Path.Name == name)
+        );
+        if (actor is null)
+            return null;
+        List<ActorEntry> actors =
+        [
+            .. Walk(actor, new ActorEntry("/" + string.Join('/', names), 0), depth).Take(MaxActors + 1),
+        ];
         return new ActorList([.. actors.Take(MaxActors)], actors.Count > MaxActors);
     }
 
-    private static IEnumerable<ActorEntry> Walk(IActorRef actor, ActorEntry entry, int depth) => entry.Depth == depth ? [entry]
-        : ChildrenOf(actor).OrderBy(child => child.Path.Name, StringComparer.Ordinal)
-            .SelectMany(child => Walk(child, new ActorEntry($"{entry.Path.TrimEnd('/')}/{child.Path.Name}", entry.Depth + 1), depth)).Prepend(entry);
+    private static IEnumerable<ActorEntry> Walk(IActorRef actor, ActorEntry entry, int depth) =>
+        entry.Depth == depth
+            ? [entry]
+            : ChildrenOf(actor)
+                .OrderBy(child => child.Path.Name, StringComparer.Ordinal)
+                .SelectMany(child =>
+                    Walk(child, new ActorEntry($"{entry.Path.TrimEnd('/')}/{child.Path.Name}", entry.Depth + 1), depth)
+                )
+                .Prepend(entry);
 
-    private static IEnumerable<IActorRef> ChildrenOf(IActorRef? actor) => actor is ActorRefWithCell cell ? cell.Children : [];
+    private static IEnumerable<IActorRef> ChildrenOf(IActorRef? actor) =>
+        actor is ActorRefWithCell cell ? cell.Children : [];
 }

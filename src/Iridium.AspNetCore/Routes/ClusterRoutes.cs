@@ -6,13 +6,32 @@ using Iridium.AspNetCore.Http;
 namespace Iridium.AspNetCore.Routes;
 
 /// <param name="Address">This node's Akka.NET address.</param>
-/// <param name="Members">The members as this node sees them, ordered by address; empty before it has joined a cluster.</param>
-internal sealed record ClusterDetails(string Alias, string Address, string[] Roles, NodeStatus Status, string? Leader, IReadOnlyList<MemberDetails> Members);
+/// <param name="Members">
+/// The members as this node sees them, ordered by address; empty before it has joined a cluster.
+/// </param>
+internal sealed record ClusterDetails(
+    string Alias,
+    string Address,
+    string[] Roles,
+    NodeStatus Status,
+    string? Leader,
+    IReadOnlyList<MemberDetails> Members
+);
 
 /// <param name="Status">The Akka.Cluster status in lower case.</param>
-internal sealed record MemberDetails(string? Alias, string Address, string[] Roles, string Status, bool IsReachable, bool IsSelf, string Version);
+internal sealed record MemberDetails(
+    string? Alias,
+    string Address,
+    string[] Roles,
+    string Status,
+    bool IsReachable,
+    bool IsSelf,
+    string Version
+);
 
-/// <param name="Address"><c>host:port</c> or the Akka.NET address of any member. This node's own address forms a new cluster.</param>
+/// <param name="Address">
+/// <c>host:port</c> or the Akka.NET address of any member. This node's own address forms a new cluster.
+/// </param>
 internal sealed record JoinRequest(string Address);
 
 internal sealed record MemberAddress(string Address);
@@ -31,57 +50,144 @@ internal sealed class ClusterRoutes(IServiceProvider services)
 
     private Cluster? OptionalCluster => System.Provider is IClusterActorRefProvider ? Cluster.Get(System) : null;
 
-    private Cluster Cluster => OptionalCluster ?? throw ApiProblem.Conflict("This application runs without Akka.Cluster. Call WithClustering() in it.");
+    private Cluster Cluster =>
+        OptionalCluster
+        ?? throw ApiProblem.Conflict("This application runs without Akka.Cluster. Call WithClustering() in it.");
 
-    public IEnumerable<ApiRoute> All => new ApiRoute[]
-    {
-        new("describeCluster", "GET", "/cluster", IridiumRoles.Read, "Describes this node and the members of its cluster.", ApiHandler.Json(DescribeAsync)),
-        new("readClusterEvents", "GET", "/cluster/events", IridiumRoles.Read, "Streams the members' current states and their changes, as 'member' events.",
-            ApiHandler.Stream<MemberEvent>(ReadEventsAsync)),
-        new("listActors", "GET", "/cluster/actors", IridiumRoles.Read, "Lists this node's actors, parents before their children.", ApiHandler.Json(ListActors))
+    public IEnumerable<ApiRoute> All =>
+        new ApiRoute[]
         {
-            Parameters = [Path, Depth],
-        },
-        new("joinCluster", "POST", "/cluster/join", IridiumRoles.Admin, "Makes this node join a cluster, or form one.",
-            ApiHandler.Json<JoinRequest, JoinResult>(JoinAsync)),
-        new("leaveCluster", "POST", "/cluster/leave", IridiumRoles.Admin, "Makes a member leave gracefully.",
-            ApiHandler.Json<NodeRequest, MemberAddress>((request, body) => ChangeMemberAsync(request, body.Node, Cluster.Leave)) with { Status = 202 }),
-        new("downMember", "POST", "/cluster/down", IridiumRoles.Admin, "Marks a member as down, so that the cluster removes it.",
-            ApiHandler.Json<NodeRequest, MemberAddress>((request, body) => ChangeMemberAsync(request, body.Node, Cluster.Down)) with { Status = 202 }),
-        new("drainNode", "POST", "/cluster/drain", IridiumRoles.Admin, "Moves all durable programs off a node.", ApiHandler.NoContent<NodeRequest>(DrainAsync)),
-    }.Select(route => route with { IsClusterWide = true });
+            new(
+                "describeCluster",
+                "GET",
+                "/cluster",
+                IridiumRoles.Read,
+                "Describes this node and the members of its cluster.",
+                ApiHandler.Json(DescribeAsync)
+            ),
+            new(
+                "readClusterEvents",
+                "GET",
+                "/cluster/events",
+                IridiumRoles.Read,
+                "Streams the members' current states and their changes, as 'member' events.",
+                ApiHandler.Stream<MemberEvent>(ReadEventsAsync)
+            ),
+            new(
+                "listActors",
+                "GET",
+                "/cluster/actors",
+                IridiumRoles.Read,
+                "Lists this node's actors, parents before their children.",
+                ApiHandler.Json(ListActors)
+            )
+            {
+                Parameters = [Path, Depth],
+            },
+            new(
+                "joinCluster",
+                "POST",
+                "/cluster/join",
+                IridiumRoles.Admin,
+                "Makes this node join a cluster, or form one.",
+                ApiHandler.Json<JoinRequest, JoinResult>(JoinAsync)
+            ),
+            new(
+                "leaveCluster",
+                "POST",
+                "/cluster/leave",
+                IridiumRoles.Admin,
+                "Makes a member leave gracefully.",
+                ApiHandler.Json<NodeRequest, MemberAddress>(
+                    (request, body) => ChangeMemberAsync(request, body.Node, Cluster.Leave)
+                ) with
+                {
+                    Status = 202,
+                }
+            ),
+            new(
+                "downMember",
+                "POST",
+                "/cluster/down",
+                IridiumRoles.Admin,
+                "Marks a member as down, so that the cluster removes it.",
+                ApiHandler.Json<NodeRequest, MemberAddress>(
+                    (request, body) => ChangeMemberAsync(request, body.Node, Cluster.Down)
+                ) with
+                {
+                    Status = 202,
+                }
+            ),
+            new(
+                "drainNode",
+                "POST",
+                "/cluster/drain",
+                IridiumRoles.Admin,
+                "Moves all durable programs off a node.",
+                ApiHandler.NoContent<NodeRequest>(DrainAsync)
+            ),
+        }.Select(route => route with { IsClusterWide = true });
 
     private async Task<ClusterDetails> DescribeAsync(ApiRequest request)
     {
-        if (OptionalCluster is not { } cluster) return new ClusterDetails(Node.Alias, $"{System.Provider.DefaultAddress}", [], Node.Status, null, []);
+        if (OptionalCluster is not { } cluster)
+            return new ClusterDetails(Node.Alias, $"{System.Provider.DefaultAddress}", [], Node.Status, null, []);
         ImmutableArray<ClusterMember> known = await Node.GetMembersAsync(request.Cancellation);
         // Akka.Cluster's own view also has the members' versions, and the members that do not run Iridium.
         ClusterEvent.CurrentClusterState state = cluster.State;
         IEnumerable<MemberDetails> members = state.Members.Select(member => new MemberDetails(
-            known.FirstOrDefault(one => one.Address == $"{member.Address}")?.Alias, $"{member.Address}", MemberEvents.RolesOf(member), MemberEvents.StatusOf(member),
-            !state.Unreachable.Contains(member), member.UniqueAddress.Equals(cluster.SelfUniqueAddress), $"{member.AppVersion}"));
-        return new ClusterDetails(Node.Alias, $"{cluster.SelfAddress}", [.. cluster.SelfRoles.Order(StringComparer.Ordinal)], Node.Status,
-            state.Leader?.ToString(), [.. members.OrderBy(member => member.Address, StringComparer.Ordinal)]);
+            known.FirstOrDefault(one => one.Address == $"{member.Address}")?.Alias,
+            $"{member.Address}",
+            MemberEvents.RolesOf(member),
+            MemberEvents.StatusOf(member),
+            !state.Unreachable.Contains(member),
+            member.UniqueAddress.Equals(cluster.SelfUniqueAddress),
+            $"{member.AppVersion}"
+        ));
+        return new ClusterDetails(
+            Node.Alias,
+            $"{cluster.SelfAddress}",
+            [.. cluster.SelfRoles.Order(StringComparer.Ordinal)],
+            Node.Status,
+            state.Leader?.ToString(),
+            [.. members.OrderBy(member => member.Address, StringComparer.Ordinal)]
+        );
     }
 
     private Task ReadEventsAsync(ApiRequest request)
     {
         Cluster cluster = Cluster;
-        return Http.EventStream.WriteAsync(request, "member", cancellation => MemberEvents.ReadAsync(cluster, cancellation));
+        return Http.EventStream.WriteAsync(request, "member", cancellation =>
+            MemberEvents.ReadAsync(cluster, cancellation)
+        );
     }
 
     private Task<ActorList> ListActors(ApiRequest request)
     {
         string path = request.Text(Path) ?? "/";
-        return Task.FromResult(ActorTree.List(System.Provider.RootGuardian, path, (int)(request.Number(Depth, 0, int.MaxValue) ?? int.MaxValue))
-            ?? throw ApiProblem.NotFound($"There is no actor {ApiRequest.Shorten(path)}. Start at / to list all actors."));
+        return Task.FromResult(
+            ActorTree.List(
+                System.Provider.RootGuardian,
+                path,
+                (int)(request.Number(Depth, 0, int.MaxValue) ?? int.MaxValue)
+            )
+                ?? throw ApiProblem.NotFound(
+                    $"There is no actor {ApiRequest.Shorten(path)}. Start at / to list all actors."
+                )
+        );
     }
 
     private Task<JoinResult> JoinAsync(ApiRequest request, JoinRequest target)
     {
         request.AuditDetail = target.Address;
-        if (!Uri.TryCreate($"tcp://{HostAndPort(target.Address)}", UriKind.Absolute, out Uri? peer) || peer is not { Port: > 0, PathAndQuery: "/" })
-            throw ApiProblem.BadRequest($"'{ApiRequest.Shorten(target.Address)}' is not a node's address. Give host:port, such as 127.0.0.1:2254.");
+        if (
+            !Uri.TryCreate($"tcp://{HostAndPort(target.Address)}", UriKind.Absolute, out Uri? peer)
+            || peer is not { Port: > 0, PathAndQuery: "/" }
+        )
+            throw ApiProblem.BadRequest(
+                $"'{ApiRequest.Shorten(target.Address)}' is not a node's address. "
+                    + $"Give host:port, such as 127.0.0.1:2254."
+            );
         return HostAndPort($"{Cluster.SelfAddress}") == HostAndPort(target.Address)
             ? Node.StartClusterAsync(request.Cancellation)
             : Node.JoinAsync(peer.DnsSafeHost, peer.Port, request.Cancellation);
@@ -89,8 +195,12 @@ internal sealed class ClusterRoutes(IServiceProvider services)
 
     private async Task<MemberAddress> ChangeMemberAsync(ApiRequest request, string node, Action<Address> change)
     {
-        MemberDetails member = (await DescribeAsync(request)).Members.FirstOrDefault(one => node == one.Alias || node == one.Address || node == HostAndPort(one.Address))
-            ?? throw ApiProblem.NotFound($"'{ApiRequest.Shorten(node)}' is not a member. Give a member's alias, its address, or its host:port.");
+        MemberDetails member = (await DescribeAsync(request)).Members.FirstOrDefault(one =>
+            node == one.Alias || node == one.Address || node == HostAndPort(one.Address)
+        )
+            ?? throw ApiProblem.NotFound(
+                $"'{ApiRequest.Shorten(node)}' is not a member. Give a member's alias, its address, or its host:port."
+            );
         request.AuditDetail = member.Address;
         change(Address.Parse(member.Address));
         return new MemberAddress(member.Address);

@@ -7,16 +7,27 @@ namespace Iridium.AspNetCore.Routes;
 
 /// <param name="Source">The main module.</param>
 /// <param name="File">The main module's name in tracebacks. The default is made from the deployment's name.</param>
-/// <param name="Modules">The source of the imported modules by their relative paths, such as <c>shop/orders.py</c>.</param>
+/// <param name="Modules">
+/// The source of the imported modules by their relative paths, such as <c>shop/orders.py</c>.
+/// </param>
 internal sealed record DeployRequest(
-    string Source, string? File = null, Dictionary<string, string>? Modules = null, bool? IsDurable = null, string[]? Arguments = null) : RolloutRequest
+    string Source,
+    string? File = null,
+    Dictionary<string, string>? Modules = null,
+    bool? IsDurable = null,
+    string[]? Arguments = null
+) : RolloutRequest
 {
     public override DeployOptions ToOptions() => base.ToOptions() with { IsDurable = IsDurable, Arguments = Arguments };
 }
 
 internal sealed record DeployResult(Deployment Deployment, IReadOnlyList<SourceProblem> Warnings);
 
-internal sealed record DeploymentDetails(Deployment Deployment, string? Documentation, IReadOnlyList<FunctionDetails> Functions);
+internal sealed record DeploymentDetails(
+    Deployment Deployment,
+    string? Documentation,
+    IReadOnlyList<FunctionDetails> Functions
+);
 
 internal sealed record FunctionDetails(string Name, string Signature, string? Documentation);
 
@@ -36,64 +47,171 @@ internal sealed class DeploymentRoutes(InterfaceCache interfaces)
     private readonly SemaphoreSlim _compiling = new(1);
 
     public ApiRoute[] All =>
-    [
-        new("listDeployments", "GET", "/deployments", IridiumRoles.Read | IridiumRoles.Deploy, "Lists the current version of each deployment.",
-            ApiHandler.Json(request => Page.SkipAndTakeAsync(request, request.Client.ListDeploymentsAsync(request.Cancellation), one => one.Name)))
-        {
-            Parameters = [Page.After, Page.Limit],
-        },
-        new("describeDeployment", "GET", Deployment, ApiRoute.AnyRole, "Describes a deployment and its functions.", ApiHandler.Json(DescribeAsync)),
-        new("getSource", "GET", $"{Deployment}/source", IridiumRoles.Read, "Returns a deployment's source files, the main module first.",
-            ApiHandler.Json(GetSourceAsync)) { Parameters = [Version], IsCostly = true },
-        new("getDeploymentOpenApi", "GET", $"{Deployment}/openapi.json", ApiRoute.AnyRole,
-            "Returns an OpenAPI document of a deployment's functions, for generating typed clients.", ApiHandler.Json(GetOpenApiAsync)) { IsCostly = true },
-        new("deploy", "PUT", Deployment, IridiumRoles.Deploy, "Compiles and deploys source code. The status is 201 for a new version, and 200 if nothing changed.",
-            ApiHandler.Json(DeployAsync) with { Body = typeof(DeployRequest) }) { IsCostly = true },
-        new("planDeployment", "POST", $"{Deployment}/plan", IridiumRoles.Deploy, $"Tries source code on copies of instances, and changes nothing.{RolloutRoutes.ProgressNote}",
-            new ApiHandler(PlanAsync, typeof(DeployRequest), typeof(PlanResult))) { IsCostly = true },
-        new("deleteDeployment", "DELETE", Deployment, IridiumRoles.Admin, "Deletes a deployment and all its instances.", ApiHandler.NoContent(DeleteAsync)),
-        new("getStubs", "GET", "/stubs", IridiumRoles.Read | IridiumRoles.Deploy, "Returns .pyi files of the modules that this node offers its programs.",
-            ApiHandler.Json(request => Task.FromResult(FilesOf(request.Client.HostFunctions.GetStubs())))),
-    ];
+        [
+            new(
+                "listDeployments",
+                "GET",
+                "/deployments",
+                IridiumRoles.Read | IridiumRoles.Deploy,
+                "Lists the current version of each deployment.",
+                ApiHandler.Json(request =>
+                    Page.SkipAndTakeAsync(request, request.Client.ListDeploymentsAsync(request.Cancellation), one =>
+                        one.Name
+                    )
+                )
+            )
+            {
+                Parameters = [Page.After, Page.Limit],
+            },
+            new(
+                "describeDeployment",
+                "GET",
+                Deployment,
+                ApiRoute.AnyRole,
+                "Describes a deployment and its functions.",
+                ApiHandler.Json(DescribeAsync)
+            ),
+            new(
+                "getSource",
+                "GET",
+                $"{Deployment}/source",
+                IridiumRoles.Read,
+                "Returns a deployment's source files, the main module first.",
+                ApiHandler.Json(GetSourceAsync)
+            )
+            {
+                Parameters = [Version],
+                IsCostly = true,
+            },
+            new(
+                "getDeploymentOpenApi",
+                "GET",
+                $"{Deployment}/openapi.json",
+                ApiRoute.AnyRole,
+                "Returns an OpenAPI document of a deployment's functions, for generating typed clients.",
+                ApiHandler.Json(GetOpenApiAsync)
+            )
+            {
+                IsCostly = true,
+            },
+            new(
+                "deploy",
+                "PUT",
+                Deployment,
+                IridiumRoles.Deploy,
+                "Compiles and deploys source code. The status is 201 for a new version, and 200 if nothing changed.",
+                ApiHandler.Json(DeployAsync) with
+                {
+                    Body = typeof(DeployRequest),
+                }
+            )
+            {
+                IsCostly = true,
+            },
+            new(
+                "planDeployment",
+                "POST",
+                $"{Deployment}/plan",
+                IridiumRoles.Deploy,
+                $"Tries source code on copies of instances, and changes nothing.{RolloutRoutes.ProgressNote}",
+                new ApiHandler(PlanAsync, typeof(DeployRequest), typeof(PlanResult))
+            )
+            {
+                IsCostly = true,
+            },
+            new(
+                "deleteDeployment",
+                "DELETE",
+                Deployment,
+                IridiumRoles.Admin,
+                "Deletes a deployment and all its instances.",
+                ApiHandler.NoContent(DeleteAsync)
+            ),
+            new(
+                "getStubs",
+                "GET",
+                "/stubs",
+                IridiumRoles.Read | IridiumRoles.Deploy,
+                "Returns .pyi files of the modules that this node offers its programs.",
+                ApiHandler.Json(request => Task.FromResult(FilesOf(request.Client.HostFunctions.GetStubs())))
+            ),
+        ];
 
-    private static SourceFile[] FilesOf(IEnumerable<PythonModule> modules) => [.. modules.Select(module => new SourceFile(module.File, module.Text))];
+    private static SourceFile[] FilesOf(IEnumerable<PythonModule> modules) =>
+        [.. modules.Select(module => new SourceFile(module.File, module.Text))];
 
     private async Task<DeploymentDetails> DescribeAsync(ApiRequest request)
     {
         (Deployment deployment, PythonInterface found) = await LoadAsync(request);
-        return new(deployment, found.Documentation, [.. found.Functions.Select(one => new FunctionDetails(one.Name, one.Signature, one.Documentation))]);
+        return new(
+            deployment,
+            found.Documentation,
+            [.. found.Functions.Select(one => new FunctionDetails(one.Name, one.Signature, one.Documentation))]
+        );
     }
 
     private async Task<JsonObject> GetOpenApiAsync(ApiRequest request)
     {
         (Deployment deployment, PythonInterface found) = await LoadAsync(request);
         if (found.Functions.Length > MaxDocumentedFunctions)
-            throw ApiProblem.Conflict($"An OpenAPI document describes at most {MaxDocumentedFunctions:N0} functions. Start the names of internal ones with an underscore.");
+            throw ApiProblem.Conflict(
+                $"An OpenAPI document describes at most {MaxDocumentedFunctions:N0} functions. "
+                    + $"Start the names of internal ones with an underscore."
+            );
         request.Reserve(found.Functions.Length * BytesPerDocumentedFunction);
         return DeploymentDocument.Describe(
-            request, deployment, found, [CallRoutes.IdempotencyKey, CallRoutes.Timeout], [CallRoutes.IdempotencyKey, CallRoutes.Delay], typeof(PendingCall));
+            request,
+            deployment,
+            found,
+            [CallRoutes.IdempotencyKey, CallRoutes.Timeout],
+            [CallRoutes.IdempotencyKey, CallRoutes.Delay],
+            typeof(PendingCall)
+        );
     }
 
     private async Task<(Deployment Deployment, PythonInterface Interface)> LoadAsync(ApiRequest request) =>
-        await interfaces.LoadAsync(request.Client, request.Segment("deployment"), request.Cancellation) ?? throw NotFound(request);
+        await interfaces.LoadAsync(request.Client, request.Segment("deployment"), request.Cancellation)
+        ?? throw NotFound(request);
 
-    private async Task<SourceFile[]> GetSourceAsync(ApiRequest request) => FilesOf(request.Number(Version, 1, int.MaxValue) is { } version
-        ? PythonInterface.Read((await RolloutRoutes.HandleOf(request).GetImageAsync((int)version, request.Cancellation)).Bytes).Modules
-        : (await LoadAsync(request)).Interface.Modules);
+    private async Task<SourceFile[]> GetSourceAsync(ApiRequest request) =>
+        FilesOf(
+            request.Number(Version, 1, int.MaxValue) is { } version
+                ? PythonInterface
+                    .Read(
+                        (await RolloutRoutes.HandleOf(request).GetImageAsync((int)version, request.Cancellation)).Bytes
+                    )
+                    .Modules
+                : (await LoadAsync(request)).Interface.Modules
+        );
 
     private async Task<(string Name, PythonScript Script, DeployOptions Options)> ReadAsync(ApiRequest request)
     {
         string name = ProgramId.Create(request.Client.Tenant, request.Segment("deployment")).Name;
         DeployRequest body = await request.ReadAsync<DeployRequest>(request.Options.MaxSourceBytes);
-        if (body.Arguments?.Contains(null) == true) throw ApiProblem.BadRequest("'arguments' must be an array of strings.");
-        return (name, await CompileAsync(request, body.Source, CheckFileName(body.File ?? $"{name}.py"), ModulesOf(body.Modules ?? [])), body.ToOptions());
+        if (body.Arguments?.Contains(null) == true)
+            throw ApiProblem.BadRequest("'arguments' must be an array of strings.");
+        return (
+            name,
+            await CompileAsync(
+                request,
+                body.Source,
+                CheckFileName(body.File ?? $"{name}.py"),
+                ModulesOf(body.Modules ?? [])
+            ),
+            body.ToOptions()
+        );
     }
 
     private async Task PlanAsync(ApiRequest request)
     {
         (string name, PythonScript script, DeployOptions options) = await ReadAsync(request);
         await RolloutRoutes.RespondAsync(request, async (progress, cancellation) =>
-            PlanResult.Of(await request.Client.GetDeploymentHandle(name).PlanAsync(script, options with { Progress = progress }, cancellation)));
+            PlanResult.Of(
+                await request
+                    .Client.GetDeploymentHandle(name)
+                    .PlanAsync(script, options with { Progress = progress }, cancellation)
+            )
+        );
     }
 
     private async Task<DeployResult> DeployAsync(ApiRequest request)
@@ -102,11 +220,17 @@ internal sealed class DeploymentRoutes(InterfaceCache interfaces)
         Deployment deployment = await request.Client.DeployAsync(name, script, options, request.Cancellation);
         interfaces.Remove(request.Client, name);
         request.AuditDetail = $"version {deployment.Version}";
-        if (deployment.IsNew) request.Context.Response.StatusCode = StatusCodes.Status201Created;
+        if (deployment.IsNew)
+            request.Context.Response.StatusCode = StatusCodes.Status201Created;
         return new DeployResult(deployment, [.. script.Warnings.Select(SourceProblem.From)]);
     }
 
-    private async Task<PythonScript> CompileAsync(ApiRequest request, string source, string file, Dictionary<string, PythonModule> modules)
+    private async Task<PythonScript> CompileAsync(
+        ApiRequest request,
+        string source,
+        string file,
+        Dictionary<string, PythonModule> modules
+    )
     {
         await _compiling.WaitAsync(request.Cancellation);
         try
@@ -127,7 +251,9 @@ internal sealed class DeploymentRoutes(InterfaceCache interfaces)
             string[] parts = CheckFileName(path)[..^".py".Length].Split('/');
             bool isPackage = parts is [_, .., "__init__"];
             if (text is null || parts.Any(part => part.Length == 0 || part.Contains('.')))
-                throw ApiProblem.BadRequest($"'modules' must map relative paths such as 'shop/orders.py' to source code; '{path}' does not.");
+                throw ApiProblem.BadRequest(
+                    $"'modules' must map relative paths such as 'shop/orders.py' to source code; '{path}' does not."
+                );
             modules[string.Join('.', isPackage ? parts[..^1] : parts)] = new PythonModule(text, path, isPackage);
         }
         // A folder without __init__.py is a package too, and can be imported by itself.
@@ -139,18 +265,27 @@ internal sealed class DeploymentRoutes(InterfaceCache interfaces)
         return modules;
     }
 
-    /// <summary>The compiler takes a .pyi file for a description of host functions, which only the host may declare.</summary>
+    /// <summary>
+    /// The compiler takes a .pyi file for a description of host functions, which only the host may declare.
+    /// </summary>
     private static string CheckFileName(string file) =>
-        file.EndsWith(".py", StringComparison.Ordinal) && file.Length <= MaxFileNameLength && !file.Any(char.IsControl) ? file : throw ApiProblem.BadRequest(
-            $"The file name '{ApiRequest.Shorten(file)}' must end in .py, and have at most {MaxFileNameLength} characters and no control characters.");
+        file.EndsWith(".py", StringComparison.Ordinal) && file.Length <= MaxFileNameLength && !file.Any(char.IsControl)
+            ? file
+            : throw ApiProblem.BadRequest(
+                $"The file name '{ApiRequest.Shorten(file)}' must end in .py, and have at most "
+                    + $"{MaxFileNameLength} characters and no control characters."
+            );
 
     private async Task DeleteAsync(ApiRequest request)
     {
         string name = request.Segment("deployment");
-        if (!await request.Client.DeleteDeploymentAsync(name, request.Cancellation)) throw NotFound(request);
+        if (!await request.Client.DeleteDeploymentAsync(name, request.Cancellation))
+            throw NotFound(request);
         interfaces.Remove(request.Client, name);
     }
 
     private static ApiProblem NotFound(ApiRequest request) =>
-        ApiProblem.NotFound($"The tenant '{request.Client.Tenant}' has no deployment '{request.Segment("deployment")}'.");
+        ApiProblem.NotFound(
+            $"The tenant '{request.Client.Tenant}' has no deployment '{request.Segment("deployment")}'."
+        );
 }

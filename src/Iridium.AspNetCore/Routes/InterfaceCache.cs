@@ -3,10 +3,15 @@ using Microsoft.Extensions.Caching.Memory;
 
 namespace Iridium.AspNetCore.Routes;
 
-/// <summary>The function signatures of recently called deployments, so that a call neither reads the store nor parses source code.</summary>
+/// <summary>
+/// The function signatures of recently called deployments, so that a call neither reads the store nor parses source
+/// code.
+/// </summary>
 internal sealed class InterfaceCache
 {
-    /// <summary>The longest delay before this node converts arguments by a version that another node deployed.</summary>
+    /// <summary>
+    /// The longest delay before this node converts arguments by a version that another node deployed.
+    /// </summary>
     private const int MaxAgeMilliseconds = 1000;
 
     /// <summary>The size of the images whose interfaces are kept.</summary>
@@ -26,30 +31,47 @@ internal sealed class InterfaceCache
 
     /// <summary>The interface, if it is known to be recent.</summary>
     public PythonInterface? Find(IIridiumClient client, string name) =>
-        _entries.Get<Entry>((client.Tenant, name)) is { } entry && Environment.TickCount64 - entry.CheckedAt < MaxAgeMilliseconds ? entry.Interface : null;
+        _entries.Get<Entry>((client.Tenant, name)) is { } entry
+        && Environment.TickCount64 - entry.CheckedAt < MaxAgeMilliseconds
+            ? entry.Interface
+            : null;
 
     /// <summary>The current version with its interface; null if there is no such deployment.</summary>
-    public async Task<(Deployment Deployment, PythonInterface Interface)?> LoadAsync(IIridiumClient client, string name, CancellationToken cancellationToken)
+    public async Task<(Deployment Deployment, PythonInterface Interface)?> LoadAsync(
+        IIridiumClient client,
+        string name,
+        CancellationToken cancellationToken
+    )
     {
         long now = Environment.TickCount64;
-        if (await client.GetDeploymentAsync(name, cancellationToken) is not { } deployment) return null;
+        if (await client.GetDeploymentAsync(name, cancellationToken) is not { } deployment)
+            return null;
         Entry entry = Find(deployment) ?? await ParseAsync(client, deployment, cancellationToken);
         entry.CheckedAt = now;
         return (deployment, entry.Interface);
     }
 
-    /// <summary>Reads the current interface. While the store is unavailable it returns the last one, so that calls wait or run as they would in .NET.</summary>
-    public async Task<PythonInterface> RefreshAsync(IIridiumClient client, string name, CancellationToken cancellationToken)
+    /// <summary>
+    /// Reads the current interface. While the store is unavailable it returns the last one, so that calls wait or run
+    /// as they would in .NET.
+    /// </summary>
+    public async Task<PythonInterface> RefreshAsync(
+        IIridiumClient client,
+        string name,
+        CancellationToken cancellationToken
+    )
     {
         Entry? known = _entries.Get<Entry>((client.Tenant, name));
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        if (known is not null) patience.CancelAfter(RefreshTimeout);
+        if (known is not null)
+            patience.CancelAfter(RefreshTimeout);
         try
         {
             // A program that another one started has no deployment. If it does not exist either, the call says so.
             return (await LoadAsync(client, name, patience.Token))?.Interface ?? PythonInterface.Empty;
         }
-        catch (Exception outage) when (known is not null && outage is StoreUnavailableException or OperationCanceledException)
+        catch (Exception outage)
+            when (known is not null && outage is StoreUnavailableException or OperationCanceledException)
         {
             cancellationToken.ThrowIfCancellationRequested();
             return known.Interface;
@@ -59,17 +81,30 @@ internal sealed class InterfaceCache
     public void Remove(IIridiumClient client, string name) => _entries.Remove((client.Tenant, name));
 
     private Entry? Find(Deployment deployment) =>
-        _entries.Get<Entry>((deployment.Tenant, deployment.Name)) is { } entry && entry.Deployment == deployment ? entry : null;
+        _entries.Get<Entry>((deployment.Tenant, deployment.Name)) is { } entry && entry.Deployment == deployment
+            ? entry
+            : null;
 
-    private async Task<Entry> ParseAsync(IIridiumClient client, Deployment deployment, CancellationToken cancellationToken)
+    private async Task<Entry> ParseAsync(
+        IIridiumClient client,
+        Deployment deployment,
+        CancellationToken cancellationToken
+    )
     {
         await _parsing.WaitAsync(cancellationToken);
         try
         {
-            if (Find(deployment) is { } parsed) return parsed;
-            ProgramImage image = await client.GetDeploymentHandle(deployment.Name).GetImageAsync(deployment.Version, cancellationToken);
+            if (Find(deployment) is { } parsed)
+                return parsed;
+            ProgramImage image = await client
+                .GetDeploymentHandle(deployment.Name)
+                .GetImageAsync(deployment.Version, cancellationToken);
             var entry = new Entry(deployment, PythonInterface.Read(image.Bytes));
-            return _entries.Set((deployment.Tenant, deployment.Name), entry, new MemoryCacheEntryOptions { Size = image.Bytes.Length });
+            return _entries.Set(
+                (deployment.Tenant, deployment.Name),
+                entry,
+                new MemoryCacheEntryOptions { Size = image.Bytes.Length }
+            );
         }
         finally
         {

@@ -5,22 +5,32 @@ using Akka.Cluster;
 
 namespace Iridium.AspNetCore.Routes;
 
-/// <param name="Change">The member's new Akka.Cluster status in lower case, or <c>unreachable</c>, <c>reachable</c> or <c>leader</c>.</param>
+/// <param name="Change">
+/// The member's new Akka.Cluster status in lower case, or <c>unreachable</c>, <c>reachable</c> or <c>leader</c>.
+/// </param>
 internal sealed record MemberEvent(DateTimeOffset Time, string Change, string Address, string[] Roles);
 
-/// <summary>Akka.Cluster's events as a stream, which begins with the current state and ends with the actor system.</summary>
+/// <summary>
+/// Akka.Cluster's events as a stream, which begins with the current state and ends with the actor system.
+/// </summary>
 internal static class MemberEvents
 {
     /// <summary>A client that falls further behind loses the oldest events.</summary>
     private const int MaxQueuedEvents = 1000;
 
-    public static async IAsyncEnumerable<MemberEvent> ReadAsync(Cluster cluster, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public static async IAsyncEnumerable<MemberEvent> ReadAsync(
+        Cluster cluster,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
-        var events = Channel.CreateBounded<MemberEvent>(new BoundedChannelOptions(MaxQueuedEvents) { FullMode = BoundedChannelFullMode.DropOldest });
+        var events = Channel.CreateBounded<MemberEvent>(
+            new BoundedChannelOptions(MaxQueuedEvents) { FullMode = BoundedChannelFullMode.DropOldest }
+        );
         IActorRef listener = cluster.System.ActorOf(Props.Create(() => new Listener(events.Writer)));
         try
         {
-            await foreach (MemberEvent change in events.Reader.ReadAllAsync(cancellationToken)) yield return change;
+            await foreach (MemberEvent change in events.Reader.ReadAllAsync(cancellationToken))
+                yield return change;
         }
         finally
         {
@@ -41,23 +51,32 @@ internal static class MemberEvents
         public Listener(ChannelWriter<MemberEvent> events)
         {
             _events = events;
-            Receive<ClusterEvent.ReachabilityEvent>(change => Publish(change is ClusterEvent.UnreachableMember ? "unreachable" : "reachable", change.Member));
+            Receive<ClusterEvent.ReachabilityEvent>(change =>
+                Publish(change is ClusterEvent.UnreachableMember ? "unreachable" : "reachable", change.Member)
+            );
             Receive<ClusterEvent.IMemberEvent>(OnMemberEvent);
             Receive<ClusterEvent.LeaderChanged>(change =>
             {
-                if (change.Leader is { } leader) Publish("leader", leader, []);
+                if (change.Leader is { } leader)
+                    Publish("leader", leader, []);
             });
         }
 
-        protected override void PreStart() => _cluster.Subscribe(
-            Self, ClusterEvent.SubscriptionInitialStateMode.InitialStateAsEvents,
-            typeof(ClusterEvent.IMemberEvent), typeof(ClusterEvent.ReachabilityEvent), typeof(ClusterEvent.LeaderChanged));
+        protected override void PreStart() =>
+            _cluster.Subscribe(
+                Self,
+                ClusterEvent.SubscriptionInitialStateMode.InitialStateAsEvents,
+                typeof(ClusterEvent.IMemberEvent),
+                typeof(ClusterEvent.ReachabilityEvent),
+                typeof(ClusterEvent.LeaderChanged)
+            );
 
         protected override void PostStop()
         {
             _cluster.Unsubscribe(Self);
             // Stopping overtakes queued events, and this node's own removal is among the last.
-            if (_self is not null && _cluster.IsTerminated) Publish("removed", _self);
+            if (_self is not null && _cluster.IsTerminated)
+                Publish("removed", _self);
             _events.TryComplete();
         }
 
@@ -65,8 +84,10 @@ internal static class MemberEvents
         {
             bool isSelf = change.Member.Address == _cluster.SelfAddress;
             // A node that shuts down reports all other members as removed, although they continue.
-            if (change is ClusterEvent.MemberRemoved && _cluster.IsTerminated && !isSelf) return;
-            if (isSelf) _self = change is ClusterEvent.MemberRemoved ? null : change.Member;
+            if (change is ClusterEvent.MemberRemoved && _cluster.IsTerminated && !isSelf)
+                return;
+            if (isSelf)
+                _self = change is ClusterEvent.MemberRemoved ? null : change.Member;
             Publish(StatusOf(change.Member), change.Member);
         }
 

@@ -13,67 +13,207 @@ internal sealed record NodeRequest(string Node);
 /// <param name="To">An event number, an ISO 8601 time, or <c>before-upgrade</c>.</param>
 internal sealed record RestoreRequest(string To);
 
-/// <summary>Lists, inspects and manages programs. The segment <c>-</c> separates a program's name, whose key is optional, from the action.</summary>
+/// <summary>
+/// Lists, inspects and manages programs. The segment <c>-</c> separates a program's name, whose key is optional, from
+/// the action.
+/// </summary>
 internal sealed class ProgramRoutes(IServiceProvider services)
 {
     private const string Program = "/programs/{deployment}[/{key}]";
 
     private static readonly ApiParameter Deployment = new("deployment", "string", "Only programs of this deployment.");
-    private static readonly ApiParameter Version = new("version", "integer", "Only programs on this version of that deployment.");
-    private static readonly ApiParameter Prefix = new("prefix", "string", "Only programs whose names start with this string.");
+    private static readonly ApiParameter Version = new(
+        "version",
+        "integer",
+        "Only programs on this version of that deployment."
+    );
+    private static readonly ApiParameter Prefix = new(
+        "prefix",
+        "string",
+        "Only programs whose names start with this string."
+    );
     private static readonly ApiParameter Status = new("status", "string", "Only programs in this status.");
-    private static readonly ApiParameter HasFailure = new("hasFailure", "boolean", "Only programs that have a last failure.");
-    private static readonly ApiParameter HasRejected = new("hasRejectedUpgrade", "boolean", "Only programs of that deployment that rejected a version.");
+    private static readonly ApiParameter HasFailure = new(
+        "hasFailure",
+        "boolean",
+        "Only programs that have a last failure."
+    );
+    private static readonly ApiParameter HasRejected = new(
+        "hasRejectedUpgrade",
+        "boolean",
+        "Only programs of that deployment that rejected a version."
+    );
     private static readonly ApiParameter Offset = new("offset", "integer", "The first UTF-16 code unit to read.");
-    private static readonly ApiParameter Follow = new("follow", "boolean", "Whether to wait for more output until the program ends.");
-    private static readonly ApiParameter LastEventId = new("Last-Event-ID", "integer", "The id of the last event received. It overrides 'offset'.", IsHeader: true);
-    private static readonly ApiParameter Skip = new("skip", "boolean", "Whether to fail the call that caused the quarantine instead of running it again.");
+    private static readonly ApiParameter Follow = new(
+        "follow",
+        "boolean",
+        "Whether to wait for more output until the program ends."
+    );
+    private static readonly ApiParameter LastEventId = new(
+        "Last-Event-ID",
+        "integer",
+        "The id of the last event received. It overrides 'offset'.",
+        IsHeader: true
+    );
+    private static readonly ApiParameter Skip = new(
+        "skip",
+        "boolean",
+        "Whether to fail the call that caused the quarantine instead of running it again."
+    );
 
     private readonly TimelinePages _timelines = new();
 
     public ApiRoute[] All =>
-    [
-        new("listPrograms", "GET", "/programs", IridiumRoles.Read, "Lists named programs, ordered by name.", ApiHandler.Json(ListAsync))
-        {
-            Parameters = [Deployment, Version, Prefix, Status, HasFailure, HasRejected, Page.After, Page.Limit],
-        },
-        new("listScripts", "GET", "/scripts", IridiumRoles.Read, "Lists the unnamed scripts of all nodes.",
-            ApiHandler.Json(request => request.Client.ListScriptsAsync(request.Cancellation))),
-        new("describeProgram", "GET", Program, IridiumRoles.Read, "Describes a program without activating it.",
-            ApiHandler.Json(async request => await (await FindAsync(request)).DescribeAsync(request.Cancellation))),
-        new("getVariables", "GET", $"{Program}/-/variables", IridiumRoles.Read, "Returns the variables of a program's main module. This activates it.",
-            ApiHandler.Json(async request => await (await FindAsync(request)).GetVariablesAsync(request.Cancellation))),
-        new("getHistory", "GET", $"{Program}/-/history", IridiumRoles.Read, "Lists a durable program's calls, timers, host calls and upgrades, the latest first.",
-            ApiHandler.Json(async request => await _timelines.ReadAsync(request, await FindAsync(request)))) { Parameters = [Page.After, Page.Limit], IsCostly = true },
-        new("readOutput", "GET", $"{Program}/-/output", IridiumRoles.Read, "Streams what a program printed, as 'output' events.",
-            ApiHandler.Stream<OutputChunk>(ReadOutputAsync)) { Parameters = [Offset, Follow, LastEventId] },
-        new("writeInput", "POST", $"{Program}/-/input", IridiumRoles.Call, "Gives a script a line of input, or ends its input.",
-            ApiHandler.NoContent<ProgramInput>(WriteInputAsync)) { IsTraffic = true },
-        new("moveProgram", "POST", $"{Program}/-/move", IridiumRoles.Admin, "Moves a durable program to a node.",
-            ApiHandler.NoContent<NodeRequest>(MoveAsync)) { IsClusterWide = true },
-        new("resumeProgram", "POST", $"{Program}/-/resume", IridiumRoles.Admin, "Lets a faulted program run again.",
-            ApiHandler.NoContent(async request => await (await FindAsync(request)).ResumeAsync(request.Flag(Skip), request.Cancellation))) { Parameters = [Skip] },
-        new("restoreProgram", "POST", $"{Program}/-/restore", IridiumRoles.Admin, "Returns a durable program's code and state to a point in its history.",
-            ApiHandler.Json<RestoreRequest, ProgramDescription>(RestoreAsync)) { IsCostly = true },
-        new("terminateProgram", "POST", $"{Program}/-/terminate", IridiumRoles.Admin, "Stops a program for good, and keeps its data.",
-            ApiHandler.NoContent(async request => await (await FindAsync(request)).TerminateAsync(request.Cancellation))),
-        new("deleteProgram", "DELETE", Program, IridiumRoles.Admin, "Deletes a program with its data.", ApiHandler.NoContent(DeleteAsync)),
-    ];
+        [
+            new(
+                "listPrograms",
+                "GET",
+                "/programs",
+                IridiumRoles.Read,
+                "Lists named programs, ordered by name.",
+                ApiHandler.Json(ListAsync)
+            )
+            {
+                Parameters = [Deployment, Version, Prefix, Status, HasFailure, HasRejected, Page.After, Page.Limit],
+            },
+            new(
+                "listScripts",
+                "GET",
+                "/scripts",
+                IridiumRoles.Read,
+                "Lists the unnamed scripts of all nodes.",
+                ApiHandler.Json(request => request.Client.ListScriptsAsync(request.Cancellation))
+            ),
+            new(
+                "describeProgram",
+                "GET",
+                Program,
+                IridiumRoles.Read,
+                "Describes a program without activating it.",
+                ApiHandler.Json(async request => await (await FindAsync(request)).DescribeAsync(request.Cancellation))
+            ),
+            new(
+                "getVariables",
+                "GET",
+                $"{Program}/-/variables",
+                IridiumRoles.Read,
+                "Returns the variables of a program's main module. This activates it.",
+                ApiHandler.Json(async request =>
+                    await (await FindAsync(request)).GetVariablesAsync(request.Cancellation)
+                )
+            ),
+            new(
+                "getHistory",
+                "GET",
+                $"{Program}/-/history",
+                IridiumRoles.Read,
+                "Lists a durable program's calls, timers, host calls and upgrades, the latest first.",
+                ApiHandler.Json(async request => await _timelines.ReadAsync(request, await FindAsync(request)))
+            )
+            {
+                Parameters = [Page.After, Page.Limit],
+                IsCostly = true,
+            },
+            new(
+                "readOutput",
+                "GET",
+                $"{Program}/-/output",
+                IridiumRoles.Read,
+                "Streams what a program printed, as 'output' events.",
+                ApiHandler.Stream<OutputChunk>(ReadOutputAsync)
+            )
+            {
+                Parameters = [Offset, Follow, LastEventId],
+            },
+            new(
+                "writeInput",
+                "POST",
+                $"{Program}/-/input",
+                IridiumRoles.Call,
+                "Gives a script a line of input, or ends its input.",
+                ApiHandler.NoContent<ProgramInput>(WriteInputAsync)
+            )
+            {
+                IsTraffic = true,
+            },
+            new(
+                "moveProgram",
+                "POST",
+                $"{Program}/-/move",
+                IridiumRoles.Admin,
+                "Moves a durable program to a node.",
+                ApiHandler.NoContent<NodeRequest>(MoveAsync)
+            )
+            {
+                IsClusterWide = true,
+            },
+            new(
+                "resumeProgram",
+                "POST",
+                $"{Program}/-/resume",
+                IridiumRoles.Admin,
+                "Lets a faulted program run again.",
+                ApiHandler.NoContent(async request =>
+                    await (await FindAsync(request)).ResumeAsync(request.Flag(Skip), request.Cancellation)
+                )
+            )
+            {
+                Parameters = [Skip],
+            },
+            new(
+                "restoreProgram",
+                "POST",
+                $"{Program}/-/restore",
+                IridiumRoles.Admin,
+                "Returns a durable program's code and state to a point in its history.",
+                ApiHandler.Json<RestoreRequest, ProgramDescription>(RestoreAsync)
+            )
+            {
+                IsCostly = true,
+            },
+            new(
+                "terminateProgram",
+                "POST",
+                $"{Program}/-/terminate",
+                IridiumRoles.Admin,
+                "Stops a program for good, and keeps its data.",
+                ApiHandler.NoContent(async request =>
+                    await (await FindAsync(request)).TerminateAsync(request.Cancellation)
+                )
+            ),
+            new(
+                "deleteProgram",
+                "DELETE",
+                Program,
+                IridiumRoles.Admin,
+                "Deletes a program with its data.",
+                ApiHandler.NoContent(DeleteAsync)
+            ),
+        ];
 
     private static Task<Page<ProgramDescription>> ListAsync(ApiRequest request)
     {
         var query = new ProgramQuery
         {
-            Deployment = request.Text(Deployment), Version = (int?)request.Number(Version, 1, int.MaxValue), NamePrefix = request.Text(Prefix),
-            Status = request.Text(Status) is { } status ? ParseStatus(status) : null, HasFailure = request.Flag(HasFailure), After = request.Text(Page.After),
+            Deployment = request.Text(Deployment),
+            Version = (int?)request.Number(Version, 1, int.MaxValue),
+            NamePrefix = request.Text(Prefix),
+            Status = request.Text(Status) is { } status ? ParseStatus(status) : null,
+            HasFailure = request.Flag(HasFailure),
+            After = request.Text(Page.After),
             HasRejectedUpgrade = request.Flag(HasRejected),
         };
-        return Page.TakeAsync(request, request.Client.ListProgramsAsync(query, request.Cancellation), program => program.Id.Name);
+        return Page.TakeAsync(request, request.Client.ListProgramsAsync(query, request.Cancellation), program =>
+            program.Id.Name
+        );
     }
 
-    private static ProgramStatus ParseStatus(string text) => text.All(char.IsAsciiLetter) && Enum.TryParse(text, ignoreCase: true, out ProgramStatus status)
-        ? status
-        : throw ApiProblem.BadRequest($"'status' must be one of {string.Join(", ", Enum.GetNames<ProgramStatus>()).ToLowerInvariant()}.");
+    private static ProgramStatus ParseStatus(string text) =>
+        text.All(char.IsAsciiLetter) && Enum.TryParse(text, ignoreCase: true, out ProgramStatus status)
+            ? status
+            : throw ApiProblem.BadRequest(
+                $"'status' must be one of {string.Join(", ", Enum.GetNames<ProgramStatus>()).ToLowerInvariant()}."
+            );
 
     private async Task ReadOutputAsync(ApiRequest request)
     {
@@ -82,15 +222,23 @@ internal sealed class ProgramRoutes(IServiceProvider services)
         IProgramHandle program = await FindAsync(request);
         // Once the stream has begun, a missing program can no longer be a 404.
         await program.DescribeAsync(request.Cancellation);
-        await EventStream.WriteAsync(request, "output", cancellation => program.ReadOutputAsync(offset, follow, cancellation), chunk => chunk.End);
+        await EventStream.WriteAsync(
+            request,
+            "output",
+            cancellation => program.ReadOutputAsync(offset, follow, cancellation),
+            chunk => chunk.End
+        );
     }
 
     private async Task WriteInputAsync(ApiRequest request, ProgramInput input)
     {
-        if (input is { Line: null, Close: false }) throw ApiProblem.BadRequest("The body must have 'line', 'close': true, or both.");
+        if (input is { Line: null, Close: false })
+            throw ApiProblem.BadRequest("The body must have 'line', 'close': true, or both.");
         IProgramHandle program = await FindAsync(request);
-        if (input.Line is { } line) await program.WriteLineAsync(line, request.Cancellation);
-        if (input.Close) await program.CloseInputAsync(request.Cancellation);
+        if (input.Line is { } line)
+            await program.WriteLineAsync(line, request.Cancellation);
+        if (input.Close)
+            await program.CloseInputAsync(request.Cancellation);
     }
 
     private async Task MoveAsync(ApiRequest request, NodeRequest target)
@@ -111,7 +259,8 @@ internal sealed class ProgramRoutes(IServiceProvider services)
     private async Task DeleteAsync(ApiRequest request)
     {
         IProgramHandle program = await FindAsync(request);
-        if (!await program.DeleteAsync(request.Cancellation)) throw ApiProblem.NotFound($"There is no program '{program.Id}'.");
+        if (!await program.DeleteAsync(request.Cancellation))
+            throw ApiProblem.NotFound($"There is no program '{program.Id}'.");
     }
 
     /// <summary><c>node2/3</c> is an unnamed script if <c>node2</c> is a node's alias and not a deployment.</summary>
@@ -119,12 +268,18 @@ internal sealed class ProgramRoutes(IServiceProvider services)
     {
         (string name, string key) = (request.Segment("deployment"), request.Segment("key"));
         IProgramHandle named = request.Client.GetProgram(name, key);
-        if (!long.TryParse(key, NumberStyles.None, CultureInfo.InvariantCulture, out long number) || number == 0) return named;
+        if (!long.TryParse(key, NumberStyles.None, CultureInfo.InvariantCulture, out long number) || number == 0)
+            return named;
         var cluster = services.GetRequiredService<IIridiumCluster>();
-        if (name != cluster.Alias && !(await cluster.GetMembersAsync(request.Cancellation)).Any(member => member.Alias == name)) return named;
+        if (
+            name != cluster.Alias
+            && !(await cluster.GetMembersAsync(request.Cancellation)).Any(member => member.Alias == name)
+        )
+            return named;
         try
         {
-            if (await request.Client.GetDeploymentAsync(name, request.Cancellation) is not null) return named;
+            if (await request.Client.GetDeploymentAsync(name, request.Cancellation) is not null)
+                return named;
         }
         catch (StoreUnavailableException)
         {

@@ -23,8 +23,19 @@ internal record RolloutRequest
 
     public virtual DeployOptions ToOptions()
     {
-        var options = new DeployOptions { CanaryPercent = CanaryPercent, Prune = Prune, Force = Force, SkipPlan = SkipPlan, ExpectedVersion = ExpectedVersion };
-        return options with { PlanInstances = PlanInstances ?? options.PlanInstances, ReplayCalls = ReplayCalls ?? options.ReplayCalls };
+        var options = new DeployOptions
+        {
+            CanaryPercent = CanaryPercent,
+            Prune = Prune,
+            Force = Force,
+            SkipPlan = SkipPlan,
+            ExpectedVersion = ExpectedVersion,
+        };
+        return options with
+        {
+            PlanInstances = PlanInstances ?? options.PlanInstances,
+            ReplayCalls = ReplayCalls ?? options.ReplayCalls,
+        };
     }
 }
 
@@ -40,46 +51,107 @@ internal sealed record ProgressEvent<T>(long Completed, long Total, T? Result);
 /// <summary>Lists versions, and rolls them out and back.</summary>
 internal sealed class RolloutRoutes(InterfaceCache interfaces)
 {
-    public const string ProgressNote = " With 'Accept: text/event-stream' it sends 'progress' events instead, the last of which has the result.";
+    public const string ProgressNote =
+        " With 'Accept: text/event-stream' it sends 'progress' events instead, the last of which has the result.";
 
     private const string Deployment = "/deployments/{deployment}";
 
-    private static readonly ApiParameter Rate = new("rate", "integer", "The most instances to activate in a second. The default is 100.");
+    private static readonly ApiParameter Rate = new(
+        "rate",
+        "integer",
+        "The most instances to activate in a second. The default is 100."
+    );
 
     public ApiRoute[] All =>
-    [
-        new("listVersions", "GET", $"{Deployment}/versions", IridiumRoles.Read | IridiumRoles.Deploy, "Lists a deployment's versions, the oldest first.",
-            ApiHandler.Json(request => HandleOf(request).ListVersionsAsync(request.Cancellation))),
-        new("getRollout", "GET", $"{Deployment}/rollout", IridiumRoles.Read | IridiumRoles.Deploy, "Counts the instances on each version, and lists those that rejected the latest.",
-            ApiHandler.Json(request => HandleOf(request).GetStatusAsync(request.Cancellation))),
-        new("planRollback", "POST", $"{Deployment}/rollback/plan", IridiumRoles.Deploy, $"Tries a rollback on copies of instances, and changes nothing.{ProgressNote}",
-            new ApiHandler(PlanRollbackAsync, typeof(RolloutRequest), typeof(PlanResult))) { IsCostly = true },
-        new("rollback", "POST", $"{Deployment}/rollback", IridiumRoles.Deploy, "Deploys the previous source as a new version.",
-            ApiHandler.Json<RolloutRequest, Deployment>((request, body) => ChangeAsync(request, handle => handle.RollbackAsync(body.ToOptions(), request.Cancellation))))
-        {
-            IsCostly = true,
-        },
-        new("promote", "POST", $"{Deployment}/promote", IridiumRoles.Deploy, "Gives the canary version to all keys.",
-            ApiHandler.Json(request => ChangeAsync(request, handle => handle.PromoteAsync(request.Cancellation)))),
-        new("upgrade", "POST", $"{Deployment}/upgrade", IridiumRoles.Deploy, $"Upgrades the instances that are behind, including passivated ones.{ProgressNote}",
-            new ApiHandler(UpgradeAsync, null, typeof(UpgradeSummary))) { Parameters = [Rate] },
-    ];
+        [
+            new(
+                "listVersions",
+                "GET",
+                $"{Deployment}/versions",
+                IridiumRoles.Read | IridiumRoles.Deploy,
+                "Lists a deployment's versions, the oldest first.",
+                ApiHandler.Json(request => HandleOf(request).ListVersionsAsync(request.Cancellation))
+            ),
+            new(
+                "getRollout",
+                "GET",
+                $"{Deployment}/rollout",
+                IridiumRoles.Read | IridiumRoles.Deploy,
+                "Counts the instances on each version, and lists those that rejected the latest.",
+                ApiHandler.Json(request => HandleOf(request).GetStatusAsync(request.Cancellation))
+            ),
+            new(
+                "planRollback",
+                "POST",
+                $"{Deployment}/rollback/plan",
+                IridiumRoles.Deploy,
+                $"Tries a rollback on copies of instances, and changes nothing.{ProgressNote}",
+                new ApiHandler(PlanRollbackAsync, typeof(RolloutRequest), typeof(PlanResult))
+            )
+            {
+                IsCostly = true,
+            },
+            new(
+                "rollback",
+                "POST",
+                $"{Deployment}/rollback",
+                IridiumRoles.Deploy,
+                "Deploys the previous source as a new version.",
+                ApiHandler.Json<RolloutRequest, Deployment>(
+                    (request, body) =>
+                        ChangeAsync(request, handle => handle.RollbackAsync(body.ToOptions(), request.Cancellation))
+                )
+            )
+            {
+                IsCostly = true,
+            },
+            new(
+                "promote",
+                "POST",
+                $"{Deployment}/promote",
+                IridiumRoles.Deploy,
+                "Gives the canary version to all keys.",
+                ApiHandler.Json(request => ChangeAsync(request, handle => handle.PromoteAsync(request.Cancellation)))
+            ),
+            new(
+                "upgrade",
+                "POST",
+                $"{Deployment}/upgrade",
+                IridiumRoles.Deploy,
+                $"Upgrades the instances that are behind, including passivated ones.{ProgressNote}",
+                new ApiHandler(UpgradeAsync, null, typeof(UpgradeSummary))
+            )
+            {
+                Parameters = [Rate],
+            },
+        ];
 
-    public static IDeploymentHandle HandleOf(ApiRequest request) => request.Client.GetDeploymentHandle(request.Segment("deployment"));
+    public static IDeploymentHandle HandleOf(ApiRequest request) =>
+        request.Client.GetDeploymentHandle(request.Segment("deployment"));
 
-    /// <summary>Runs a long operation, and responds with its result or, if the client accepts them, with events.</summary>
-    public static async Task RespondAsync<T>(ApiRequest request, Func<IProgress<RolloutProgress>, CancellationToken, Task<T>> operation)
+    /// <summary>
+    /// Runs a long operation, and responds with its result or, if the client accepts them, with events.
+    /// </summary>
+    public static async Task RespondAsync<T>(
+        ApiRequest request,
+        Func<IProgress<RolloutProgress>, CancellationToken, Task<T>> operation
+    )
     {
         if (request.Context.Request.Headers.Accept.ToString().Contains("text/event-stream", StringComparison.Ordinal))
             await EventStream.WriteAsync(request, "progress", cancellation => ReportAsync(operation, cancellation));
-        else await request.WriteAsync(await operation(new Reporter(_ => request.RenewDeadline()), request.Cancellation));
+        else
+            await request.WriteAsync(await operation(new Reporter(_ => request.RenewDeadline()), request.Cancellation));
     }
 
     private static async IAsyncEnumerable<ProgressEvent<T>> ReportAsync<T>(
-        Func<IProgress<RolloutProgress>, CancellationToken, Task<T>> operation, [EnumeratorCancellation] CancellationToken cancellationToken)
+        Func<IProgress<RolloutProgress>, CancellationToken, Task<T>> operation,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         // A slow client gets only the latest progress.
-        var latest = Channel.CreateBounded<RolloutProgress>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
+        var latest = Channel.CreateBounded<RolloutProgress>(
+            new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest }
+        );
         Task<T> running = RunAsync();
         RolloutProgress last = default;
         await foreach (RolloutProgress progress in latest.Reader.ReadAllAsync(CancellationToken.None))
@@ -102,13 +174,17 @@ internal sealed class RolloutRoutes(InterfaceCache interfaces)
     private static async Task PlanRollbackAsync(ApiRequest request)
     {
         DeployOptions options = (await request.ReadAsync<RolloutRequest>()).ToOptions();
-        await RespondAsync(request, async (progress, cancellation) => PlanResult.Of(await HandleOf(request).PlanRollbackAsync(options with { Progress = progress }, cancellation)));
+        await RespondAsync(request, async (progress, cancellation) =>
+            PlanResult.Of(await HandleOf(request).PlanRollbackAsync(options with { Progress = progress }, cancellation))
+        );
     }
 
     private static Task UpgradeAsync(ApiRequest request)
     {
         int rate = (int)(request.Number(Rate, 1, 1_000_000) ?? 100);
-        return RespondAsync(request, (progress, cancellation) => HandleOf(request).UpgradeAsync(rate, progress, cancellation));
+        return RespondAsync(request, (progress, cancellation) =>
+            HandleOf(request).UpgradeAsync(rate, progress, cancellation)
+        );
     }
 
     private async Task<Deployment> ChangeAsync(ApiRequest request, Func<IDeploymentHandle, Task<Deployment>> change)

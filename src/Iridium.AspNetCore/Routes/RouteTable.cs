@@ -15,9 +15,21 @@ internal sealed class RouteTable
         var interfaces = new InterfaceCache();
         ApiRoute[] rows =
         [
-            .. new CallRoutes(services, interfaces).All, .. new ProgramRoutes(services).All, .. new DeploymentRoutes(interfaces).All,
-            .. new RolloutRoutes(interfaces).All, .. new TenantRoutes(services).All, .. new TokenRoutes(services).All, .. new ClusterRoutes(services).All,
-            new("getOpenApi", "GET", "/openapi/v1.json", ApiRoute.AnyRole, "Describes this API.", ApiHandler.Json(Describe)),
+            .. new CallRoutes(services, interfaces).All,
+            .. new ProgramRoutes(services).All,
+            .. new DeploymentRoutes(interfaces).All,
+            .. new RolloutRoutes(interfaces).All,
+            .. new TenantRoutes(services).All,
+            .. new TokenRoutes(services).All,
+            .. new ClusterRoutes(services).All,
+            new(
+                "getOpenApi",
+                "GET",
+                "/openapi/v1.json",
+                ApiRoute.AnyRole,
+                "Describes this API.",
+                ApiHandler.Json(Describe)
+            ),
         ];
         Routes = [.. rows.SelectMany(row => row.Expand())];
         Unmatched = new("unmatched", "GET", "/{**path}", ApiRoute.AnyRole, "", ApiHandler.NoContent(Reject));
@@ -33,10 +45,18 @@ internal sealed class RouteTable
     private Task Reject(ApiRequest request)
     {
         string path = $"/{request.Context.Request.RouteValues["path"]}";
-        string methods = string.Join(", ",
-            from route in Routes where new TemplateMatcher(TemplateParser.Parse(route.Pattern), []).TryMatch(path, new RouteValueDictionary()) select route.Method);
+        string methods = string.Join(
+            ", ",
+            from route in Routes
+            where
+                new TemplateMatcher(TemplateParser.Parse(route.Pattern), []).TryMatch(path, new RouteValueDictionary())
+            select route.Method
+        );
         if (methods.Length == 0)
-            throw ApiProblem.NotFound("There is no such route. The API's /openapi/v1.json lists the routes. Write a slash within a key as %2F.");
+            throw ApiProblem.NotFound(
+                "There is no such route. The API's /openapi/v1.json lists the routes. "
+                    + "Write a slash within a key as %2F."
+            );
         request.Context.Response.Headers.Allow = methods;
         throw new ApiProblem(405, "method-not-allowed", $"This route accepts {methods}.");
     }

@@ -4,7 +4,9 @@ using Iridium.AspNetCore.Http;
 
 namespace Iridium.AspNetCore.Routes;
 
-/// <summary>Tenants' limits and usage. An identity that is bound to a tenant can read its own, and change nothing.</summary>
+/// <summary>
+/// Tenants' limits and usage. An identity that is bound to a tenant can read its own, and change nothing.
+/// </summary>
 internal sealed class TenantRoutes(IServiceProvider services)
 {
     private const string Tenant = "/tenants/{tenant}";
@@ -12,28 +14,85 @@ internal sealed class TenantRoutes(IServiceProvider services)
     private IIridiumTenants Tenants => services.GetRequiredService<IIridiumTenants>();
 
     public ApiRoute[] All =>
-    [
-        new("listTenants", "GET", "/tenants", IridiumRoles.Read, "Lists the tenants that the caller can access.", ApiHandler.Json(ListAsync))
-        {
-            Parameters = [Page.After, Page.Limit],
-        },
-        new("describeTenant", "GET", Tenant, IridiumRoles.Read, "Returns a tenant's limits and usage.",
-            ApiHandler.Json(async request => await Tenants.GetAsync(request.Client.Tenant, request.Cancellation) ?? throw NotFound(request))),
-        new("setTenantLimits", "PUT", $"{Tenant}/limits", IridiumRoles.Admin, "Replaces a tenant's limits. A limit that is left out has its default.",
-            ApiHandler.NoContent<TenantLimits>(SetLimitsAsync)) { IsClusterWide = true },
-        new("suspendTenant", "POST", $"{Tenant}/suspend", IridiumRoles.Admin, "Stops a tenant's programs from running, and rejects calls to them.",
-            ApiHandler.NoContent(request => Tenants.SuspendAsync(request.Client.Tenant, request.Cancellation))) { IsClusterWide = true },
-        new("resumeTenant", "POST", $"{Tenant}/resume", IridiumRoles.Admin, "Ends a suspension.",
-            ApiHandler.NoContent(request => Tenants.ResumeAsync(request.Client.Tenant, request.Cancellation))) { IsClusterWide = true },
-        new("deleteTenant", "DELETE", Tenant, IridiumRoles.Admin, "Deletes a tenant with all its data, and revokes its tokens.",
-            ApiHandler.NoContent(DeleteAsync)) { IsClusterWide = true },
-    ];
+        [
+            new(
+                "listTenants",
+                "GET",
+                "/tenants",
+                IridiumRoles.Read,
+                "Lists the tenants that the caller can access.",
+                ApiHandler.Json(ListAsync)
+            )
+            {
+                Parameters = [Page.After, Page.Limit],
+            },
+            new(
+                "describeTenant",
+                "GET",
+                Tenant,
+                IridiumRoles.Read,
+                "Returns a tenant's limits and usage.",
+                ApiHandler.Json(async request =>
+                    await Tenants.GetAsync(request.Client.Tenant, request.Cancellation) ?? throw NotFound(request)
+                )
+            ),
+            new(
+                "setTenantLimits",
+                "PUT",
+                $"{Tenant}/limits",
+                IridiumRoles.Admin,
+                "Replaces a tenant's limits. A limit that is left out has its default.",
+                ApiHandler.NoContent<TenantLimits>(SetLimitsAsync)
+            )
+            {
+                IsClusterWide = true,
+            },
+            new(
+                "suspendTenant",
+                "POST",
+                $"{Tenant}/suspend",
+                IridiumRoles.Admin,
+                "Stops a tenant's programs from running, and rejects calls to them.",
+                ApiHandler.NoContent(request => Tenants.SuspendAsync(request.Client.Tenant, request.Cancellation))
+            )
+            {
+                IsClusterWide = true,
+            },
+            new(
+                "resumeTenant",
+                "POST",
+                $"{Tenant}/resume",
+                IridiumRoles.Admin,
+                "Ends a suspension.",
+                ApiHandler.NoContent(request => Tenants.ResumeAsync(request.Client.Tenant, request.Cancellation))
+            )
+            {
+                IsClusterWide = true,
+            },
+            new(
+                "deleteTenant",
+                "DELETE",
+                Tenant,
+                IridiumRoles.Admin,
+                "Deletes a tenant with all its data, and revokes its tokens.",
+                ApiHandler.NoContent(DeleteAsync)
+            )
+            {
+                IsClusterWide = true,
+            },
+        ];
 
     private Task<Page<TenantDescription>> ListAsync(ApiRequest request)
     {
         IAsyncEnumerable<TenantDescription> tenants = request.Caller.IsBound
-            ? request.Caller.Tenants.Distinct().Order(StringComparer.Ordinal).ToAsyncEnumerable()
-                .Select(async (string name, CancellationToken cancellation) => await Tenants.GetAsync(name, cancellation)).OfType<TenantDescription>()
+            ? request
+                .Caller.Tenants.Distinct()
+                .Order(StringComparer.Ordinal)
+                .ToAsyncEnumerable()
+                .Select(
+                    async (string name, CancellationToken cancellation) => await Tenants.GetAsync(name, cancellation)
+                )
+                .OfType<TenantDescription>()
             : Tenants.ListAsync(request.Cancellation);
         return Page.SkipAndTakeAsync(request, tenants, tenant => tenant.Name);
     }
@@ -48,7 +107,8 @@ internal sealed class TenantRoutes(IServiceProvider services)
     {
         bool existed = await Tenants.DeleteAsync(request.Client.Tenant, request.Cancellation);
         services.GetService<TokenCache>()?.Invalidate();
-        if (!existed) throw NotFound(request);
+        if (!existed)
+            throw NotFound(request);
     }
 
     private static ApiProblem NotFound(ApiRequest request) =>

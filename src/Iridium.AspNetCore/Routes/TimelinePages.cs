@@ -5,8 +5,8 @@ namespace Iridium.AspNetCore.Routes;
 
 /// <summary>Pages through a program's timeline, latest first.</summary>
 /// <remarks>
-/// A cursor is the position of the last entry and the number of entries at that position so far. Unlike an index, it stays valid while the
-/// program continues.
+/// A cursor is the position of the last entry and the number of entries at that position so far. Unlike an index, it
+/// stays valid while the program continues.
 /// </remarks>
 internal sealed class TimelinePages
 {
@@ -20,9 +20,13 @@ internal sealed class TimelinePages
         try
         {
             IProgramHistory history = await program.OpenHistoryAsync(request.Cancellation);
-            IEnumerable<(TimelineEntry Entry, long Position, int Count)> rest = WithCursors(history.GetTimeline(request.Cancellation))
+            IEnumerable<(TimelineEntry Entry, long Position, int Count)> rest = WithCursors(
+                    history.GetTimeline(request.Cancellation)
+                )
                 .SkipWhile(one => one.Position > position || (one.Position == position && one.Count <= seen));
-            var page = await Page.TakeAsync(request, rest.ToAsyncEnumerable(), one => FormattableString.Invariant($"{one.Position}-{one.Count}"));
+            var page = await Page.TakeAsync(request, rest.ToAsyncEnumerable(), one =>
+                FormattableString.Invariant($"{one.Position}-{one.Count}")
+            );
             return new Page<TimelineEntry>([.. page.Items.Select(one => one.Entry)], page.Next);
         }
         finally
@@ -31,7 +35,9 @@ internal sealed class TimelinePages
         }
     }
 
-    private static IEnumerable<(TimelineEntry Entry, long Position, int Count)> WithCursors(IEnumerable<TimelineEntry> timeline)
+    private static IEnumerable<(TimelineEntry Entry, long Position, int Count)> WithCursors(
+        IEnumerable<TimelineEntry> timeline
+    )
     {
         (long position, int count) = (-1, 0);
         foreach (TimelineEntry entry in timeline)
@@ -42,8 +48,11 @@ internal sealed class TimelinePages
         }
     }
 
-    private static (long Position, int Seen) ParseCursor(string? text) => text is null ? (long.MaxValue, 0)
-        : text.Split('-') is [var first, var second] && long.TryParse(first, NumberStyles.None, CultureInfo.InvariantCulture, out long position)
-            && int.TryParse(second, NumberStyles.None, CultureInfo.InvariantCulture, out int seen) ? (position, seen)
+    private static (long Position, int Seen) ParseCursor(string? text) =>
+        text is null ? (long.MaxValue, 0)
+        : text.Split('-') is [var first, var second]
+        && long.TryParse(first, NumberStyles.None, CultureInfo.InvariantCulture, out long position)
+        && int.TryParse(second, NumberStyles.None, CultureInfo.InvariantCulture, out int seen)
+            ? (position, seen)
         : throw ApiProblem.BadRequest("'after' must be the value of 'next' of the previous page.");
 }

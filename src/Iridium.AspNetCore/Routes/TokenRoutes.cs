@@ -7,10 +7,25 @@ namespace Iridium.AspNetCore.Routes;
 internal sealed record TokenRequest(string Name, string[] Roles, string? Tenant = null, string? ExpiresIn = null);
 
 internal sealed record TokenDetails(
-    string Id, string Name, IReadOnlyList<string> Roles, string? Tenant, DateTimeOffset CreatedAt, DateTimeOffset? ExpiresAt, bool IsRevoked)
+    string Id,
+    string Name,
+    IReadOnlyList<string> Roles,
+    string? Tenant,
+    DateTimeOffset CreatedAt,
+    DateTimeOffset? ExpiresAt,
+    bool IsRevoked
+)
 {
     public static TokenDetails From(AccessToken token) =>
-        new(token.Id, token.Name, [.. RoleNames.Of(token.Roles)], token.Tenant, token.CreatedAt, token.ExpiresAt, token.IsRevoked);
+        new(
+            token.Id,
+            token.Name,
+            [.. RoleNames.Of(token.Roles)],
+            token.Tenant,
+            token.CreatedAt,
+            token.ExpiresAt,
+            token.IsRevoked
+        );
 }
 
 internal sealed record NewToken(TokenDetails Token, string Secret);
@@ -18,39 +33,93 @@ internal sealed record NewToken(TokenDetails Token, string Secret);
 /// <summary>Creates, lists and revokes access tokens.</summary>
 internal sealed class TokenRoutes(IServiceProvider services)
 {
-    private TokenCache Cache => services.GetService<TokenCache>()
-        ?? throw ApiProblem.Conflict("This application does not accept Iridium's tokens. Call AddAuthentication().AddIridiumTokens() in it.");
+    private TokenCache Cache =>
+        services.GetService<TokenCache>()
+        ?? throw ApiProblem.Conflict(
+            "This application does not accept Iridium's tokens. Call AddAuthentication().AddIridiumTokens() in it."
+        );
 
     public ApiRoute[] All =>
-    [
-        new("listTokens", "GET", "/tokens", IridiumRoles.Admin, "Lists all tokens, without their secrets.",
-            ApiHandler.Json(request => Page.SkipAndTakeAsync(request, Cache.Tokens.ListAsync(request.Cancellation).Select(TokenDetails.From), one => one.Id)))
-        {
-            IsClusterWide = true, Parameters = [Page.After, Page.Limit],
-        },
-        new("createToken", "POST", "/tokens", IridiumRoles.Admin, "Creates a token. Its secret cannot be retrieved again.",
-            ApiHandler.Json<TokenRequest, NewToken>(CreateAsync) with { Status = 201 }) { IsClusterWide = true },
-        new("revokeToken", "DELETE", "/tokens/{id}", IridiumRoles.Admin, "Revokes a token.", ApiHandler.NoContent(RevokeAsync)) { IsClusterWide = true },
-    ];
+        [
+            new(
+                "listTokens",
+                "GET",
+                "/tokens",
+                IridiumRoles.Admin,
+                "Lists all tokens, without their secrets.",
+                ApiHandler.Json(request =>
+                    Page.SkipAndTakeAsync(
+                        request,
+                        Cache.Tokens.ListAsync(request.Cancellation).Select(TokenDetails.From),
+                        one => one.Id
+                    )
+                )
+            )
+            {
+                IsClusterWide = true,
+                Parameters = [Page.After, Page.Limit],
+            },
+            new(
+                "createToken",
+                "POST",
+                "/tokens",
+                IridiumRoles.Admin,
+                "Creates a token. Its secret cannot be retrieved again.",
+                ApiHandler.Json<TokenRequest, NewToken>(CreateAsync) with
+                {
+                    Status = 201,
+                }
+            )
+            {
+                IsClusterWide = true,
+            },
+            new(
+                "revokeToken",
+                "DELETE",
+                "/tokens/{id}",
+                IridiumRoles.Admin,
+                "Revokes a token.",
+                ApiHandler.NoContent(RevokeAsync)
+            )
+            {
+                IsClusterWide = true,
+            },
+        ];
 
     private async Task<NewToken> CreateAsync(ApiRequest request, TokenRequest wanted)
     {
         IridiumRoles roles = wanted.Roles.Aggregate(IridiumRoles.None, (all, name) => all | ParseRole(name));
         TimeSpan? lifetime = wanted.ExpiresIn is { } text ? Duration.Parse(text, "expiresIn", Duration.Max) : null;
-        if (ReferenceEquals(request.Caller, Caller.Anonymous) && (!roles.HasFlag(IridiumRoles.Admin) || wanted.Tenant is not null))
+        if (
+            ReferenceEquals(request.Caller, Caller.Anonymous)
+            && (!roles.HasFlag(IridiumRoles.Admin) || wanted.Tenant is not null)
+        )
         {
-            throw ApiProblem.Conflict("After the first token is created, every request needs one. So that you keep your access, "
-                + "first create a token with the role admin and no tenant: iridium token create NAME --role admin");
+            throw ApiProblem.Conflict(
+                "After the first token is created, every request needs one. So that you keep your access, "
+                    + "first create a token with the role admin and no tenant: iridium token create NAME --role admin"
+            );
         }
-        IssuedToken issued = await Cache.Tokens.CreateAsync(wanted.Name, roles, wanted.Tenant, lifetime, request.Cancellation);
+        IssuedToken issued = await Cache.Tokens.CreateAsync(
+            wanted.Name,
+            roles,
+            wanted.Tenant,
+            lifetime,
+            request.Cancellation
+        );
         Cache.Invalidate();
-        request.AuditDetail = $"{TokenHandler.NameOf(issued.Token)}: {string.Join(", ", RoleNames.Of(roles))} for {wanted.Tenant ?? "all tenants"}";
+        request.AuditDetail =
+            $"{TokenHandler.NameOf(issued.Token)}: {string.Join(", ", RoleNames.Of(roles))} for "
+            + $"{wanted.Tenant ?? "all tenants"}";
         return new NewToken(TokenDetails.From(issued.Token), issued.Secret);
     }
 
-    private static IridiumRoles ParseRole(string name) => RoleNames.All.FirstOrDefault(role => role.Name == name) is { Name: not null } found
-        ? found.Role
-        : throw ApiProblem.BadRequest($"Each of 'roles' must be one of {string.Join(", ", RoleNames.All.Select(role => role.Name))}.");
+    private static IridiumRoles ParseRole(string name) =>
+        RoleNames.All.FirstOrDefault(role => role.Name == name) is { Name: not null } found
+            ? found.Role
+            : throw ApiProblem.BadRequest(
+                $"Each of 'roles' must be one of {string.Join(", ", RoleNames.All.Select(role => role.Name))}."
+            );
 
     private async Task RevokeAsync(ApiRequest request)
     {

@@ -5,8 +5,8 @@ using static Iridium.Dashboard.Pages.Parts;
 namespace Iridium.Dashboard.Pages;
 
 /// <summary>
-/// The time-travel debugger. Its whole state is its address: the position, the frame and the breakpoints. Each command is a link that
-/// adds <c>do</c>, and the reply names the address of the place that it led to.
+/// The time-travel debugger. Its whole state is its address: the position, the frame and the breakpoints. Each command
+/// is a link that adds <c>do</c>, and the reply names the address of the place that it led to.
 /// </summary>
 internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IProgramHistory history)
 {
@@ -29,36 +29,54 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
     ];
 
     /// <summary>Stands where a notice would, so that the source does not jump from one step to the next.</summary>
-    private static readonly Html Hint = H($"""
+    private static readonly Html Hint = H(
+        $"""
         <div class="notice muted">Step with the arrow keys. Choose a line's number for a breakpoint, or a variable's clock to find its last change.</div>
-        """);
+        """
+    );
 
-    private readonly Breakpoint[] _breakpoints = [.. BreakpointsOf(visit).Select(one => Parse((string)one.Value!)).OfType<Breakpoint>()];
+    private readonly Breakpoint[] _breakpoints =
+    [
+        .. BreakpointsOf(visit).Select(one => Parse((string)one.Value!)).OfType<Breakpoint>(),
+    ];
 
     public static async Task<Html> RenderAsync(Visit visit)
     {
         ProgramDescription program = await visit.Program.DescribeAsync(visit.Cancellation);
         // Going forward must reach what the program has done since the history was loaded.
         long? needed = visit.Text("do") is "continue" or "failure" ? null : visit.Number("end") ?? visit.Number("at");
-        Html content = await visit.Histories.UseAsync(visit.Client, program, needed, history => new DebuggerPage(visit, program, history).Render(), visit.Cancellation);
+        Html content = await visit.Histories.UseAsync(
+            visit.Client,
+            program,
+            needed,
+            history => new DebuggerPage(visit, program, history).Render(),
+            visit.Cancellation
+        );
         return Layout.Render(visit, $"Debug {program.Id.Name}", "programs", content);
     }
 
-    public static IEnumerable<(string Name, object? Value)> BreakpointsOf(Visit visit) => visit.Context.Request.Query["break"].Select(value => ("break", (object?)value));
+    public static IEnumerable<(string Name, object? Value)> BreakpointsOf(Visit visit) =>
+        visit.Context.Request.Query["break"].Select(value => ("break", (object?)value));
 
-    private static Breakpoint? Parse(string text) => text.LastIndexOf(':') is > 0 and var colon
-        && int.TryParse(text.AsSpan(colon + 1), CultureInfo.InvariantCulture, out int line) ? new Breakpoint(text[..colon], line) : null;
+    private static Breakpoint? Parse(string text) =>
+        text.LastIndexOf(':') is > 0 and var colon
+        && int.TryParse(text.AsSpan(colon + 1), CultureInfo.InvariantCulture, out int line)
+            ? new Breakpoint(text[..colon], line)
+            : null;
 
     private Html Render()
     {
         Html notice = Move();
         ImmutableArray<ProgramFrame> frames = history.Frames;
-        int selected = visit.Text("do") is null ? Math.Clamp(visit.Count("frame") ?? 0, 0, Math.Max(0, frames.Length - 1)) : 0;
+        int selected = visit.Text("do") is null
+            ? Math.Clamp(visit.Count("frame") ?? 0, 0, Math.Max(0, frames.Length - 1))
+            : 0;
         ProgramFrame? frame = frames.ElementAtOrDefault(selected);
         string place = Link(_breakpoints, ("frame", selected == 0 ? null : selected));
         visit.SetLocation(place);
         var variables = new VariablesView(visit, program, history.Position);
-        return H($"""
+        return H(
+            $"""
             <div class="title"><h1><a class="muted" href="{visit.Link("program", program.Id)}">{program.Id.Name}</a> <span class="muted">/</span> Debugger</h1>
               <span class="muted">A copy on version {history.Version}.<span class="wide"> The program itself is not affected.</span></span>
               <div class="row end grow">{When(visit.Can(IridiumRoles.Deploy) && program.Deployment.Length > 0,
@@ -80,18 +98,33 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
                 {(frames.IsEmpty ? None : Card("Call stack", H($"""<ol class="list">{Each(frames.Take(MaxFrames).Index(), one => FrameRow(one.Index, one.Item, selected))}</ol>""")))}
                 {Card("Calls", Calls())}</div>
             </div>
-            """);
+            """
+        );
     }
 
     /// <summary>Goes to the address's position, and performs its command.</summary>
     /// <returns>What the user should know about the outcome.</returns>
     private Html Move()
     {
-        (string? command, long? at, CancellationToken token) = (visit.Text("do"), visit.Number("at"), visit.Cancellation);
-        if (command is "failure" or "entry") return Open(history.GetTimeline(token).FirstOrDefault(entry => command == "entry"
-            ? entry.Start == at && entry.End == visit.Number("end") : entry is { Failure: not null, Kind: not TimelineEntryKind.HostCall }), at);
+        (string? command, long? at, CancellationToken token) = (
+            visit.Text("do"),
+            visit.Number("at"),
+            visit.Cancellation
+        );
+        if (command is "failure" or "entry")
+            return Open(
+                history
+                    .GetTimeline(token)
+                    .FirstOrDefault(entry =>
+                        command == "entry"
+                            ? entry.Start == at && entry.End == visit.Number("end")
+                            : entry is { Failure: not null, Kind: not TimelineEntryKind.HostCall }
+                    ),
+                at
+            );
         history.GoTo(at ?? history.End);
-        if (command == "change") return LastChange(visit.Text("path") ?? "");
+        if (command == "change")
+            return LastChange(visit.Text("path") ?? "");
         bool hasArrived = command switch
         {
             "reverse" or "continue" => history.RunToBreakpoint(_breakpoints, backward: command == "reverse", token),
@@ -100,10 +133,14 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
             "out" => history.Step(StepKind.Out, 1, token),
             _ => !(at < history.Start),
         };
-        string? end = hasArrived ? null : history.Position <= history.Start ? "This is the start of the retained history."
-            : history.Position >= history.End ? "This is the latest that the program has done." : "The search stopped here. Repeat the command to continue it.";
+        string? end =
+            hasArrived ? null
+            : history.Position <= history.Start ? "This is the start of the retained history."
+            : history.Position >= history.End ? "This is the latest that the program has done."
+            : "The search stopped here. Repeat the command to continue it.";
         // Between calls there is no line to show.
-        if (history.Frames.IsEmpty) history.Step(StepKind.Into, history.Position >= history.End ? -1 : 1, token);
+        if (history.Frames.IsEmpty)
+            history.Step(StepKind.Into, history.Position >= history.End ? -1 : 1, token);
         return When(end is not null, $"""<div class="notice">{end}</div>""");
     }
 
@@ -115,22 +152,42 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
             return When(at is null, $"""<div class="notice">The retained history has no failed call.</div>""");
         }
         history.GoTo(entry, visit.Cancellation);
-        return When(entry.Failure is not null, $"""
-            <div class="notice bad"><strong>{entry.Failure!.Message}</strong> <span class="muted">was raised by this line, in {ProgramPage.CallText(entry)}, {Time(entry.Failure.Time)}.
+        return When(
+            entry.Failure is not null,
+            $"""
+            <div class="notice bad"><strong>{entry.Failure!.Message}</strong> <span class="muted">was raised by this line, in {ProgramPage.CallText(
+                entry
+            )}, {Time(entry.Failure.Time)}.
               To find where a value came from, use the clock next to its variable.</span></div>
-            """);
+            """
+        );
     }
 
-    private Html LastChange(string path) => history.RunBackToChange(path, visit.Count("frame"), visit.Cancellation) is not { } change
-        ? H($"""<div class="notice">No earlier change of <code>{path}</code> was found in the retained history.</div>""")
-        : H($"""
-            <div class="notice info">{(change.IsByLine ? "This line changes" : "An argument, an upgrade or a restore has set")} <code>{change.Part ?? path}</code>
-              {When(change.Before is not null, $"from <code>{change.Before}</code>")} to <code>{change.After ?? "nothing"}</code>.</div>
-            """);
+    private Html LastChange(string path) =>
+        history.RunBackToChange(path, visit.Count("frame"), visit.Cancellation) is not { } change
+            ? H(
+                $"""<div class="notice">No earlier change of <code>{path}</code> was found in the retained history.</div>"""
+            )
+            : H(
+                $"""
+                <div class="notice info">{(
+                    change.IsByLine ? "This line changes" : "An argument, an upgrade or a restore has set"
+                )} <code>{change.Part ?? path}</code>
+                  {When(change.Before is not null, $"from <code>{change.Before}</code>")} to <code>{change.After
+                    ?? "nothing"}</code>.</div>
+                """
+            );
 
-    private Html NoLine() => Empty(H($"{(history.Machine.Values is null ? "This program is assembly. Step through it with !debug in the shell." : "No line is running at this position.")}"));
+    private Html NoLine() =>
+        Empty(
+            H(
+                $"{(history.Machine.Values is null ? "This program is assembly. Step through it with !debug in the shell." : "No line is running at this position.")}"
+            )
+        );
 
-    private Html Source(ProgramFrame frame) => H($"""
+    private Html Source(ProgramFrame frame) =>
+        H(
+            $"""
         <div class="source" data-python>{Each(LinesOf(frame.Source).Index().Skip(frame.Line - MaxLines / 2).SkipWhile(line => line.Item.Length == 0).Take(MaxLines), line =>
         {
             var here = new Breakpoint(frame.File, line.Index + 1);
@@ -141,32 +198,55 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
                   aria-label="{(isSet ? "Remove the" : "Set a")} breakpoint at line {here.Line}" tabindex="{(here.Line == frame.Line || isSet ? 0 : -1)}">{here.Line}</a><code>{line.Item}</code></div>
                 """);
         })}</div>
-        """);
+        """
+        );
 
-    private Html FrameRow(int index, ProgramFrame frame, int selected) => H($"""
-        <li aria-current="{index == selected}"><a data-soft href="{Link(_breakpoints, ("frame", index))}"><code class="grow">{frame.Function}</code><span class="muted">{frame.File}:{frame.Line}</span></a></li>
-        """);
+    private Html FrameRow(int index, ProgramFrame frame, int selected) =>
+        H(
+            $"""
+            <li aria-current="{index == selected}"><a data-soft href="{Link(
+                _breakpoints,
+                ("frame", index)
+            )}"><code class="grow">{frame.Function}</code><span class="muted">{frame.File}:{frame.Line}</span></a></li>
+            """
+        );
 
     /// <summary>The calls around the position, so that a step into an earlier one shows which that is.</summary>
     private Html Calls()
     {
         (var later, List<TimelineEntry> earlier) = (new Queue<TimelineEntry>(), []);
-        foreach (TimelineEntry entry in history.GetTimeline(visit.Cancellation).Where(entry => entry.Kind is not (TimelineEntryKind.HostCall or TimelineEntryKind.Input or TimelineEntryKind.Move)))
+        foreach (
+            TimelineEntry entry in history
+                .GetTimeline(visit.Cancellation)
+                .Where(entry =>
+                    entry.Kind is not (TimelineEntryKind.HostCall or TimelineEntryKind.Input or TimelineEntryKind.Move)
+                )
+        )
         {
-            if (entry.Start >= history.Position && entry.Start > history.Start) later.Enqueue(entry);
-            else earlier.Add(entry);
-            if (later.Count == NearbyCalls) later.Dequeue();
-            if (earlier.Count == NearbyCalls) break;
+            if (entry.Start >= history.Position && entry.Start > history.Start)
+                later.Enqueue(entry);
+            else
+                earlier.Add(entry);
+            if (later.Count == NearbyCalls)
+                later.Dequeue();
+            if (earlier.Count == NearbyCalls)
+                break;
         }
         TimelineEntry? current = earlier.Where(entry => !(entry.End < history.Position)).MaxBy(entry => entry.Start);
-        return H($"""
+        return H(
+            $"""
             <ol class="list" id="calls">{Each(later.Concat(earlier), entry => H($"""
               <li aria-current="{ReferenceEquals(entry, current)}"><a data-soft href="{visit.Link("debug", program.Id, [("do", "entry"), ("at", entry.Start), ("end", entry.End), .. BreakpointsOf(visit)])}">
                 <code class="grow clip {(entry.Failure is null ? "" : "error")}">{ProgramPage.CallText(entry)}</code>{Time(entry)}</a></li>
               """))}</ol>
-            """);
+            """
+        );
     }
 
     private string Link(IEnumerable<Breakpoint> breakpoints, (string, object?) more) =>
-        visit.Link("debug", program.Id, [("at", history.Position), more, .. breakpoints.Select(one => ("break", (object?)$"{one.File}:{one.Line}"))]);
+        visit.Link(
+            "debug",
+            program.Id,
+            [("at", history.Position), more, .. breakpoints.Select(one => ("break", (object?)$"{one.File}:{one.Line}"))]
+        );
 }

@@ -12,18 +12,57 @@ internal static class DeploymentsPage
 
     public static async Task<Html> RenderListAsync(Visit visit)
     {
-        List<Deployment> deployments = await visit.Client.ListDeploymentsAsync(visit.Cancellation).Skip(visit.Count("skip") ?? 0).Take(PageSize + 1).ToListAsync(visit.Cancellation);
-        Html rows = Each(deployments.Take(PageSize), deployment => H($"""
-            <tr><td class="name"><a href="{visit.Link("deployment", ("name", deployment.Name))}">{deployment.Name}</a></td><td>{VersionBadge(deployment)}</td>
-              <td class="wide">{deployment.Kind}, {(deployment.IsDurable ? "durable" : "in memory")}</td><td class="wide grow"><code class="muted">{deployment.File}</code></td>
-              <td>{Time(deployment.DeployedAt)}</td><td class="num"><a class="button small" href="{visit.Link("programs", ("deployment", deployment.Name))}">Instances</a></td></tr>
-            """));
-        return Layout.Render(visit, "Deployments", "deployments", H($"""
-            <div class="title"><h1>Deployments</h1>
-              <div class="row end grow">{When(visit.Can(IridiumRoles.Deploy), $"""<a class="button primary" href="{visit.Link("editor")}">New deployment</a>""")}</div></div>
-            <section class="card">{Table(rows, H($"Nothing is deployed yet. Choose New deployment, or run <code>iridium deploy cart.py</code>."), "Name", "Version", "~Kind", "~File", "Deployed", "")}</section>
-            {When(deployments.Count > PageSize, $"""<div class="row end"><a class="button" href="{visit.Link("deployments", ("skip", (visit.Count("skip") ?? 0) + PageSize))}">Next page</a></div>""")}
-            """), isLive: true);
+        List<Deployment> deployments = await visit
+            .Client.ListDeploymentsAsync(visit.Cancellation)
+            .Skip(visit.Count("skip") ?? 0)
+            .Take(PageSize + 1)
+            .ToListAsync(visit.Cancellation);
+        Html rows = Each(deployments.Take(PageSize), deployment =>
+            H(
+                $"""
+                <tr><td class="name"><a href="{visit.Link(
+                    "deployment",
+                    ("name", deployment.Name)
+                )}">{deployment.Name}</a></td><td>{VersionBadge(deployment)}</td>
+                  <td class="wide">{deployment.Kind}, {(
+                    deployment.IsDurable ? "durable" : "in memory"
+                )}</td><td class="wide grow"><code class="muted">{deployment.File}</code></td>
+                  <td>{Time(deployment.DeployedAt)}</td><td class="num"><a class="button small" href="{visit.Link(
+                    "programs",
+                    ("deployment", deployment.Name)
+                )}">Instances</a></td></tr>
+                """
+            )
+        );
+        return Layout.Render(
+            visit,
+            "Deployments",
+            "deployments",
+            H(
+                $"""
+                <div class="title"><h1>Deployments</h1>
+                  <div class="row end grow">{When(
+                    visit.Can(IridiumRoles.Deploy),
+                    $"""<a class="button primary" href="{visit.Link("editor")}">New deployment</a>"""
+                )}</div></div>
+                <section class="card">{Table(
+                    rows,
+                    H($"Nothing is deployed yet. Choose New deployment, or run <code>iridium deploy cart.py</code>."),
+                    "Name",
+                    "Version",
+                    "~Kind",
+                    "~File",
+                    "Deployed",
+                    ""
+                )}</section>
+                {When(
+                    deployments.Count > PageSize,
+                    $"""<div class="row end"><a class="button" href="{visit.Link("deployments", ("skip", (visit.Count("skip") ?? 0) + PageSize))}">Next page</a></div>"""
+                )}
+                """
+            ),
+            isLive: true
+        );
     }
 
     public static async Task<Html> RenderAsync(Visit visit)
@@ -33,55 +72,113 @@ internal static class DeploymentsPage
         IReadOnlyList<Deployment> versions = await deployment.ListVersionsAsync(visit.Cancellation);
         (Deployment current, int shown) = (status.Current, visit.Count("version") ?? status.Current.Version);
         PythonInterface code = PythonInterface.Read((await deployment.GetImageAsync(shown, visit.Cancellation)).Bytes);
-        PythonInterface? earlier = shown > 1 ? PythonInterface.Read((await deployment.GetImageAsync(shown - 1, visit.Cancellation)).Bytes) : null;
+        PythonInterface? earlier =
+            shown > 1
+                ? PythonInterface.Read((await deployment.GetImageAsync(shown - 1, visit.Cancellation)).Bytes)
+                : null;
         var sources = new VersionSources(visit, shown, code, earlier);
-        Html rejections = Each(status.Rejections, one => H(
-            $"""<li><span class="grow"><a href="{visit.Link("program", ("name", one.Program))}">{one.Program}</a><pre class="error">{one.Reason}</pre></span></li>"""));
-        return Layout.Render(visit, current.Name, "deployments", H($"""
-            <div class="title"><h1><span class="muted wide"><a class="muted" href="{visit.Link("deployments")}">Deployments</a> / </span>{current.Name}</h1>
-              {VersionBadge(current)}
-              <div class="row end grow"><a class="button" href="{visit.Link("programs", ("deployment", current.Name))}">Instances</a>
-                {(visit.Can(IridiumRoles.Deploy) ? Buttons(visit, current, code) : None)}</div></div>
-            {When(code.Documentation is not null, $"""<p class="muted">{code.Documentation}</p>""")}
-            <div id="result" data-keep aria-live="polite"></div>
-            <div class="columns">
-              <div>{sources.Render()}</div>
-              <div>{Card("Versions", H($"""<ol class="list">{Each(versions.Reverse().Take(ShownVersions), version => VersionRow(visit, version, status, shown))}</ol>{LagNote(status)}"""))}
-                <div>{(rejections.IsEmpty ? None : Card("Instances that rejected the upgrade", H($"""<ul class="list">{rejections}</ul>""")))}</div>
-                {(visit.Can(IridiumRoles.Call) && current.Kind == ProgramKind.Service && shown == current.Version ? ProgramActions.CallForms(visit, code, current.Name, asksForKey: true) : None)}
-                <div>{sources.RenderList()}</div></div>
-            </div>
-            """), isLive: true);
+        Html rejections = Each(status.Rejections, one =>
+            H(
+                $"""<li><span class="grow"><a href="{visit.Link("program", ("name", one.Program))}">{one.Program}</a><pre class="error">{one.Reason}</pre></span></li>"""
+            )
+        );
+        return Layout.Render(
+            visit,
+            current.Name,
+            "deployments",
+            H(
+                $"""
+                <div class="title"><h1><span class="muted wide"><a class="muted" href="{visit.Link(
+                    "deployments"
+                )}">Deployments</a> / </span>{current.Name}</h1>
+                  {VersionBadge(current)}
+                  <div class="row end grow"><a class="button" href="{visit.Link(
+                    "programs",
+                    ("deployment", current.Name)
+                )}">Instances</a>
+                    {(visit.Can(IridiumRoles.Deploy) ? Buttons(visit, current, code) : None)}</div></div>
+                {When(code.Documentation is not null, $"""<p class="muted">{code.Documentation}</p>""")}
+                <div id="result" data-keep aria-live="polite"></div>
+                <div class="columns">
+                  <div>{sources.Render()}</div>
+                  <div>{Card(
+                    "Versions",
+                    H(
+                        $"""<ol class="list">{Each(versions.Reverse().Take(ShownVersions), version => VersionRow(visit, version, status, shown))}</ol>{LagNote(status)}"""
+                    )
+                )}
+                    <div>{(
+                    rejections.IsEmpty
+                        ? None
+                        : Card("Instances that rejected the upgrade", H($"""<ul class="list">{rejections}</ul>"""))
+                )}</div>
+                    {(
+                    visit.Can(IridiumRoles.Call) && current.Kind == ProgramKind.Service && shown == current.Version
+                        ? ProgramActions.CallForms(visit, code, current.Name, asksForKey: true)
+                        : None
+                )}
+                    <div>{sources.RenderList()}</div></div>
+                </div>
+                """
+            ),
+            isLive: true
+        );
     }
 
     public static async Task<Html> PromoteAsync(Visit visit) =>
-        Done(H($"All keys now get version {(await visit.Client.GetDeploymentHandle(visit.Name).PromoteAsync(visit.Cancellation)).Version}."));
+        Done(
+            H(
+                $"All keys now get version "
+                    + $"{(await visit.Client.GetDeploymentHandle(visit.Name).PromoteAsync(visit.Cancellation)).Version}."
+            )
+        );
 
     public static async Task<Html> RollBackAsync(Visit visit)
     {
-        Deployment deployed = await visit.Client.GetDeploymentHandle(visit.Name).RollbackAsync(new DeployOptions { ExpectedVersion = visit.Count("version") }, visit.Cancellation);
+        Deployment deployed = await visit
+            .Client.GetDeploymentHandle(visit.Name)
+            .RollbackAsync(new DeployOptions { ExpectedVersion = visit.Count("version") }, visit.Cancellation);
         return Done(H($"Version {deployed.Version} has the source of version {deployed.RolledBackTo}."));
     }
 
-    private static Html Buttons(Visit visit, Deployment current, PythonInterface code) => H($"""
+    private static Html Buttons(Visit visit, Deployment current, PythonInterface code) =>
+        H(
+            $"""
         {(current.Canary is null ? None : Button(visit.Link("promote", ("name", current.Name)), "Promote", $"Give version {current.Version} to all keys?"))}
         {(current.Version == 1 ? None : Button(visit.Link("rollback", ("name", current.Name), ("version", current.Version)), "Roll back",
             "Deploy the previous source as a new version? This does not undo migrations.", "danger"))}
         {When(!code.Modules.IsEmpty, $"""<a class="button primary" href="{visit.Link("editor", ("name", current.Name))}">Edit</a>""")}
-        """);
+        """
+        );
 
     private static Html LagNote(RolloutStatus status) =>
-        When(status.Current.Canary is null && status.Rejections.IsEmpty && status.Versions.Any(usage => usage.Version < status.Current.Version && usage.Instances > 0),
-            $"""<footer class="muted">A passivated instance is upgraded when its next call or timer activates it.</footer>""");
+        When(
+            status.Current.Canary is null
+                && status.Rejections.IsEmpty
+                && status.Versions.Any(usage => usage.Version < status.Current.Version && usage.Instances > 0),
+            $"""<footer class="muted">A passivated instance is upgraded when its next call or timer activates it.</footer>"""
+        );
 
     private static Html VersionRow(Visit visit, Deployment version, RolloutStatus status, int shown)
     {
         long instances = status.Versions.FirstOrDefault(usage => usage.Version == version.Version)?.Instances ?? 0;
-        return H($"""
-            <li aria-current="{version.Version == shown}"><a href="{visit.Link("deployment", ("name", version.Name), ("version", version.Version))}"><strong>v{version.Version}</strong>
-              <meter value="{instances}" max="{Math.Max(1, status.Versions.Sum(usage => usage.Instances))}" aria-label="Share of the instances"></meter>
-              <span class="grow">{instances:N0} {(instances == 1 ? "instance" : "instances")} {When(version.RolledBackTo is not null, $"""<span class="muted">rollback to v{version.RolledBackTo}</span>""")}</span>
+        return H(
+            $"""
+            <li aria-current="{version.Version == shown}"><a href="{visit.Link(
+                "deployment",
+                ("name", version.Name),
+                ("version", version.Version)
+            )}"><strong>v{version.Version}</strong>
+              <meter value="{instances}" max="{Math.Max(
+                1,
+                status.Versions.Sum(usage => usage.Instances)
+            )}" aria-label="Share of the instances"></meter>
+              <span class="grow">{instances:N0} {(instances == 1 ? "instance" : "instances")} {When(
+                version.RolledBackTo is not null,
+                $"""<span class="muted">rollback to v{version.RolledBackTo}</span>"""
+            )}</span>
               {Time(version.DeployedAt)}</a></li>
-            """);
+            """
+        );
     }
 }

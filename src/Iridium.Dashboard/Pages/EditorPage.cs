@@ -4,7 +4,9 @@ using static Iridium.Dashboard.Pages.Parts;
 
 namespace Iridium.Dashboard.Pages;
 
-/// <summary>Edits one file of a deployment, shows the compiler's errors while the user types, then the plan, and deploys it.</summary>
+/// <summary>
+/// Edits one file of a deployment, shows the compiler's errors while the user types, then the plan, and deploys it.
+/// </summary>
 internal static class EditorPage
 {
     private const string Template = """"
@@ -24,10 +26,16 @@ internal static class EditorPage
     {
         string? name = visit.Text("name");
         (Deployment? current, PythonModule[] modules) = await LoadAsync(visit, name);
-        PythonModule? module = modules.FirstOrDefault(one => one.File == visit.Text("file")) ?? modules.FirstOrDefault();
+        PythonModule? module = modules.FirstOrDefault(one => one.File == visit.Text("file"))
+            ?? modules.FirstOrDefault();
         (string, object?)[] target = [("name", name), ("file", module?.File), ("version", current?.Version ?? 0)];
         // A browser drops the line break that follows the textarea's tag.
-        return Layout.Render(visit, name is null ? "New deployment" : $"Edit {name}", "deployments", H($"""
+        return Layout.Render(
+            visit,
+            name is null ? "New deployment" : $"Edit {name}",
+            "deployments",
+            H(
+                $"""
             <div class="title"><h1><a class="muted" href="{(current is null ? visit.Link("deployments") : visit.Link("deployment", ("name", name)))}">{name ?? "Deployments"}</a>
               <span class="muted">/</span> {(current is null ? "New deployment" : $"Edit version {current.Version}")}</h1></div>
             <form class="columns" method="post" action="{visit.Link("plan", target)}" data-target="plan" data-check="{visit.Link("check", target)}">
@@ -45,76 +53,137 @@ internal static class EditorPage
                 {(modules.Length < 2 ? None : Card("Files", H($"""<ul class="list">{Each(modules, one => H(
                   $"""<li aria-current="{one == module}"><a href="{visit.Link("editor", ("name", name), ("file", one.File))}"><code>{one.File}</code></a></li>"""))}</ul>""")))}</div>
             </form>
-            """));
+            """
+            )
+        );
     }
 
     public static async Task<Html> CheckAsync(Visit visit)
     {
         PythonScript script = await CompileAsync(visit);
-        return script.Errors.IsEmpty && script.Warnings.IsEmpty ? H($"""<p class="muted">{Badge("Compiles", "good")} No errors.</p>""") : ProblemsOf(visit, script);
+        return script.Errors.IsEmpty && script.Warnings.IsEmpty
+            ? H($"""<p class="muted">{Badge("Compiles", "good")} No errors.</p>""")
+            : ProblemsOf(visit, script);
     }
 
     public static async Task<Html> PlanAsync(Visit visit)
     {
         // A plan shows the state of instances.
-        if (!visit.Can(IridiumRoles.Read)) throw new BadHttpRequestException("A plan needs the role read too.", StatusCodes.Status403Forbidden);
-        DeploymentPlan plan = await visit.Client.GetDeploymentHandle(NameOf(visit)).PlanAsync(await CompileAsync(visit), null, visit.Cancellation);
-        string deploy = visit.Link("deploy", ("name", visit.Text("name")), ("file", visit.Text("file")), ("version", visit.Count("version")));
-        return H($"""
+        if (!visit.Can(IridiumRoles.Read))
+            throw new BadHttpRequestException("A plan needs the role read too.", StatusCodes.Status403Forbidden);
+        DeploymentPlan plan = await visit
+            .Client.GetDeploymentHandle(NameOf(visit))
+            .PlanAsync(await CompileAsync(visit), null, visit.Cancellation);
+        string deploy = visit.Link(
+            "deploy",
+            ("name", visit.Text("name")),
+            ("file", visit.Text("file")),
+            ("version", visit.Count("version"))
+        );
+        return H(
+            $"""
             {PlanView.Render(visit, plan)}
             {When(plan.ToVersion != plan.FromVersion && plan is { Rejected: 0, StartFailure: null }, $"""
               <div class="row end">{When(plan.FromVersion > 0, $"""<label class="check">Canary <input type="number" name="canary" min="1" max="99" placeholder="All"> % of keys</label>""")}
               <button class="primary" formaction="{deploy}">Deploy version {plan.ToVersion}</button></div>
               """)}
-            """);
+            """
+        );
     }
 
     public static async Task<Html> DeployAsync(Visit visit)
     {
-        int? canary = visit.Field("canary") is not { Length: > 0 } text ? null
-            : int.TryParse(text, null, out int percent) ? percent : throw new BadHttpRequestException("The canary must be a whole percentage. Leave it empty for all keys.");
+        int? canary =
+            visit.Field("canary") is not { Length: > 0 } text ? null
+            : int.TryParse(text, null, out int percent) ? percent
+            : throw new BadHttpRequestException("The canary must be a whole percentage. Leave it empty for all keys.");
         // The expected version keeps an editor that was left open from undoing someone else's deploy.
         var options = new DeployOptions { ExpectedVersion = visit.Count("version"), CanaryPercent = canary };
-        Deployment deployed = await visit.Client.DeployAsync(NameOf(visit), await CompileAsync(visit), options, visit.Cancellation);
+        Deployment deployed = await visit.Client.DeployAsync(
+            NameOf(visit),
+            await CompileAsync(visit),
+            options,
+            visit.Cancellation
+        );
         visit.AuditDetail = $"{deployed.Name} version {deployed.Version}";
         visit.SetLocation(visit.Link("deployment", ("name", deployed.Name)));
         return None;
     }
 
-    private static string NameOf(Visit visit) => visit.Text("name") ?? (visit.Field("deployment") is { Length: > 0 } typed ? typed : "main");
+    private static string NameOf(Visit visit) =>
+        visit.Text("name") ?? (visit.Field("deployment") is { Length: > 0 } typed ? typed : "main");
 
     private static Html ProblemsOf(Visit visit, PythonScript script)
     {
         // Libraries have many warnings, which would bury those about the open file.
         SourceError[] elsewhere = [.. script.Warnings.Where(warning => !IsInOpenFile(warning))];
-        return H($"""
-            {Each(script.Errors, error => Notice(error, "bad"))}{Each(script.Warnings.Where(IsInOpenFile), warning => Notice(warning, "warn"))}
-            {When(elsewhere.Length > 0, $"""<details><summary class="muted">Warnings in other files: {elsewhere.Length}</summary>{Each(elsewhere, warning => Notice(warning, "warn"))}</details>""")}
-            """);
+        return H(
+            $"""
+            {Each(script.Errors, error => Notice(error, "bad"))}{Each(script.Warnings.Where(IsInOpenFile), warning =>
+                Notice(warning, "warn")
+            )}
+            {When(
+                elsewhere.Length > 0,
+                $"""<details><summary class="muted">Warnings in other files: {elsewhere.Length}</summary>{Each(elsewhere, warning => Notice(warning, "warn"))}</details>"""
+            )}
+            """
+        );
 
         bool IsInOpenFile(SourceError error) => error.File == (visit.Text("file") ?? error.File);
 
-        Html Notice(SourceError error, string tone) => H($"""
-            <div class="notice {tone}" data-problem="{(IsInOpenFile(error) ? error.Line : 0)}"><strong>{error.File}:{error.Line}</strong> {error.Kind}: {error.Message}</div>
-            """);
+        Html Notice(SourceError error, string tone) =>
+            H(
+                $"""
+                <div class="notice {tone}" data-problem="{(
+                    IsInOpenFile(error) ? error.Line : 0
+                )}"><strong>{error.File}:{error.Line}</strong> {error.Kind}: {error.Message}</div>
+                """
+            );
     }
 
     private static async Task<(Deployment? Current, PythonModule[] Modules)> LoadAsync(Visit visit, string? name) =>
-        name is null || await visit.Client.GetDeploymentAsync(name, visit.Cancellation) is not { } current ? (null, [])
-            : (current, [.. PythonInterface.Read((await visit.Client.GetDeploymentHandle(name).GetImageAsync(null, visit.Cancellation)).Bytes).Modules]);
+        name is null || await visit.Client.GetDeploymentAsync(name, visit.Cancellation) is not { } current
+            ? (null, [])
+            : (
+                current,
+                [
+                    .. PythonInterface
+                        .Read(
+                            (await visit.Client.GetDeploymentHandle(name).GetImageAsync(null, visit.Cancellation)).Bytes
+                        )
+                        .Modules,
+                ]
+            );
 
     /// <summary>Compiles the deployment's current files, with the edited one in place of its original.</summary>
     private static async Task<PythonScript> CompileAsync(Visit visit)
     {
         (_, PythonModule[] modules) = await LoadAsync(visit, visit.Text("name"));
-        modules = modules.Length == 0 ? [new PythonModule(visit.Field("source"), $"{NameOf(visit)}.py")]
-            : [.. modules.Select(module => module.File == visit.Text("file") ? module with { Text = visit.Field("source") } : module)];
+        modules =
+            modules.Length == 0
+                ? [new PythonModule(visit.Field("source"), $"{NameOf(visit)}.py")]
+                :
+                [
+                    .. modules.Select(module =>
+                        module.File == visit.Text("file") ? module with { Text = visit.Field("source") } : module
+                    ),
+                ];
         return visit.Client.Compile(modules[0].Text, modules[0].File, Find, visit.Cancellation);
 
-        // The files may have been deployed with their folders' paths. The shortest match is the one next to the main module.
-        PythonModule? Find(string name) => modules.Skip(1)
-            .Where(module => $"/{module.File.Replace('\\', '/')}" is var path && name.Replace('.', '/') is var wanted
-                && (path.EndsWith($"/{wanted}.py", StringComparison.Ordinal) || path.EndsWith($"/{wanted}/__init__.py", StringComparison.Ordinal) || path.EndsWith($"/{wanted}", StringComparison.Ordinal)))
-            .MinBy(module => module.File.Length);
+        // The files may have been deployed with their folders' paths. The shortest match is the one next to the main
+        // module.
+        PythonModule? Find(string name) =>
+            modules
+                .Skip(1)
+                .Where(module =>
+                    $"/{module.File.Replace('\\', '/')}" is var path
+                    && name.Replace('.', '/') is var wanted
+                    && (
+                        path.EndsWith($"/{wanted}.py", StringComparison.Ordinal)
+                        || path.EndsWith($"/{wanted}/__init__.py", StringComparison.Ordinal)
+                        || path.EndsWith($"/{wanted}", StringComparison.Ordinal)
+                    )
+                )
+                .MinBy(module => module.File.Length);
     }
 }

@@ -6,19 +6,31 @@ internal static class LineDiff
     /// <summary>If the changed parts need a larger table, all their lines count as changed.</summary>
     private const long MaxCells = 4_000_000;
 
-    /// <summary>Returns the new text's lines with the removed ones in between. Change is -1 for removed, 1 for added, and otherwise 0.</summary>
+    /// <summary>
+    /// Returns the new text's lines with the removed ones in between. Change is -1 for removed, 1 for added, and
+    /// otherwise 0.
+    /// </summary>
     public static List<(int Change, int Number, string Text)> Of(string[] before, string[] after)
     {
         int head = before.AsSpan().CommonPrefixLength(after);
-        int tail = Enumerable.Range(1, Math.Min(before.Length, after.Length) - head).TakeWhile(back => before[^back] == after[^back]).Count();
+        int tail = Enumerable
+            .Range(1, Math.Min(before.Length, after.Length) - head)
+            .TakeWhile(back => before[^back] == after[^back])
+            .Count();
         (string[] old, string[] now) = (before[head..^tail], after[head..^tail]);
         int[,]? common = (long)old.Length * now.Length <= MaxCells ? CommonLengths(old, now) : null;
         List<(int, int, string)> lines = [.. after[..head].Select((text, index) => (0, index + 1, text))];
-        for ((int from, int to) = (0, 0); from < old.Length || to < now.Length;)
+        for ((int from, int to) = (0, 0); from < old.Length || to < now.Length; )
         {
-            if (from < old.Length && to < now.Length && old[from] == now[to]) lines.Add((0, head + ++to, old[from++]));
-            else if (from < old.Length && (to == now.Length || common is null || common[from + 1, to] >= common[from, to + 1])) lines.Add((-1, 0, old[from++]));
-            else lines.Add((1, head + to + 1, now[to++]));
+            if (from < old.Length && to < now.Length && old[from] == now[to])
+                lines.Add((0, head + ++to, old[from++]));
+            else if (
+                from < old.Length
+                && (to == now.Length || common is null || common[from + 1, to] >= common[from, to + 1])
+            )
+                lines.Add((-1, 0, old[from++]));
+            else
+                lines.Add((1, head + to + 1, now[to++]));
         }
         lines.AddRange(after[^tail..].Select((text, index) => (0, after.Length - tail + index + 1, text)));
         return lines;
@@ -30,7 +42,10 @@ internal static class LineDiff
         for (int from = old.Length - 1; from >= 0; from--)
         {
             for (int to = now.Length - 1; to >= 0; to--)
-                common[from, to] = old[from] == now[to] ? common[from + 1, to + 1] + 1 : Math.Max(common[from + 1, to], common[from, to + 1]);
+                common[from, to] =
+                    old[from] == now[to]
+                        ? common[from + 1, to + 1] + 1
+                        : Math.Max(common[from + 1, to], common[from, to + 1]);
         }
         return common;
     }

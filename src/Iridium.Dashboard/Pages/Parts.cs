@@ -9,75 +9,111 @@ internal static class Parts
         H($"""<section class="card"><header><h2>{title}</h2>{aside}</header>{content}</section>""");
 
     /// <param name="empty">What to do next if there are no rows.</param>
-    /// <param name="columns">A heading that starts with <c>#</c> is of numbers, and one that starts with <c>~</c> is hidden on a narrow screen. An empty one is of actions.</param>
-    public static Html Table(Html rows, Html empty, params string[] columns) => rows.IsEmpty ? Empty(empty) : H($"""
+    /// <param name="columns">
+    /// A heading that starts with <c>#</c> is of numbers, and one that starts with <c>~</c> is hidden on a narrow
+    /// screen. An empty one is of actions.
+    /// </param>
+    public static Html Table(Html rows, Html empty, params string[] columns) =>
+        rows.IsEmpty
+            ? Empty(empty)
+            : H(
+                $"""
         <div class="scroll"><table><thead><tr>{Each(columns, column => H(
             $"""<th scope="col" class="{(column.Contains('#') ? "num" : "")} {(column.Contains('~') ? "wide" : "")}">{(column.Length == 0 ? H($"<span class=\"unseen\">Actions</span>") : H($"{column.TrimStart('#', '~')}"))}</th>"""))}</tr></thead>
         <tbody>{rows}</tbody></table></div>
-        """);
+        """
+            );
 
     public static Html Empty(Html text) => H($"""<p class="empty">{text}</p>""");
 
     public static Html Fact(string name, object? value) => H($"<div><dt>{name}</dt><dd>{value ?? "–"}</dd></div>");
 
     public static Html Problem(string message, string? details = null) =>
-        H($"""<div class="notice bad" role="alert"><strong>{message}</strong>{When(!string.IsNullOrEmpty(details), $"<pre>{details}</pre>")}</div>""");
+        H(
+            $"""<div class="notice bad" role="alert"><strong>{message}</strong>{When(!string.IsNullOrEmpty(details), $"<pre>{details}</pre>")}</div>"""
+        );
 
     public static Html Done(Html text) => H($"""<div class="notice good">{text}</div>""");
 
-    public static Html Icon(string path) => H($"""<svg class="glyph" viewBox="0 0 24 24" aria-hidden="true"><path d="{path}"/></svg>""");
+    public static Html Icon(string path) =>
+        H($"""<svg class="glyph" viewBox="0 0 24 24" aria-hidden="true"><path d="{path}"/></svg>""");
 
     public static Html Badge(string text, string tone) => H($"""<span class="badge {tone}">{text}</span>""");
 
-    public static Html Status(ProgramStatus status) => Badge($"{status}", status switch
-    {
-        ProgramStatus.Running or ProgramStatus.Waiting => "good",
-        ProgramStatus.Throttled or ProgramStatus.Restarting or ProgramStatus.Stalled => "warn",
-        ProgramStatus.Faulted or ProgramStatus.Failed or ProgramStatus.Lost => "bad",
-        _ => "",
-    });
+    public static Html Status(ProgramStatus status) =>
+        Badge(
+            $"{status}",
+            status switch
+            {
+                ProgramStatus.Running or ProgramStatus.Waiting => "good",
+                ProgramStatus.Throttled or ProgramStatus.Restarting or ProgramStatus.Stalled => "warn",
+                ProgramStatus.Faulted or ProgramStatus.Failed or ProgramStatus.Lost => "bad",
+                _ => "",
+            }
+        );
 
     /// <summary>A form that is one button. Its reply goes to the element <c>#result</c>.</summary>
     /// <param name="question">What the user must confirm first.</param>
     public static Html Button(string link, string text, string question, string style = "") =>
-        H($"""<form method="post" action="{link}" data-confirm="{question}" data-target="result"><button class="{style}">{text}</button></form>""");
+        H(
+            $"""<form method="post" action="{link}" data-confirm="{question}" data-target="result"><button class="{style}">{text}</button></form>"""
+        );
 
     /// <summary>The script rewrites the text as a distance from now.</summary>
     public static Html Time(DateTimeOffset? time) =>
-        time is { } known ? H($"""<time datetime="{known.UtcDateTime:O}">{known.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC</time>""") : H($"<span class=\"muted\">–</span>");
+        time is { } known
+            ? H($"""<time datetime="{known.UtcDateTime:O}">{known.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC</time>""")
+            : H($"<span class=\"muted\">–</span>");
 
-    /// <summary>A timeline is ordered by the ends of its entries, so the times of their starts would look unsorted.</summary>
+    /// <summary>
+    /// A timeline is ordered by the ends of its entries, so the times of their starts would look unsorted.
+    /// </summary>
     public static Html Time(TimelineEntry entry) => Time(entry.Time + entry.Duration.GetValueOrDefault());
 
     public static Html VersionBadge(Deployment current) =>
-        current.Canary is { } canary ? Badge($"v{current.Version}, canary on {canary.Percent} %", "warn") : Badge($"v{current.Version}", "info");
+        current.Canary is { } canary
+            ? Badge($"v{current.Version}, canary on {canary.Percent} %", "warn")
+            : Badge($"v{current.Version}", "info");
 
-    /// <summary>Returns the version that has been deployed to all keys since a program failed, and may have fixed the cause; null if there is none.</summary>
+    /// <summary>
+    /// Returns the version that has been deployed to all keys since a program failed, and may have fixed the cause;
+    /// null if there is none.
+    /// </summary>
     public static async Task<int?> FindLaterVersionAsync(Visit visit, ProgramId program, ProgramFailure failure) =>
-        program.Node is null && await visit.Client.GetDeploymentAsync(program.Deployment, visit.Cancellation) is { Canary: null, Version: > 1 } current
-            && current.DeployedAt > failure.Time ? current.Version : null;
+        program.Node is null
+        && await visit.Client.GetDeploymentAsync(program.Deployment, visit.Cancellation)
+            is { Canary: null, Version: > 1 } current
+        && current.DeployedAt > failure.Time
+            ? current.Version
+            : null;
 
-    public static string Duration(TimeSpan time) => time switch
-    {
-        { TotalMilliseconds: < 1 } => "<1 ms",
-        { TotalSeconds: < 1 } => Format($"{time.TotalMilliseconds:0} ms"),
-        { TotalMinutes: < 2 } => Format($"{time.TotalSeconds:0.#} s"),
-        { TotalHours: < 2 } => Format($"{time.TotalMinutes:0} min"),
-        _ => Format($"{time.TotalHours:0.#} h"),
-    };
+    public static string Duration(TimeSpan time) =>
+        time switch
+        {
+            { TotalMilliseconds: < 1 } => "<1 ms",
+            { TotalSeconds: < 1 } => Format($"{time.TotalMilliseconds:0} ms"),
+            { TotalMinutes: < 2 } => Format($"{time.TotalSeconds:0.#} s"),
+            { TotalHours: < 2 } => Format($"{time.TotalMinutes:0} min"),
+            _ => Format($"{time.TotalHours:0.#} h"),
+        };
 
-    public static string Bytes(long bytes) => bytes switch
-    {
-        < 1 << 20 => Format($"{bytes / 1024.0:0} KiB"),
-        < 1 << 30 => Format($"{bytes / 1048576.0:0.#} MiB"),
-        _ => Format($"{bytes / 1073741824.0:0.#} GiB"),
-    };
+    public static string Bytes(long bytes) =>
+        bytes switch
+        {
+            < 1 << 20 => Format($"{bytes / 1024.0:0} KiB"),
+            < 1 << 30 => Format($"{bytes / 1048576.0:0.#} MiB"),
+            _ => Format($"{bytes / 1073741824.0:0.#} GiB"),
+        };
 
     public static string Format(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 
-    public static string[] LinesOf(string source) => source.TrimEnd('\r', '\n').Split(["\r\n", "\n", "\r"], StringSplitOptions.None);
+    public static string[] LinesOf(string source) =>
+        source.TrimEnd('\r', '\n').Split(["\r\n", "\n", "\r"], StringSplitOptions.None);
 
     /// <summary>A tenant's pages keep it when a form replaces their query.</summary>
     public static Html TenantField(Visit visit) =>
-        When(visit.Caller.Tenant != ProgramId.DefaultTenant, $"""<input type="hidden" name="tenant" value="{visit.Caller.Tenant}">""");
+        When(
+            visit.Caller.Tenant != ProgramId.DefaultTenant,
+            $"""<input type="hidden" name="tenant" value="{visit.Caller.Tenant}">"""
+        );
 }

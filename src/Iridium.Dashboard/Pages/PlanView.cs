@@ -2,16 +2,23 @@ using static Iridium.Dashboard.Pages.Parts;
 
 namespace Iridium.Dashboard.Pages;
 
-/// <summary>The plan of a deploy: its verdict, what changes, and the recent calls that would have gone differently.</summary>
+/// <summary>
+/// The plan of a deploy: its verdict, what changes, and the recent calls that would have gone differently.
+/// </summary>
 internal static class PlanView
 {
     private const int MaxShown = 10;
 
     public static Html Render(Visit visit, DeploymentPlan plan) =>
         plan.StartFailure is { } failure ? Problem("The top-level code fails in a new instance.", failure)
-        : plan.FromVersion == 0 ? H($"""<div class="notice">This creates the deployment <code>{plan.Deployment}</code>. The first call to a key creates its instance.</div><ul class="plan">{Each(plan.Items, Item)}</ul>""")
-        : plan.FromVersion == plan.ToVersion ? H($"""<div class="notice">Version {plan.FromVersion} has this source already.</div>""")
-        : H($"""
+        : plan.FromVersion == 0
+            ? H(
+                $"""<div class="notice">This creates the deployment <code>{plan.Deployment}</code>. The first call to a key creates its instance.</div><ul class="plan">{Each(plan.Items, Item)}</ul>"""
+            )
+        : plan.FromVersion == plan.ToVersion
+            ? H($"""<div class="notice">Version {plan.FromVersion} has this source already.</div>""")
+        : H(
+            $"""
             {Verdict(plan)}
             <ul class="plan">{Each(plan.Items, Item)}{Each(plan.Rejections.GroupBy(rejection => rejection.Reason).Take(MaxShown), same => Row(Badge("Rejected", "bad"), H($"""
               {LinkTo(visit, same.First().Program)}{When(same.Count() > 1, $" and {same.Count() - 1} more")}<pre class="error">{same.Key}</pre>
@@ -20,30 +27,50 @@ internal static class PlanView
               <h3>{plan.DifferentCalls:N0} of {plan.ReplayedCalls:N0} recent calls would have gone differently</h3>
               <ul class="plan">{Each(plan.Differences.CountBy(difference => difference).Take(MaxShown), same => Difference(visit, same.Key, same.Value))}</ul>
               """)}
-            """);
+            """
+        );
 
     private static Html Verdict(DeploymentPlan plan) =>
-        plan.Rejected > 0 ? H($"""<div class="notice bad"><strong>{plan.Rejected:N0} of {plan.Tried:N0} copies rejected version {plan.ToVersion}.</strong> Change the code, or add a migration.</div>""")
-        : plan.Tried == 0 ? H($"""<div class="notice">There was no instance to try version {plan.ToVersion} on.</div>""")
-        : Done(H($"<strong>Version {plan.ToVersion} can be deployed.</strong> It was tried on copies of {plan.Tried:N0} of {plan.Instances:N0} instances."));
+        plan.Rejected > 0
+            ? H(
+                $"""<div class="notice bad"><strong>{plan.Rejected:N0} of {plan.Tried:N0} copies rejected version {plan.ToVersion}.</strong> Change the code, or add a migration.</div>"""
+            )
+        : plan.Tried == 0
+            ? H($"""<div class="notice">There was no instance to try version {plan.ToVersion} on.</div>""")
+        : Done(
+            H(
+                $"<strong>Version {plan.ToVersion} can be deployed.</strong> It was tried on copies of {plan.Tried:N0} of {plan.Instances:N0} instances."
+            )
+        );
 
-    private static Html Item(PlanItem item) => Row(item.Kind switch
-    {
-        PlanItemKind.Changed or PlanItemKind.Migration => Badge($"{item.Kind}", "info"),
-        PlanItemKind.New => Badge("New", "good"),
-        PlanItemKind.Removed or PlanItemKind.Warning => Badge($"{item.Kind}", "warn"),
-        PlanItemKind.OldCode => Badge("Old code", ""),
-        _ => Badge($"{item.Kind}", ""),
-    }, H($"<pre>{item.Text}</pre>"));
+    private static Html Item(PlanItem item) =>
+        Row(
+            item.Kind switch
+            {
+                PlanItemKind.Changed or PlanItemKind.Migration => Badge($"{item.Kind}", "info"),
+                PlanItemKind.New => Badge("New", "good"),
+                PlanItemKind.Removed or PlanItemKind.Warning => Badge($"{item.Kind}", "warn"),
+                PlanItemKind.OldCode => Badge("Old code", ""),
+                _ => Badge($"{item.Kind}", ""),
+            },
+            H($"<pre>{item.Text}</pre>")
+        );
 
-    private static Html Difference(Visit visit, ReplayDifference difference, int count) => Row(Badge(count == 1 ? "Differs" : $"{count} differ", "warn"),
-        H($"{LinkTo(visit, difference.Program)} <code>{difference.Call}</code><pre>{Each(difference.Description.Split(" -> ", 2).Index(), Outcome)}</pre>"));
+    private static Html Difference(Visit visit, ReplayDifference difference, int count) =>
+        Row(
+            Badge(count == 1 ? "Differs" : $"{count} differ", "warn"),
+            H(
+                $"{LinkTo(visit, difference.Program)} <code>{difference.Call}</code><pre>{Each(difference.Description.Split(" -> ", 2).Index(), Outcome)}</pre>"
+            )
+        );
 
     /// <summary>The new outcome gets a line of its own, because the old one can be a long error message.</summary>
-    private static Html Outcome((int Index, string Text) part) => part.Index == 0 ? H($"{part.Text}") : H($"\n<strong>→ {part.Text}</strong>");
+    private static Html Outcome((int Index, string Text) part) =>
+        part.Index == 0 ? H($"{part.Text}") : H($"\n<strong>→ {part.Text}</strong>");
 
     private static Html Row(Html badge, Html content) => H($"""<li>{badge}<div class="grow">{content}</div></li>""");
 
     /// <summary>The link opens a new tab, because leaving the editor would lose the edit.</summary>
-    private static Html LinkTo(Visit visit, string program) => H($"""<a target="_blank" href="{visit.Link("program", ("name", program))}">{program}</a>""");
+    private static Html LinkTo(Visit visit, string program) =>
+        H($"""<a target="_blank" href="{visit.Link("program", ("name", program))}">{program}</a>""");
 }

@@ -13,14 +13,28 @@ internal static class ProgramActions
 
     private const int MaxForms = 50;
 
-    private static readonly JsonSerializerOptions Readable = new() { WriteIndented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private static readonly JsonSerializerOptions Readable = new()
+    {
+        WriteIndented = true,
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+    };
 
     public static async Task<Html> ButtonsAsync(Visit visit, ProgramDescription program)
     {
         (ProgramId id, bool isAdmin) = (program.Id, visit.Can(IridiumRoles.Admin));
-        string[] nodes = !isAdmin || !visit.SeesCluster || !program.IsDurable || program.HasEnded ? []
-            : [.. (await visit.Cluster.GetMembersAsync(visit.Cancellation)).Select(member => member.Alias).OfType<string>().Where(alias => alias != program.Node).Order(StringComparer.Ordinal)];
-        return H($"""
+        string[] nodes =
+            !isAdmin || !visit.SeesCluster || !program.IsDurable || program.HasEnded
+                ? []
+                :
+                [
+                    .. (await visit.Cluster.GetMembersAsync(visit.Cancellation))
+                        .Select(member => member.Alias)
+                        .OfType<string>()
+                        .Where(alias => alias != program.Node)
+                        .Order(StringComparer.Ordinal),
+                ];
+        return H(
+            $"""
             {When(program.IsDurable, $"""<a class="button primary" href="{visit.Link("debug", id)}">Debug</a>""")}
             {When(nodes.Length > 0, $"""
               <form class="joined" method="post" action="{visit.Link("move", id)}" data-confirm="Move {id.Name}? Its calls wait while it moves." data-target="result">
@@ -31,24 +45,42 @@ internal static class ProgramActions
                 ? Button(visit.Link("resume", id, ("skip", 1)), "Skip the call", $"Fail the call that caused the fault, and let {id.Name} run again?") : None)}
             {(isAdmin && !program.HasEnded ? Button(visit.Link("terminate", id), "Terminate", $"Terminate {id.Name}? It stops for good, and its data is kept.", "danger") : None)}
             {(isAdmin && id.Node is null ? Button(visit.Link("delete", id), "Delete", $"Delete {id.Name} with its state and history? This cannot be undone.", "danger") : None)}
-            """);
+            """
+        );
     }
 
     public static async Task<Html> FormsAsync(Visit visit, ProgramDescription program)
     {
-        if (program.HasEnded || !visit.Can(IridiumRoles.Call)) return None;
-        if (program.Kind == ProgramKind.Service) return CallForms(visit, await InterfaceOfAsync(visit, program.Id.Deployment), program.Id.Name, asksForKey: false);
-        return Card("Input", H($"""
-            <form class="call" method="post" action="{visit.Link("input", program.Id)}"><label class="grow">Line <input name="line" autocomplete="off"></label>
-              <button>Send</button><div class="reply" data-keep aria-live="polite"></div></form>
-            """));
+        if (program.HasEnded || !visit.Can(IridiumRoles.Call))
+            return None;
+        if (program.Kind == ProgramKind.Service)
+            return CallForms(
+                visit,
+                await InterfaceOfAsync(visit, program.Id.Deployment),
+                program.Id.Name,
+                asksForKey: false
+            );
+        return Card(
+            "Input",
+            H(
+                $"""
+                <form class="call" method="post" action="{visit.Link(
+                    "input",
+                    program.Id
+                )}"><label class="grow">Line <input name="line" autocomplete="off"></label>
+                  <button>Send</button><div class="reply" data-keep aria-live="polite"></div></form>
+                """
+            )
+        );
     }
 
     /// <summary>One form per function, made from its signature.</summary>
-    public static Html CallForms(Visit visit, PythonInterface code, string name, bool asksForKey) => code.Functions.IsEmpty ? None : Card("Call a function", Each(code.Functions.Take(MaxForms), function =>
-    {
-        JsonObject schema = function.GetArgumentsSchema();
-        return H($"""
+    public static Html CallForms(Visit visit, PythonInterface code, string name, bool asksForKey) =>
+        code.Functions.IsEmpty ? None : Card("Call a function", Each(code.Functions.Take(MaxForms), function =>
+                {
+                    JsonObject schema = function.GetArgumentsSchema();
+                    return H(
+                        $"""
             <details class="function" data-function="{function.Name}"><summary><code>{function.Signature}</code></summary>
               <form class="call" method="post" action="{visit.Link("call", ("name", name), ("function", function.Name))}">
                 {When(function.Documentation is not null, $"""<p class="muted">{function.Documentation}</p>""")}
@@ -58,45 +90,73 @@ internal static class ProgramActions
                     {When(schema["required"]?.AsArray().Any(one => (string?)one == parameter.Key) == true, $"required")}></label>
                   """))}
                 <button class="primary">Call</button><div class="reply" data-keep aria-live="polite"></div></form></details>
-            """);
-    }));
+            """
+                    );
+                }));
 
     public static async Task<Html> CallAsync(Visit visit)
     {
         string function = visit.Text("function") ?? "";
-        IProgramHandle program = visit.Field("key") is { Length: > 0 } key ? visit.Client.GetProgram(visit.Name, key) : visit.Program;
+        IProgramHandle program = visit.Field("key") is { Length: > 0 } key
+            ? visit.Client.GetProgram(visit.Name, key)
+            : visit.Program;
         visit.AuditDetail = program.Id.Name;
         PythonInterface code = await InterfaceOfAsync(visit, program.Id.Deployment);
         JsonObject arguments = [];
-        foreach ((string name, JsonNode? schema) in code.Functions.FirstOrDefault(one => one.Name == function)?.GetArgumentsSchema()["properties"]?.AsObject() ?? [])
+        foreach (
+            (string name, JsonNode? schema) in code.Functions.FirstOrDefault(one => one.Name == function)
+                ?.GetArgumentsSchema()["properties"]
+                ?.AsObject()
+                ?? []
+        )
         {
-            if (visit.Field($"argument:{name}") is { Length: > 0 } text) arguments[name] = TypeOf(schema) == "string" ? text : JsonOrText(text);
+            if (visit.Field($"argument:{name}") is { Length: > 0 } text)
+                arguments[name] = TypeOf(schema) == "string" ? text : JsonOrText(text);
         }
         // A workflow can wait for days, and the page must not.
         var options = new CallOptions { Timeout = TimeSpan.FromSeconds(5) };
-        Html link = When(visit.Field("key").Length > 0, $"""<a href="{visit.Link("program", program.Id)}">Open {program.Id.Name}</a>""");
+        Html link = When(
+            visit.Field("key").Length > 0,
+            $"""<a href="{visit.Link("program", program.Id)}">Open {program.Id.Name}</a>"""
+        );
         try
         {
-            return H($"{Result(await program.CallAsync<JsonElement>(function, [code.Bind(function, JsonSerializer.SerializeToElement(arguments))], options, visit.Cancellation))}{link}");
+            return H(
+                $"{Result(await program.CallAsync<JsonElement>(function, [code.Bind(function, JsonSerializer.SerializeToElement(arguments))], options, visit.Cancellation))}{link}"
+            );
         }
         catch (CallTimeoutException)
         {
-            return H($"""<div class="notice">The call has not returned yet, and continues. The timeline will show its result.</div>{link}""");
+            return H(
+                $"""<div class="notice">The call has not returned yet, and continues. The timeline will show its result.</div>{link}"""
+            );
         }
-        catch (PythonException raised) when (raised is UncaughtException or LimitException && (visit.Caller.Roles & (IridiumRoles.Read | IridiumRoles.Admin)) == 0)
+        catch (PythonException raised)
+            when (raised is UncaughtException or LimitException
+                && (visit.Caller.Roles & (IridiumRoles.Read | IridiumRoles.Admin)) == 0
+            )
         {
             // A traceback shows source code and variables.
             throw new BadHttpRequestException(raised.Message, StatusCodes.Status422UnprocessableEntity);
         }
     }
 
-    public static Html QueryForm(Visit visit, ProgramDescription program) => program.HasEnded ? None : Card("Query", H($"""
-        <form class="call" method="post" action="{visit.Link("query", program.Id)}">
-          <label class="grow">A Python expression. It changes nothing. <input name="expression" required autocomplete="off" spellcheck="false" placeholder="len(items)"></label>
-          <button>Evaluate</button><div class="reply" data-keep aria-live="polite"></div></form>
-        """));
+    public static Html QueryForm(Visit visit, ProgramDescription program) =>
+        program.HasEnded
+            ? None
+            : Card(
+                "Query",
+                H(
+                    $"""
+                    <form class="call" method="post" action="{visit.Link("query", program.Id)}">
+                      <label class="grow">A Python expression. It changes nothing. <input name="expression" required autocomplete="off" spellcheck="false" placeholder="len(items)"></label>
+                      <button>Evaluate</button><div class="reply" data-keep aria-live="polite"></div></form>
+                    """
+                )
+            );
 
-    public static async Task<Html> QueryAsync(Visit visit) => Result(await visit.Program.QueryAsync<JsonElement>(visit.Field("expression"), visit.Cancellation));
+    public static async Task<Html> QueryAsync(Visit visit) =>
+        Result(await visit.Program.QueryAsync<JsonElement>(visit.Field("expression"), visit.Cancellation));
 
     public static async Task<Html> WriteInputAsync(Visit visit)
     {
@@ -119,14 +179,31 @@ internal static class ProgramActions
 
     public static Html RestoreForm(Visit visit, ProgramDescription program, IEnumerable<TimelineEntry> timeline)
     {
-        Html points = Each(timeline.Where(entry => entry is { SequenceNr: not null, Kind: not (TimelineEntryKind.HostCall or TimelineEntryKind.Upgrade) }).DistinctBy(entry => entry.SequenceNr),
-            entry => H($"""<option value="{entry.SequenceNr}">{entry.Name}, {entry.Time.UtcDateTime:HH:mm:ss} UTC, event {entry.SequenceNr}</option>"""));
-        return !visit.Can(IridiumRoles.Admin) || points.IsEmpty ? None : Card("Restore", H($"""
-            <form class="call" method="post" action="{visit.Link("restore", program.Id)}"
-              data-confirm="Return {program.Id.Name} to that point, code and state? Pending calls fail, and what it has done outside is not undone.">
-              <label class="grow">To the state after <select name="to" required><option value="">Choose from the timeline</option>{points}</select></label>
-              <button class="danger">Restore</button><div class="reply" data-keep aria-live="polite"></div></form>
-            """));
+        Html points = Each(
+            timeline
+                .Where(entry =>
+                    entry
+                        is { SequenceNr: not null, Kind: not (TimelineEntryKind.HostCall or TimelineEntryKind.Upgrade) }
+                )
+                .DistinctBy(entry => entry.SequenceNr),
+            entry =>
+                H(
+                    $"""<option value="{entry.SequenceNr}">{entry.Name}, {entry.Time.UtcDateTime:HH:mm:ss} UTC, event {entry.SequenceNr}</option>"""
+                )
+        );
+        return !visit.Can(IridiumRoles.Admin) || points.IsEmpty
+            ? None
+            : Card(
+                "Restore",
+                H(
+                    $"""
+                    <form class="call" method="post" action="{visit.Link("restore", program.Id)}"
+                      data-confirm="Return {program.Id.Name} to that point, code and state? Pending calls fail, and what it has done outside is not undone.">
+                      <label class="grow">To the state after <select name="to" required><option value="">Choose from the timeline</option>{points}</select></label>
+                      <button class="danger">Restore</button><div class="reply" data-keep aria-live="polite"></div></form>
+                    """
+                )
+            );
     }
 
     public static async Task<Html> RestoreAsync(Visit visit)
@@ -150,13 +227,20 @@ internal static class ProgramActions
         return None;
     }
 
-    private static async Task<PythonInterface> InterfaceOfAsync(Visit visit, string deployment) => await visit.Client.GetDeploymentAsync(deployment, visit.Cancellation) is null
-        ? PythonInterface.Empty : PythonInterface.Read((await visit.Client.GetDeploymentHandle(deployment).GetImageAsync(null, visit.Cancellation)).Bytes);
+    private static async Task<PythonInterface> InterfaceOfAsync(Visit visit, string deployment) =>
+        await visit.Client.GetDeploymentAsync(deployment, visit.Cancellation) is null
+            ? PythonInterface.Empty
+            : PythonInterface.Read(
+                (await visit.Client.GetDeploymentHandle(deployment).GetImageAsync(null, visit.Cancellation)).Bytes
+            );
 
     private static Html Result(JsonElement result) =>
-        JsonSerializer.Serialize(result, Readable) is var text && text.Length > MaxShownResult ? Done(H($"<pre>{text[..MaxShownResult]}…</pre>")) : Done(H($"<pre>{text}</pre>"));
+        JsonSerializer.Serialize(result, Readable) is var text && text.Length > MaxShownResult
+            ? Done(H($"<pre>{text[..MaxShownResult]}…</pre>"))
+            : Done(H($"<pre>{text}</pre>"));
 
-    private static string? TypeOf(JsonNode? schema) => (schema as JsonObject)?["type"] is { } type ? (string?)(type is JsonArray options ? options[0] : type) : null;
+    private static string? TypeOf(JsonNode? schema) =>
+        (schema as JsonObject)?["type"] is { } type ? (string?)(type is JsonArray options ? options[0] : type) : null;
 
     private static JsonNode? JsonOrText(string text)
     {

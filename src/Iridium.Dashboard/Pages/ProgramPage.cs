@@ -13,9 +13,15 @@ internal static class ProgramPage
     private const int OutputPage = 16_000;
 
     /// <summary>The script refreshes a page sooner while it has this.</summary>
-    private static readonly Html Loading = H($"""<p class="empty" data-loading>Loading from the program's history…</p>""");
+    private static readonly Html Loading = H(
+        $"""<p class="empty" data-loading>Loading from the program's history…</p>"""
+    );
 
-    private sealed record State(VariablePage Variables, ImmutableArray<ProgramTimer> Timers, ImmutableArray<ProgramFrame> Frames)
+    private sealed record State(
+        VariablePage Variables,
+        ImmutableArray<ProgramTimer> Timers,
+        ImmutableArray<ProgramFrame> Frames
+    )
     {
         public static State None { get; } = new(new VariablePage([], 0), [], []);
     }
@@ -31,18 +37,29 @@ internal static class ProgramPage
         {
             state = await ReadStateAsync(visit, program);
             // The timeline uses the history that was loaded for the state.
-            if (program.IsDurable) timeline = state is null ? null : await ReadTimelineAsync(visit, program, skip);
-            if (program.LastFailure is not null) laterVersion = await FindLaterVersionAsync(visit, program.Id, program.LastFailure);
+            if (program.IsDurable)
+                timeline = state is null ? null : await ReadTimelineAsync(visit, program, skip);
+            if (program.LastFailure is not null)
+                laterVersion = await FindLaterVersionAsync(visit, program.Id, program.LastFailure);
         }
         catch (IridiumException unreadable)
         {
             // An operator must be able to delete or resume a program whose state cannot be read.
             problem = Problem(unreadable.Message);
         }
-        Html variables = state is null ? Loading : new VariablesView(visit, program).Render(state.Variables, "There are no variables to show.");
+        Html variables = state is null
+            ? Loading
+            : new VariablesView(visit, program).Render(state.Variables, "There are no variables to show.");
         state ??= State.None;
-        Html waiting = H($"{Each(state.Frames.Take(program.HasEnded ? 0 : 1), WaitingRow)}{Each(program.Tasks, task => TaskRow(visit, program, task))}{Each(state.Timers.Take(10), timer => TimerRow(program, timer))}");
-        return Layout.Render(visit, program.Id.Name, "programs", H($"""
+        Html waiting = H(
+            $"{Each(state.Frames.Take(program.HasEnded ? 0 : 1), WaitingRow)}{Each(program.Tasks, task => TaskRow(visit, program, task))}{Each(state.Timers.Take(10), timer => TimerRow(program, timer))}"
+        );
+        return Layout.Render(
+            visit,
+            program.Id.Name,
+            "programs",
+            H(
+                $"""
             <div class="title"><h1><span class="muted wide"><a class="muted" href="{visit.Link("programs")}">Programs</a> / </span>{program.Id.Name}</h1>{Status(program.Status)}
               <div class="row end grow">{await ProgramActions.ButtonsAsync(visit, program)}</div></div>
             <div id="result" data-keep aria-live="polite"></div>
@@ -64,7 +81,10 @@ internal static class ProgramPage
                 <div class="early">{(waiting.IsEmpty ? None : Card("Waiting for", H($"""<ul class="list">{waiting}</ul>""")))}</div>
                 <div>{await ProgramActions.FormsAsync(visit, program)}</div>{ProgramActions.QueryForm(visit, program)}</div>
             </div>
-            """), isLive: true);
+            """
+            ),
+            isLive: true
+        );
     }
 
     private static async Task<State?> ReadStateAsync(Visit visit, ProgramDescription program)
@@ -77,70 +97,140 @@ internal static class ProgramPage
                 return new State(history.GetVariables(), history.Timers, history.Frames);
             });
         }
-        if (program.Node is null) return State.None;
+        if (program.Node is null)
+            return State.None;
         VariablePage variables = await visit.Program.BrowseVariablesAsync(new VariableQuery(), visit.Cancellation);
-        return new State(variables, program.NextWakeUp is null ? [] : (await visit.Program.InspectAsync(0, visit.Cancellation)).Timers, []);
+        return new State(
+            variables,
+            program.NextWakeUp is null ? [] : (await visit.Program.InspectAsync(0, visit.Cancellation)).Timers,
+            []
+        );
     }
 
     private static Task<List<TimelineEntry>?> ReadTimelineAsync(Visit visit, ProgramDescription program, int skip) =>
-        ReplayAsync(visit, program, $"timeline {skip}", (history, cancellation) => history.GetTimeline(cancellation).Skip(skip).Take(TimelinePage + 1).ToList());
+        ReplayAsync(visit, program, $"timeline {skip}", (history, cancellation) =>
+            history.GetTimeline(cancellation).Skip(skip).Take(TimelinePage + 1).ToList()
+        );
 
-    private static Task<T?> ReplayAsync<T>(Visit visit, ProgramDescription program, string part, Func<IProgramHistory, CancellationToken, T> read)
+    private static Task<T?> ReplayAsync<T>(
+        Visit visit,
+        ProgramDescription program,
+        string part,
+        Func<IProgramHistory, CancellationToken, T> read
+    )
         where T : class
     {
         (IIridiumClient client, HistoryCache histories) = (visit.Client, visit.Histories);
-        return visit.Reads.ReadAsync(program, part, cancellation => histories.UseAsync(client, program, null, history => read(history, cancellation), cancellation));
+        return visit.Reads.ReadAsync(program, part, cancellation =>
+            histories.UseAsync(client, program, null, history => read(history, cancellation), cancellation)
+        );
     }
 
-    private static Html FailureNotice(Visit visit, ProgramDescription program, ProgramFailure failure, bool isOld) => H($"""
-        <div class="notice {(isOld ? "" : "bad")}"><div class="row"><span class="grow"><strong>{failure.Message}</strong>
-          <span class="muted">{When(failure.Function.Length > 0, $"in {failure.Function}(), ")}{Time(failure.Time)}{When(isOld, $", before version {program.Version}")}</span></span>
-          {When(program.IsDurable, $"""<a class="button" href="{visit.Link("debug", program.Id, ("do", "failure"))}">Debug this failure</a>""")}</div>
-          {When(failure.Traceback.Length > 0, $"<details><summary>Traceback</summary><pre>{failure.Traceback}</pre></details>")}</div>
-        """);
+    private static Html FailureNotice(Visit visit, ProgramDescription program, ProgramFailure failure, bool isOld) =>
+        H(
+            $"""
+            <div class="notice {(
+                isOld ? "" : "bad"
+            )}"><div class="row"><span class="grow"><strong>{failure.Message}</strong>
+              <span class="muted">{When(failure.Function.Length > 0, $"in {failure.Function}(), ")}{Time(
+                failure.Time
+            )}{When(isOld, $", before version {program.Version}")}</span></span>
+              {When(
+                program.IsDurable,
+                $"""<a class="button" href="{visit.Link("debug", program.Id, ("do", "failure"))}">Debug this failure</a>"""
+            )}</div>
+              {When(
+                failure.Traceback.Length > 0,
+                $"<details><summary>Traceback</summary><pre>{failure.Traceback}</pre></details>"
+            )}</div>
+            """
+        );
 
     private static Html WaitingRow(ProgramFrame frame) =>
-        H($"""<li><code class="grow clip">{LinesOf(frame.Source).ElementAtOrDefault(frame.Line - 1)?.Trim()}</code><span class="muted">{frame.File}:{frame.Line}</span></li>""");
+        H(
+            $"""<li><code class="grow clip">{LinesOf(frame.Source).ElementAtOrDefault(frame.Line - 1)?.Trim()}</code><span class="muted">{frame.File}:{frame.Line}</span></li>"""
+        );
 
-    private static Html TaskRow(Visit visit, ProgramDescription program, ProgramTask task) => H($"""
-        <li class="task">{Badge("Task", "")}<span class="grow"><code class="clip">{task.Source.Trim()}</code>
-          <span class="muted clip">{task.Function}(){When(task.Line > 0, $", {task.File}:{task.Line}")} · {task.WaitsFor}</span></span>{(task.Until is null ? None : Time(task.Until))}
-          {(task.Line > 0 ? new VariablesView(visit, program, TaskId: task.Id).RenderClosed("Local variables") : None)}</li>
-        """);
+    private static Html TaskRow(Visit visit, ProgramDescription program, ProgramTask task) =>
+        H(
+            $"""
+            <li class="task">{Badge("Task", "")}<span class="grow"><code class="clip">{task.Source.Trim()}</code>
+              <span class="muted clip">{task.Function}(){When(
+                task.Line > 0,
+                $", {task.File}:{task.Line}"
+            )} · {task.WaitsFor}</span></span>{(task.Until is null ? None : Time(task.Until))}
+              {(
+                task.Line > 0
+                    ? new VariablesView(visit, program, TaskId: task.Id).RenderClosed("Local variables")
+                    : None
+            )}</li>
+            """
+        );
 
     private static Html TimerRow(ProgramDescription program, ProgramTimer timer) =>
-        H($"""<li>{Badge("Timer", "")}<code class="grow">{When(timer.Program != program.Id.Name, $"{timer.Program}.")}{timer.Function}()</code>{Time(timer.Due)}</li>""");
+        H(
+            $"""<li>{Badge("Timer", "")}<code class="grow">{When(timer.Program != program.Id.Name, $"{timer.Program}.")}{timer.Function}()</code>{Time(timer.Due)}</li>"""
+        );
 
     private static Html Timeline(Visit visit, ProgramDescription program, List<TimelineEntry> entries, int skip)
     {
-        if (entries.Count == 0) return Empty(H($"{(program.IsDurable ? "There is nothing here." : "This program is in memory only. Deploy it as a durable one to record its history.")}"));
-        return H($"""
+        if (entries.Count == 0)
+            return Empty(
+                H(
+                    $"{(program.IsDurable ? "There is nothing here." : "This program is in memory only. Deploy it as a durable one to record its history.")}"
+                )
+            );
+        return H(
+            $"""
             <ol class="timeline">{Each(entries.Take(TimelinePage), entry => EntryRow(visit, program.Id, entry))}</ol>
             {When(skip > 0 || entries.Count > TimelinePage, $"""
               <footer class="row end">{When(skip > 0, $"""<a class="button small" data-soft href="{visit.Link("program", program.Id, ("skip", Math.Max(0, skip - TimelinePage)))}">Newer</a>""")}
               {When(entries.Count > TimelinePage, $"""<a class="button small" data-soft href="{visit.Link("program", program.Id, ("skip", skip + TimelinePage))}">Older</a>""")}</footer>
               """)}
-            """);
+            """
+        );
     }
 
     public static string CallText(TimelineEntry entry) =>
-        entry.Kind is TimelineEntryKind.Call or TimelineEntryKind.Timer or TimelineEntryKind.HostCall ? $"{entry.Name}({entry.Arguments})" : entry.Name;
+        entry.Kind is TimelineEntryKind.Call or TimelineEntryKind.Timer or TimelineEntryKind.HostCall
+            ? $"{entry.Name}({entry.Arguments})"
+            : entry.Name;
 
     /// <summary>An identity that is bound to a tenant is shown nothing about the cluster's nodes.</summary>
     private static string MoveText(Visit visit, TimelineEntry move) =>
-        (visit.SeesCluster ? move.Node : "another node") is var node && move.Name == "recovered" ? $"recovered on {node} after a node failure" : $"moved to {node}";
+        (visit.SeesCluster ? move.Node : "another node") is var node && move.Name == "recovered"
+            ? $"recovered on {node} after a node failure"
+            : $"moved to {node}";
 
     private static Html EntryRow(Visit visit, ProgramId program, TimelineEntry entry)
     {
-        string kind = entry.Kind switch { TimelineEntryKind.TopLevel => "Start", TimelineEntryKind.HostCall => "Host", var other => $"{other}" };
-        Html outcome = entry.Failure is { } failure ? H($"""<span class="error clip">{failure.Message}</span>""")
+        string kind = entry.Kind switch
+        {
+            TimelineEntryKind.TopLevel => "Start",
+            TimelineEntryKind.HostCall => "Host",
+            var other => $"{other}",
+        };
+        Html outcome =
+            entry.Failure is { } failure ? H($"""<span class="error clip">{failure.Message}</span>""")
             : entry.End is null ? Badge("In flight", "warn")
             : When(entry.Result is not (null or "None"), $"""<code class="muted clip">→ {entry.Result}</code>""");
-        return H($"""
-            <li class="is-{kind.ToLowerInvariant()} {(entry.Failure is null ? "" : "failed")}"><a href="{visit.Link("debug", program, ("do", "entry"), ("at", entry.Start), ("end", entry.End))}" title="Open in the debugger">
-              <span class="kind">{kind}</span><span class="grow"><code class="clip">{(entry.Kind == TimelineEntryKind.Move ? MoveText(visit, entry) : CallText(entry))}</code>{outcome}</span>
-              <span class="muted num wide">{(entry.Duration is { } duration ? Duration(duration) : "")}</span>{Time(entry)}</a></li>
-            """);
+        return H(
+            $"""
+            <li class="is-{kind.ToLowerInvariant()} {(entry.Failure is null ? "" : "failed")}"><a href="{visit.Link(
+                "debug",
+                program,
+                ("do", "entry"),
+                ("at", entry.Start),
+                ("end", entry.End)
+            )}" title="Open in the debugger">
+              <span class="kind">{kind}</span><span class="grow"><code class="clip">{(
+                entry.Kind == TimelineEntryKind.Move ? MoveText(visit, entry) : CallText(entry)
+            )}</code>{outcome}</span>
+              <span class="muted num wide">{(entry.Duration is { } duration ? Duration(duration) : "")}</span>{Time(
+                entry
+            )}</a></li>
+            """
+        );
     }
 
     /// <summary>Shows the last page of the output, or the one that ends at the offset <c>output</c>.</summary>
@@ -150,19 +240,39 @@ internal static class ProgramPage
         (long? until, long? first, long end) = (visit.Number("output"), null, 0);
         if (program.IsDurable || program.Node is not null)
         {
-            await foreach (OutputChunk chunk in visit.Program.ReadOutputAsync(0, follow: false, visit.Cancellation).TakeWhile(chunk => !(chunk.Offset >= until)))
+            await foreach (
+                OutputChunk chunk in visit
+                    .Program.ReadOutputAsync(0, follow: false, visit.Cancellation)
+                    .TakeWhile(chunk => !(chunk.Offset >= until))
+            )
             {
                 first ??= chunk.Offset;
                 end = Math.Min(chunk.End, until ?? long.MaxValue);
                 text.Append(chunk.Text, 0, (int)(end - chunk.Offset));
-                if (text.Length > OutputPage) text.Remove(0, text.Length - OutputPage);
+                if (text.Length > OutputPage)
+                    text.Remove(0, text.Length - OutputPage);
             }
         }
         string page = text.ToString();
-        if (end - page.Length > first && page.IndexOf('\n') is >= 0 and < OutputPage / 2 and var cut) page = page[(cut + 1)..];
-        return Card("Output", page.Length == 0 ? Empty(H($"What the program prints appears here.")) : H($"""<div class="output" tabindex="0"><pre>{page}</pre></div>"""), H($"""
-            {When(end - page.Length > first, $"""<a class="button small" data-soft href="{visit.Link("program", program.Id, ("output", end - page.Length))}">Earlier</a>""")}
-            {When(until is not null, $"""<a class="button small" data-soft href="{visit.Link("program", program.Id)}">Latest</a>""")}
-            """));
+        if (end - page.Length > first && page.IndexOf('\n') is >= 0 and < OutputPage / 2 and var cut)
+            page = page[(cut + 1)..];
+        return Card(
+            "Output",
+            page.Length == 0
+                ? Empty(H($"What the program prints appears here."))
+                : H($"""<div class="output" tabindex="0"><pre>{page}</pre></div>"""),
+            H(
+                $"""
+                {When(
+                    end - page.Length > first,
+                    $"""<a class="button small" data-soft href="{visit.Link("program", program.Id, ("output", end - page.Length))}">Earlier</a>"""
+                )}
+                {When(
+                    until is not null,
+                    $"""<a class="button small" data-soft href="{visit.Link("program", program.Id)}">Latest</a>"""
+                )}
+                """
+            )
+        );
     }
 }

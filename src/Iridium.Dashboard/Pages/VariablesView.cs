@@ -6,49 +6,110 @@ namespace Iridium.Dashboard.Pages;
 /// <param name="At">The position in the program's history; null for its latest state.</param>
 /// <param name="Frame">The frame of local variables; null for those of the main module.</param>
 /// <param name="TaskId">The id of a waiting task, to show its local variables.</param>
-internal sealed record VariablesView(Visit Visit, ProgramDescription Program, long? At = null, int? Frame = null, string? TaskId = null)
+internal sealed record VariablesView(
+    Visit Visit,
+    ProgramDescription Program,
+    long? At = null,
+    int? Frame = null,
+    string? TaskId = null
+)
 {
     private const string RewindIcon = "M3 12a9 9 0 1 0 3-6.7L3 8m0-5v5h5m4-1v5l3 2";
 
     public static async Task<Html> RenderPartAsync(Visit visit)
     {
-        var view = new VariablesView(visit, await visit.Program.DescribeAsync(visit.Cancellation), visit.Number("at"), visit.Count("frame"), visit.Text("task"));
+        var view = new VariablesView(
+            visit,
+            await visit.Program.DescribeAsync(visit.Cancellation),
+            visit.Number("at"),
+            visit.Count("frame"),
+            visit.Text("task")
+        );
         var query = new VariableQuery(visit.Text("path") ?? "", visit.Count("offset") ?? 0) { TaskId = view.TaskId };
-        return view.Items(query, !view.Program.IsDurable ? await visit.Program.BrowseVariablesAsync(query, visit.Cancellation)
-            : await visit.Histories.UseAsync(visit.Client, view.Program, view.At, history =>
-            {
-                history.GoTo(view.At ?? history.End);
-                return history.GetVariables(query, view.Frame);
-            }, visit.Cancellation));
+        return view.Items(
+            query,
+            !view.Program.IsDurable
+                ? await visit.Program.BrowseVariablesAsync(query, visit.Cancellation)
+                : await visit.Histories.UseAsync(
+                    visit.Client,
+                    view.Program,
+                    view.At,
+                    history =>
+                    {
+                        history.GoTo(view.At ?? history.End);
+                        return history.GetVariables(query, view.Frame);
+                    },
+                    visit.Cancellation
+                )
+        );
     }
 
-    public Html Render(VariablePage roots, string empty) => roots.Total == 0 ? Empty(H($"{empty}")) : H($"""<ul class="tree">{Items(new VariableQuery(), roots)}</ul>""");
+    public Html Render(VariablePage roots, string empty) =>
+        roots.Total == 0 ? Empty(H($"{empty}")) : H($"""<ul class="tree">{Items(new VariableQuery(), roots)}</ul>""");
 
     /// <summary>Renders a closed node, whose variables are loaded when it is opened.</summary>
     public Html RenderClosed(string label) =>
-        H($"""<ul class="tree"><li data-path="{TaskId}"><details data-source="{PartLink("", 0)}"><summary class="muted">{label}</summary><ul data-keep></ul></details></li></ul>""");
+        H(
+            $"""<ul class="tree"><li data-path="{TaskId}"><details data-source="{PartLink("", 0)}"><summary class="muted">{label}</summary><ul data-keep></ul></details></li></ul>"""
+        );
 
     private Html Items(VariableQuery query, VariablePage page)
     {
         int next = query.Offset + page.Variables.Length;
-        return H($"""
-            {Each(page.Variables, Item)}{When(page.Total == 0 && TaskId is not null, $"""<li><div class="leaf muted">None</div></li>""")}
-            {When(next < page.Total, $"""<li><button class="link" data-more="{PartLink(query.Path, next)}">Show more ({page.Total - next:N0} left)</button></li>""")}
-            """);
+        return H(
+            $"""
+            {Each(page.Variables, Item)}{When(
+                page.Total == 0 && TaskId is not null,
+                $"""<li><div class="leaf muted">None</div></li>"""
+            )}
+            {When(
+                next < page.Total,
+                $"""<li><button class="link" data-more="{PartLink(query.Path, next)}">Show more ({page.Total - next:N0} left)</button></li>"""
+            )}
+            """
+        );
     }
 
     private Html Item(ProgramVariable variable)
     {
-        Html row = H($"""<span class="key">{variable.Name}</span><span class="value" title="{variable.Type}">{variable.Value}</span>""");
-        Html size = When(variable.Count > 0, $"""<span class="size">{variable.Type}{When(variable.Type != "str", $" · {variable.Count:N0}")}</span>""");
-        string rewind = Visit.Link("debug", Program.Id, [("at", At), ("frame", Frame), ("do", "change"), ("path", variable.Path), .. DebuggerPage.BreakpointsOf(Visit)]);
-        return H($"""
+        Html row = H(
+            $"""<span class="key">{variable.Name}</span><span class="value" title="{variable.Type}">{variable.Value}</span>"""
+        );
+        Html size = When(
+            variable.Count > 0,
+            $"""<span class="size">{variable.Type}{When(variable.Type != "str", $" · {variable.Count:N0}")}</span>"""
+        );
+        string rewind = Visit.Link(
+            "debug",
+            Program.Id,
+            [
+                ("at", At),
+                ("frame", Frame),
+                ("do", "change"),
+                ("path", variable.Path),
+                .. DebuggerPage.BreakpointsOf(Visit),
+            ]
+        );
+        return H(
+            $"""
             <li data-path="{variable.Path}">{(variable.Count == 0 ? H($"""<div class="leaf">{row}</div>""")
                 : H($"""<details data-source="{PartLink(variable.Path, 0)}"><summary>{row}{size}</summary><ul data-keep></ul></details>"""))}
               {When(Program.IsDurable && TaskId is null, $"""<a class="rewind" href="{rewind}" title="Run back to its last change" aria-label="Run back to the last change of {variable.Path}">{Icon(RewindIcon)}</a>""")}</li>
-            """);
+            """
+        );
     }
 
     private string PartLink(string path, int offset) =>
-        Visit.Link("variables", Program.Id, [("at", At), ("frame", Frame), ("task", TaskId), ("path", path), ("offset", offset), .. DebuggerPage.BreakpointsOf(Visit)]);
+        Visit.Link(
+            "variables",
+            Program.Id,
+            [
+                ("at", At),
+                ("frame", Frame),
+                ("task", TaskId),
+                ("path", path),
+                ("offset", offset),
+                .. DebuggerPage.BreakpointsOf(Visit),
+            ]
+        );
 }

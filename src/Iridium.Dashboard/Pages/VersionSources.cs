@@ -3,7 +3,10 @@ using static Iridium.Dashboard.Pages.Parts;
 
 namespace Iridium.Dashboard.Pages;
 
-/// <summary>The files of a deployment's version. Vendored libraries can have far more lines than a browser lays out in a second, so most are only listed.</summary>
+/// <summary>
+/// The files of a deployment's version. Vendored libraries can have far more lines than a browser lays out in a second,
+/// so most are only listed.
+/// </summary>
 internal sealed class VersionSources
 {
     /// <summary>Changed files after the first are shown while all together have at most this many lines.</summary>
@@ -18,41 +21,86 @@ internal sealed class VersionSources
     public VersionSources(Visit visit, int version, PythonInterface code, PythonInterface? earlier)
     {
         (_visit, _version) = (visit, version);
-        // The main module is compared with the earlier one even if its file has another name. An image can have a file under two module names.
+        // The main module is compared with the earlier one even if its file has another name. An image can have a file
+        // under two module names.
         _files =
         [
-            .. code.Modules.DistinctBy(module => module.File).Select((module, index) => new SourceFile(
-                module.File, earlier is null ? module.Text : earlier.Modules.FirstOrDefault(one => index == 0 || one.File == module.File)?.Text, module.Text)),
-            .. (earlier?.Modules ?? []).Skip(1).ExceptBy(code.Modules.Select(module => module.File), module => module.File).Select(module => new SourceFile(module.File, module.Text, null)),
+            .. code
+                .Modules.DistinctBy(module => module.File)
+                .Select(
+                    (module, index) =>
+                        new SourceFile(
+                            module.File,
+                            earlier is null
+                                ? module.Text
+                                : earlier.Modules.FirstOrDefault(one => index == 0 || one.File == module.File)?.Text,
+                            module.Text
+                        )
+                ),
+            .. (earlier?.Modules ?? [])
+                .Skip(1)
+                .ExceptBy(code.Modules.Select(module => module.File), module => module.File)
+                .Select(module => new SourceFile(module.File, module.Text, null)),
         ];
         int lines = 0;
-        _shown = visit.Text("file") is { } name ? [.. _files.Where(file => file.Name == name)]
-            : [.. _files.Where(file => file.Change is not null).TakeWhile((file, index) => (lines += file.Lines) <= MaxLines || index == 0)];
-        if (_shown.Count == 0) _shown.AddRange(_files.Take(1));
+        _shown = visit.Text("file") is { } name
+            ? [.. _files.Where(file => file.Name == name)]
+            :
+            [
+                .. _files
+                    .Where(file => file.Change is not null)
+                    .TakeWhile((file, index) => (lines += file.Lines) <= MaxLines || index == 0),
+            ];
+        if (_shown.Count == 0)
+            _shown.AddRange(_files.Take(1));
     }
 
     /// <param name="Before">Null if the file was added.</param>
     /// <param name="After">Null if the file was removed.</param>
     private sealed record SourceFile(string Name, string? Before, string? After)
     {
-        public string? Change => Before == After ? null : Before is null ? "Added" : After is null ? "Removed" : "Changed";
+        public string? Change =>
+            Before == After ? null
+            : Before is null ? "Added"
+            : After is null ? "Removed"
+            : "Changed";
 
         public int Lines => Math.Max(Before.AsSpan().Count('\n'), After.AsSpan().Count('\n'));
     }
 
-    public Html Render() => Each(_shown, file => Card(file.Name, Source(file), When(_version > 1,
-        $"""<span class="muted">{(file.Change is null ? $"Unchanged from version {_version - 1}" : $"Changes from version {_version - 1} to {_version}")}</span>""")));
+    public Html Render() =>
+        Each(_shown, file =>
+            Card(
+                file.Name,
+                Source(file),
+                When(
+                    _version > 1,
+                    $"""<span class="muted">{(file.Change is null ? $"Unchanged from version {_version - 1}" : $"Changes from version {_version - 1} to {_version}")}</span>"""
+                )
+            )
+        );
 
-    public Html RenderList() => _files.Length < 2 ? None : Card("Files", H($"""
+    public Html RenderList() =>
+        _files.Length < 2
+            ? None
+            : Card(
+                "Files",
+                H(
+                    $"""
         <ul class="list files">{Each(_files.OrderBy(file => file.Change is null), file => H($"""
           <li aria-current="{_shown.Contains(file)}"><a href="{_visit.Link("deployment", ("name", _visit.Name), ("version", _version), ("file", file.Name))}">
             <code class="grow clip">{file.Name}</code>{(file.Change is { } change ? Badge(change, "info") : None)}</a></li>
           """))}</ul>
-        """));
+        """
+                )
+            );
 
-    private static Html Source(SourceFile file) => H($"""
+    private static Html Source(SourceFile file) =>
+        H(
+            $"""
         <div class="source" data-python tabindex="0">{Each(LineDiff.Of(file.Before is null ? [] : LinesOf(file.Before), file.After is null ? [] : LinesOf(file.After)), line => H($"""
           <div class="line {line.Change switch { 1 => "added", -1 => "removed", _ => "" }}"><span class="number">{line.Change switch { 1 => $"+{line.Number}", -1 => "−", _ => $"{line.Number}" }}</span><code>{line.Text}</code></div>
           """))}</div>
-        """);
+        """
+        );
 }

@@ -1,6 +1,8 @@
 namespace Iridium.Dashboard.Web;
 
-/// <summary>Serves the style sheet, the scripts and the icon from the assembly, so that the host needs no static files.</summary>
+/// <summary>
+/// Serves the style sheet, the scripts and the icon from the assembly, so that the host needs no static files.
+/// </summary>
 internal static class Assets
 {
     /// <summary>Changes with every build, so that browsers can cache an asset for good.</summary>
@@ -17,7 +19,12 @@ internal static class Assets
             context.Response.StatusCode = StatusCodes.Status404NotFound;
             return;
         }
-        context.Response.ContentType = Path.GetExtension(file) switch { ".css" => "text/css; charset=utf-8", ".js" => "text/javascript; charset=utf-8", _ => "image/svg+xml" };
+        context.Response.ContentType = Path.GetExtension(file) switch
+        {
+            ".css" => "text/css; charset=utf-8",
+            ".js" => "text/javascript; charset=utf-8",
+            _ => "image/svg+xml",
+        };
         context.Response.Headers.CacheControl = "private, max-age=31536000, immutable";
         await content.CopyToAsync(context.Response.Body, context.RequestAborted);
     }

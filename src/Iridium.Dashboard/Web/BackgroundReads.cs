@@ -1,8 +1,8 @@
 namespace Iridium.Dashboard.Web;
 
 /// <summary>
-/// Runs the replays that a live page needs, and lets them continue after the request. The page shows a slow one as loading, and a later
-/// refresh collects its result.
+/// Runs the replays that a live page needs, and lets them continue after the request. The page shows a slow one as
+/// loading, and a later refresh collects its result.
 /// </summary>
 internal sealed class BackgroundReads
 {
@@ -14,7 +14,10 @@ internal sealed class BackgroundReads
     /// <summary>How long a request waits for a read.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(300);
 
-    /// <summary>A read is cancelled and dropped if no page has asked for it for this long. An open page asks at least twice as often.</summary>
+    /// <summary>
+    /// A read is cancelled and dropped if no page has asked for it for this long. An open page asks at least twice as
+    /// often.
+    /// </summary>
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(30);
 
     private readonly List<Entry> _entries = [];
@@ -42,28 +45,38 @@ internal sealed class BackgroundReads
     public async Task<T?> ReadAsync<T>(ProgramDescription program, string part, Func<CancellationToken, Task<T>> read)
         where T : class
     {
-        Task? latest, previous;
+        Task? latest,
+            previous;
         lock (_entries)
         {
             Entry entry = Touch((program.Id, program.CreatedAt, part));
-            if (!entry.IsRunning && _entries.Count(other => other.IsRunning && other.Key.Program.Tenant == program.Id.Tenant) < MaxRunningPerTenant)
+            if (
+                !entry.IsRunning
+                && _entries.Count(other => other.IsRunning && other.Key.Program.Tenant == program.Id.Tenant)
+                    < MaxRunningPerTenant
+            )
             {
                 CancellationToken idle = entry.Idle.Token;
                 (entry.Previous, entry.Latest) = (entry.Latest, Task.Run(() => read(idle), CancellationToken.None));
             }
             (latest, previous) = (entry.Latest, entry.Previous);
         }
-        if (latest is not null) await latest.WaitAsync(Patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return (latest is { IsCompleted: true } ? latest : previous) is Task<T> { IsCanceled: false } completed ? await completed : null;
+        if (latest is not null)
+            await latest.WaitAsync(Patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return (latest is { IsCompleted: true } ? latest : previous) is Task<T> { IsCanceled: false } completed
+            ? await completed
+            : null;
     }
 
     private Entry Touch((ProgramId, DateTimeOffset, string) key)
     {
         Entry? entry = _entries.Find(one => one.Key == key && !one.Idle.IsCancellationRequested);
-        if (entry is not null) _entries.Remove(entry);
+        if (entry is not null)
+            _entries.Remove(entry);
         foreach (Entry unused in _entries.FindAll(one => !one.IsRunning))
         {
-            if (!unused.Idle.IsCancellationRequested && _entries.Count < MaxEntries) continue;
+            if (!unused.Idle.IsCancellationRequested && _entries.Count < MaxEntries)
+                continue;
             _entries.Remove(unused);
             unused.Dispose();
         }

@@ -7,7 +7,13 @@ using Microsoft.Extensions.Options;
 namespace Iridium.Dashboard.Web;
 
 /// <param name="Role">The role that a caller needs.</param>
-internal sealed record DashboardRoute(string Path, IridiumRoles Role, Func<Visit, Task<Html>> Render, bool IsClusterWide = false, bool IsAudited = false);
+internal sealed record DashboardRoute(
+    string Path,
+    IridiumRoles Role,
+    Func<Visit, Task<Html>> Render,
+    bool IsClusterWide = false,
+    bool IsAudited = false
+);
 
 /// <summary>What happens around every page and action: access control, limits, errors and the audit log.</summary>
 internal sealed class Pipeline(IServiceProvider services, IridiumDashboardOptions options)
@@ -22,8 +28,13 @@ internal sealed class Pipeline(IServiceProvider services, IridiumDashboardOption
     private readonly HistoryCache _histories = new();
     private readonly BackgroundReads _reads = new();
     private readonly ActivityCache _activity = new();
-    private readonly PartitionedRateLimiter<string> _limiter = PartitionedRateLimiter.Create<string, string>(tenant => RateLimitPartition.GetConcurrencyLimiter(
-        tenant, _ => new ConcurrencyLimiterOptions { PermitLimit = MaxRequestsPerTenant, QueueLimit = MaxQueuedPerTenant }));
+    private readonly PartitionedRateLimiter<string> _limiter = PartitionedRateLimiter.Create<string, string>(tenant =>
+        RateLimitPartition.GetConcurrencyLimiter(tenant, _ => new ConcurrencyLimiterOptions
+        {
+            PermitLimit = MaxRequestsPerTenant,
+            QueueLimit = MaxQueuedPerTenant,
+        })
+    );
 
     public async Task RunAsync(HttpContext context, DashboardRoute route)
     {
@@ -46,64 +57,92 @@ internal sealed class Pipeline(IServiceProvider services, IridiumDashboardOption
         });
         try
         {
-            if (options.AllowsTokenSignIn) await TokenSignIn.ApplyAsync(context);
+            if (options.AllowsTokenSignIn)
+                await TokenSignIn.ApplyAsync(context);
             string? tenant = request.Query["tenant"].FirstOrDefault() is { Length: > 0 } named ? named : null;
             IridiumCaller caller = await _access.AdmitAsync(context, route.Role, tenant, route.IsClusterWide);
             visit = new Visit(context, caller, options, _histories, _reads, _activity, deadline.Token);
             lease = await _limiter.AcquireAsync(caller.Tenant, 1, deadline.Token);
-            if (!lease.IsAcquired) throw new BadHttpRequestException("Too many pages of this tenant are loading. Try again.", StatusCodes.Status429TooManyRequests);
-            if (isPost) await ReadFormAsync(context, route, deadline.Token);
+            if (!lease.IsAcquired)
+                throw new BadHttpRequestException(
+                    "Too many pages of this tenant are loading. Try again.",
+                    StatusCodes.Status429TooManyRequests
+                );
+            if (isPost)
+                await ReadFormAsync(context, route, deadline.Token);
             body = await route.Render(visit);
         }
         catch (Exception failure) when (StatusOf(failure) is { } status)
         {
             context.Response.StatusCode = status;
             Html problem = ProblemOf(failure);
-            body = isPost || route.Path == "variables" ? problem
+            body =
+                isPost || route.Path == "variables" ? problem
                 : status == StatusCodes.Status401Unauthorized && options.AllowsTokenSignIn ? TokenSignIn.Render(context)
-                : Layout.Render(visit, "Error", null, H($"""
-                    <div class="card centered"><h1>{(status == StatusCodes.Status404NotFound ? "Not found" : "This page cannot be shown")}</h1>{problem}
-                      <a class="button" href="{visit?.Link("") ?? "./"}">Go to the overview</a></div>
-                    """), isLive: status >= 500);
+                : Layout.Render(
+                    visit,
+                    "Error",
+                    null,
+                    H(
+                        $"""
+                        <div class="card centered"><h1>{(
+                            status == StatusCodes.Status404NotFound ? "Not found" : "This page cannot be shown"
+                        )}</h1>{problem}
+                          <a class="button" href="{visit?.Link("") ?? "./"}">Go to the overview</a></div>
+                        """
+                    ),
+                    isLive: status >= 500
+                );
         }
-        if (visit is not null && route.IsAudited) _access.LogChange(context, visit.Caller, visit.AuditDetail);
+        if (visit is not null && route.IsAudited)
+            _access.LogChange(context, visit.Caller, visit.AuditDetail);
         using var writing = new CancellationTokenSource(_limits.RequestTimeout);
         await WriteAsync(context.Response, body, writing.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    /// <summary>Pages show what programs printed and returned. Even if some of it were taken for markup, it could run and load nothing.</summary>
+    /// <summary>
+    /// Pages show what programs printed and returned. Even if some of it were taken for markup, it could run and load
+    /// nothing.
+    /// </summary>
     private static Task WriteAsync(HttpResponse response, Html body, CancellationToken cancellationToken)
     {
         response.ContentType = "text/html; charset=utf-8";
         response.Headers.ContentSecurityPolicy =
-            "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
+            "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
+            + "form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
         (response.Headers.XContentTypeOptions, response.Headers.CacheControl) = ("nosniff", "no-store");
         return response.WriteAsync(body.ToString(), cancellationToken);
     }
 
     private Task ReadFormAsync(HttpContext context, DashboardRoute route, CancellationToken cancellationToken)
     {
-        if (options.IsReadOnly && route.Role != IridiumRoles.Read) throw new BadHttpRequestException("This dashboard is read-only.", StatusCodes.Status403Forbidden);
+        if (options.IsReadOnly && route.Role != IridiumRoles.Read)
+            throw new BadHttpRequestException("This dashboard is read-only.", StatusCodes.Status403Forbidden);
         return PostedForm.ReadAsync(context, _limits.MaxSourceBytes, cancellationToken);
     }
 
     /// <returns>Null for an exception that is a bug, which the host then handles.</returns>
-    private static int? StatusOf(Exception failure) => failure switch
-    {
-        BadHttpRequestException rejected => rejected.StatusCode,
-        ArgumentException or InvalidDataException => StatusCodes.Status400BadRequest,
-        ProgramNotFoundException => StatusCodes.Status404NotFound,
-        PythonException => StatusCodes.Status422UnprocessableEntity,
-        NodeUnavailableException or StoreUnavailableException => StatusCodes.Status503ServiceUnavailable,
-        IridiumTimeoutException or OperationCanceledException => StatusCodes.Status504GatewayTimeout,
-        IridiumException => StatusCodes.Status409Conflict,
-        _ => null,
-    };
+    private static int? StatusOf(Exception failure) =>
+        failure switch
+        {
+            BadHttpRequestException rejected => rejected.StatusCode,
+            ArgumentException or InvalidDataException => StatusCodes.Status400BadRequest,
+            ProgramNotFoundException => StatusCodes.Status404NotFound,
+            PythonException => StatusCodes.Status422UnprocessableEntity,
+            NodeUnavailableException or StoreUnavailableException => StatusCodes.Status503ServiceUnavailable,
+            IridiumTimeoutException or OperationCanceledException => StatusCodes.Status504GatewayTimeout,
+            IridiumException => StatusCodes.Status409Conflict,
+            _ => null,
+        };
 
-    private static Html ProblemOf(Exception failure) => Parts.Problem(failure switch
-    {
-        OperationCanceledException => "The request did not complete in time. A change may still take effect.",
-        ArgumentException => failure.Message.Split(" (Parameter '")[0],
-        _ => failure.Message,
-    }, (failure as UncaughtException)?.Traceback ?? (failure as LimitException)?.Traceback);
+    private static Html ProblemOf(Exception failure) =>
+        Parts.Problem(
+            failure switch
+            {
+                OperationCanceledException => "The request did not complete in time. A change may still take effect.",
+                ArgumentException => failure.Message.Split(" (Parameter '")[0],
+                _ => failure.Message,
+            },
+            (failure as UncaughtException)?.Traceback ?? (failure as LimitException)?.Traceback
+        );
 }

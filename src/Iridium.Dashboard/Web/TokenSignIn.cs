@@ -16,13 +16,23 @@ internal static class TokenSignIn
     /// <summary>Makes the request look as if it had sent the cookie's token in its header.</summary>
     public static async Task ApplyAsync(HttpContext context)
     {
-        if (context.Request.Headers.Authorization.Count > 0 || context.Request.Cookies[Cookie] is not { } token) return;
+        if (context.Request.Headers.Authorization.Count > 0 || context.Request.Cookies[Cookie] is not { } token)
+            return;
         context.Request.Headers.Authorization = $"Bearer {token}";
-        if (token.StartsWith(IssuedToken.SecretPrefix, StringComparison.Ordinal)) return;
+        if (token.StartsWith(IssuedToken.SecretPrefix, StringComparison.Ordinal))
+            return;
         // The request's own authentication handlers have already run, and keep their results.
         await using AsyncServiceScope scope = context.RequestServices.CreateAsyncScope();
-        if (scope.ServiceProvider.GetService<IAuthenticationSchemeProvider>() is { } schemes && await schemes.GetDefaultAuthenticateSchemeAsync() is { } scheme
-            && (await scope.ServiceProvider.GetRequiredService<IAuthenticationService>().AuthenticateAsync(context, scheme.Name)).Principal is { } user)
+        if (
+            scope.ServiceProvider.GetService<IAuthenticationSchemeProvider>() is { } schemes
+            && await schemes.GetDefaultAuthenticateSchemeAsync() is { } scheme
+            && (
+                await scope
+                    .ServiceProvider.GetRequiredService<IAuthenticationService>()
+                    .AuthenticateAsync(context, scheme.Name)
+            ).Principal
+                is { } user
+        )
             context.User = user;
     }
 
@@ -32,7 +42,9 @@ internal static class TokenSignIn
         string token;
         try
         {
-            token = (await PostedForm.ReadAsync(context, MaxFormBytes, context.RequestAborted))["token"].ToString().Trim();
+            token = (await PostedForm.ReadAsync(context, MaxFormBytes, context.RequestAborted))["token"]
+                .ToString()
+                .Trim();
         }
         catch (BadHttpRequestException rejected)
         {
@@ -40,18 +52,34 @@ internal static class TokenSignIn
             return;
         }
         // Without a path, the browser limits the cookie to the dashboard's folder as it sees it.
-        var cookie = new CookieOptions { HttpOnly = true, Secure = context.Request.IsHttps, SameSite = SameSiteMode.Lax, Path = null };
-        if (token.Length == 0) context.Response.Cookies.Delete(Cookie, cookie);
-        else context.Response.Cookies.Append(Cookie, token, cookie);
+        var cookie = new CookieOptions
+        {
+            HttpOnly = true,
+            Secure = context.Request.IsHttps,
+            SameSite = SameSiteMode.Lax,
+            Path = null,
+        };
+        if (token.Length == 0)
+            context.Response.Cookies.Delete(Cookie, cookie);
+        else
+            context.Response.Cookies.Append(Cookie, token, cookie);
     }
 
-    public static Html Render(HttpContext context) => Layout.Render(null, "Sign in", "", H($"""
-        <form class="card centered" method="post" action="sign-in" data-reload>
-          <h1>Sign in</h1>
-          <p class="muted">Paste a token with the role <code>read</code>. An administrator creates one with <code>iridium token create</code>.</p>
-          {(IsSignedIn(context) ? Parts.Problem("The token is invalid, revoked or expired.") : None)}
-          <label>Token <input name="token" type="password" required autofocus autocomplete="off"></label>
-          <button class="primary">Sign in</button>
-        </form>
-        """));
+    public static Html Render(HttpContext context) =>
+        Layout.Render(
+            null,
+            "Sign in",
+            "",
+            H(
+                $"""
+                <form class="card centered" method="post" action="sign-in" data-reload>
+                  <h1>Sign in</h1>
+                  <p class="muted">Paste a token with the role <code>read</code>. An administrator creates one with <code>iridium token create</code>.</p>
+                  {(IsSignedIn(context) ? Parts.Problem("The token is invalid, revoked or expired.") : None)}
+                  <label>Token <input name="token" type="password" required autofocus autocomplete="off"></label>
+                  <button class="primary">Sign in</button>
+                </form>
+                """
+            )
+        );
 }

@@ -4,10 +4,19 @@ using Iridium.AspNetCore;
 namespace Iridium.Dashboard.Web;
 
 /// <summary>An admitted request: its caller, its inputs, and links that stay in its tenant.</summary>
-/// <remarks>All pages are siblings and all links are relative, so that the dashboard works behind any path prefix, even one that it cannot see.</remarks>
+/// <remarks>
+/// All pages are siblings and all links are relative, so that the dashboard works behind any path prefix, even one that
+/// it cannot see.
+/// </remarks>
 internal sealed class Visit(
-    HttpContext context, IridiumCaller caller, IridiumDashboardOptions options, HistoryCache histories, BackgroundReads reads, ActivityCache activity,
-    CancellationToken cancellation)
+    HttpContext context,
+    IridiumCaller caller,
+    IridiumDashboardOptions options,
+    HistoryCache histories,
+    BackgroundReads reads,
+    ActivityCache activity,
+    CancellationToken cancellation
+)
 {
     public HttpContext Context => context;
 
@@ -21,7 +30,8 @@ internal sealed class Visit(
 
     public CancellationToken Cancellation => cancellation;
 
-    public IIridiumClient Client => field ??= context.RequestServices.GetRequiredService<IIridiumClient>().ForTenant(caller.Tenant);
+    public IIridiumClient Client =>
+        field ??= context.RequestServices.GetRequiredService<IIridiumClient>().ForTenant(caller.Tenant);
 
     public IIridiumCluster Cluster => context.RequestServices.GetRequiredService<IIridiumCluster>();
 
@@ -32,11 +42,20 @@ internal sealed class Visit(
     public bool SeesCluster => caller.BoundTenants.IsEmpty;
 
     /// <summary>The program or deployment that the request is about.</summary>
-    public string Name => Text("name") ?? throw new BadHttpRequestException("The address lacks a name. Start from the list of programs or deployments.");
+    public string Name =>
+        Text("name")
+        ?? throw new BadHttpRequestException(
+            "The address lacks a name. Start from the list of programs or deployments."
+        );
 
     /// <summary>The named program, or with <c>node</c> the unnamed script, that the request is about.</summary>
-    public IProgramHandle Program => Client.GetProgram(Text("node") is { } node && long.TryParse(Name.AsSpan(Name.IndexOf('/') + 1), CultureInfo.InvariantCulture, out long number)
-        ? ProgramId.ForScript(caller.Tenant, node, number) : ProgramId.Parse(caller.Tenant, Name));
+    public IProgramHandle Program =>
+        Client.GetProgram(
+            Text("node") is { } node
+            && long.TryParse(Name.AsSpan(Name.IndexOf('/') + 1), CultureInfo.InvariantCulture, out long number)
+                ? ProgramId.ForScript(caller.Tenant, node, number)
+                : ProgramId.Parse(caller.Tenant, Name)
+        );
 
     /// <summary>What the request changed, for the audit log, if its address does not say.</summary>
     public string? AuditDetail { get; set; }
@@ -44,21 +63,29 @@ internal sealed class Visit(
     public bool Can(IridiumRoles role) => !options.IsReadOnly && (caller.Roles & (role | IridiumRoles.Admin)) != 0;
 
     /// <summary>A query parameter; null if it is missing or empty.</summary>
-    public string? Text(string name) => context.Request.Query[name].FirstOrDefault() is { Length: > 0 } text ? text : null;
+    public string? Text(string name) =>
+        context.Request.Query[name].FirstOrDefault() is { Length: > 0 } text ? text : null;
 
-    public long? Number(string name) => Text(name) is not { } text ? null
+    public long? Number(string name) =>
+        Text(name) is not { } text ? null
         : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number) ? number
         : throw new BadHttpRequestException($"'{name}' must be a whole number.");
 
     public int? Count(string name) => Number(name) is { } number ? (int)Math.Min(number, int.MaxValue / 2) : null;
 
     /// <summary>A field of the posted form. Browsers send its line breaks as CRLF.</summary>
-    public string Field(string name) => (context.Request.Form[name].FirstOrDefault() ?? "").Replace("\r\n", "\n", StringComparison.Ordinal);
+    public string Field(string name) =>
+        (context.Request.Form[name].FirstOrDefault() ?? "").Replace("\r\n", "\n", StringComparison.Ordinal);
 
     /// <param name="query">Parameters whose value is null are left out.</param>
-    public string Link(string page, params IEnumerable<(string Name, object? Value)> query) => (page.Length == 0 ? "./" : page) + QueryString.Create(
-        query.Append((Name: "tenant", Value: caller.Tenant == ProgramId.DefaultTenant ? null : caller.Tenant))
-            .Where(one => one.Value is not null).Select(one => KeyValuePair.Create(one.Name, Convert.ToString(one.Value, CultureInfo.InvariantCulture))));
+    public string Link(string page, params IEnumerable<(string Name, object? Value)> query) =>
+        (page.Length == 0 ? "./" : page)
+        + QueryString.Create(
+            query
+                .Append((Name: "tenant", Value: caller.Tenant == ProgramId.DefaultTenant ? null : caller.Tenant))
+                .Where(one => one.Value is not null)
+                .Select(one => KeyValuePair.Create(one.Name, Convert.ToString(one.Value, CultureInfo.InvariantCulture)))
+        );
 
     public string Link(string page, ProgramId program, params IEnumerable<(string Name, object? Value)> query) =>
         Link(page, [("name", program.Name), ("node", program.Node), .. query]);

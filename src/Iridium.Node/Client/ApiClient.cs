@@ -18,7 +18,10 @@ internal sealed class ApiException(int status, JsonElement problem) : Exception(
 }
 
 /// <summary>Sends requests to the HTTP API of a node or an application.</summary>
-/// <remarks>Its methods throw <see cref="ApiException"/> for an error response, and <see cref="UserErrorException"/> if no API replies.</remarks>
+/// <remarks>
+/// Its methods throw <see cref="ApiException"/> for an error response, and <see cref="UserErrorException"/> if no API
+/// replies.
+/// </remarks>
 internal sealed class ApiClient : IDisposable
 {
     public const string DefaultServer = "http://127.0.0.1:9110";
@@ -30,19 +33,37 @@ internal sealed class ApiClient : IDisposable
     private readonly HttpClient _http;
     private readonly CancellationToken _interrupted;
 
-    /// <param name="server"><c>host:port</c> or a URL. Its path is the API's prefix; the default is <c>/api</c>.</param>
+    /// <param name="server">
+    /// <c>host:port</c> or a URL. Its path is the API's prefix; the default is <c>/api</c>.
+    /// </param>
     public ApiClient(string server, string? token, string? tenant, CancellationToken interrupted)
     {
-        if (!Uri.TryCreate(server.Contains("://") ? server : $"http://{server}", UriKind.Absolute, out Uri? url)
-            || url is not { Scheme: "http" or "https", Query: "", UserInfo: "" })
-            throw new UserErrorException(new($"`{server}` is not a server's address", "the server", $"give host:port or a URL such as {DefaultServer}"));
-        Address = url.GetLeftPart(UriPartial.Authority) + (url.AbsolutePath == "/" ? "/api" : url.AbsolutePath.TrimEnd('/'));
+        if (
+            !Uri.TryCreate(server.Contains("://") ? server : $"http://{server}", UriKind.Absolute, out Uri? url)
+            || url is not { Scheme: "http" or "https", Query: "", UserInfo: "" }
+        )
+            throw new UserErrorException(
+                new(
+                    $"`{server}` is not a server's address",
+                    "the server",
+                    $"give host:port or a URL such as {DefaultServer}"
+                )
+            );
+        Address =
+            url.GetLeftPart(UriPartial.Authority) + (url.AbsolutePath == "/" ? "/api" : url.AbsolutePath.TrimEnd('/'));
         _interrupted = interrupted;
         // A proxy would see the token of a plain request, and a redirect is usually to a login page.
-        var handler = new SocketsHttpHandler { UseProxy = url is { Scheme: "https", IsLoopback: false }, AllowAutoRedirect = false, ConnectTimeout = ConnectTimeout };
+        var handler = new SocketsHttpHandler
+        {
+            UseProxy = url is { Scheme: "https", IsLoopback: false },
+            AllowAutoRedirect = false,
+            ConnectTimeout = ConnectTimeout,
+        };
         _http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
-        if (token is { Length: > 0 }) _http.DefaultRequestHeaders.Add("Authorization", $"Bearer {HeaderValue(token.Trim(), TokenVariable)}");
-        if (tenant is not null) _http.DefaultRequestHeaders.Add("Iridium-Tenant", HeaderValue(tenant, "the tenant"));
+        if (token is { Length: > 0 })
+            _http.DefaultRequestHeaders.Add("Authorization", $"Bearer {HeaderValue(token.Trim(), TokenVariable)}");
+        if (tenant is not null)
+            _http.DefaultRequestHeaders.Add("Iridium-Tenant", HeaderValue(tenant, "the tenant"));
     }
 
     public string Address { get; }
@@ -51,25 +72,42 @@ internal sealed class ApiClient : IDisposable
     public static string PathOf(string program) => string.Join('/', program.Split('/', 2).Select(Segment));
 
     // Such a segment would make the path that of another route, such as the one that deletes a whole deployment.
-    public static string Segment(string name) => name is "" or "." or ".."
-        ? throw new UserErrorException(new($"`{name}` is not a name", "command line", "give a name that is not empty, `.` or `..`"))
-        : Uri.EscapeDataString(name);
+    public static string Segment(string name) =>
+        name is "" or "." or ".."
+            ? throw new UserErrorException(
+                new($"`{name}` is not a name", "command line", "give a name that is not empty, `.` or `..`")
+            )
+            : Uri.EscapeDataString(name);
 
     /// <summary>Returns a path with the query parameters that have values.</summary>
-    public static string WithQuery(string path, params (string Name, string? Value)[] parameters) => parameters.Where(one => one.Value is not null)
-        .Aggregate(path, (url, one) => $"{url}{(url.Contains('?') ? '&' : '?')}{one.Name}={Uri.EscapeDataString(one.Value!)}");
+    public static string WithQuery(string path, params (string Name, string? Value)[] parameters) =>
+        parameters
+            .Where(one => one.Value is not null)
+            .Aggregate(path, (url, one) =>
+                $"{url}{(url.Contains('?') ? '&' : '?')}{one.Name}={Uri.EscapeDataString(one.Value!)}"
+            );
 
     public async Task<JsonElement> GetAsync(string path) => (await SendAsync(HttpMethod.Get, path)).Body;
 
-    public async Task<JsonElement> PostAsync(string path, JsonNode? body = null) => (await SendAsync(HttpMethod.Post, path, body?.ToJsonString())).Body;
+    public async Task<JsonElement> PostAsync(string path, JsonNode? body = null) =>
+        (await SendAsync(HttpMethod.Post, path, body?.ToJsonString())).Body;
 
     /// <returns>The body is undefined for a response without content.</returns>
-    public async Task<(HttpStatusCode Status, JsonElement Body)> SendAsync(HttpMethod method, string path, string? json = null, string? idempotencyKey = null)
+    public async Task<(HttpStatusCode Status, JsonElement Body)> SendAsync(
+        HttpMethod method,
+        string path,
+        string? json = null,
+        string? idempotencyKey = null
+    )
     {
         using HttpRequestMessage request = RequestOf(method, path, json);
-        if (idempotencyKey is not null) request.Headers.Add("Idempotency-Key", HeaderValue(idempotencyKey, "option --idempotency-key"));
+        if (idempotencyKey is not null)
+            request.Headers.Add("Idempotency-Key", HeaderValue(idempotencyKey, "option --idempotency-key"));
         using HttpResponseMessage response = await OpenAsync(request);
-        return (response.StatusCode, response.StatusCode == HttpStatusCode.NoContent ? default : await ReadAsync(response));
+        return (
+            response.StatusCode,
+            response.StatusCode == HttpStatusCode.NoContent ? default : await ReadAsync(response)
+        );
     }
 
     /// <summary>Reads a list page by page.</summary>
@@ -79,39 +117,54 @@ internal sealed class ApiClient : IDisposable
         do
         {
             JsonElement page = await GetAsync(WithQuery(path, ("limit", "1000"), ("after", after)));
-            foreach (JsonElement item in page.Items("items")) yield return item;
+            foreach (JsonElement item in page.Items("items"))
+                yield return item;
             after = page.TextOrNull("next");
-        }
-        while (after is not null);
+        } while (after is not null);
     }
 
     /// <summary>Reads server-sent events until the server ends the stream.</summary>
-    public async IAsyncEnumerable<JsonElement> ReadEventsAsync(string path, HttpMethod? method = null, string? json = null)
+    public async IAsyncEnumerable<JsonElement> ReadEventsAsync(
+        string path,
+        HttpMethod? method = null,
+        string? json = null
+    )
     {
         using HttpRequestMessage request = RequestOf(method ?? HttpMethod.Get, path, json);
         request.Headers.Accept.ParseAdd("text/event-stream");
         using HttpResponseMessage response = await OpenAsync(request);
-        if (response.Content.Headers.ContentType?.MediaType != "text/event-stream") throw NotAnApi(response);
-        await using IAsyncEnumerator<SseItem<string>> events =
-            SseParser.Create(await response.Content.ReadAsStreamAsync(_interrupted)).EnumerateAsync(_interrupted).GetAsyncEnumerator();
+        if (response.Content.Headers.ContentType?.MediaType != "text/event-stream")
+            throw NotAnApi(response);
+        await using IAsyncEnumerator<SseItem<string>> events = SseParser
+            .Create(await response.Content.ReadAsStreamAsync(_interrupted))
+            .EnumerateAsync(_interrupted)
+            .GetAsyncEnumerator();
         while (await ConnectedAsync(events.MoveNextAsync().AsTask()))
         {
-            if (events.Current.EventType == "end") yield break;
+            if (events.Current.EventType == "end")
+                yield break;
             JsonElement data = JsonElement.Parse(events.Current.Data);
-            yield return events.Current.EventType == "problem" ? throw new ApiException((int)data.Number("status"), data) : data;
+            yield return events.Current.EventType == "problem"
+                ? throw new ApiException((int)data.Number("status"), data)
+                : data;
         }
         throw NotReached("the connection was closed");
     }
 
     public void Dispose() => _http.Dispose();
 
-    private static string HeaderValue(string value, string where) => value.All(letter => letter is >= ' ' and <= '~') ? value
-        : throw new UserErrorException(new("the value cannot be sent in an HTTP header", where, "use only printable ASCII characters"));
+    private static string HeaderValue(string value, string where) =>
+        value.All(letter => letter is >= ' ' and <= '~')
+            ? value
+            : throw new UserErrorException(
+                new("the value cannot be sent in an HTTP header", where, "use only printable ASCII characters")
+            );
 
     private HttpRequestMessage RequestOf(HttpMethod method, string path, string? json)
     {
         var request = new HttpRequestMessage(method, Address + path);
-        if (json is not null) request.Content = new StringContent(json, Encoding.UTF8, new MediaTypeHeaderValue("application/json"));
+        if (json is not null)
+            request.Content = new StringContent(json, Encoding.UTF8, new MediaTypeHeaderValue("application/json"));
         // Without this, a server that rejects a large body closes the connection before the client reads why.
         request.Headers.ExpectContinue = json?.Length > 1 << 16;
         return request;
@@ -119,17 +172,28 @@ internal sealed class ApiClient : IDisposable
 
     private async Task<HttpResponseMessage> OpenAsync(HttpRequestMessage request)
     {
-        HttpResponseMessage response = await ConnectedAsync(_http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, _interrupted));
-        if (response.IsSuccessStatusCode) return response;
+        HttpResponseMessage response = await ConnectedAsync(
+            _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, _interrupted)
+        );
+        if (response.IsSuccessStatusCode)
+            return response;
         using (response)
         {
             int status = (int)response.StatusCode;
-            if (response.Content.Headers.ContentType?.MediaType == "application/problem+json" && await ReadAsync(response) is var problem
-                && problem.Text("type").StartsWith("urn:iridium:", StringComparison.Ordinal))
+            if (
+                response.Content.Headers.ContentType?.MediaType == "application/problem+json"
+                && await ReadAsync(response) is var problem
+                && problem.Text("type").StartsWith("urn:iridium:", StringComparison.Ordinal)
+            )
                 throw new ApiException(status, problem);
             // An application's own authorization responds before the API does.
             throw status is 401 or 403
-                ? new ApiException(status, JsonElement.Parse($$"""{"status":{{status}},"detail":"The application rejected the request's credentials."}"""))
+                ? new ApiException(
+                    status,
+                    JsonElement.Parse(
+                        $$"""{"status":{{status}},"detail":"The application rejected the request's credentials."}"""
+                    )
+                )
                 : NotAnApi(response);
         }
     }
@@ -138,7 +202,10 @@ internal sealed class ApiClient : IDisposable
     {
         try
         {
-            return JsonElement.Parse(await ConnectedAsync(response.Content.ReadAsByteArrayAsync(_interrupted)), new JsonDocumentOptions { MaxDepth = 256 });
+            return JsonElement.Parse(
+                await ConnectedAsync(response.Content.ReadAsByteArrayAsync(_interrupted)),
+                new JsonDocumentOptions { MaxDepth = 256 }
+            );
         }
         catch (JsonException)
         {
@@ -154,20 +221,42 @@ internal sealed class ApiClient : IDisposable
         }
         catch (HttpRequestException failure) when (failure.InnerException is AuthenticationException tls)
         {
-            throw new UserErrorException(new($"the TLS handshake failed: {tls.Message}", Address,
-                "check that the server uses HTTPS, and that its certificate is for this name; SSL_CERT_FILE names a private CA", ExitCode.NotReached));
+            throw new UserErrorException(
+                new(
+                    $"the TLS handshake failed: {tls.Message}",
+                    Address,
+                    "check that the server uses HTTPS, and that its certificate is for this name; "
+                        + "SSL_CERT_FILE names a private CA",
+                    ExitCode.NotReached
+                )
+            );
         }
         catch (Exception failure) when (failure is HttpRequestException or IOException or OperationCanceledException)
         {
             _interrupted.ThrowIfCancellationRequested();
-            throw NotReached(failure is OperationCanceledException ? "the connection timed out" : failure.GetBaseException().Message);
+            throw NotReached(
+                failure is OperationCanceledException ? "the connection timed out" : failure.GetBaseException().Message
+            );
         }
     }
 
     private UserErrorException NotReached(string cause) =>
-        new(new($"no node replied: {cause}", Address, "is the node running? It prints its HTTP address when it starts", ExitCode.NotReached));
+        new(
+            new(
+                $"no node replied: {cause}",
+                Address,
+                "is the node running? It prints its HTTP address when it starts",
+                ExitCode.NotReached
+            )
+        );
 
-    private UserErrorException NotAnApi(HttpResponseMessage response) => new(new(
-        $"the response (status {(int)response.StatusCode}) is not from Iridium's API", Address,
-        "give the URL under which the application calls MapIridiumApi(), including its path", ExitCode.NotReached));
+    private UserErrorException NotAnApi(HttpResponseMessage response) =>
+        new(
+            new(
+                $"the response (status {(int)response.StatusCode}) is not from Iridium's API",
+                Address,
+                "give the URL under which the application calls MapIridiumApi(), including its path",
+                ExitCode.NotReached
+            )
+        );
 }

@@ -4,7 +4,10 @@ using System.Text.RegularExpressions;
 
 namespace Iridium.Node.Client;
 
-/// <summary>Turns the words of a command line into the body of a call. A word is JSON if it parses as JSON, and otherwise a string.</summary>
+/// <summary>
+/// Turns the words of a command line into the body of a call. A word is JSON if it parses as JSON, and otherwise a
+/// string.
+/// </summary>
 internal static partial class CallArguments
 {
     /// <param name="words">Positional arguments, and named ones as <c>name=value</c>.</param>
@@ -14,8 +17,10 @@ internal static partial class CallArguments
         List<(string, string)> named = [];
         foreach (string word in words)
         {
-            if (Named().Match(word) is { Success: true } match) named.Add((match.Groups[1].Value, ValueOf(match.Groups[2].Value)));
-            else positional.Add(ValueOf(word));
+            if (Named().Match(word) is { Success: true } match)
+                named.Add((match.Groups[1].Value, ValueOf(match.Groups[2].Value)));
+            else
+                positional.Add(ValueOf(word));
         }
         return ToJson(positional, named);
     }

@@ -16,50 +16,141 @@ internal static class CallCommands
     {
         var program = new Argument<string>("program") { Description = "The instance: deployment, or deployment/key" };
         var function = new Argument<string>("function") { Description = "One of its functions" };
-        var arguments = new Argument<string[]>("arguments") { Description = "JSON, or else strings; name=value is a named argument", Arity = ArgumentArity.ZeroOrMore };
+        var arguments = new Argument<string[]>("arguments")
+        {
+            Description = "JSON, or else strings; name=value is a named argument",
+            Arity = ArgumentArity.ZeroOrMore,
+        };
         var id = new Argument<string>("id") { Description = "The call id that `send` printed" };
-        var expression = new Argument<string>("expression") { Description = "A Python expression over the program's variables" };
-        var key = new Option<string>("--idempotency-key") { Description = "Calls with the same key run once, and get the same result", HelpName = "key" };
-        var timeout = new Option<string>("--timeout") { Description = "How long to wait, such as 10s; the default is no limit", HelpName = "duration" };
-        var delay = new Option<string>("--delay") { Description = "How much later the call runs, such as 90s or 7d", HelpName = "duration" };
+        var expression = new Argument<string>("expression")
+        {
+            Description = "A Python expression over the program's variables",
+        };
+        var key = new Option<string>("--idempotency-key")
+        {
+            Description = "Calls with the same key run once, and get the same result",
+            HelpName = "key",
+        };
+        var timeout = new Option<string>("--timeout")
+        {
+            Description = "How long to wait, such as 10s; the default is no limit",
+            HelpName = "duration",
+        };
+        var delay = new Option<string>("--delay")
+        {
+            Description = "How much later the call runs, such as 90s or 7d",
+            HelpName = "duration",
+        };
 
-        string PathOf(ParseResult words) => $"{ApiClient.PathOf(words.GetRequiredValue(program))}/{ApiClient.Segment(words.GetRequiredValue(function))}";
+        string PathOf(ParseResult words) =>
+            $"{ApiClient.PathOf(words.GetRequiredValue(program))}/{ApiClient.Segment(words.GetRequiredValue(function))}";
         string BodyOf(ParseResult words) => CallArguments.ToJson(words.GetValue(arguments) ?? []);
         return
         [
-            commands.Define("call", "Call a function and print its result: iridium call cart/ada add tea 2", [program, function, arguments, key, timeout],
+            commands.Define(
+                "call",
+                "Call a function and print its result: iridium call cart/ada add tea 2",
+                [program, function, arguments, key, timeout],
                 async (words, session) =>
-                    session.Output.WriteLine((await CallAsync(session.Api, PathOf(words), BodyOf(words), words.GetValue(key), words.GetValue(timeout))).GetRawText())),
-            commands.Define("send", "Queue a call and print its id", [program, function, arguments, key, delay], async (words, session) =>
-            {
-                string path = ApiClient.WithQuery($"/send/{PathOf(words)}", ("delay", words.GetValue(delay)));
-                (_, JsonElement sent) = await session.Api.SendAsync(HttpMethod.Post, path, BodyOf(words), words.GetValue(key));
-                session.Print(sent, sent.Text("callId"));
-            }),
-            commands.Define("result", "Wait for the result of a call that was sent, and print it", [id, timeout], async (words, session) =>
-                session.Output.WriteLine((await WaitAsync(session.Api, words.GetRequiredValue(id), words.GetValue(timeout))).GetRawText())),
-            commands.Define("cancel", "Remove a queued call, or raise CancelledError in one that has started", [id], async (words, session) =>
-            {
-                (_, JsonElement outcome) = await session.Api.SendAsync(HttpMethod.Delete, $"/calls/{ApiClient.Segment(words.GetRequiredValue(id))}");
-                session.Print(outcome, outcome.Flag("cancelled") ? "Cancelled the call." : "The call had already completed; its result is unchanged.");
-            }),
-            commands.Define("query", "Print the value of an expression, and change nothing: iridium query order/7 status", [program, expression], async (words, session) =>
-            {
-                string body = new JsonObject { ["expression"] = words.GetRequiredValue(expression) }.ToJsonString();
-                session.Output.WriteLine((await session.Api.SendAsync(HttpMethod.Post, $"/query/{ApiClient.PathOf(words.GetRequiredValue(program))}", body)).Body.GetRawText());
-            }),
+                    session.Output.WriteLine(
+                        (
+                            await CallAsync(
+                                session.Api,
+                                PathOf(words),
+                                BodyOf(words),
+                                words.GetValue(key),
+                                words.GetValue(timeout)
+                            )
+                        ).GetRawText()
+                    )
+            ),
+            commands.Define(
+                "send",
+                "Queue a call and print its id",
+                [program, function, arguments, key, delay],
+                async (words, session) =>
+                {
+                    string path = ApiClient.WithQuery($"/send/{PathOf(words)}", ("delay", words.GetValue(delay)));
+                    (_, JsonElement sent) = await session.Api.SendAsync(
+                        HttpMethod.Post,
+                        path,
+                        BodyOf(words),
+                        words.GetValue(key)
+                    );
+                    session.Print(sent, sent.Text("callId"));
+                }
+            ),
+            commands.Define(
+                "result",
+                "Wait for the result of a call that was sent, and print it",
+                [id, timeout],
+                async (words, session) =>
+                    session.Output.WriteLine(
+                        (await WaitAsync(session.Api, words.GetRequiredValue(id), words.GetValue(timeout))).GetRawText()
+                    )
+            ),
+            commands.Define(
+                "cancel",
+                "Remove a queued call, or raise CancelledError in one that has started",
+                [id],
+                async (words, session) =>
+                {
+                    (_, JsonElement outcome) = await session.Api.SendAsync(
+                        HttpMethod.Delete,
+                        $"/calls/{ApiClient.Segment(words.GetRequiredValue(id))}"
+                    );
+                    session.Print(
+                        outcome,
+                        outcome.Flag("cancelled")
+                            ? "Cancelled the call."
+                            : "The call had already completed; its result is unchanged."
+                    );
+                }
+            ),
+            commands.Define(
+                "query",
+                "Print the value of an expression, and change nothing: iridium query order/7 status",
+                [program, expression],
+                async (words, session) =>
+                {
+                    string body = new JsonObject { ["expression"] = words.GetRequiredValue(expression) }.ToJsonString();
+                    session.Output.WriteLine(
+                        (
+                            await session.Api.SendAsync(
+                                HttpMethod.Post,
+                                $"/query/{ApiClient.PathOf(words.GetRequiredValue(program))}",
+                                body
+                            )
+                        ).Body.GetRawText()
+                    );
+                }
+            ),
         ];
     }
 
     /// <param name="path">The program and the function, as segments.</param>
     /// <param name="timeout">Null to wait without a limit.</param>
-    public static async Task<JsonElement> CallAsync(ApiClient api, string path, string body, string? idempotencyKey = null, string? timeout = null)
+    public static async Task<JsonElement> CallAsync(
+        ApiClient api,
+        string path,
+        string body,
+        string? idempotencyKey = null,
+        string? timeout = null
+    )
     {
         try
         {
-            return (await api.SendAsync(HttpMethod.Post, ApiClient.WithQuery($"/call/{path}", ("timeout", timeout)), body, idempotencyKey)).Body;
+            return (
+                await api.SendAsync(
+                    HttpMethod.Post,
+                    ApiClient.WithQuery($"/call/{path}", ("timeout", timeout)),
+                    body,
+                    idempotencyKey
+                )
+            ).Body;
         }
-        catch (ApiException late) when (timeout is null && late.Status == 504 && late.Problem.TextOrNull("callId") is { } id)
+        catch (ApiException late)
+            when (timeout is null && late.Status == 504 && late.Problem.TextOrNull("callId") is { } id)
         {
             return await WaitAsync(api, id, null);
         }
@@ -69,11 +160,20 @@ internal static class CallCommands
     {
         do
         {
-            (HttpStatusCode status, JsonElement result) =
-                await api.SendAsync(HttpMethod.Get, ApiClient.WithQuery($"/calls/{ApiClient.Segment(id)}", ("wait", timeout ?? PollTime)));
-            if (status == HttpStatusCode.OK) return result;
-        }
-        while (timeout is null);
-        throw new UserErrorException(new($"the call is still pending after {timeout}", api.Address, "run the command again to keep waiting", ExitCode.Stopped));
+            (HttpStatusCode status, JsonElement result) = await api.SendAsync(
+                HttpMethod.Get,
+                ApiClient.WithQuery($"/calls/{ApiClient.Segment(id)}", ("wait", timeout ?? PollTime))
+            );
+            if (status == HttpStatusCode.OK)
+                return result;
+        } while (timeout is null);
+        throw new UserErrorException(
+            new(
+                $"the call is still pending after {timeout}",
+                api.Address,
+                "run the command again to keep waiting",
+                ExitCode.Stopped
+            )
+        );
     }
 }

@@ -5,12 +5,22 @@ using Iridium.Node.Shell;
 
 namespace Iridium.Node.Client;
 
-/// <summary>One run of a client command: the server, and where the results go. What the server sends is untrusted text.</summary>
+/// <summary>
+/// One run of a client command: the server, and where the results go. What the server sends is untrusted text.
+/// </summary>
 /// <param name="Tenant">The tenant that was asked for, if any.</param>
 /// <param name="Json">Whether to print the API's JSON, one value per line, instead of text for people.</param>
-internal sealed record ClientSession(ApiClient Api, string? Tenant, bool Json, TextWriter Output, TextWriter Errors, CancellationToken Interrupted)
+internal sealed record ClientSession(
+    ApiClient Api,
+    string? Tenant,
+    bool Json,
+    TextWriter Output,
+    TextWriter Errors,
+    CancellationToken Interrupted
+)
 {
-    public static string Format(DateTimeOffset? time) => time?.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss'Z'", CultureInfo.InvariantCulture) ?? "-";
+    public static string Format(DateTimeOffset? time) =>
+        time?.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss'Z'", CultureInfo.InvariantCulture) ?? "-";
 
     public static string Sanitize(string text) => string.Join('\n', text.Split('\n').Select(TextSanitizer.Of));
 
@@ -43,16 +53,22 @@ internal sealed record ClientSession(ApiClient Api, string? Tenant, bool Json, T
     /// <summary>Confirms a change that has no response. JSON output stays empty.</summary>
     public void Confirm(string text)
     {
-        if (!Json) Output.WriteLine(Sanitize(text));
+        if (!Json)
+            Output.WriteLine(Sanitize(text));
     }
 
     /// <param name="empty">What to say instead of a table without rows.</param>
-    public async Task PrintTableAsync(IAsyncEnumerable<JsonElement> rows, string empty, params (string Heading, Func<JsonElement, string> Cell)[] columns)
+    public async Task PrintTableAsync(
+        IAsyncEnumerable<JsonElement> rows,
+        string empty,
+        params (string Heading, Func<JsonElement, string> Cell)[] columns
+    )
     {
         const int RowsPerTable = 10_000;
         if (Json)
         {
-            await foreach (JsonElement row in rows) Output.WriteLine(row.GetRawText());
+            await foreach (JsonElement row in rows)
+                Output.WriteLine(row.GetRawText());
             return;
         }
         bool isEmpty = true;
@@ -60,15 +76,19 @@ internal sealed record ClientSession(ApiClient Api, string? Tenant, bool Json, T
         {
             isEmpty = false;
             var table = new TextTable([.. columns.Select(column => new TextTable.Column(column.Heading))]);
-            foreach (JsonElement row in chunk) table.Add([.. columns.Select(column => new TextSpan(default, column.Cell(row)))]);
-            foreach (ScreenLine line in table.ToLines()) Output.WriteLine(line.Text.TrimEnd());
+            foreach (JsonElement row in chunk)
+                table.Add([.. columns.Select(column => new TextSpan(default, column.Cell(row)))]);
+            foreach (ScreenLine line in table.ToLines())
+                Output.WriteLine(line.Text.TrimEnd());
         }
-        if (isEmpty) Errors.WriteLine(empty);
+        if (isEmpty)
+            Errors.WriteLine(empty);
     }
 
     private string Describe(ApiException rejected)
     {
-        JsonElement problem = rejected.Problem, exception = problem.Field("exception");
+        JsonElement problem = rejected.Problem,
+            exception = problem.Field("exception");
         if (exception.TextOrNull("type") is { } type)
         {
             string message = exception.Text("message");
@@ -80,7 +100,8 @@ internal sealed record ClientSession(ApiClient Api, string? Tenant, bool Json, T
             400 or 413 => "correct this and run the command again",
             401 => $"set {ApiClient.TokenVariable} to a valid token",
             403 => $"check --tenant, and the roles of the token in {ApiClient.TokenVariable}",
-            404 when problem.TextOrNull("type") == "urn:iridium:problem:function-not-found" => "`iridium deployments show NAME` lists a deployment's functions",
+            404 when problem.TextOrNull("type") == "urn:iridium:problem:function-not-found" =>
+                "`iridium deployments show NAME` lists a deployment's functions",
             404 => "check the name and --tenant; `iridium deployments` and `iridium ps` list what exists",
             429 or 503 => "try again later",
             504 when problem.TextOrNull("callId") is { } id => $"`iridium result {id}` waits for the result",

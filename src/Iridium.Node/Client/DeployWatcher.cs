@@ -3,7 +3,9 @@ using Iridium.Node.Options;
 namespace Iridium.Node.Client;
 
 /// <summary><c>deploy --watch</c>: deploys now and after every save, until it is interrupted.</summary>
-/// <remarks>It polls, because editors save by replacing files, and notifications do not cross the mounts of containers.</remarks>
+/// <remarks>
+/// It polls, because editors save by replacing files, and notifications do not cross the mounts of containers.
+/// </remarks>
 internal sealed class DeployWatcher(SourceBundle sources, ClientSession session, TextReader input)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
@@ -20,11 +22,13 @@ internal sealed class DeployWatcher(SourceBundle sources, ClientSession session,
             }
             catch (UserErrorException failed) when (failed.Code != ExitCode.Usage)
             {
-                foreach (UserError error in failed.Errors) session.Errors.Write(error.ToText());
+                foreach (UserError error in failed.Errors)
+                    session.Errors.Write(error.ToText());
             }
             session.Interrupted.ThrowIfCancellationRequested();
             session.Errors.WriteLine(ClientSession.Sanitize($"Watching {sources.File} and its imports. Ctrl+C stops."));
-            while (await poll.WaitForNextTickAsync(session.Interrupted) && !sources.HasChanged) continue;
+            while (await poll.WaitForNextTickAsync(session.Interrupted) && !sources.HasChanged)
+                continue;
             // The editor may still be writing.
             await poll.WaitForNextTickAsync(session.Interrupted);
         }
@@ -32,10 +36,16 @@ internal sealed class DeployWatcher(SourceBundle sources, ClientSession session,
 
     private async Task<bool> ConfirmAsync(string[] migrations)
     {
-        session.Errors.Write(ClientSession.Sanitize($"Run {string.Join(", ", migrations.Select(name => $"{name}()"))} on every instance? A migration runs only once, even if you edit it later. [y/N] "));
+        session.Errors.Write(
+            ClientSession.Sanitize(
+                $"Run {string.Join(", ", migrations.Select(name => $"{name}()"))} on every instance? A "
+                    + $"migration runs only once, even if you edit it later. [y/N] "
+            )
+        );
         // Console.In blocks even in its asynchronous methods.
         string? reply = await Task.Run(input.ReadLine, CancellationToken.None).WaitAsync(session.Interrupted);
-        if (reply?.Trim().ToLowerInvariant() is "y" or "yes") return true;
+        if (reply?.Trim().ToLowerInvariant() is "y" or "yes")
+            return true;
         session.Errors.WriteLine("Nothing was deployed.");
         return false;
     }

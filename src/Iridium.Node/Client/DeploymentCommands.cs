@@ -12,63 +12,135 @@ internal static partial class DeploymentCommands
     public static Command[] Create(ClientCommands commands)
     {
         var deployment = new Argument<string>("deployment") { Description = "The deployment's name" };
-        var folder = new Argument<string>("folder") { Description = "Where to write them: beside the programs", DefaultValueFactory = _ => "." };
+        var folder = new Argument<string>("folder")
+        {
+            Description = "Where to write them: beside the programs",
+            DefaultValueFactory = _ => ".",
+        };
 
         string PathOf(ParseResult words) => RolloutCommands.PathOf(words.GetRequiredValue(deployment));
         Command show = commands.Define("show", "Show a deployment's functions", [deployment], async (words, session) =>
         {
             JsonElement details = await session.Api.GetAsync(PathOf(words));
-            session.Print(details, string.Join("\n  ", [Title(details.Field("deployment")), .. details.Items("functions").Select(one => one.Text("signature"))]));
+            session.Print(
+                details,
+                string.Join(
+                    "\n  ",
+                    [
+                        Title(details.Field("deployment")),
+                        .. details.Items("functions").Select(one => one.Text("signature")),
+                    ]
+                )
+            );
         });
-        Command versions = commands.Define("versions", "List a deployment's versions", [deployment], async (words, session) => await session.PrintTableAsync(
-            (await session.Api.GetAsync($"{PathOf(words)}/versions")).Items().ToAsyncEnumerable(), "",
-            ("VERSION", VersionOf), ("FILE", row => row.Text("file")), ("DEPLOYED", row => ClientSession.Format(row.Time("deployedAt"))),
-            ("ROLLBACK TO", row => row.TextOrNull("rolledBackTo") ?? "-")));
-        Command delete = commands.Define("delete", "Delete a deployment and all its instances, with their data", [deployment], async (words, session) =>
-        {
-            await session.Api.SendAsync(HttpMethod.Delete, PathOf(words));
-            session.Confirm($"Deleted the deployment {words.GetValue(deployment)}.");
-        });
+        Command versions = commands.Define(
+            "versions",
+            "List a deployment's versions",
+            [deployment],
+            async (words, session) =>
+                await session.PrintTableAsync(
+                    (await session.Api.GetAsync($"{PathOf(words)}/versions")).Items().ToAsyncEnumerable(),
+                    "",
+                    ("VERSION", VersionOf),
+                    ("FILE", row => row.Text("file")),
+                    ("DEPLOYED", row => ClientSession.Format(row.Time("deployedAt"))),
+                    ("ROLLBACK TO", row => row.TextOrNull("rolledBackTo") ?? "-")
+                )
+        );
+        Command delete = commands.Define(
+            "delete",
+            "Delete a deployment and all its instances, with their data",
+            [deployment],
+            async (words, session) =>
+            {
+                await session.Api.SendAsync(HttpMethod.Delete, PathOf(words));
+                session.Confirm($"Deleted the deployment {words.GetValue(deployment)}.");
+            }
+        );
         return
         [
-            commands.Define("deployments", "List deployments, and the versions that their instances are on", [show, versions, delete], (_, session) => ListAsync(session)),
-            commands.Define("stubs", "Write .pyi files of what the server offers its programs, for editors and `iridium check`", [folder],
-                (words, session) => WriteStubsAsync(session, words.GetRequiredValue(folder))),
+            commands.Define(
+                "deployments",
+                "List deployments, and the versions that their instances are on",
+                [show, versions, delete],
+                (_, session) => ListAsync(session)
+            ),
+            commands.Define(
+                "stubs",
+                "Write .pyi files of what the server offers its programs, for editors and `iridium check`",
+                [folder],
+                (words, session) => WriteStubsAsync(session, words.GetRequiredValue(folder))
+            ),
         ];
     }
 
-    private static string Title(JsonElement deployment) => $"{deployment.Text("name")}, version {deployment.Number("version")}";
+    private static string Title(JsonElement deployment) =>
+        $"{deployment.Text("name")}, version {deployment.Number("version")}";
 
     private static async Task ListAsync(ClientSession session)
     {
         List<string> rejections = [];
-        IAsyncEnumerable<JsonElement> rows = session.Api.ListAsync("/deployments").Select(async (JsonElement deployment, CancellationToken _) =>
-        {
-            JsonElement rollout = await session.Api.GetAsync($"{RolloutCommands.PathOf(deployment.Text("name"))}/rollout");
-            rejections.AddRange(rollout.Items("rejections").Select(one => $"{one.Text("program")} rejected version {one.Number("version")}: {one.Text("reason")}"));
-            JsonObject row = JsonObject.Create(deployment)!;
-            (row["versions"], row["rejections"]) = (JsonArray.Create(rollout.Field("versions")), JsonArray.Create(rollout.Field("rejections")));
-            return JsonElement.Parse(row.ToJsonString());
-        });
+        IAsyncEnumerable<JsonElement> rows = session
+            .Api.ListAsync("/deployments")
+            .Select(
+                async (JsonElement deployment, CancellationToken _) =>
+                {
+                    JsonElement rollout = await session.Api.GetAsync(
+                        $"{RolloutCommands.PathOf(deployment.Text("name"))}/rollout"
+                    );
+                    rejections.AddRange(
+                        rollout
+                            .Items("rejections")
+                            .Select(one =>
+                                $"{one.Text("program")} rejected version {one.Number("version")}: {one.Text("reason")}"
+                            )
+                    );
+                    JsonObject row = JsonObject.Create(deployment)!;
+                    (row["versions"], row["rejections"]) = (
+                        JsonArray.Create(rollout.Field("versions")),
+                        JsonArray.Create(rollout.Field("rejections"))
+                    );
+                    return JsonElement.Parse(row.ToJsonString());
+                }
+            );
         await session.PrintTableAsync(
-            rows, "There are no deployments. `iridium deploy FILE` creates one.",
-            ("NAME", row => row.Text("name")), ("VERSION", VersionOf), ("KIND", row => row.Text("kind")),
-            ("STATE", row => row.Flag("isDurable") ? "durable" : "in memory"), ("FILE", row => row.Text("file")),
-            ("DEPLOYED", row => ClientSession.Format(row.Time("deployedAt"))), ("INSTANCES", InstancesOf));
-        foreach (string rejection in rejections) session.Confirm(rejection);
+            rows,
+            "There are no deployments. `iridium deploy FILE` creates one.",
+            ("NAME", row => row.Text("name")),
+            ("VERSION", VersionOf),
+            ("KIND", row => row.Text("kind")),
+            ("STATE", row => row.Flag("isDurable") ? "durable" : "in memory"),
+            ("FILE", row => row.Text("file")),
+            ("DEPLOYED", row => ClientSession.Format(row.Time("deployedAt"))),
+            ("INSTANCES", InstancesOf)
+        );
+        foreach (string rejection in rejections)
+            session.Confirm(rejection);
 
-        static string InstancesOf(JsonElement row) => row.Items("versions") is { Length: > 0 } versions
-            ? string.Join(", ", versions.Select(one => $"{one.Number("instances"):N0} on v{one.Number("version")}" + (one.Number("rejected") is > 0 and var count ? $" ({count:N0} rejected)" : "")))
-            : "0";
+        static string InstancesOf(JsonElement row) =>
+            row.Items("versions") is { Length: > 0 } versions
+                ? string.Join(
+                    ", ",
+                    versions.Select(one =>
+                        $"{one.Number("instances"):N0} on v{one.Number("version")}"
+                        + (one.Number("rejected") is > 0 and var count ? $" ({count:N0} rejected)" : "")
+                    )
+                )
+                : "0";
     }
 
     private static string VersionOf(JsonElement deployment) =>
-        deployment.Text("version") + (deployment.Field("canary").Number("percent") is > 0 and var percent ? $" (canary, {percent} %)" : "");
+        deployment.Text("version")
+        + (deployment.Field("canary").Number("percent") is > 0 and var percent ? $" (canary, {percent} %)" : "");
 
     private static async Task WriteStubsAsync(ClientSession session, string folder)
     {
         // The server is trusted with the contents, not with paths outside the folder.
-        foreach (JsonElement stub in (await session.Api.GetAsync("/stubs")).Items().Where(stub => StubFile().IsMatch(stub.Text("file"))))
+        foreach (
+            JsonElement stub in (await session.Api.GetAsync("/stubs"))
+                .Items()
+                .Where(stub => StubFile().IsMatch(stub.Text("file")))
+        )
         {
             string file = Path.Combine(folder, stub.Text("file"));
             try
@@ -78,7 +150,9 @@ internal static partial class DeploymentCommands
             }
             catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
             {
-                throw new UserErrorException(new(failure.Message, file, "give a folder that you can write to", ExitCode.Stopped));
+                throw new UserErrorException(
+                    new(failure.Message, file, "give a folder that you can write to", ExitCode.Stopped)
+                );
             }
             session.Output.WriteLine(session.Json ? new JsonObject { ["file"] = file }.ToJsonString() : file);
         }

@@ -5,7 +5,9 @@ using Iridium.Node.Options;
 
 namespace Iridium.Node.Client;
 
-/// <summary><c>ps</c>, <c>describe</c>, <c>logs</c>, <c>history</c>, <c>resume</c>, <c>terminate</c> and <c>delete</c>.</summary>
+/// <summary>
+/// <c>ps</c>, <c>describe</c>, <c>logs</c>, <c>history</c>, <c>resume</c>, <c>terminate</c> and <c>delete</c>.
+/// </summary>
 internal static class ProgramCommands
 {
     private const int MaxReconnects = 30;
@@ -14,15 +16,40 @@ internal static class ProgramCommands
 
     public static Command[] Create(ClientCommands commands)
     {
-        var program = new Argument<string>("program") { Description = "deployment, deployment/key, or node/number for an unnamed script" };
-        var deployment = new Argument<string?>("deployment") { Description = "Only the instances of this deployment", Arity = ArgumentArity.ZeroOrOne };
-        var status = new Option<string>("--status") { Description = "Only named programs in this status", HelpName = "status" };
+        var program = new Argument<string>("program")
+        {
+            Description = "deployment, deployment/key, or node/number for an unnamed script",
+        };
+        var deployment = new Argument<string?>("deployment")
+        {
+            Description = "Only the instances of this deployment",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var status = new Option<string>("--status")
+        {
+            Description = "Only named programs in this status",
+            HelpName = "status",
+        };
         status.CompletionSources.Add(_ => Enum.GetNames<ProgramStatus>().Select(name => name.ToLowerInvariant()));
-        var failures = new Option<bool>("--with-failures") { Description = "Only named programs that have a last failure" };
-        var variables = new Option<bool>("--variables") { Description = "Show its variables instead, which activates it" };
+        var failures = new Option<bool>("--with-failures")
+        {
+            Description = "Only named programs that have a last failure",
+        };
+        var variables = new Option<bool>("--variables")
+        {
+            Description = "Show its variables instead, which activates it",
+        };
         var follow = new Option<bool>("--follow", "-f") { Description = "Wait for more output until the program ends" };
-        var skip = new Option<bool>("--skip") { Description = "Fail the call that caused the quarantine instead of running it again" };
-        var limit = new Option<int>("--limit") { Description = "The number of entries, up to 1000", HelpName = "count", DefaultValueFactory = _ => 20 };
+        var skip = new Option<bool>("--skip")
+        {
+            Description = "Fail the call that caused the quarantine instead of running it again",
+        };
+        var limit = new Option<int>("--limit")
+        {
+            Description = "The number of entries, up to 1000",
+            HelpName = "count",
+            DefaultValueFactory = _ => 20,
+        };
 
         string PathOf(ParseResult words) => $"/programs/{ApiClient.PathOf(words.GetRequiredValue(program))}";
         async Task ChangeAsync(ParseResult words, ClientSession session, HttpMethod method, string action, string done)
@@ -33,75 +60,162 @@ internal static class ProgramCommands
 
         return
         [
-            commands.Define("ps", "List programs", [deployment, status, failures], (words, session) => ListAsync(session, ApiClient.WithQuery(
-                "", ("deployment", words.GetValue(deployment)), ("status", words.GetValue(status)), ("hasFailure", words.GetValue(failures) ? "true" : null)))),
-            commands.Define("describe", "Show a program's status, its waiting tasks and its last failure", [program, variables],
-                (words, session) => words.GetValue(variables) ? ShowVariablesAsync(session, PathOf(words)) : DescribeAsync(session, PathOf(words))),
-            commands.Define("logs", "Print what a program has printed", [program, follow],
-                (words, session) => PrintOutputAsync(session, PathOf(words), words.GetValue(follow))),
-            commands.Define("history", "List a durable program's calls, timers, host calls and upgrades, the latest first", [program, limit],
-                (words, session) => ShowHistoryAsync(session, $"{PathOf(words)}/-/history?limit={words.GetValue(limit)}")),
-            commands.Define("resume", "Let a faulted program run again", [program, skip],
-                (words, session) => ChangeAsync(words, session, HttpMethod.Post, words.GetValue(skip) ? "/-/resume?skip=true" : "/-/resume", "Resumed")),
-            commands.Define("terminate", "Stop a program for good, and keep its data", [program],
-                (words, session) => ChangeAsync(words, session, HttpMethod.Post, "/-/terminate", "Terminated")),
-            commands.Define("delete", "Delete a program with its data", [program], (words, session) => ChangeAsync(words, session, HttpMethod.Delete, "", "Deleted")),
+            commands.Define("ps", "List programs", [deployment, status, failures], (words, session) =>
+                ListAsync(
+                    session,
+                    ApiClient.WithQuery(
+                        "",
+                        ("deployment", words.GetValue(deployment)),
+                        ("status", words.GetValue(status)),
+                        ("hasFailure", words.GetValue(failures) ? "true" : null)
+                    )
+                )
+            ),
+            commands.Define(
+                "describe",
+                "Show a program's status, its waiting tasks and its last failure",
+                [program, variables],
+                (words, session) =>
+                    words.GetValue(variables)
+                        ? ShowVariablesAsync(session, PathOf(words))
+                        : DescribeAsync(session, PathOf(words))
+            ),
+            commands.Define("logs", "Print what a program has printed", [program, follow], (words, session) =>
+                PrintOutputAsync(session, PathOf(words), words.GetValue(follow))
+            ),
+            commands.Define(
+                "history",
+                "List a durable program's calls, timers, host calls and upgrades, the latest first",
+                [program, limit],
+                (words, session) =>
+                    ShowHistoryAsync(session, $"{PathOf(words)}/-/history?limit={words.GetValue(limit)}")
+            ),
+            commands.Define("resume", "Let a faulted program run again", [program, skip], (words, session) =>
+                ChangeAsync(
+                    words,
+                    session,
+                    HttpMethod.Post,
+                    words.GetValue(skip) ? "/-/resume?skip=true" : "/-/resume",
+                    "Resumed"
+                )
+            ),
+            commands.Define("terminate", "Stop a program for good, and keep its data", [program], (words, session) =>
+                ChangeAsync(words, session, HttpMethod.Post, "/-/terminate", "Terminated")
+            ),
+            commands.Define("delete", "Delete a program with its data", [program], (words, session) =>
+                ChangeAsync(words, session, HttpMethod.Delete, "", "Deleted")
+            ),
         ];
     }
 
     private static async Task ListAsync(ClientSession session, string filters)
     {
         JsonElement scripts = filters.Length == 0 ? await session.Api.GetAsync("/scripts") : default;
-        foreach (string node in scripts.Texts("unresponsiveNodes")) session.Errors.WriteLine(ClientSession.Sanitize($"The node {node} did not list its scripts in time."));
+        foreach (string node in scripts.Texts("unresponsiveNodes"))
+            session.Errors.WriteLine(ClientSession.Sanitize($"The node {node} did not list its scripts in time."));
         await session.PrintTableAsync(
             scripts.Items("scripts").ToAsyncEnumerable().Concat(session.Api.ListAsync($"/programs{filters}")),
-            filters.Length == 0 ? "There are no programs. The first call to a deployment creates one." : "No program matches.",
-            ("PROGRAM", row => row.Text("id")), ("STATUS", row => row.Text("status")), ("NODE", row => row.TextOrNull("node") ?? "-"),
-            ("VERSION", row => row.Number("version") > 0 ? row.Text("version") : "-"), ("CALLS", row => row.Text("calls")),
-            ("FAILURES", row => row.Text("failures")), ("CREATED", row => ClientSession.Format(row.Time("createdAt"))));
+            filters.Length == 0
+                ? "There are no programs. The first call to a deployment creates one."
+                : "No program matches.",
+            ("PROGRAM", row => row.Text("id")),
+            ("STATUS", row => row.Text("status")),
+            ("NODE", row => row.TextOrNull("node") ?? "-"),
+            ("VERSION", row => row.Number("version") > 0 ? row.Text("version") : "-"),
+            ("CALLS", row => row.Text("calls")),
+            ("FAILURES", row => row.Text("failures")),
+            ("CREATED", row => ClientSession.Format(row.Time("createdAt")))
+        );
     }
 
     private static async Task DescribeAsync(ClientSession session, string path)
     {
-        JsonElement program = await session.Api.GetAsync(path), failure = program.Field("lastFailure");
+        JsonElement program = await session.Api.GetAsync(path),
+            failure = program.Field("lastFailure");
         (string Label, string? Value)[] rows =
         [
             ("Program", program.Text("id")),
             ("Status", program.Text("status") + (program.TextOrNull("detail") is { } detail ? $" ({detail})" : "")),
             ("Kind", $"{program.Text("kind")}, {(program.Flag("isDurable") ? "durable" : "in memory")}"),
-            ("Code", program.Text("file") + (program.Number("version") > 0 ? $", version {program.Number("version")} of {program.Text("deployment")}" : "")),
-            ("Rejected", program.Field("rejection") is var rejection && rejection.TextOrNull("reason") is { } reason ? $"version {rejection.Number("version")}: {reason}" : null),
+            (
+                "Code",
+                program.Text("file")
+                    + (
+                        program.Number("version") > 0
+                            ? $", version {program.Number("version")} of {program.Text("deployment")}"
+                            : ""
+                    )
+            ),
+            (
+                "Rejected",
+                program.Field("rejection") is var rejection && rejection.TextOrNull("reason") is { } reason
+                    ? $"version {rejection.Number("version")}: {reason}"
+                    : null
+            ),
             ("Node", program.TextOrNull("node")),
             ("Calls", $"{program.Number("calls"):N0} completed, {program.Number("pending"):N0} pending"),
             ("Fuel", $"{program.Number("fuel"):N0}"),
             ("Created", ClientSession.Format(program.Time("createdAt"))),
             ("Next timer", program.Time("nextWakeUp") is { } due ? ClientSession.Format(due) : null),
-            ("Ended", program.Time("endedAt") is { } end ? $"{ClientSession.Format(end)}, exit code {program.Number("exitCode")}" : null),
-            ("Failures", failure.Time("time") is not { } time ? null
-                : program.Number("failures") is > 0 and var count ? $"{count:N0}, the last at {ClientSession.Format(time)}"
-                : $"only exceptions that callers received, the last at {ClientSession.Format(time)}"),
+            (
+                "Ended",
+                program.Time("endedAt") is { } end
+                    ? $"{ClientSession.Format(end)}, exit code {program.Number("exitCode")}"
+                    : null
+            ),
+            (
+                "Failures",
+                failure.Time("time") is not { } time ? null
+                : program.Number("failures") is > 0 and var count
+                    ? $"{count:N0}, the last at {ClientSession.Format(time)}"
+                : $"only exceptions that callers received, the last at {ClientSession.Format(time)}"
+            ),
         ];
-        IEnumerable<string> lines = rows.Where(row => row.Value is not null).Select(row => $"{row.Label + ":",-12}{row.Value}")
+        IEnumerable<string> lines = rows.Where(row => row.Value is not null)
+            .Select(row => $"{row.Label + ":", -12}{row.Value}")
             .Concat(program.Items("tasks").Select(DescribeTask));
-        string cause = failure.Text("traceback") is { Length: > 0 } traceback ? traceback.TrimEnd() : failure.Text("message");
+        string cause = failure.Text("traceback") is { Length: > 0 } traceback
+            ? traceback.TrimEnd()
+            : failure.Text("message");
         session.Print(program, string.Join('\n', cause.Length > 0 ? lines.Append(cause) : lines));
     }
 
     private static string DescribeTask(JsonElement task) =>
-        $"{"Waiting:",-12}{task.Text("name")} in {task.Text("function")}() for {task.Text("waitsFor")}"
+        $"{"Waiting:", -12}{task.Text("name")} in {task.Text("function")}() for {task.Text("waitsFor")}"
         + (task.Time("until") is { } until ? $" until {ClientSession.Format(until)}" : "")
         + (task.TextOrNull("call") is { } call ? $" (call {call})" : "")
-        + (task.Number("line") > 0 ? $"\n{"",-12}  {task.Text("file")}:{task.Number("line")}  {task.Text("source")}" : "");
+        + (
+            task.Number("line") > 0
+                ? $"\n{"", -12}  {task.Text("file")}:{task.Number("line")}  {task.Text("source")}"
+                : ""
+        );
 
-    private static async Task ShowVariablesAsync(ClientSession session, string path) => await session.PrintTableAsync(
-        (await session.Api.GetAsync($"{path}/-/variables")).Items().ToAsyncEnumerable(), "The program has no variables.",
-        ("NAME", row => row.Text("name")), ("VALUE", row => row.Text("value")));
+    private static async Task ShowVariablesAsync(ClientSession session, string path) =>
+        await session.PrintTableAsync(
+            (await session.Api.GetAsync($"{path}/-/variables")).Items().ToAsyncEnumerable(),
+            "The program has no variables.",
+            ("NAME", row => row.Text("name")),
+            ("VALUE", row => row.Text("value"))
+        );
 
-    private static async Task ShowHistoryAsync(ClientSession session, string path) => await session.PrintTableAsync(
-        (await session.Api.GetAsync(path)).Items("items").ToAsyncEnumerable(), "The program has no history yet.",
-        ("EVENT", row => row.TextOrNull("sequenceNr") ?? "-"), ("TIME", row => ClientSession.Format(row.Time("time"))), ("KIND", row => row.Text("kind")),
-        ("WHAT", row => row.Text("kind") is "call" or "timer" or "hostCall" ? $"{row.Text("name")}({row.Text("arguments")})" : row.Text("name")),
-        ("OUTCOME", row => row.Field("failure").TextOrNull("message") ?? row.TextOrNull("result") ?? (row.TextOrNull("end") is null ? "in flight" : "")));
+    private static async Task ShowHistoryAsync(ClientSession session, string path) =>
+        await session.PrintTableAsync(
+            (await session.Api.GetAsync(path)).Items("items").ToAsyncEnumerable(),
+            "The program has no history yet.",
+            ("EVENT", row => row.TextOrNull("sequenceNr") ?? "-"),
+            ("TIME", row => ClientSession.Format(row.Time("time"))),
+            ("KIND", row => row.Text("kind")),
+            ("WHAT", row =>
+                row.Text("kind") is "call" or "timer" or "hostCall"
+                    ? $"{row.Text("name")}({row.Text("arguments")})"
+                    : row.Text("name")
+            ),
+            ("OUTCOME", row =>
+                row.Field("failure").TextOrNull("message")
+                ?? row.TextOrNull("result")
+                ?? (row.TextOrNull("end") is null ? "in flight" : "")
+            )
+        );
 
     private static async Task PrintOutputAsync(ClientSession session, string path, bool follow)
     {
@@ -110,17 +224,27 @@ internal static class ProgramCommands
         {
             try
             {
-                await foreach (JsonElement chunk in session.Api.ReadEventsAsync($"{path}/-/output?offset={offset}&follow={follow}"))
+                await foreach (
+                    JsonElement chunk in session.Api.ReadEventsAsync($"{path}/-/output?offset={offset}&follow={follow}")
+                )
                 {
                     (offset, failures) = (chunk.Number("end"), 0);
                     string text = chunk.Text("text");
-                    session.Output.Write(session.Json ? $"{chunk.GetRawText()}\n" : Console.IsOutputRedirected ? text : ClientSession.Sanitize(text));
+                    session.Output.Write(
+                        session.Json ? $"{chunk.GetRawText()}\n"
+                        : Console.IsOutputRedirected ? text
+                        : ClientSession.Sanitize(text)
+                    );
                     session.Output.Flush();
                 }
                 return;
             }
-            catch (Exception lost) when (follow && offset > 0 && failures < MaxReconnects
-                && lost is ApiException { Status: 503 } or UserErrorException { Code: ExitCode.NotReached })
+            catch (Exception lost)
+                when (follow
+                    && offset > 0
+                    && failures < MaxReconnects
+                    && lost is ApiException { Status: 503 } or UserErrorException { Code: ExitCode.NotReached }
+                )
             {
                 // Offsets survive restarts, so following continues without a gap.
                 await Task.Delay(ReconnectDelay, session.Interrupted);

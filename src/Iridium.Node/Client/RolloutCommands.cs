@@ -10,11 +10,27 @@ namespace Iridium.Node.Client;
 internal sealed class RolloutCommands
 {
     private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Print the plan, and deploy nothing" };
-    private readonly Option<bool> _force = new("--force") { Description = "Deploy even if copies of instances reject the upgrade; such instances stay on their version" };
-    private readonly Option<bool> _noPlan = new("--no-plan") { Description = "Deploy without trying the upgrade on copies first" };
-    private readonly Option<bool> _all = new("--all") { Description = "Try the upgrade on every instance instead of 100" };
-    private readonly Option<bool> _prune = new("--prune") { Description = "Delete the variables that the new source no longer binds, instead of setting them aside" };
-    private readonly Option<int?> _canary = new("--canary") { Description = "Give the version to this share of keys only, until `iridium promote`", HelpName = "percent" };
+    private readonly Option<bool> _force = new("--force")
+    {
+        Description = "Deploy even if copies of instances reject the upgrade; such instances stay on their version",
+    };
+    private readonly Option<bool> _noPlan = new("--no-plan")
+    {
+        Description = "Deploy without trying the upgrade on copies first",
+    };
+    private readonly Option<bool> _all = new("--all")
+    {
+        Description = "Try the upgrade on every instance instead of 100",
+    };
+    private readonly Option<bool> _prune = new("--prune")
+    {
+        Description = "Delete the variables that the new source no longer binds, instead of setting them aside",
+    };
+    private readonly Option<int?> _canary = new("--canary")
+    {
+        Description = "Give the version to this share of keys only, until `iridium promote`",
+        HelpName = "percent",
+    };
 
     private Symbol[] Shared => [_dryRun, _force, _noPlan, _all, _prune, _canary];
 
@@ -22,86 +38,187 @@ internal sealed class RolloutCommands
 
     public Command[] Create(ClientCommands commands)
     {
-        var file = new Argument<string>("file") { Description = "The main module; the modules beside it that it imports are uploaded too" };
-        var name = new Option<string>("--name") { Description = "The deployment's name; the default is the file's name without .py", HelpName = "name" };
-        var inMemory = new Option<bool>("--in-memory") { Description = "Keep instances in memory only: faster, but lost with their node" };
-        var watch = new Option<bool>("--watch") { Description = "Deploy again whenever the file or a module that it imports is saved" };
+        var file = new Argument<string>("file")
+        {
+            Description = "The main module; the modules beside it that it imports are uploaded too",
+        };
+        var name = new Option<string>("--name")
+        {
+            Description = "The deployment's name; the default is the file's name without .py",
+            HelpName = "name",
+        };
+        var inMemory = new Option<bool>("--in-memory")
+        {
+            Description = "Keep instances in memory only: faster, but lost with their node",
+        };
+        var watch = new Option<bool>("--watch")
+        {
+            Description = "Deploy again whenever the file or a module that it imports is saved",
+        };
         var deployment = new Argument<string>("deployment") { Description = "The deployment's name" };
-        var rate = new Option<int?>("--rate") { Description = "The most instances to activate in a second; the default is 100", HelpName = "count" };
+        var rate = new Option<int?>("--rate")
+        {
+            Description = "The most instances to activate in a second; the default is 100",
+            HelpName = "count",
+        };
         var program = new Argument<string>("program") { Description = "deployment or deployment/key" };
-        var point = new Option<string>("--to") { Description = "An event number, a time such as 2027-01-31T09:30:00Z, or before-upgrade", HelpName = "point", Required = true };
+        var point = new Option<string>("--to")
+        {
+            Description = "An event number, a time such as 2027-01-31T09:30:00Z, or before-upgrade",
+            HelpName = "point",
+            Required = true,
+        };
 
-        Task DeployFileAsync(ParseResult words, ClientSession session, SourceBundle sources, Func<string[], Task<bool>>? confirm)
+        Task DeployFileAsync(
+            ParseResult words,
+            ClientSession session,
+            SourceBundle sources,
+            Func<string[], Task<bool>>? confirm
+        )
         {
             JsonObject body = sources.Read();
-            if (words.GetValue(inMemory)) body["isDurable"] = false;
-            string path = PathOf(words.GetValue(name) ?? Path.GetFileNameWithoutExtension(words.GetRequiredValue(file)));
+            if (words.GetValue(inMemory))
+                body["isDurable"] = false;
+            string path = PathOf(
+                words.GetValue(name) ?? Path.GetFileNameWithoutExtension(words.GetRequiredValue(file))
+            );
             return DeployAsync(words, session, path, body, sources.File, confirm);
         }
 
         return
         [
-            commands.Define("deploy", "Deploy a Python module, or upgrade its instances to changed source", [file, name, inMemory, watch, .. Shared], (words, session) =>
-            {
-                var sources = new SourceBundle(words.GetRequiredValue(file));
-                return words.GetValue(watch)
-                    ? new DeployWatcher(sources, session, Console.In).RunAsync(confirm => DeployFileAsync(words, session, sources, confirm))
-                    : DeployFileAsync(words, session, sources, null);
-            }),
-            commands.Define("rollback", "Deploy a deployment's previous source as a new version", [deployment, .. Shared],
-                (words, session) => DeployAsync(words, session, $"{PathOf(words.GetRequiredValue(deployment))}/rollback", [], null, null)),
+            commands.Define(
+                "deploy",
+                "Deploy a Python module, or upgrade its instances to changed source",
+                [file, name, inMemory, watch, .. Shared],
+                (words, session) =>
+                {
+                    var sources = new SourceBundle(words.GetRequiredValue(file));
+                    return words.GetValue(watch)
+                        ? new DeployWatcher(sources, session, Console.In).RunAsync(confirm =>
+                            DeployFileAsync(words, session, sources, confirm)
+                        )
+                        : DeployFileAsync(words, session, sources, null);
+                }
+            ),
+            commands.Define(
+                "rollback",
+                "Deploy a deployment's previous source as a new version",
+                [deployment, .. Shared],
+                (words, session) =>
+                    DeployAsync(
+                        words,
+                        session,
+                        $"{PathOf(words.GetRequiredValue(deployment))}/rollback",
+                        [],
+                        null,
+                        null
+                    )
+            ),
             commands.Define("promote", "Give a canary version to all keys", [deployment], async (words, session) =>
             {
-                JsonElement promoted = await session.Api.PostAsync($"{PathOf(words.GetRequiredValue(deployment))}/promote");
-                session.Print(promoted, $"All keys of {promoted.Text("name")} get version {promoted.Number("version")}.");
+                JsonElement promoted = await session.Api.PostAsync(
+                    $"{PathOf(words.GetRequiredValue(deployment))}/promote"
+                );
+                session.Print(
+                    promoted,
+                    $"All keys of {promoted.Text("name")} get version {promoted.Number("version")}."
+                );
             }),
-            commands.Define("upgrade", "Upgrade the instances that are behind, including passivated ones", [deployment, rate],
-                (words, session) => UpgradeAsync(session, ApiClient.WithQuery($"{PathOf(words.GetRequiredValue(deployment))}/upgrade", ("rate", $"{words.GetValue(rate) ?? 100}")))),
-            commands.Define("restore", "Return an instance's code and state to a point in its history", [program, point], async (words, session) =>
-            {
-                JsonElement restored = await session.Api.PostAsync(
-                    $"/programs/{ApiClient.PathOf(words.GetRequiredValue(program))}/-/restore", new JsonObject { ["to"] = words.GetValue(point) });
-                session.Print(restored, $"Restored {restored.Text("id")}. It stays on version {restored.Number("version")} until the next deploy.");
-            }),
+            commands.Define(
+                "upgrade",
+                "Upgrade the instances that are behind, including passivated ones",
+                [deployment, rate],
+                (words, session) =>
+                    UpgradeAsync(
+                        session,
+                        ApiClient.WithQuery(
+                            $"{PathOf(words.GetRequiredValue(deployment))}/upgrade",
+                            ("rate", $"{words.GetValue(rate) ?? 100}")
+                        )
+                    )
+            ),
+            commands.Define(
+                "restore",
+                "Return an instance's code and state to a point in its history",
+                [program, point],
+                async (words, session) =>
+                {
+                    JsonElement restored = await session.Api.PostAsync(
+                        $"/programs/{ApiClient.PathOf(words.GetRequiredValue(program))}/-/restore",
+                        new JsonObject { ["to"] = words.GetValue(point) }
+                    );
+                    session.Print(
+                        restored,
+                        $"Restored {restored.Text("id")}. "
+                            + $"It stays on version {restored.Number("version")} until the next deploy."
+                    );
+                }
+            ),
         ];
     }
 
     private static async Task UpgradeAsync(ClientSession session, string path)
     {
         JsonElement summary = await FollowAsync(session, path, null, "Checked");
-        session.Print(summary, $"Upgraded {summary.Number("upgraded"):N0} instances; {summary.Number("rejected"):N0} rejected the version; {summary.Number("skipped"):N0} were skipped.");
+        session.Print(
+            summary,
+            $"Upgraded {summary.Number("upgraded"):N0} instances; {summary.Number("rejected"):N0} rejected the "
+                + $"version; {summary.Number("skipped"):N0} were skipped."
+        );
         if (summary.Number("rejected") > 0)
-            throw new UserErrorException(new("some instances are still behind", session.Api.Address, "`iridium deployments` lists them with their reasons", ExitCode.Stopped));
+            throw new UserErrorException(
+                new(
+                    "some instances are still behind",
+                    session.Api.Address,
+                    "`iridium deployments` lists them with their reasons",
+                    ExitCode.Stopped
+                )
+            );
     }
 
     /// <summary>Runs a long operation, and shows its progress on a terminal.</summary>
-    private static async Task<JsonElement> FollowAsync(ClientSession session, string path, JsonObject? body, string verb)
+    private static async Task<JsonElement> FollowAsync(
+        ClientSession session,
+        string path,
+        JsonObject? body,
+        string verb
+    )
     {
         JsonElement result = default;
         bool isShown = false;
         try
         {
-            await foreach (JsonElement progress in session.Api.ReadEventsAsync(path, HttpMethod.Post, body?.ToJsonString()))
+            await foreach (
+                JsonElement progress in session.Api.ReadEventsAsync(path, HttpMethod.Post, body?.ToJsonString())
+            )
             {
                 result = progress.Field("result");
-                if (session.Json || Console.IsErrorRedirected || progress.Number("total") == 0) continue;
-                session.Errors.Write($"\r{verb} {progress.Number("completed"):N0} of {progress.Number("total"):N0} instances");
+                if (session.Json || Console.IsErrorRedirected || progress.Number("total") == 0)
+                    continue;
+                session.Errors.Write(
+                    $"\r{verb} {progress.Number("completed"):N0} of {progress.Number("total"):N0} instances"
+                );
                 isShown = true;
             }
             return result;
         }
         finally
         {
-            if (isShown) session.Errors.Write("\r\e[K");
+            if (isShown)
+                session.Errors.Write("\r\e[K");
         }
     }
 
     private static string Describe(JsonElement deployment)
     {
         string title = $"{deployment.Text("name")} version {deployment.Number("version")}";
-        string source = deployment.Number("rolledBackTo") is > 0 and var earlier ? $", with the source of version {earlier}" : "";
+        string source = deployment.Number("rolledBackTo") is > 0 and var earlier
+            ? $", with the source of version {earlier}"
+            : "";
         string share = deployment.Field("canary").Number("percent") is > 0 and var percent
-            ? $"; {percent} % of keys get it until `iridium promote {deployment.Text("name")}`" : "";
+            ? $"; {percent} % of keys get it until `iridium promote {deployment.Text("name")}`"
+            : "";
         return deployment.Flag("isNew") ? $"Deployed {title}{source}{share}" : $"{title} is up to date{share}";
     }
 
@@ -109,37 +226,90 @@ internal sealed class RolloutCommands
     {
         var packages = new PackageWarnings();
         string folder = Path.GetDirectoryName(file) ?? "";
-        string[] own = [.. warnings.Where(one => !packages.TryCount(one.Text("kind"), Path.Combine(folder, one.Text("file")), file)).Select(one => one.Text("text"))];
-        foreach (string text in own.Concat(packages.Summarize([file]))) session.Errors.WriteLine(ClientSession.Sanitize(text));
+        string[] own =
+        [
+            .. warnings
+                .Where(one => !packages.TryCount(one.Text("kind"), Path.Combine(folder, one.Text("file")), file))
+                .Select(one => one.Text("text")),
+        ];
+        foreach (string text in own.Concat(packages.Summarize([file])))
+            session.Errors.WriteLine(ClientSession.Sanitize(text));
     }
 
     /// <param name="file">The main module; null for a rollback.</param>
     /// <param name="confirm">Is asked before a version with new migrations is deployed.</param>
-    private async Task DeployAsync(ParseResult words, ClientSession session, string path, JsonObject body, string? file, Func<string[], Task<bool>>? confirm)
+    private async Task DeployAsync(
+        ParseResult words,
+        ClientSession session,
+        string path,
+        JsonObject body,
+        string? file,
+        Func<string[], Task<bool>>? confirm
+    )
     {
         (bool isDryRun, bool skipsPlan) = (words.GetValue(_dryRun), words.GetValue(_noPlan));
         if (skipsPlan && (isDryRun || words.GetValue(_all) || confirm is not null))
-            throw new UserErrorException(new("--dry-run, --all and --watch need a plan", "option --no-plan", "leave out one of the options"));
-        (body["canaryPercent"], body["prune"], body["planInstances"]) = (words.GetValue(_canary), words.GetValue(_prune), words.GetValue(_all) ? int.MaxValue : null);
+            throw new UserErrorException(
+                new("--dry-run, --all and --watch need a plan", "option --no-plan", "leave out one of the options")
+            );
+        (body["canaryPercent"], body["prune"], body["planInstances"]) = (
+            words.GetValue(_canary),
+            words.GetValue(_prune),
+            words.GetValue(_all) ? int.MaxValue : null
+        );
         if (!skipsPlan)
         {
-            JsonElement result = await FollowAsync(session, $"{path}/plan", body, "Tried"), plan = result.Field("plan");
-            (long from, long rejected, bool failsToStart) = (plan.Number("fromVersion"), plan.Number("rejected"), plan.Text("startFailure") is { Length: > 0 });
-            if (isDryRun || failsToStart || (from > 0 && from != plan.Number("toVersion"))) session.Print(result, result.Text("text"));
+            JsonElement result = await FollowAsync(session, $"{path}/plan", body, "Tried"),
+                plan = result.Field("plan");
+            (long from, long rejected, bool failsToStart) = (
+                plan.Number("fromVersion"),
+                plan.Number("rejected"),
+                plan.Text("startFailure") is { Length: > 0 }
+            );
+            if (isDryRun || failsToStart || (from > 0 && from != plan.Number("toVersion")))
+                session.Print(result, result.Text("text"));
             if (rejected > 0 && !words.GetValue(_force))
             {
-                throw new UserErrorException(new($"{rejected:N0} of {plan.Number("tried"):N0} instances would reject the upgrade, so nothing was deployed", "the plan",
-                    "correct the source or add a migration; --force deploys anyway, and leaves such instances on their version", ExitCode.Stopped));
+                throw new UserErrorException(
+                    new(
+                        $"{rejected:N0} of {plan.Number("tried"):N0} instances would reject the upgrade, so "
+                            + $"nothing was deployed",
+                        "the plan",
+                        "correct the source or add a migration; --force deploys anyway, and leaves such "
+                            + "instances on their version",
+                        ExitCode.Stopped
+                    )
+                );
             }
             if (failsToStart && !words.GetValue(_force))
-                throw new UserErrorException(new("a new instance could not start, so nothing was deployed", "the plan", "correct the top-level code; --force deploys anyway", ExitCode.Stopped));
-            if (isDryRun || (confirm is not null && plan.Texts("newMigrations") is { Length: > 0 } migrations && !await confirm(migrations))) return;
+                throw new UserErrorException(
+                    new(
+                        "a new instance could not start, so nothing was deployed",
+                        "the plan",
+                        "correct the top-level code; --force deploys anyway",
+                        ExitCode.Stopped
+                    )
+                );
+            if (
+                isDryRun
+                || (
+                    confirm is not null
+                    && plan.Texts("newMigrations") is { Length: > 0 } migrations
+                    && !await confirm(migrations)
+                )
+            )
+                return;
             // The plan of a new deployment tries no upgrade, so a concurrent first deploy must not pass for its base.
             body["expectedVersion"] = from;
         }
         body["skipPlan"] = true;
-        (_, JsonElement deployed) = await session.Api.SendAsync(file is null ? HttpMethod.Post : HttpMethod.Put, path, body.ToJsonString());
-        if (file is not null && !session.Json) PrintWarnings(session, deployed.Items("warnings"), file);
+        (_, JsonElement deployed) = await session.Api.SendAsync(
+            file is null ? HttpMethod.Post : HttpMethod.Put,
+            path,
+            body.ToJsonString()
+        );
+        if (file is not null && !session.Json)
+            PrintWarnings(session, deployed.Items("warnings"), file);
         session.Print(deployed, Describe(file is null ? deployed : deployed.Field("deployment")));
     }
 }

@@ -20,24 +20,40 @@ internal sealed class SourceBundle(string file)
     public JsonObject Read()
     {
         // Files stay on the list, because a main module with a syntax error imports nothing.
-        foreach (string known in _files.Keys.Append(Path.GetFullPath(SourceFiles.Expand(file))).ToArray()) _files[known] = StampOf(known);
+        foreach (string known in _files.Keys.Append(Path.GetFullPath(SourceFiles.Expand(file))).ToArray())
+            _files[known] = StampOf(known);
         string source = ReadMain();
-        return new JsonObject { ["source"] = source, ["file"] = Path.GetFileName(file), ["modules"] = FindImports(source) };
+        return new JsonObject
+        {
+            ["source"] = source,
+            ["file"] = Path.GetFileName(file),
+            ["modules"] = FindImports(source),
+        };
     }
 
-    private static (DateTime, long) StampOf(string path) => new FileInfo(path) is { Exists: true } found ? (found.LastWriteTimeUtc, found.Length) : default;
+    private static (DateTime, long) StampOf(string path) =>
+        new FileInfo(path) is { Exists: true } found ? (found.LastWriteTimeUtc, found.Length) : default;
 
     private string ReadMain()
     {
         SourceFile read = SourceFiles.ReadNow(file, SourceFiles.MaxProgramBytes);
         if (read is SourceFile.Unreadable unreadable)
-            throw new UserErrorException(new(unreadable.Reason, file, "give the path of the main module", ExitCode.Stopped));
-        return file.EndsWith(".py", StringComparison.Ordinal) && SourceEncoding.TryDecode(((SourceFile.Found)read).Bytes.Span, file, out string? text, out _)
+            throw new UserErrorException(
+                new(unreadable.Reason, file, "give the path of the main module", ExitCode.Stopped)
+            );
+        return
+            file.EndsWith(".py", StringComparison.Ordinal)
+            && SourceEncoding.TryDecode(((SourceFile.Found)read).Bytes.Span, file, out string? text, out _)
             ? text
-            : throw new UserErrorException(new("only Python source can be deployed", file, "give a .py file in UTF-8", ExitCode.Stopped));
+            : throw new UserErrorException(
+                new("only Python source can be deployed", file, "give a .py file in UTF-8", ExitCode.Stopped)
+            );
     }
 
-    /// <summary>Compiles the program only to find what it imports. The server, which knows the host functions, reports the errors.</summary>
+    /// <summary>
+    /// Compiles the program only to find what it imports. The server, which knows the host functions, reports the
+    /// errors.
+    /// </summary>
     private JsonObject FindImports(string source)
     {
         var files = new PythonFiles(file, SourceFiles.MaxProgramBytes);
@@ -45,10 +61,12 @@ internal sealed class SourceBundle(string file)
         PythonScript.Compile(source, Path.GetFileName(file), name =>
         {
             string place = Path.Combine(files.Folders[0], name.Replace('.', Path.DirectorySeparatorChar));
-            foreach (string path in (string[])[$"{place}.py", Path.Combine(place, PythonFiles.PackageFile)]) _files.TryAdd(path, StampOf(path));
+            foreach (string path in (string[])[$"{place}.py", Path.Combine(place, PythonFiles.PackageFile)])
+                _files.TryAdd(path, StampOf(path));
             PythonModule? module = files.Find(name);
             if (module is not null && !module.File.EndsWith(".pyi", StringComparison.Ordinal))
-                modules[name.Replace('.', '/') + (module.IsPackage ? $"/{PythonFiles.PackageFile}" : ".py")] = module.Text;
+                modules[name.Replace('.', '/') + (module.IsPackage ? $"/{PythonFiles.PackageFile}" : ".py")] =
+                    module.Text;
             return module;
         });
         return modules;

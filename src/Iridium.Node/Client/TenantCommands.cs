@@ -17,7 +17,9 @@ internal static partial class TenantCommands
         var name = new Argument<string>("name") { Description = "The tenant's name" };
         var changes = new Argument<string[]>("limits")
         {
-            Description = "Limits to change, such as max-programs=1000 or max-programs=default; without any, they are shown", Arity = ArgumentArity.ZeroOrMore,
+            Description =
+                "Limits to change, such as max-programs=1000 or max-programs=default; without any, they are shown",
+            Arity = ArgumentArity.ZeroOrMore,
         };
 
         string PathOf(ParseResult words) => $"/tenants/{ApiClient.Segment(words.GetRequiredValue(name))}";
@@ -28,24 +30,48 @@ internal static partial class TenantCommands
                 session.Confirm($"{done} the tenant {words.GetValue(name)}.");
             });
 
-        return commands.Define("tenants", "List tenants with their usage",
-        [
-            commands.Define("limits", "Show or change a tenant's limits", [name, changes],
-                (words, session) => ChangeLimitsAsync(session, PathOf(words), words.GetValue(changes) ?? [])),
-            Change("suspend", "Stop a tenant's programs, and reject calls to them", HttpMethod.Post, "/suspend", "Suspended"),
-            Change("resume", "End a suspension", HttpMethod.Post, "/resume", "Resumed"),
-            Change("delete", "Delete a tenant with all its data, and revoke its tokens", HttpMethod.Delete, "", "Deleted"),
-        ], (_, session) => ListAsync(session));
+        return commands.Define(
+            "tenants",
+            "List tenants with their usage",
+            [
+                commands.Define("limits", "Show or change a tenant's limits", [name, changes], (words, session) =>
+                    ChangeLimitsAsync(session, PathOf(words), words.GetValue(changes) ?? [])
+                ),
+                Change(
+                    "suspend",
+                    "Stop a tenant's programs, and reject calls to them",
+                    HttpMethod.Post,
+                    "/suspend",
+                    "Suspended"
+                ),
+                Change("resume", "End a suspension", HttpMethod.Post, "/resume", "Resumed"),
+                Change(
+                    "delete",
+                    "Delete a tenant with all its data, and revoke its tokens",
+                    HttpMethod.Delete,
+                    "",
+                    "Deleted"
+                ),
+            ],
+            (_, session) => ListAsync(session)
+        );
     }
 
     private static Task ListAsync(ClientSession session)
     {
         static Func<JsonElement, string> Usage(string name) => row => $"{row.Field("usage").Number(name):N0}";
         return session.PrintTableAsync(
-            session.Api.ListAsync("/tenants").Where(row => session.Tenant is null || row.Text("name") == session.Tenant),
+            session
+                .Api.ListAsync("/tenants")
+                .Where(row => session.Tenant is null || row.Text("name") == session.Tenant),
             "There are no tenants. A tenant exists from its first use.",
-            ("TENANT", row => row.Text("name")), ("STATUS", row => row.Flag("isSuspended") ? "suspended" : "active"),
-            ("PROGRAMS", Usage("programs")), ("CALLS", Usage("calls")), ("FUEL", Usage("fuel")), ("STORED BYTES", Usage("storedBytes")));
+            ("TENANT", row => row.Text("name")),
+            ("STATUS", row => row.Flag("isSuspended") ? "suspended" : "active"),
+            ("PROGRAMS", Usage("programs")),
+            ("CALLS", Usage("calls")),
+            ("FUEL", Usage("fuel")),
+            ("STORED BYTES", Usage("storedBytes"))
+        );
     }
 
     private static async Task ChangeLimitsAsync(ClientSession session, string path, string[] changes)
@@ -53,15 +79,28 @@ internal static partial class TenantCommands
         if (changes.Length > 0)
         {
             JsonObject limits = await ReadLimitsAsync(session, path);
-            foreach (string change in changes) Apply(limits, change);
+            foreach (string change in changes)
+                Apply(limits, change);
             await session.Api.SendAsync(HttpMethod.Put, $"{path}/limits", limits.ToJsonString());
         }
-        JsonElement tenant = await session.Api.GetAsync(path), current = tenant.Field("limits");
-        session.Print(current, string.Join('\n', current.EnumerateObject().Select(limit =>
-        {
-            (string set, string effective) = (current.TextOrNull(limit.Name) ?? "default", tenant.Field("effectiveLimits").TextOrNull(limit.Name) ?? "no limit");
-            return $"{JsonNamingPolicy.KebabCaseLower.ConvertName(limit.Name)}={set}{(effective == set ? "" : $" ({effective})")}";
-        })));
+        JsonElement tenant = await session.Api.GetAsync(path),
+            current = tenant.Field("limits");
+        session.Print(
+            current,
+            string.Join(
+                '\n',
+                current
+                    .EnumerateObject()
+                    .Select(limit =>
+                    {
+                        (string set, string effective) = (
+                            current.TextOrNull(limit.Name) ?? "default",
+                            tenant.Field("effectiveLimits").TextOrNull(limit.Name) ?? "no limit"
+                        );
+                        return $"{JsonNamingPolicy.KebabCaseLower.ConvertName(limit.Name)}={set}{(effective == set ? "" : $" ({effective})")}";
+                    })
+            )
+        );
     }
 
     private static async Task<JsonObject> ReadLimitsAsync(ClientSession session, string path)
@@ -78,11 +117,21 @@ internal static partial class TenantCommands
 
     private static void Apply(JsonObject limits, string change)
     {
-        if (change.Split('=', 2) is not [var name, var value]) throw Invalid($"`{change}` has no value", "write it as max-programs=1000 or max-programs=default");
+        if (change.Split('=', 2) is not [var name, var value])
+            throw Invalid($"`{change}` has no value", "write it as max-programs=1000 or max-programs=default");
         PropertyInfo[] known = typeof(TenantLimits).GetProperties();
-        PropertyInfo limit = Array.Find(known, one => one.Name.Equals(name.Replace("-", ""), StringComparison.OrdinalIgnoreCase))
-            ?? throw Invalid($"`{name}` is not a limit", $"use one of {string.Join(", ", known.Select(one => JsonNamingPolicy.KebabCaseLower.ConvertName(one.Name)))}");
-        limits[JsonNamingPolicy.CamelCase.ConvertName(limit.Name)] = value == "default" ? null : ParseValue(name, value, limit.PropertyType == typeof(int?) ? int.MaxValue : long.MaxValue);
+        PropertyInfo limit = Array.Find(known, one =>
+            one.Name.Equals(name.Replace("-", ""), StringComparison.OrdinalIgnoreCase)
+        )
+            ?? throw Invalid(
+                $"`{name}` is not a limit",
+                $"use one of "
+                    + $"{string.Join(", ", known.Select(one => JsonNamingPolicy.KebabCaseLower.ConvertName(one.Name)))}"
+            );
+        limits[JsonNamingPolicy.CamelCase.ConvertName(limit.Name)] =
+            value == "default"
+                ? null
+                : ParseValue(name, value, limit.PropertyType == typeof(int?) ? int.MaxValue : long.MaxValue);
     }
 
     private static long ParseValue(string name, string value, long max)
@@ -91,15 +140,30 @@ internal static partial class TenantCommands
         Match match = LimitValue().Match(value);
         if (!match.Success || (match.Groups["unit"].Success && !isSize))
         {
-            throw Invalid($"{name} must be {(isSize ? "a size" : "a whole number")}, but is `{value}`",
-                isSize ? "write a number of bytes, KiB, MiB, GiB or TiB, such as 128MiB, or default" : "write a number such as 5000 or 5,000, or default");
+            throw Invalid(
+                $"{name} must be {(isSize ? "a size" : "a whole number")}, but is `{value}`",
+                isSize
+                    ? "write a number of bytes, KiB, MiB, GiB or TiB, such as 128MiB, or default"
+                    : "write a number such as 5000 or 5,000, or default"
+            );
         }
-        int shift = match.Groups["unit"].Value is [var unit] ? 10 * ("KMGT".IndexOf(char.ToUpperInvariant(unit)) + 1) : 0;
-        return long.TryParse(match.Groups["number"].Value, NumberStyles.AllowThousands, CultureInfo.InvariantCulture, out long number) && number <= max >> shift
-            ? number << shift : throw Invalid($"`{value}` is too large for {name}", $"write at most {max:N0}, or default");
+        int shift = match.Groups["unit"].Value is [var unit]
+            ? 10 * ("KMGT".IndexOf(char.ToUpperInvariant(unit)) + 1)
+            : 0;
+        return
+            long.TryParse(
+                match.Groups["number"].Value,
+                NumberStyles.AllowThousands,
+                CultureInfo.InvariantCulture,
+                out long number
+            )
+            && number <= max >> shift
+            ? number << shift
+            : throw Invalid($"`{value}` is too large for {name}", $"write at most {max:N0}, or default");
     }
 
-    private static UserErrorException Invalid(string problem, string next) => new(new(problem, "iridium tenants limits", next));
+    private static UserErrorException Invalid(string problem, string next) =>
+        new(new(problem, "iridium tenants limits", next));
 
     /// <summary>Commas must separate thousands, so that <c>1,5GiB</c> is not read as 15 GiB.</summary>
     [GeneratedRegex("^(?<number>[0-9]+|[0-9]{1,3}(,[0-9]{3})+)( ?(?<unit>[KMGT])iB)?$", RegexOptions.IgnoreCase)]

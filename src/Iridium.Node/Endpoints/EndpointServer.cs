@@ -20,13 +20,17 @@ using Microsoft.Extensions.Options;
 
 namespace Iridium.Node.Endpoints;
 
-/// <summary>Serves the HTTP API, the dashboard, metrics and health checks, and the remote shell over plain TCP.</summary>
+/// <summary>
+/// Serves the HTTP API, the dashboard, metrics and health checks, and the remote shell over plain TCP.
+/// </summary>
 /// <remarks>It is a host of its own, so that the prompt does not wait for ASP.NET Core to start.</remarks>
 internal sealed class EndpointServer(WebApplication application) : IAsyncDisposable
 {
     private const int MaxConnections = 10_000;
 
-    /// <summary>What Kestrel reads ahead on each connection. Its default of 1 MB would let idle requests hold gigabytes.</summary>
+    /// <summary>
+    /// What Kestrel reads ahead on each connection. Its default of 1 MB would let idle requests hold gigabytes.
+    /// </summary>
     private const int ReadBufferBytes = 32 << 10;
 
     private static readonly TimeSpan HeadersTimeout = TimeSpan.FromSeconds(10);
@@ -37,28 +41,47 @@ internal sealed class EndpointServer(WebApplication application) : IAsyncDisposa
     /// <param name="node">The services of the node's own host.</param>
     /// <param name="http">A listening socket.</param>
     /// <param name="remote">A listening socket; null if there is no remote shell.</param>
-    public static async Task<EndpointServer> StartAsync(IServiceProvider node, Socket http, Socket? remote, RemoteShell shell)
+    public static async Task<EndpointServer> StartAsync(
+        IServiceProvider node,
+        Socket http,
+        Socket? remote,
+        RemoteShell shell
+    )
     {
         var security = node.GetRequiredService<HttpSecurity>();
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         IServiceCollection services = builder.Services;
-        services.AddSingleton(node.GetRequiredService<ILoggerFactory>()).AddSingleton(node.GetRequiredService<ActorSystem>())
-            .AddSingleton(node.GetRequiredService<IIridiumClient>()).AddSingleton(node.GetRequiredService<IIridiumCluster>())
-            .AddSingleton(node.GetRequiredService<IIridiumTenants>()).AddSingleton(node.GetRequiredService<IIridiumTokens>())
+        services
+            .AddSingleton(node.GetRequiredService<ILoggerFactory>())
+            .AddSingleton(node.GetRequiredService<ActorSystem>())
+            .AddSingleton(node.GetRequiredService<IIridiumClient>())
+            .AddSingleton(node.GetRequiredService<IIridiumCluster>())
+            .AddSingleton(node.GetRequiredService<IIridiumTenants>())
+            .AddSingleton(node.GetRequiredService<IIridiumTokens>())
             .AddSingleton(node.GetRequiredService<IOptions<IridiumOptions>>())
             .AddSingleton<IHostLifetime, DependentLifetime>()
             .Configure<HostOptions>(options => options.ShutdownTimeout = StopTimeout)
-            .Configure<IridiumApiOptions>(options => options.MaxBodyBytes = node.GetRequiredService<IOptions<IridiumOptions>>().Value.Limits.MaxPayloadBytes)
+            .Configure<IridiumApiOptions>(options =>
+                options.MaxBodyBytes = node.GetRequiredService<IOptions<IridiumOptions>>().Value.Limits.MaxPayloadBytes
+            )
             .AddRoutingCore()
-            .AddHealthChecks().AddIridium().AddCheck("membership", () => CheckMembership(node));
+            .AddHealthChecks()
+            .AddIridium()
+            .AddCheck("membership", () => CheckMembership(node));
         security.AddTo(services);
-        if (!Telemetry.IsDisabled) Telemetry.AddTo(builder, node.GetRequiredService<IIridiumCluster>().Alias);
+        if (!Telemetry.IsDisabled)
+            Telemetry.AddTo(builder, node.GetRequiredService<IIridiumCluster>().Alias);
         Listen(builder, security, http, remote, shell);
 
         WebApplication application = builder.Build();
         IEndpointConventionBuilder api = application.MapIridiumApi();
-        IEndpointConventionBuilder dashboard = application.MapIridiumDashboard("/", new IridiumDashboardOptions { AllowsTokenSignIn = true });
-        IEndpointConventionBuilder? metrics = Telemetry.IsDisabled ? null : application.MapPrometheusScrapingEndpoint().RequireIridiumRole(IridiumRoles.Read);
+        IEndpointConventionBuilder dashboard = application.MapIridiumDashboard(
+            "/",
+            new IridiumDashboardOptions { AllowsTokenSignIn = true }
+        );
+        IEndpointConventionBuilder? metrics = Telemetry.IsDisabled
+            ? null
+            : application.MapPrometheusScrapingEndpoint().RequireIridiumRole(IridiumRoles.Read);
         if (security.IsOpenToNetwork)
         {
             api.AllowAnonymous();
@@ -66,7 +89,10 @@ internal sealed class EndpointServer(WebApplication application) : IAsyncDisposa
             metrics?.AllowAnonymous();
         }
         application.MapHealthChecks("/health/live", new HealthCheckOptions { Predicate = _ => false });
-        application.MapHealthChecks("/health/ready", new HealthCheckOptions { ResponseWriter = (context, report) => WriteHealthAsync(context, report, security) });
+        application.MapHealthChecks(
+            "/health/ready",
+            new HealthCheckOptions { ResponseWriter = (context, report) => WriteHealthAsync(context, report, security) }
+        );
         await application.StartAsync();
         return new EndpointServer(application);
     }
@@ -77,10 +103,17 @@ internal sealed class EndpointServer(WebApplication application) : IAsyncDisposa
         await application.DisposeAsync();
     }
 
-    private static void Listen(WebApplicationBuilder builder, HttpSecurity security, Socket http, Socket? remote, RemoteShell shell)
+    private static void Listen(
+        WebApplicationBuilder builder,
+        HttpSecurity security,
+        Socket http,
+        Socket? remote,
+        RemoteShell shell
+    )
     {
         builder.WebHost.UseKestrelCore();
-        if (security.UsesHttps) builder.WebHost.UseKestrelHttpsConfiguration();
+        if (security.UsesHttps)
+            builder.WebHost.UseKestrelHttpsConfiguration();
         builder.Services.Configure<SocketTransportOptions>(options =>
         {
             options.CreateBoundListenSocket = address => address.Equals(http.LocalEndPoint) ? http : remote!;
@@ -98,21 +131,28 @@ internal sealed class EndpointServer(WebApplication application) : IAsyncDisposa
                 listen.Protocols = HttpProtocols.Http1;
                 security.AddTo(listen);
             });
-            if (remote is not null) options.Listen(remote.LocalEndPoint!, listen => listen.Run(shell.Serve));
+            if (remote is not null)
+                options.Listen(remote.LocalEndPoint!, listen => listen.Run(shell.Serve));
         });
     }
 
-    /// <summary>The runtime does not know that the command line asked for a cluster, and would be ready without one.</summary>
+    /// <summary>
+    /// The runtime does not know that the command line asked for a cluster, and would be ready without one.
+    /// </summary>
     private static HealthCheckResult CheckMembership(IServiceProvider node) =>
         node.GetRequiredService<NodeSettings>() is { Join: null, StartCluster: false }
         || Cluster.Get(node.GetRequiredService<ActorSystem>()).SelfMember.Status == MemberStatus.Up
             ? HealthCheckResult.Healthy()
             : HealthCheckResult.Unhealthy("The node is not a member of its cluster.");
 
-    /// <summary>The route is anonymous, and the reason can name the store's host, so other machines get only the status.</summary>
+    /// <summary>
+    /// The route is anonymous, and the reason can name the store's host, so other machines get only the status.
+    /// </summary>
     private static Task WriteHealthAsync(HttpContext context, HealthReport report, HttpSecurity security)
     {
-        string? reason = security.IsLoopback ? report.Entries.Values.Select(entry => entry.Description).FirstOrDefault(text => text is not null) : null;
+        string? reason = security.IsLoopback
+            ? report.Entries.Values.Select(entry => entry.Description).FirstOrDefault(text => text is not null)
+            : null;
         context.Response.ContentType = "text/plain; charset=utf-8";
         return context.Response.WriteAsync(reason is null ? $"{report.Status}" : $"{report.Status}: {reason}");
     }

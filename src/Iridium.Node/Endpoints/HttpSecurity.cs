@@ -11,32 +11,62 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Iridium.Node.Endpoints;
 
-/// <summary>How the HTTP endpoint is protected. Off loopback it needs HTTPS and authentication, unless the node is told to be insecure.</summary>
+/// <summary>
+/// How the HTTP endpoint is protected. Off loopback it needs HTTPS and authentication, unless the node is told to be
+/// insecure.
+/// </summary>
 internal sealed class HttpSecurity
 {
     private readonly NodeSettings _settings;
     private readonly HttpsConnectionAdapterOptions? _https;
 
-    /// <exception cref="UserErrorException">The settings are unsafe or contradict each other, or the certificate cannot be loaded.</exception>
+    /// <exception cref="UserErrorException">
+    /// The settings are unsafe or contradict each other, or the certificate cannot be loaded.
+    /// </exception>
     public HttpSecurity(NodeSettings settings)
     {
         _settings = settings;
         IsLoopback = PortCheck.IsLoopback(settings.Http.Endpoint.Host);
         if (settings.RemoteAccess && !PortCheck.IsLoopback(settings.RemoteShell.Endpoint.Host))
-            throw Reject("the remote shell has no authentication, so it listens only on loopback", settings.RemoteShell.HostWhere, "use 127.0.0.1, and reach it through an SSH tunnel");
+            throw Reject(
+                "the remote shell has no authentication, so it listens only on loopback",
+                settings.RemoteShell.HostWhere,
+                "use 127.0.0.1, and reach it through an SSH tunnel"
+            );
         if ((settings.JwtAuthority is null) != (settings.JwtAudience is null))
-            throw Reject("JWT authentication needs both an authority and an audience", "--jwt-authority and --jwt-audience", "give both, or neither");
-        if (settings.JwtAuthority is { } authority
-            && !(Uri.TryCreate(authority, UriKind.Absolute, out Uri? url) && url is { Scheme: "https" } or { Scheme: "http", IsLoopback: true }))
-            throw Reject($"`{authority}` is not an HTTPS URL", "--jwt-authority", "give the issuer URL of an OpenID Connect provider");
-        if (settings is { HttpCertificate: null, HttpKey: not null }) throw Reject("a key was given without a certificate", "--http-key", "give --http-certificate too");
-        if (settings.HttpCertificate is { } file) _https = LoadCertificate(file, settings.HttpKey);
+            throw Reject(
+                "JWT authentication needs both an authority and an audience",
+                "--jwt-authority and --jwt-audience",
+                "give both, or neither"
+            );
+        if (
+            settings.JwtAuthority is { } authority
+            && !(
+                Uri.TryCreate(authority, UriKind.Absolute, out Uri? url)
+                && url is { Scheme: "https" } or { Scheme: "http", IsLoopback: true }
+            )
+        )
+            throw Reject(
+                $"`{authority}` is not an HTTPS URL",
+                "--jwt-authority",
+                "give the issuer URL of an OpenID Connect provider"
+            );
+        if (settings is { HttpCertificate: null, HttpKey: not null })
+            throw Reject("a key was given without a certificate", "--http-key", "give --http-certificate too");
+        if (settings.HttpCertificate is { } file)
+            _https = LoadCertificate(file, settings.HttpKey);
         else if (!IsLoopback && settings.Tls is { } folder)
-            _https = LoadCertificate(Path.Combine(folder, NodeCertificate.CertificateFile), Path.Combine(folder, NodeCertificate.KeyFile));
+            _https = LoadCertificate(
+                Path.Combine(folder, NodeCertificate.CertificateFile),
+                Path.Combine(folder, NodeCertificate.KeyFile)
+            );
         else if (!IsLoopback && !settings.Insecure)
         {
-            throw Reject($"other machines can reach {settings.Http.Endpoint.Host}, so the HTTP API needs HTTPS", settings.Http.HostWhere,
-                "give --tls, or --http-certificate and --http-key, or --insecure if a proxy or the network protects it");
+            throw Reject(
+                $"other machines can reach {settings.Http.Endpoint.Host}, so the HTTP API needs HTTPS",
+                settings.Http.HostWhere,
+                "give --tls, or --http-certificate and --http-key, or --insecure if a proxy or the network protects it"
+            );
         }
     }
 
@@ -50,38 +80,54 @@ internal sealed class HttpSecurity
     /// <exception cref="UserErrorException">No client could authenticate.</exception>
     public async Task CheckAuthenticationAsync(IServiceProvider node, CancellationToken cancellationToken)
     {
-        if (IsLoopback || _settings.Insecure || _settings.JwtAuthority is not null) return;
+        if (IsLoopback || _settings.Insecure || _settings.JwtAuthority is not null)
+            return;
         try
         {
-            if (await node.GetRequiredService<IIridiumTokens>().ListAsync(cancellationToken).AnyAsync(cancellationToken)) return;
+            if (
+                await node.GetRequiredService<IIridiumTokens>().ListAsync(cancellationToken).AnyAsync(cancellationToken)
+            )
+                return;
         }
         catch (StoreUnavailableException)
         {
-            // The node must be able to start during an outage, and the API rejects requests that it cannot authenticate.
+            // The node must be able to start during an outage, and the API rejects requests that it cannot
+            // authenticate.
             return;
         }
-        throw Reject($"other machines can reach {_settings.Http.Endpoint.Host}, so the HTTP API needs authentication", _settings.Http.HostWhere,
-            "create a token with `iridium store token NAME`, or give --jwt-authority and --jwt-audience");
+        throw Reject(
+            $"other machines can reach {_settings.Http.Endpoint.Host}, so the HTTP API needs authentication",
+            _settings.Http.HostWhere,
+            "create a token with `iridium store token NAME`, or give --jwt-authority and --jwt-audience"
+        );
     }
 
     public void AddTo(IServiceCollection services)
     {
-        services.Configure<IridiumApiOptions>(options => options.RequireAuthentication = _settings.JwtAuthority is not null || !(IsLoopback || IsOpenToNetwork));
-        // AddAuthentication() would also start data protection, which writes keys to the home directory. Bearer tokens need none.
+        services.Configure<IridiumApiOptions>(options =>
+            options.RequireAuthentication = _settings.JwtAuthority is not null || !(IsLoopback || IsOpenToNetwork)
+        );
+        // AddAuthentication() would also start data protection, which writes keys to the home directory. Bearer tokens
+        // need none.
         var authentication = new AuthenticationBuilder(services);
         authentication.AddIridiumTokens();
-        if (_settings.JwtAuthority is { } authority) AddJwt(authentication, authority);
+        if (_settings.JwtAuthority is { } authority)
+            AddJwt(authentication, authority);
     }
 
     public void AddTo(Microsoft.AspNetCore.Server.Kestrel.Core.ListenOptions listen)
     {
-        if (_https is not null) listen.UseHttps(_https);
+        if (_https is not null)
+            listen.UseHttps(_https);
     }
 
     private void AddJwt(AuthenticationBuilder authentication, string authority)
     {
         const string Scheme = "Jwt";
-        authentication.Services.AddAuthenticationCore(options => options.DefaultScheme = Scheme).AddWebEncoders().AddSingleton(TimeProvider.System)
+        authentication
+            .Services.AddAuthenticationCore(options => options.DefaultScheme = Scheme)
+            .AddWebEncoders()
+            .AddSingleton(TimeProvider.System)
             .AddSingleton<IAuthenticationConfigurationProvider, NoAuthenticationConfiguration>();
         authentication.AddJwtBearer(Scheme, options =>
         {
@@ -90,7 +136,11 @@ internal sealed class HttpSecurity
             options.MapInboundClaims = false;
             options.TokenValidationParameters.NameClaimType = "sub";
             options.ForwardDefaultSelector = context =>
-                context.Request.Headers.Authorization.ToString().Contains($" {IssuedToken.SecretPrefix}", StringComparison.Ordinal) ? IridiumAuthorization.TokenScheme : null;
+                context
+                    .Request.Headers.Authorization.ToString()
+                    .Contains($" {IssuedToken.SecretPrefix}", StringComparison.Ordinal)
+                    ? IridiumAuthorization.TokenScheme
+                    : null;
         });
     }
 
@@ -102,18 +152,29 @@ internal sealed class HttpSecurity
             chain.ImportFromPemFile(file);
             using X509Certificate2 ephemeral = X509Certificate2.CreateFromPemFile(file, keyFile);
             // Windows cannot use a key that was loaded from PEM for TLS.
-            return new() { ServerCertificate = X509CertificateLoader.LoadPkcs12(ephemeral.Export(X509ContentType.Pkcs12), null), ServerCertificateChain = chain };
+            return new()
+            {
+                ServerCertificate = X509CertificateLoader.LoadPkcs12(ephemeral.Export(X509ContentType.Pkcs12), null),
+                ServerCertificateChain = chain,
+            };
         }
-        catch (Exception failure) when (failure is CryptographicException or IOException or UnauthorizedAccessException or ArgumentException)
+        catch (Exception failure)
+            when (failure is CryptographicException or IOException or UnauthorizedAccessException or ArgumentException)
         {
-            throw Reject($"the certificate cannot be loaded: {failure.Message}", file, "give a PEM certificate, and its unencrypted PEM key with --http-key");
+            throw Reject(
+                $"the certificate cannot be loaded: {failure.Message}",
+                file,
+                "give a PEM certificate, and its unencrypted PEM key with --http-key"
+            );
         }
     }
 
-    private static UserErrorException Reject(string what, string where, string next) => new(new UserError(what, where, next));
+    private static UserErrorException Reject(string what, string where, string next) =>
+        new(new UserError(what, where, next));
 
     private sealed class NoAuthenticationConfiguration : IAuthenticationConfigurationProvider
     {
-        public Microsoft.Extensions.Configuration.IConfiguration AuthenticationConfiguration { get; } = new Microsoft.Extensions.Configuration.ConfigurationManager();
+        public Microsoft.Extensions.Configuration.IConfiguration AuthenticationConfiguration { get; } =
+            new Microsoft.Extensions.Configuration.ConfigurationManager();
     }
 }

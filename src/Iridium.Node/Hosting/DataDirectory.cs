@@ -7,32 +7,47 @@ namespace Iridium.Node.Hosting;
 public sealed record DataDirectory(string Path, string? Note)
 {
     /// <summary>
-    /// Opens the configured directory. If the default is not writable, falls back to the user's state directory, and then to a
-    /// temporary one.
+    /// Opens the configured directory. If the default is not writable, falls back to the user's state directory, and
+    /// then to a temporary one.
     /// </summary>
     /// <exception cref="UserErrorException">The directory is not writable.</exception>
     public static DataDirectory Open(NodeSettings options, Func<string, string?> variable)
     {
         string? problem = ProblemWith(options.DataRoot);
-        if (problem is null) return new(options.DataRoot, null);
+        if (problem is null)
+            return new(options.DataRoot, null);
         if (options.IsDataRootExplicit)
         {
-            throw new UserErrorException(new($"the data directory cannot be written: {problem}", options.DataRoot,
-                "choose another --data-root-dir, or make this one writable", ExitCode.NotStarted));
+            throw new UserErrorException(
+                new(
+                    $"the data directory cannot be written: {problem}",
+                    options.DataRoot,
+                    "choose another --data-root-dir, or make this one writable",
+                    ExitCode.NotStarted
+                )
+            );
         }
         foreach (string candidate in Fallbacks(variable))
         {
             if (ProblemWith(candidate) is null)
                 return new(candidate, $"{options.DataRoot} is not writable; this node keeps its data in {candidate}.");
         }
-        throw new UserErrorException(new($"no data directory can be written: {problem}", options.DataRoot,
-            "set --data-root-dir to a writable directory", ExitCode.NotStarted));
+        throw new UserErrorException(
+            new(
+                $"no data directory can be written: {problem}",
+                options.DataRoot,
+                "set --data-root-dir to a writable directory",
+                ExitCode.NotStarted
+            )
+        );
     }
 
     private static IEnumerable<string> Fallbacks(Func<string, string?> variable)
     {
-        if (variable("XDG_STATE_HOME") is { Length: > 0 } state) yield return System.IO.Path.Combine(state, "iridium");
-        if (variable("HOME") is { Length: > 0 } home) yield return System.IO.Path.Combine(home, ".local/state/iridium");
+        if (variable("XDG_STATE_HOME") is { Length: > 0 } state)
+            yield return System.IO.Path.Combine(state, "iridium");
+        if (variable("HOME") is { Length: > 0 } home)
+            yield return System.IO.Path.Combine(home, ".local/state/iridium");
         yield return System.IO.Path.Combine(System.IO.Path.GetTempPath(), $"iridium-{Environment.UserName}");
     }
 
@@ -43,7 +58,13 @@ public sealed record DataDirectory(string Path, string? Note)
             Directory.CreateDirectory(directory);
             string probe = System.IO.Path.Combine(directory, $".probe-{Environment.ProcessId}");
             using FileStream file = new(
-                probe, FileMode.Create, FileAccess.Write, FileShare.None, 1, FileOptions.DeleteOnClose);
+                probe,
+                FileMode.Create,
+                FileAccess.Write,
+                FileShare.None,
+                1,
+                FileOptions.DeleteOnClose
+            );
             return null;
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)

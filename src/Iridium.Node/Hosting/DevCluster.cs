@@ -5,8 +5,8 @@ using Iridium.Node.Options;
 namespace Iridium.Node.Hosting;
 
 /// <summary>
-/// The other nodes of <c>iridium dev</c>: child processes on free ports that join this node. Each stops when the pipe from this process
-/// closes, so none can outlive it.
+/// The other nodes of <c>iridium dev</c>: child processes on free ports that join this node. Each stops when the pipe
+/// from this process closes, so none can outlive it.
 /// </summary>
 internal sealed class DevCluster : IAsyncDisposable
 {
@@ -17,9 +17,7 @@ internal sealed class DevCluster : IAsyncDisposable
 
     private readonly List<Child> _children = [];
 
-    private DevCluster()
-    {
-    }
+    private DevCluster() { }
 
     /// <summary>Whether this process is one of the other nodes.</summary>
     public static bool IsChild => Environment.GetEnvironmentVariable(ChildVariable) is { Length: > 0 };
@@ -58,7 +56,8 @@ internal sealed class DevCluster : IAsyncDisposable
         {
             _isEnding = true;
             _process.StandardInput.Close();
-            if (await Task.WhenAny(_watching, Task.Delay(NodeApplication.LeaveTimeout)) != _watching) _process.Kill();
+            if (await Task.WhenAny(_watching, Task.Delay(NodeApplication.LeaveTimeout)) != _watching)
+                _process.Kill();
             await _watching;
             _process.Dispose();
         }
@@ -66,15 +65,20 @@ internal sealed class DevCluster : IAsyncDisposable
         private async Task Watch(string alias, Action<string> report)
         {
             await Task.WhenAll(
-                _process.StandardOutput.BaseStream.CopyToAsync(Stream.Null), KeepErrors(), _process.WaitForExitAsync());
-            if (!_isEnding) report(string.Join('\n', _last.Prepend($"{alias} exited with code {_process.ExitCode}.")));
+                _process.StandardOutput.BaseStream.CopyToAsync(Stream.Null),
+                KeepErrors(),
+                _process.WaitForExitAsync()
+            );
+            if (!_isEnding)
+                report(string.Join('\n', _last.Prepend($"{alias} exited with code {_process.ExitCode}.")));
         }
 
         private async Task KeepErrors()
         {
             while (await _process.StandardError.ReadLineAsync() is { } line)
             {
-                if (_last.Count == LinesShown) _last.Dequeue();
+                if (_last.Count == LinesShown)
+                    _last.Dequeue();
                 _last.Enqueue(line);
             }
         }
@@ -85,14 +89,23 @@ internal sealed class DevCluster : IAsyncDisposable
         ProcessStartInfo start = Self();
         string[] words =
         [
-            "--daemon-mode", $"--node-alias={alias}", $"--join={first}", $"--server-bind-host={first.Host}",
-            "--server-bind-port=0", "--http-port=0", "--bind-port=0", $"--data-root-dir={folder}",
+            "--daemon-mode",
+            $"--node-alias={alias}",
+            $"--join={first}",
+            $"--server-bind-host={first.Host}",
+            "--server-bind-port=0",
+            "--http-port=0",
+            "--bind-port=0",
+            $"--data-root-dir={folder}",
             $"--log-level={options.LogLevel}",
             $"--log-file={Path.Combine(folder, $"iridium-{alias}.log")}",
         ];
-        foreach (string word in words) start.ArgumentList.Add(word);
-        if (options.Insecure) start.ArgumentList.Add("--insecure");
-        if (options.ConfigFile is { } file) start.ArgumentList.Add($"--config={file}");
+        foreach (string word in words)
+            start.ArgumentList.Add(word);
+        if (options.Insecure)
+            start.ArgumentList.Add("--insecure");
+        if (options.ConfigFile is { } file)
+            start.ArgumentList.Add($"--config={file}");
         // Not an argument, because it can contain a password.
         start.Environment[SettingTable.Store.Variable] = options.Store;
         start.Environment[NodeService.EndsWithInput] = "1";

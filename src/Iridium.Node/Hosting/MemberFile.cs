@@ -7,8 +7,8 @@ using Akka.Event;
 namespace Iridium.Node.Hosting;
 
 /// <summary>
-/// Records the other cluster members in the data directory. A node that can form a cluster (the first seed node, or one with
-/// <c>--start-cluster</c>) contacts them first after a crash, so that it does not form a second one.
+/// Records the other cluster members in the data directory. A node that can form a cluster (the first seed node, or one
+/// with <c>--start-cluster</c>) contacts them first after a crash, so that it does not form a second one.
 /// </summary>
 internal static class MemberFile
 {
@@ -57,7 +57,8 @@ internal static class MemberFile
         }
     }
 
-    private static string PathOf(NodeResources resources) => Path.Combine(resources.Folder, $"{resources.Alias}.members");
+    private static string PathOf(NodeResources resources) =>
+        Path.Combine(resources.Folder, $"{resources.Alias}.members");
 
     private static Address? Parse(string line) =>
         ActorPath.TryParseAddress(line, out Address? address) ? address : null;
@@ -76,20 +77,30 @@ internal sealed class MemberFileActor : ReceiveActor
         Receive<ClusterEvent.IMemberEvent>(_ => OnChanged());
     }
 
-    protected override void PreStart() => _cluster.Subscribe(
-        Self, ClusterEvent.SubscriptionInitialStateMode.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent));
+    protected override void PreStart() =>
+        _cluster.Subscribe(
+            Self,
+            ClusterEvent.SubscriptionInitialStateMode.InitialStateAsEvents,
+            typeof(ClusterEvent.IMemberEvent)
+        );
 
     protected override void PostStop() => _cluster.Unsubscribe(Self);
 
     private void OnChanged()
     {
         // A node that is shutting down sees all other members as removed.
-        if (_cluster.IsTerminated) return;
+        if (_cluster.IsTerminated)
+            return;
         try
         {
-            MemberFile.Write(_resources, _cluster.State.Members
-                .Where(member => member.Status == MemberStatus.Up && !member.Address.Equals(_cluster.SelfAddress))
-                .Select(member => member.Address));
+            MemberFile.Write(
+                _resources,
+                _cluster
+                    .State.Members.Where(member =>
+                        member.Status == MemberStatus.Up && !member.Address.Equals(_cluster.SelfAddress)
+                    )
+                    .Select(member => member.Address)
+            );
         }
         catch (Exception unwritten) when (unwritten is IOException or UnauthorizedAccessException)
         {

@@ -8,8 +8,9 @@ using Akka.Serialization;
 
 namespace Iridium.Node.Hosting;
 
-// A remote message is deserialized by the serializer whose id it carries, and several of Akka.NET's serializers instantiate any type
-// that a peer names. hocon/iridium.conf replaces them with these, which accept only the messages that nodes need.
+// A remote message is deserialized by the serializer whose id it carries, and several of Akka.NET's serializers
+// instantiate any type that a peer names. hocon/iridium.conf replaces them with these, which accept only the messages
+// that nodes need.
 
 /// <summary>Replaces a serializer that can instantiate any type and that nodes do not need.</summary>
 internal sealed class RejectingSerializer(ExtendedActorSystem system, Config settings) : Serializer(system)
@@ -25,7 +26,9 @@ internal sealed class RejectingSerializer(ExtendedActorSystem system, Config set
         throw new SerializationException($"A peer sent a message type that is not allowed: {type}.");
 }
 
-/// <summary>Accepts the messages that identify actors and monitor nodes, and rejects exceptions and configuration.</summary>
+/// <summary>
+/// Accepts the messages that identify actors and monitor nodes, and rejects exceptions and configuration.
+/// </summary>
 internal sealed class GuardedMiscSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
     private static readonly ImmutableHashSet<string> Allowed = ["ID", "AID", "AR", "RWHB", "RWHR"];
@@ -38,16 +41,23 @@ internal sealed class GuardedMiscSerializer(ExtendedActorSystem system) : Serial
 
     public override byte[] ToBinary(object obj) => _inner.ToBinary(obj);
 
-    public override object FromBinary(byte[] bytes, string manifest) => Allowed.Contains(manifest)
-        ? _inner.FromBinary(bytes, manifest)
-        : throw new SerializationException($"A peer sent a message type that is not allowed: {manifest}.");
+    public override object FromBinary(byte[] bytes, string manifest) =>
+        Allowed.Contains(manifest)
+            ? _inner.FromBinary(bytes, manifest)
+            : throw new SerializationException($"A peer sent a message type that is not allowed: {manifest}.");
 }
 
-/// <summary>Accepts the death watch messages, and rejects the system messages that create, fail or stop actors.</summary>
+/// <summary>
+/// Accepts the death watch messages, and rejects the system messages that create, fail or stop actors.
+/// </summary>
 internal sealed class GuardedSystemMessageSerializer(ExtendedActorSystem system) : Serializer(system)
 {
     private static readonly ImmutableHashSet<Type> Allowed =
-        [typeof(Watch), typeof(Unwatch), typeof(DeathWatchNotification)];
+    [
+        typeof(Watch),
+        typeof(Unwatch),
+        typeof(DeathWatchNotification),
+    ];
 
     private readonly SystemMessageSerializer _inner = new(system);
 
@@ -57,7 +67,8 @@ internal sealed class GuardedSystemMessageSerializer(ExtendedActorSystem system)
 
     public override byte[] ToBinary(object obj) => _inner.ToBinary(obj);
 
-    public override object FromBinary(byte[] bytes, Type type) => Allowed.Contains(type)
-        ? _inner.FromBinary(bytes, type)
-        : throw new SerializationException($"A peer sent a message type that is not allowed: {type}.");
+    public override object FromBinary(byte[] bytes, Type type) =>
+        Allowed.Contains(type)
+            ? _inner.FromBinary(bytes, type)
+            : throw new SerializationException($"A peer sent a message type that is not allowed: {type}.");
 }

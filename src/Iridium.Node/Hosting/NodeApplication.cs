@@ -35,7 +35,9 @@ internal static class NodeApplication
         if (options.PublicHost is null && PublicAddress.IsNeeded(options.Server.Endpoint.Host))
         {
             options = options with { PublicHost = PublicAddress.Find() };
-            resources.Notes.Add($"Other nodes reach this one at {options.PublicHost}; --public-host sets another address.");
+            resources.Notes.Add(
+                $"Other nodes reach this one at {options.PublicHost}; --public-host sets another address."
+            );
         }
         // The other nodes of `iridium dev` never outlive this one.
         resources.FormerMembers = options.DevNodes > 1 ? [] : await MemberFile.FindListening(resources);
@@ -55,7 +57,8 @@ internal static class NodeApplication
         {
             return Start(options, file, resources, port);
         }
-        catch (Exception taken) when (port != 0 && IsTaken(taken) && PortCheck.FreePort(options.Server, ClusterEndpoint) == 0)
+        catch (Exception taken)
+            when (port != 0 && IsTaken(taken) && PortCheck.FreePort(options.Server, ClusterEndpoint) == 0)
         {
             // Another process took the port after the check.
             return Start(options, file, resources, port: 0);
@@ -65,12 +68,19 @@ internal static class NodeApplication
     private static IHost Start(NodeSettings options, Config file, NodeResources resources, int port)
     {
         Config config = NodeHocon.Of(options, resources.Alias, port, file, resources.FormerMembers);
-        if (RemotingSecurity.Check(config, PortCheck.IsLoopback) is { } open) throw new UserErrorException(open);
+        if (RemotingSecurity.Check(config, PortCheck.IsLoopback) is { } open)
+            throw new UserErrorException(open);
         NodeCertificate? certificate = options.Tls is null ? null : NodeCertificate.Load(options.Tls);
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
-        Serilog.ILogger log = NodeLog.Open(resources.LogFile, options.LogLevel, Path.Combine(resources.Folder, $"audit-{resources.Alias}.log"));
-        if (Telemetry.IsExported("LOGS")) Telemetry.AddLogsTo(builder, log, resources.Alias);
-        else builder.Services.AddSerilog(log);
+        Serilog.ILogger log = NodeLog.Open(
+            resources.LogFile,
+            options.LogLevel,
+            Path.Combine(resources.Folder, $"audit-{resources.Alias}.log")
+        );
+        if (Telemetry.IsExported("LOGS"))
+            Telemetry.AddLogsTo(builder, log, resources.Alias);
+        else
+            builder.Services.AddSerilog(log);
         builder.Services.AddIridium(iridium =>
         {
             iridium.ReadHocon(config);
@@ -85,12 +95,15 @@ internal static class NodeApplication
                 .WithClustering()
                 .WithIridium()
                 .WithActors((system, _, resolver) => system.ActorOf(resolver.Props<MemberFileActor>(), "member-file"));
-            if (config.GetBoolean("iridium.cluster.fast-failover")) akka.WithFastFailover();
-            if (config.GetBoolean(NodeHocon.StoreMembershipKey)) akka.WithStoreMembership();
-            if (certificate is not null) akka.AddSetup(certificate.ToSetup());
+            if (config.GetBoolean("iridium.cluster.fast-failover"))
+                akka.WithFastFailover();
+            if (config.GetBoolean(NodeHocon.StoreMembershipKey))
+                akka.WithStoreMembership();
+            if (certificate is not null)
+                akka.AddSetup(certificate.ToSetup());
         });
-        builder.Services
-            .AddSingleton(options)
+        builder
+            .Services.AddSingleton(options)
             .AddSingleton(resources)
             .AddSingleton(new HttpSecurity(options))
             .AddSingleton<ShutdownResult>()
@@ -107,9 +120,14 @@ internal static class NodeApplication
         catch (Exception failed) when (!IsTaken(failed))
         {
             host.Dispose();
-            throw new UserErrorException(new(
-                $"the node's actor system did not start: {CauseOf(failed).Message}",
-                options.ConfigFile ?? "options and variables", "check the akka keys that you changed"), failed);
+            throw new UserErrorException(
+                new(
+                    $"the node's actor system did not start: {CauseOf(failed).Message}",
+                    options.ConfigFile ?? "options and variables",
+                    "check the akka keys that you changed"
+                ),
+                failed
+            );
         }
     }
 

@@ -6,8 +6,9 @@ using Iridium.Node.Options;
 namespace Iridium.Node.Hosting;
 
 /// <summary>
-/// The id of a node without an alias, saved in <c>.node_id</c> so that it is stable across restarts. The file is locked while the node
-/// runs. Another node in the same directory takes the next file, <c>.node_id-2</c>, so ids are never shared.
+/// The id of a node without an alias, saved in <c>.node_id</c> so that it is stable across restarts. The file is locked
+/// while the node runs. Another node in the same directory takes the next file, <c>.node_id-2</c>, so ids are never
+/// shared.
 /// </summary>
 public sealed class NodeIdentity : IDisposable
 {
@@ -37,7 +38,8 @@ public sealed class NodeIdentity : IDisposable
             FileStream file;
             try
             {
-                // Unbuffered, because a write that failed on a full disk would otherwise fail again when the file is closed.
+                // Unbuffered, because a write that failed on a full disk would otherwise fail again when the file is
+                // closed.
                 file = new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None, bufferSize: 0);
             }
             catch (IOException) when (File.Exists(path))
@@ -51,8 +53,14 @@ public sealed class NodeIdentity : IDisposable
             }
             return Read(file, path, newId);
         }
-        throw new UserErrorException(new($"{MaxNodes} nodes without an alias already share the data directory", directory,
-            "set --node-alias, or a separate --data-root-dir", ExitCode.NotStarted));
+        throw new UserErrorException(
+            new(
+                $"{MaxNodes} nodes without an alias already share the data directory",
+                directory,
+                "set --node-alias, or a separate --data-root-dir",
+                ExitCode.NotStarted
+            )
+        );
     }
 
     public void Dispose() => _file.Dispose();
@@ -70,7 +78,8 @@ public sealed class NodeIdentity : IDisposable
                 file.Write(Encoding.UTF8.GetBytes(id + "\n"));
                 file.Flush(flushToDisk: true);
             }
-            if (NodeAlias.IsValid(id)) return new NodeIdentity(file, id);
+            if (NodeAlias.IsValid(id))
+                return new NodeIdentity(file, id);
         }
         catch (IOException failed)
         {
@@ -78,11 +87,24 @@ public sealed class NodeIdentity : IDisposable
             throw Unusable(path, failed);
         }
         file.Dispose();
-        throw new UserErrorException(new("the saved node id is invalid", path,
-            "delete the file to get a new id, or set --node-alias", ExitCode.NotStarted));
+        throw new UserErrorException(
+            new(
+                "the saved node id is invalid",
+                path,
+                "delete the file to get a new id, or set --node-alias",
+                ExitCode.NotStarted
+            )
+        );
     }
 
-    private static UserErrorException Unusable(string path, Exception cause) => new(
-        new($"the node's id cannot be saved: {cause.Message}", path,
-            "set --data-root-dir to a writable directory, or set --node-alias", ExitCode.NotStarted), cause);
+    private static UserErrorException Unusable(string path, Exception cause) =>
+        new(
+            new(
+                $"the node's id cannot be saved: {cause.Message}",
+                path,
+                "set --data-root-dir to a writable directory, or set --node-alias",
+                ExitCode.NotStarted
+            ),
+            cause
+        );
 }

@@ -22,7 +22,9 @@ internal static class NodeLog
     /// <summary>Creates the logger. It writes each line at once, so it does not need to be disposed.</summary>
     /// <param name="file">The log file; <see langword="null"/> for standard error.</param>
     /// <param name="level">An Akka.NET log level, such as WARNING.</param>
-    /// <param name="auditFile">Where the audit log goes, whatever the level is. It is created with its first entry.</param>
+    /// <param name="auditFile">
+    /// Where the audit log goes, whatever the level is. It is created with its first entry.
+    /// </param>
     public static Logger Open(string? file, string level, string auditFile)
     {
         // A full disk would report the same error for every line.
@@ -31,11 +33,13 @@ internal static class NodeLog
         {
             if (Interlocked.Exchange(ref reported, 1) == 0)
                 Console.Error.WriteLine(
-                    $"iridium: the log cannot be written: {TextSanitizer.Of(trouble.Split('\n')[0])}");
+                    $"iridium: the log cannot be written: {TextSanitizer.Of(trouble.Split('\n')[0])}"
+                );
         }
 
         SelfLog.Enable(trouble => ReportOnce(trouble.Split("Exception: ")[^1]));
-        if (file is not null && ProblemWith(file) is { } problem) ReportOnce(problem);
+        if (file is not null && ProblemWith(file) is { } problem)
+            ReportOnce(problem);
         LogEventLevel minimum = level switch
         {
             "DEBUG" => LogEventLevel.Debug,
@@ -44,24 +48,42 @@ internal static class NodeLog
             "ERROR" => LogEventLevel.Error,
             _ => LevelAlias.Off,
         };
-        return new LoggerConfiguration().Filter.ByExcluding(entry => !IsAudit(entry) && IsNoise(entry)).MinimumLevel.Is(minimum)
-            .MinimumLevel.Override(IridiumAuthorization.AuditCategory, minimum == LogEventLevel.Debug ? minimum : LogEventLevel.Information)
+        return new LoggerConfiguration()
+            .Filter.ByExcluding(entry => !IsAudit(entry) && IsNoise(entry))
+            .MinimumLevel.Is(minimum)
+            .MinimumLevel.Override(
+                IridiumAuthorization.AuditCategory,
+                minimum == LogEventLevel.Debug ? minimum : LogEventLevel.Information
+            )
             // ASP.NET Core logs every request as information, and every failed readiness probe as an error.
-            .MinimumLevel.Override("Microsoft.AspNetCore", minimum == LogEventLevel.Information ? LogEventLevel.Warning : minimum)
+            .MinimumLevel.Override(
+                "Microsoft.AspNetCore",
+                minimum == LogEventLevel.Information ? LogEventLevel.Warning : minimum
+            )
             .MinimumLevel.Override("Microsoft.Extensions.Diagnostics.HealthChecks", LevelAlias.Off)
             .WriteTo.Conditional(IsAudit, sink => WriteToFile(sink, auditFile, MaxAuditFiles))
-            .WriteTo.Conditional(entry => !IsAudit(entry), sink => _ = file is null ? sink.Sink(new StandardError()) : WriteToFile(sink, file, 2))
+            .WriteTo.Conditional(
+                entry => !IsAudit(entry),
+                sink => _ = file is null ? sink.Sink(new StandardError()) : WriteToFile(sink, file, 2)
+            )
             .CreateLogger();
     }
 
     private static LoggerConfiguration WriteToFile(LoggerSinkConfiguration sink, string file, int count) =>
-        sink.File(new Line(), file, fileSizeLimitBytes: MaxFileBytes, rollOnFileSizeLimit: true, retainedFileCountLimit: count);
+        sink.File(
+            new Line(),
+            file,
+            fileSizeLimitBytes: MaxFileBytes,
+            rollOnFileSizeLimit: true,
+            retainedFileCountLimit: count
+        );
 
-    private static bool IsAudit(LogEvent entry) => TextOf(entry, Constants.SourceContextPropertyName) == IridiumAuthorization.AuditCategory;
+    private static bool IsAudit(LogEvent entry) =>
+        TextOf(entry, Constants.SourceContextPropertyName) == IridiumAuthorization.AuditCategory;
 
     /// <summary>
-    /// Filters harmless entries: the endpoint writer's duplicate of a remoting error, a shutdown during startup, and, on a busy
-    /// machine, late heartbeats and retried shard allocations.
+    /// Filters harmless entries: the endpoint writer's duplicate of a remoting error, a shutdown during startup, and,
+    /// on a busy machine, late heartbeats and retried shard allocations.
     /// </summary>
     private static bool IsNoise(LogEvent entry) =>
         SourceOf(entry).Contains("reliableEndpointWriter", StringComparison.Ordinal)
@@ -69,12 +91,15 @@ internal static class NodeLog
 
     private static readonly string[] NoisePhrases =
     [
-        "Cluster node must not be terminated", "sending of heartbeat was delayed",
+        "Cluster node must not be terminated",
+        "sending of heartbeat was delayed",
         "heartbeat interval is growing too large",
         "unable to update a distributed state within 'updating-state-timeout'",
     ];
 
-    /// <summary>Checks the file now, because the sink opens it only at the first entry, which may be days later.</summary>
+    /// <summary>
+    /// Checks the file now, because the sink opens it only at the first entry, which may be days later.
+    /// </summary>
     private static string? ProblemWith(string file)
     {
         try
@@ -116,12 +141,15 @@ internal static class NodeLog
 
         public void Format(LogEvent logEvent, TextWriter output)
         {
-            string time =
-                logEvent.Timestamp.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
+            string time = logEvent.Timestamp.UtcDateTime.ToString(
+                "yyyy-MM-dd'T'HH:mm:ss.fff'Z'",
+                CultureInfo.InvariantCulture
+            );
             var message = new StringWriter();
             Message.Format(logEvent, message);
             string text = TextSanitizer.Of(message.ToString().Trim());
-            if (text.Length > MaxLength) text = text[..MaxLength];
+            if (text.Length > MaxLength)
+                text = text[..MaxLength];
             string level =
                 logEvent.Level == LogEventLevel.Information ? "INFO" : $"{logEvent.Level}".ToUpperInvariant();
             output.WriteLine($"{time} {level} {TextSanitizer.Of(SourceOf(logEvent))} {text}");

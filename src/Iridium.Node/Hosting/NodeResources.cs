@@ -15,11 +15,13 @@ internal sealed class NodeResources : IDisposable
         // Daemons often start side by side, and then have no core to spare.
         Startup = options.DaemonMode ? null : StartupProfile.Start(Folder);
         HasTerminal = hasTerminal;
-        if (folder.Note is not null) Notes.Add(folder.Note);
+        if (folder.Note is not null)
+            Notes.Add(folder.Note);
         _identity = options.Alias is null ? NodeIdentity.Claim(Folder, () => $"node-{Guid.NewGuid():N}"[..11]) : null;
         Alias = options.Alias ?? _identity!.Id;
         // Log lines on a terminal would corrupt the prompt.
-        LogFile = options.LogFile is { } file ? Path.GetFullPath(file)
+        LogFile =
+            options.LogFile is { } file ? Path.GetFullPath(file)
             : hasTerminal && !Console.IsErrorRedirected ? Path.Combine(Folder, $"iridium-{Alias}.log")
             : null;
     }
@@ -44,10 +46,15 @@ internal sealed class NodeResources : IDisposable
     public List<string> Notes { get; } = [];
 
     /// <exception cref="UserErrorException">The data directory cannot be used.</exception>
-    public static NodeResources Open(NodeSettings options, Func<string, string?> variable) => new(
-        options, DataDirectory.Open(options, variable),
-        !options.DaemonMode && !Console.IsInputRedirected && !Console.IsOutputRedirected
-            && variable("TERM") is not "dumb");
+    public static NodeResources Open(NodeSettings options, Func<string, string?> variable) =>
+        new(
+            options,
+            DataDirectory.Open(options, variable),
+            !options.DaemonMode
+                && !Console.IsInputRedirected
+                && !Console.IsOutputRedirected
+                && variable("TERM") is not "dumb"
+        );
 
     public void Dispose()
     {

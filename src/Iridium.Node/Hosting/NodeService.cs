@@ -14,12 +14,24 @@ using Microsoft.Extensions.Hosting;
 
 namespace Iridium.Node.Hosting;
 
-/// <summary>Runs the visible parts of a node: its endpoints, its local session, and its startup and shutdown messages.</summary>
+/// <summary>
+/// Runs the visible parts of a node: its endpoints, its local session, and its startup and shutdown messages.
+/// </summary>
 internal sealed class NodeService(
-    NodeSettings options, NodeResources resources, ActorSystem system, IServiceProvider services, HttpSecurity security, IIridiumCluster cluster, Sessions sessions,
-    ShutdownResult result) : BackgroundService
+    NodeSettings options,
+    NodeResources resources,
+    ActorSystem system,
+    IServiceProvider services,
+    HttpSecurity security,
+    IIridiumCluster cluster,
+    Sessions sessions,
+    ShutdownResult result
+) : BackgroundService
 {
-    /// <summary>If this variable is set, the node stops when its standard input closes, and so cannot outlive its parent process.</summary>
+    /// <summary>
+    /// If this variable is set, the node stops when its standard input closes, and so cannot outlive its parent
+    /// process.
+    /// </summary>
     public const string EndsWithInput = "IRIDIUM_ENDS_WITH_INPUT";
 
     /// <summary>A terminal that is paused with Ctrl+S must not delay the shutdown.</summary>
@@ -38,9 +50,15 @@ internal sealed class NodeService(
 
     private bool StartsCluster => options.StartCluster && options.Join is null;
 
-    /// <summary>Whether readiness depends on other nodes, which scripts may start only after they have read this node's addresses.</summary>
-    private bool NeedsJoin => options.Join is not null || !Cluster.Get(system).Settings.SeedNodes.IsEmpty
-        || system.Settings.Config.GetBoolean(NodeHocon.StoreMembershipKey) || system.Settings.Config.GetBoolean("iridium.node.await-cluster")
+    /// <summary>
+    /// Whether readiness depends on other nodes, which scripts may start only after they have read this node's
+    /// addresses.
+    /// </summary>
+    private bool NeedsJoin =>
+        options.Join is not null
+        || !Cluster.Get(system).Settings.SeedNodes.IsEmpty
+        || system.Settings.Config.GetBoolean(NodeHocon.StoreMembershipKey)
+        || system.Settings.Config.GetBoolean("iridium.node.await-cluster")
         || (StartsCluster && !resources.FormerMembers.IsEmpty);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -56,10 +74,21 @@ internal sealed class NodeService(
         }
         catch (Exception failure)
         {
-            // The host would only log this and exit with 0. After a signal it has no effect, because the first reason is kept.
-            string reason = CoordinatedShutdown.Get(system).ShutdownReason is null ? $"{failure}" : "its actor system has terminated";
-            result.End(new UserErrorException(new(
-                $"the node cannot run: {reason}", options.ConfigFile ?? "options and variables", "see the node's log", ExitCode.NotStarted)));
+            // The host would only log this and exit with 0. After a signal it has no effect, because the first reason
+            // is kept.
+            string reason = CoordinatedShutdown.Get(system).ShutdownReason is null
+                ? $"{failure}"
+                : "its actor system has terminated";
+            result.End(
+                new UserErrorException(
+                    new(
+                        $"the node cannot run: {reason}",
+                        options.ConfigFile ?? "options and variables",
+                        "see the node's log",
+                        ExitCode.NotStarted
+                    )
+                )
+            );
         }
     }
 
@@ -69,37 +98,49 @@ internal sealed class NodeService(
         await security.CheckAuthenticationAsync(services, stopping);
         Socket http = Open(options.Http, "the HTTP endpoint");
         if (security.IsOpenToNetwork)
-            resources.Notes.Add($"insecure = on: until a token is created, anyone who can reach {http.LocalEndPoint} controls this node.");
+            resources.Notes.Add(
+                $"insecure = on: until a token is created, anyone who can reach {http.LocalEndPoint} controls "
+                    + $"this node."
+            );
         // A script that reads the node's output finds the address in the summary.
         if (options.DevNodes > 1 || options.IsDemo || (resources.HasTerminal && !options.DaemonMode))
-            resources.Notes.Add($"The dashboard is at {(security.UsesHttps ? "https" : "http")}://{http.LocalEndPoint}/");
+            resources.Notes.Add(
+                $"The dashboard is at {(security.UsesHttps ? "https" : "http")}://{http.LocalEndPoint}/"
+            );
         Socket? remote = options.RemoteAccess ? Open(options.RemoteShell, "the remote shell") : null;
         var shell = new RemoteShell(RemoteShellLimits.From(system.Settings.Config), screen => sessions.Open(screen));
         // The sockets already queue connections, so an interactive node can show its prompt before ASP.NET Core starts.
-        var endpoints = new Lazy<Task<EndpointServer>>(() => Task.Run(() => EndpointServer.StartAsync(services, http, remote, shell)));
+        var endpoints = new Lazy<Task<EndpointServer>>(() =>
+            Task.Run(() => EndpointServer.StartAsync(services, http, remote, shell))
+        );
         try
         {
             await RunAsync(() => endpoints.Value, Summary(http, remote), stopping);
         }
         finally
         {
-            if (endpoints.IsValueCreated) await (await endpoints.Value).DisposeAsync();
+            if (endpoints.IsValueCreated)
+                await (await endpoints.Value).DisposeAsync();
         }
     }
 
     private async Task RunAsync(Func<Task> startEndpoints, string summary, CancellationToken stopping)
     {
-        if (options.DaemonMode || options.Join is not null) _ = startEndpoints();
-        if (Environment.GetEnvironmentVariable(EndsWithInput) is { Length: > 0 }) EndWithInput();
+        if (options.DaemonMode || options.Join is not null)
+            _ = startEndpoints();
+        if (Environment.GetEnvironmentVariable(EndsWithInput) is { Length: > 0 })
+            EndWithInput();
 
         // An interactive node types the command, so that the user sees its usual output.
         bool typesStart = StartsCluster && !options.DaemonMode && resources.FormerMembers.IsEmpty;
-        if (StartsCluster && !typesStart) await StartClusterAsync(stopping);
+        if (StartsCluster && !typesStart)
+            await StartClusterAsync(stopping);
         if (options.DaemonMode)
         {
             // Waiting also starts the warm-up, which a joining node needs as well.
             Task ready = cluster.WaitUntilReadyAsync(stopping);
-            if (!NeedsJoin) await ready;
+            if (!NeedsJoin)
+                await ready;
             await startEndpoints();
             resources.Notes.Add(summary);
         }
@@ -110,9 +151,12 @@ internal sealed class NodeService(
     {
         ILocalScreen screen = OpenScreen();
         using IDisposable? terminal = screen as IDisposable;
-        await using DevCluster? others = options.DevNodes > 1
-            ? DevCluster.Start(ClusterEndpoint, options, resources.Folder, text => screen.Write(ScreenLine.Lines(text, TextStyle.Bad)))
-            : null;
+        await using DevCluster? others =
+            options.DevNodes > 1
+                ? DevCluster.Start(ClusterEndpoint, options, resources.Folder, text =>
+                    screen.Write(ScreenLine.Lines(text, TextStyle.Bad))
+                )
+                : null;
         screen.Write([.. resources.Notes.Select(note => ScreenLine.Of(note, TextStyle.Quiet))]);
         Action<ShellEffect>? session = null;
         // A session prompts as soon as it is created, and piped input arrives before Open returns.
@@ -121,20 +165,32 @@ internal sealed class NodeService(
         {
             lock (opening)
             {
-                if (session is not null) session(effect);
-                else if (effect is not ShellEffect.Submit) result.End(ExitCode.Interrupted);
+                if (session is not null)
+                    session(effect);
+                else if (effect is not ShellEffect.Submit)
+                    result.End(ExitCode.Interrupted);
             }
         });
-        if (options.Join is { } peer) await JoinAsync(peer, screen, stopping);
-        lock (opening) session = sessions.Open(screen, firstLine);
+        if (options.Join is { } peer)
+            await JoinAsync(peer, screen, stopping);
+        lock (opening)
+            session = sessions.Open(screen, firstLine);
         await startEndpoints();
         resources.Startup?.Dispose();
-        if (options.IsDemo) _ = new DemoShop(services.GetRequiredService<IIridiumClient>(), cluster).RunAsync(options.DevNodes, text => screen.Write(ScreenLine.Lines(text)), stopping);
+        if (options.IsDemo)
+            _ = new DemoShop(services.GetRequiredService<IIridiumClient>(), cluster).RunAsync(
+                options.DevNodes,
+                text => screen.Write(ScreenLine.Lines(text)),
+                stopping
+            );
 
         await Task.WhenAny(screen.Closed, Task.Delay(Timeout.Infinite, stopping));
-        if (screen.Closed.IsCompleted) result.End((ExitCode)await screen.Closed);
-        else if (result.Code is null) result.EndOf(system);
-        if (result.Text is { } last) screen.Write([ScreenLine.Of(last, TextStyle.Warning)]);
+        if (screen.Closed.IsCompleted)
+            result.End((ExitCode)await screen.Closed);
+        else if (result.Code is null)
+            result.EndOf(system);
+        if (result.Text is { } last)
+            screen.Write([ScreenLine.Of(last, TextStyle.Warning)]);
         // Show the last lines and remove the prompt before anything else is written.
         screen.Close((int)ExitCode.Ok);
         await Task.WhenAny(screen.Closed, Task.Delay(ScreenTimeout, CancellationToken.None));
@@ -142,8 +198,10 @@ internal sealed class NodeService(
 
     private ILocalScreen OpenScreen()
     {
-        if (options.DaemonMode || options.IgnoresInput) return new DaemonScreen(Console.Out);
-        if (!resources.HasTerminal) return new PlainScreen(StandardStreams.Input, Console.Out, echo: Console.IsInputRedirected);
+        if (options.DaemonMode || options.IgnoresInput)
+            return new DaemonScreen(Console.Out);
+        if (!resources.HasTerminal)
+            return new PlainScreen(StandardStreams.Input, Console.Out, echo: Console.IsInputRedirected);
         var completion = new LineCompletion(sessions.Known, sessions.Complete);
         return new ConsoleScreen(completion.For, color: Environment.GetEnvironmentVariable("NO_COLOR") is null or "");
     }
@@ -153,15 +211,19 @@ internal sealed class NodeService(
         await foreach (AliasTaken taken in cluster.SubscribeAsync(stopping).OfType<AliasTaken>())
         {
             result.End(
-                ExitCode.NotJoined, $"{taken.Holder} has the alias {taken.Alias}, so this node leaves. Start it with another --node-alias.");
+                ExitCode.NotJoined,
+                $"{taken.Holder} has the alias {taken.Alias}, so this node leaves. Start it with another --node-alias."
+            );
         }
     }
 
     private async Task StartClusterAsync(CancellationToken stopping)
     {
         var akka = Cluster.Get(system);
-        if (resources.FormerMembers.IsEmpty) await cluster.StartClusterAsync(stopping);
-        else akka.JoinSeedNodes([akka.SelfAddress, .. resources.FormerMembers]);
+        if (resources.FormerMembers.IsEmpty)
+            await cluster.StartClusterAsync(stopping);
+        else
+            akka.JoinSeedNodes([akka.SelfAddress, .. resources.FormerMembers]);
     }
 
     private async Task JoinAsync(Endpoint peer, ILocalScreen screen, CancellationToken stopping)
@@ -176,16 +238,22 @@ internal sealed class NodeService(
         {
             string reason = Texts.JoinFailed(failed.Reason, failed.Detail);
             screen.Write([ScreenLine.Of(Texts.JoinFailure, TextStyle.Bad), ScreenLine.Of(reason, TextStyle.Bad)]);
-            if (!options.DaemonMode) return;
-            throw new UserErrorException(new(
-                $"the cluster was not joined: {reason}", $"{peer}",
-                "check the other node with `iridium pbm`, and see this node's log", ExitCode.NotJoined));
+            if (!options.DaemonMode)
+                return;
+            throw new UserErrorException(
+                new(
+                    $"the cluster was not joined: {reason}",
+                    $"{peer}",
+                    "check the other node with `iridium pbm`, and see this node's log",
+                    ExitCode.NotJoined
+                )
+            );
         }
     }
 
     /// <summary>
-    /// Retries transient failures: the peer may still be starting, and after a crash this node's previous incarnation remains a
-    /// member for a few seconds.
+    /// Retries transient failures: the peer may still be starting, and after a crash this node's previous incarnation
+    /// remains a member for a few seconds.
     /// </summary>
     private async Task JoinWithRetriesAsync(Endpoint peer, ILocalScreen screen, CancellationToken stopping)
     {
@@ -199,8 +267,10 @@ internal sealed class NodeService(
                 await cluster.JoinAsync(peer.Host, peer.Port, stopping);
                 return;
             }
-            catch (JoinFailedException failed) when (Stopwatch.GetElapsedTime(started) < timeout
-                && failed.Reason is JoinFailure.CannotConnect or JoinFailure.NoCluster or JoinFailure.AliasTaken)
+            catch (JoinFailedException failed)
+                when (Stopwatch.GetElapsedTime(started) < timeout
+                    && failed.Reason is JoinFailure.CannotConnect or JoinFailure.NoCluster or JoinFailure.AliasTaken
+                )
             {
                 if (failed.Reason == JoinFailure.AliasTaken && !wasConflictShown)
                 {
@@ -215,9 +285,11 @@ internal sealed class NodeService(
     private Socket Open(ListenOptions at, string what)
     {
         (Socket socket, string? note) = PortCheck.Open(at, what);
-        if (note is not null) resources.Notes.Add(note);
+        if (note is not null)
+            resources.Notes.Add(note);
         var address = (IPEndPoint)socket.LocalEndPoint!;
-        if (at.Endpoint.Port == 0) resources.Notes.Add($"{Capitalize(what)} is at {address}.");
+        if (at.Endpoint.Port == 0)
+            resources.Notes.Add($"{Capitalize(what)} is at {address}.");
         return socket;
     }
 
@@ -225,22 +297,38 @@ internal sealed class NodeService(
     {
         Endpoint wanted = options.Server.Endpoint;
         if (options.Insecure && !PortCheck.IsLoopback(wanted.Host))
-            resources.Notes.Add($"insecure = on: anyone who can reach {ClusterEndpoint} can join the cluster and control this node.");
-        if (ClusterEndpoint.Port == wanted.Port) return;
+            resources.Notes.Add(
+                $"insecure = on: anyone who can reach {ClusterEndpoint} can join the cluster and control this node."
+            );
+        if (ClusterEndpoint.Port == wanted.Port)
+            return;
         // An explicit port is never replaced, so in that case the difference comes from a configured public port.
-        resources.Notes.Add(wanted.Port == 0 || options.Server.IsExplicit
-            ? $"The cluster's endpoint is at {ClusterEndpoint}."
-            : PortCheck.Moved(wanted, "the cluster's endpoint", ClusterEndpoint.Port));
+        resources.Notes.Add(
+            wanted.Port == 0 || options.Server.IsExplicit
+                ? $"The cluster's endpoint is at {ClusterEndpoint}."
+                : PortCheck.Moved(wanted, "the cluster's endpoint", ClusterEndpoint.Port)
+        );
     }
 
     private string Summary(Socket http, Socket? remote) =>
-        new NodeStarted(resources.Alias, $"{ClusterEndpoint}", $"{(security.UsesHttps ? "https://" : "")}{http.LocalEndPoint}", remote?.LocalEndPoint?.ToString()).ToText(options.Json);
+        new NodeStarted(
+            resources.Alias,
+            $"{ClusterEndpoint}",
+            $"{(security.UsesHttps ? "https://" : "")}{http.LocalEndPoint}",
+            remote?.LocalEndPoint?.ToString()
+        ).ToText(options.Json);
 
-    private void EndWithInput() => new Thread(() =>
-    {
-        while (Console.In.Read() >= 0) continue;
-        result.End(ExitCode.Ok);
-    }) { IsBackground = true, Name = "parent watcher" }.Start();
+    private void EndWithInput() =>
+        new Thread(() =>
+        {
+            while (Console.In.Read() >= 0)
+                continue;
+            result.End(ExitCode.Ok);
+        })
+        {
+            IsBackground = true,
+            Name = "parent watcher",
+        }.Start();
 
     private static string Capitalize(string text) => char.ToUpperInvariant(text[0]) + text[1..];
 }

@@ -6,9 +6,10 @@ namespace Iridium.Node.Hosting;
 /// <summary>The line that a daemon prints for the script that started it.</summary>
 public sealed record NodeStarted(string Alias, string Cluster, string Http, string? RemoteShell)
 {
-    public string ToText(bool asJson) => asJson
-        ? JsonSerializer.Serialize(this, NodeJson.Default.NodeStarted)
-        : $"{Alias}: cluster {Cluster}, HTTP {Http}{(RemoteShell is null ? "" : $", remote shell {RemoteShell}")}";
+    public string ToText(bool asJson) =>
+        asJson
+            ? JsonSerializer.Serialize(this, NodeJson.Default.NodeStarted)
+            : $"{Alias}: cluster {Cluster}, HTTP {Http}{(RemoteShell is null ? "" : $", remote shell {RemoteShell}")}";
 }
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]

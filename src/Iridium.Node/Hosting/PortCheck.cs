@@ -5,8 +5,8 @@ using Iridium.Node.Options;
 namespace Iridium.Node.Hosting;
 
 /// <summary>
-/// Opens a node's listening ports. A default port that is in use is replaced by a free one; an explicit port that is in use is an
-/// error.
+/// Opens a node's listening ports. A default port that is in use is replaced by a free one; an explicit port that is in
+/// use is an error.
 /// </summary>
 public static class PortCheck
 {
@@ -34,7 +34,8 @@ public static class PortCheck
     }
 
     /// <summary>
-    /// Returns the port for a listener that opens later: the configured port, or 0 if that is in use and may be replaced.
+    /// Returns the port for a listener that opens later: the configured port, or 0 if that is in use and may be
+    /// replaced.
     /// </summary>
     /// <exception cref="UserErrorException">The endpoint cannot be opened.</exception>
     public static int FreePort(ListenOptions at, string what)
@@ -47,17 +48,28 @@ public static class PortCheck
     public static string Moved(Endpoint wanted, string what, int port) =>
         $"Port {wanted.Port} is in use; {what} is at {wanted with { Port = port }}.";
 
-    private static UserError ErrorOf(ListenOptions at, string what, SocketException error) => error.SocketErrorCode switch
-    {
-        SocketError.AddressAlreadyInUse => new(
-            $"port {at.Endpoint.Port} is in use by another process, so {what} cannot open", at.PortWhere,
-            "choose another port, or 0 for any free one", ExitCode.NotStarted),
-        SocketError.AccessDenied => new(
-            $"port {at.Endpoint.Port} cannot be opened by this user, so {what} cannot open", at.PortWhere,
-            "choose a port from 1024 up", ExitCode.NotStarted),
-        _ => new($"{what} cannot listen at {at.Endpoint}: {error.Message}", at.HostWhere,
-            "use an address of this machine, such as 127.0.0.1", ExitCode.NotStarted),
-    };
+    private static UserError ErrorOf(ListenOptions at, string what, SocketException error) =>
+        error.SocketErrorCode switch
+        {
+            SocketError.AddressAlreadyInUse => new(
+                $"port {at.Endpoint.Port} is in use by another process, so {what} cannot open",
+                at.PortWhere,
+                "choose another port, or 0 for any free one",
+                ExitCode.NotStarted
+            ),
+            SocketError.AccessDenied => new(
+                $"port {at.Endpoint.Port} cannot be opened by this user, so {what} cannot open",
+                at.PortWhere,
+                "choose a port from 1024 up",
+                ExitCode.NotStarted
+            ),
+            _ => new(
+                $"{what} cannot listen at {at.Endpoint}: {error.Message}",
+                at.HostWhere,
+                "use an address of this machine, such as 127.0.0.1",
+                ExitCode.NotStarted
+            ),
+        };
 
     /// <summary>Returns whether a host resolves to a loopback address.</summary>
     public static bool IsLoopback(string host)

@@ -21,39 +21,63 @@ internal sealed class Sessions(ActorSystem system, IIridiumClient client, IIridi
         ShellOptions options = ShellOptions.From(system.Settings.Config) with { FirstLine = firstLine };
         IActorRef session = system.ActorOf(
             ReplActor.Props(options, client, cluster, screen, new SourceFiles(client.HostFunctions)),
-            $"session-{Interlocked.Increment(ref _count)}");
-        if (screen is ILocalScreen) _local = session;
-        return effect => session.Tell(effect switch
-        {
-            ShellEffect.Submit submit => new ReplMessages.LineTyped(submit.Line),
-            ShellEffect.Interrupt => ReplMessages.Interrupted.Instance,
-            _ => ReplMessages.InputEnded.Instance,
-        });
+            $"session-{Interlocked.Increment(ref _count)}"
+        );
+        if (screen is ILocalScreen)
+            _local = session;
+        return effect =>
+            session.Tell(
+                effect switch
+                {
+                    ShellEffect.Submit submit => new ReplMessages.LineTyped(submit.Line),
+                    ShellEffect.Interrupt => ReplMessages.Interrupted.Instance,
+                    _ => ReplMessages.InputEnded.Instance,
+                }
+            );
     }
 
     /// <summary>Returns the aliases or program names that start with a prefix.</summary>
-    public IEnumerable<string> Known(ArgumentKind kind, string prefix) => kind switch
-    {
-        ArgumentKind.Alias => WithinTimeout(async token => (await cluster.GetMembersAsync(token)).Select(member => member.Alias).OfType<string>()),
-        ArgumentKind.NamedProgram => NamedPrograms(prefix, _ => true),
-        _ => NamedPrograms(prefix, _ => true).Concat(WithinTimeout(async token =>
-            (await client.ListScriptsAsync(token)).Scripts.Where(script => !script.HasEnded).Select(script => script.Id.Name))),
-    };
+    public IEnumerable<string> Known(ArgumentKind kind, string prefix) =>
+        kind switch
+        {
+            ArgumentKind.Alias => WithinTimeout(async token =>
+                (await cluster.GetMembersAsync(token)).Select(member => member.Alias).OfType<string>()
+            ),
+            ArgumentKind.NamedProgram => NamedPrograms(prefix, _ => true),
+            _ => NamedPrograms(prefix, _ => true)
+                .Concat(
+                    WithinTimeout(async token =>
+                        (await client.ListScriptsAsync(token))
+                            .Scripts.Where(script => !script.HasEnded)
+                            .Select(script => script.Id.Name)
+                    )
+                ),
+        };
 
     /// <summary>Completes a Python name at the local terminal, including the names of services.</summary>
     public IEnumerable<string> Complete(string typed)
     {
         IEnumerable<string> names = WithinTimeout(async token =>
-            (await _local.Ask<ReplMessages.Completed>(new ReplMessages.Complete(typed), token)).Names);
-        if (typed.Contains('.')) return names;
-        IEnumerable<string> services = NamedPrograms(typed, program => program is { Kind: ProgramKind.Service, HasEnded: false })
+            (await _local.Ask<ReplMessages.Completed>(new ReplMessages.Complete(typed), token)).Names
+        );
+        if (typed.Contains('.'))
+            return names;
+        IEnumerable<string> services = NamedPrograms(typed, program =>
+                program is { Kind: ProgramKind.Service, HasEnded: false }
+            )
             .Where(name => !name.ContainsAny('.', '-', '/'));
         return names.Union(services).Order(StringComparer.Ordinal);
     }
 
-    private IEnumerable<string> NamedPrograms(string prefix, Func<ProgramDescription, bool> filter) => WithinTimeout(async token =>
-        await client.ListProgramsAsync(new ProgramQuery { NamePrefix = prefix.Length == 0 ? null : prefix }, token)
-            .Take(RequestHandler.PageSize).Where(filter).Select(program => program.Id.Name).ToArrayAsync(token));
+    private IEnumerable<string> NamedPrograms(string prefix, Func<ProgramDescription, bool> filter) =>
+        WithinTimeout(async token =>
+            await client
+                .ListProgramsAsync(new ProgramQuery { NamePrefix = prefix.Length == 0 ? null : prefix }, token)
+                .Take(RequestHandler.PageSize)
+                .Where(filter)
+                .Select(program => program.Id.Name)
+                .ToArrayAsync(token)
+        );
 
     /// <summary>Completion is a convenience, so a slow or failed query offers nothing.</summary>
     private IEnumerable<string> WithinTimeout(Func<CancellationToken, Task<IEnumerable<string>>> query)

@@ -4,7 +4,9 @@ using Microsoft.Extensions.Hosting;
 
 namespace Iridium.Node.Hosting;
 
-/// <summary>Records why the process is exiting. Akka.Hosting has a single exit code for every termination of an actor system.</summary>
+/// <summary>
+/// Records why the process is exiting. Akka.Hosting has a single exit code for every termination of an actor system.
+/// </summary>
 internal sealed class ShutdownResult
 {
     private readonly IHostApplicationLifetime _lifetime;
@@ -50,7 +52,8 @@ internal sealed class ShutdownResult
         lock (_lock)
         {
             // Only the first reason is kept.
-            if (Code is null) (Code, Text, Error) = (code, text, error);
+            if (Code is null)
+                (Code, Text, Error) = (code, text, error);
         }
         _lifetime.StopApplication();
     }

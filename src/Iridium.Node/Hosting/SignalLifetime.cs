@@ -22,9 +22,9 @@ internal sealed class SignalLifetime(ShutdownResult result) : IHostLifetime, IDi
     public void Dispose() => _signals.ForEach(signal => signal.Dispose());
 
     private void On(PosixSignal signal, ExitCode code) => _signals.Add(PosixSignalRegistration.Create(signal, context =>
-    {
-        // Closing a terminal sends SIGHUP twice: once from the terminal and once from its shell.
-        context.Cancel = result.Code is null || signal == PosixSignal.SIGHUP;
-        result.End(code);
-    }));
+            {
+                // Closing a terminal sends SIGHUP twice: once from the terminal and once from its shell.
+                context.Cancel = result.Code is null || signal == PosixSignal.SIGHUP;
+                result.End(code);
+            }));
 }

@@ -14,9 +14,16 @@ internal static class StoreCommand
 
     /// <param name="printsScript">Whether to print the SQL instead of running it.</param>
     /// <exception cref="UserErrorException">The store cannot be migrated.</exception>
-    public static async Task<ExitCode> MigrateAsync(NodeSettings settings, bool printsScript, TextWriter output, CancellationToken interrupted)
+    public static async Task<ExitCode> MigrateAsync(
+        NodeSettings settings,
+        bool printsScript,
+        TextWriter output,
+        CancellationToken interrupted
+    )
     {
-        string location = LocationOf(settings, () => DataDirectory.Open(settings, Environment.GetEnvironmentVariable).Path);
+        string location = LocationOf(settings, () =>
+            DataDirectory.Open(settings, Environment.GetEnvironmentVariable).Path
+        );
         try
         {
             if (printsScript)
@@ -26,14 +33,24 @@ internal static class StoreCommand
             }
             await IridiumStore.MigrateAsync(location, interrupted);
             // A configured location can contain a password.
-            output.WriteLine(settings.Store is null ? $"The schema of {location} is up to date." : "The store's schema is up to date.");
+            output.WriteLine(
+                settings.Store is null
+                    ? $"The schema of {location} is up to date."
+                    : "The store's schema is up to date."
+            );
             return ExitCode.Ok;
         }
         catch (StoreUnavailableException error)
         {
             throw new UserErrorException(
-                new(error.Message, "--store or iridium.store.location", "correct this, or give the output of --script to a database administrator", ExitCode.NotStarted),
-                error);
+                new(
+                    error.Message,
+                    "--store or iridium.store.location",
+                    "correct this, or give the output of --script to a database administrator",
+                    ExitCode.NotStarted
+                ),
+                error
+            );
         }
         catch (OperationCanceledException)
         {
@@ -42,9 +59,16 @@ internal static class StoreCommand
     }
 
     /// <exception cref="UserErrorException">The name is invalid, or the store cannot be used.</exception>
-    public static async Task<ExitCode> CreateTokenAsync(NodeSettings settings, string name, TextWriter output, CancellationToken interrupted)
+    public static async Task<ExitCode> CreateTokenAsync(
+        NodeSettings settings,
+        string name,
+        TextWriter output,
+        CancellationToken interrupted
+    )
     {
-        string location = LocationOf(settings, () => DataDirectory.Open(settings, Environment.GetEnvironmentVariable).Path);
+        string location = LocationOf(settings, () =>
+            DataDirectory.Open(settings, Environment.GetEnvironmentVariable).Path
+        );
         try
         {
             output.WriteLine((await IridiumStore.CreateAdminTokenAsync(location, name, interrupted)).Secret);
@@ -56,7 +80,15 @@ internal static class StoreCommand
         }
         catch (StoreUnavailableException error)
         {
-            throw new UserErrorException(new(error.Message, "--store or iridium.store.location", "correct this and try again", ExitCode.NotStarted), error);
+            throw new UserErrorException(
+                new(
+                    error.Message,
+                    "--store or iridium.store.location",
+                    "correct this and try again",
+                    ExitCode.NotStarted
+                ),
+                error
+            );
         }
         catch (OperationCanceledException)
         {

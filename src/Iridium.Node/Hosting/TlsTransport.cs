@@ -7,8 +7,9 @@ using Akka.Remote.Transport.DotNetty;
 namespace Iridium.Node.Hosting;
 
 /// <summary>
-/// Akka.Remote's TCP transport shuts its actor system down when an outbound TLS handshake fails, even if the peer merely died during it. This
-/// wrapper gives the transport an idle actor system whose shutdown does nothing, so that one node's crash cannot stop another.
+/// Akka.Remote's TCP transport shuts its actor system down when an outbound TLS handshake fails, even if the peer
+/// merely died during it. This wrapper gives the transport an idle actor system whose shutdown does nothing, so that
+/// one node's crash cannot stop another.
 /// </summary>
 internal sealed class TlsTransport : Transport
 {
@@ -18,15 +19,25 @@ internal sealed class TlsTransport : Transport
     public TlsTransport(ActorSystem system, Config config)
     {
         (System, Config) = (system, config);
-        BootstrapSetup bootstrap = BootstrapSetup.Create().WithConfig(ConfigurationFactory.ParseString("""
-            akka { loggers = [], loglevel = OFF, stdout-loglevel = OFF, scheduler.tick-duration = 1s }
-            akka.coordinated-shutdown { terminate-actor-system = off, run-by-actor-system-terminate = off, run-by-clr-shutdown-hook = off }
-            """));
+        BootstrapSetup bootstrap = BootstrapSetup
+            .Create()
+            .WithConfig(
+                ConfigurationFactory.ParseString(
+                    """
+                    akka { loggers = [], loglevel = OFF, stdout-loglevel = OFF, scheduler.tick-duration = 1s }
+                    akka.coordinated-shutdown { terminate-actor-system = off, run-by-actor-system-terminate = off, run-by-clr-shutdown-hook = off }
+                    """
+                )
+            );
         // Without --tls there is no setup, and the transport reads its certificate from the configuration.
         _idle = system.Settings.Setup.Get<DotNettySslSetup>() is { HasValue: true } tls
-            ? ActorSystem.Create(system.Name, bootstrap.And(tls.Value)) : ActorSystem.Create(system.Name, bootstrap);
+            ? ActorSystem.Create(system.Name, bootstrap.And(tls.Value))
+            : ActorSystem.Create(system.Name, bootstrap);
         _idle.EventStream.Subscribe<Error>(_idle.ActorOf(Props.Create(() => new ErrorRelay(system.EventStream))));
-        Type tcp = typeof(DotNettySslSetup).Assembly.GetType("Akka.Remote.Transport.DotNetty.TcpTransport", throwOnError: true)!;
+        Type tcp = typeof(DotNettySslSetup).Assembly.GetType(
+            "Akka.Remote.Transport.DotNetty.TcpTransport",
+            throwOnError: true
+        )!;
         _inner = (Transport)Activator.CreateInstance(tcp, _idle, config)!;
         (SchemeIdentifier, MaximumPayloadBytes) = (_inner.SchemeIdentifier, _inner.MaximumPayloadBytes);
     }

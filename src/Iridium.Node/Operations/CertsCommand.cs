@@ -7,7 +7,10 @@ using Iridium.Node.Options;
 
 namespace Iridium.Node.Operations;
 
-/// <summary><c>iridium certs</c>: creates a cluster's certificate authority if there is none, and a folder for <c>--tls</c> for each node.</summary>
+/// <summary>
+/// <c>iridium certs</c>: creates a cluster's certificate authority if there is none, and a folder for <c>--tls</c> for
+/// each node.
+/// </summary>
 /// <param name="Hosts">More names and addresses at which HTTPS clients reach the nodes.</param>
 /// <param name="Replaces">Whether existing node certificates are renewed. The authority is never replaced.</param>
 internal sealed record CertsCommand(string Folder, string[] Nodes, string[] Hosts, bool Replaces)
@@ -31,37 +34,79 @@ internal sealed record CertsCommand(string Folder, string[] Nodes, string[] Host
             foreach (string node in Nodes)
             {
                 Issue(authority, node);
-                output.WriteLine($"Created the certificate of {node}. Copy its folder to the node, and start it with --tls {Path.Combine(Folder, node)}");
+                output.WriteLine(
+                    $"Created the certificate of {node}. "
+                        + $"Copy its folder to the node, and start it with --tls {Path.Combine(Folder, node)}"
+                );
             }
             return ExitCode.Ok;
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
+        catch (Exception failure)
+            when (failure is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
         {
-            throw new UserErrorException(new($"the certificates cannot be created: {failure.Message}", Folder,
-                $"give a writable --dir that is empty or has both {NodeCertificate.AuthorityFile} and {AuthorityKeyFile}"), failure);
+            throw new UserErrorException(
+                new(
+                    $"the certificates cannot be created: {failure.Message}",
+                    Folder,
+                    $"give a writable --dir that is empty or has both {NodeCertificate.AuthorityFile} and "
+                        + $"{AuthorityKeyFile}"
+                ),
+                failure
+            );
         }
     }
 
     private void Validate()
     {
         if (Nodes.FirstOrDefault(node => !NodeAlias.IsValid(node) || node[0] is '.' or '-') is { } name)
-            throw new UserErrorException(new($"`{name}` is not a node's name", "iridium certs", "use letters, digits, dots, dashes or underscores"));
-        if (Hosts.FirstOrDefault(host => Uri.CheckHostName(host.StartsWith("*.", StringComparison.Ordinal) ? host[2..] : host) == UriHostNameType.Unknown) is { } invalid)
-            throw new UserErrorException(new($"`{invalid}` is not a host", "option --host", "give a DNS name or an IP address"));
-        if (!Replaces && Nodes.FirstOrDefault(node => File.Exists(Path.Combine(Folder, node, NodeCertificate.KeyFile))) is { } existing)
-            throw new UserErrorException(new($"{existing} already has a certificate", Path.Combine(Folder, existing), "pass --force to renew it"));
+            throw new UserErrorException(
+                new(
+                    $"`{name}` is not a node's name",
+                    "iridium certs",
+                    "use letters, digits, dots, dashes or underscores"
+                )
+            );
+        if (
+            Hosts.FirstOrDefault(host =>
+                Uri.CheckHostName(host.StartsWith("*.", StringComparison.Ordinal) ? host[2..] : host)
+                == UriHostNameType.Unknown
+            ) is
+            { } invalid
+        )
+            throw new UserErrorException(
+                new($"`{invalid}` is not a host", "option --host", "give a DNS name or an IP address")
+            );
+        if (
+            !Replaces
+            && Nodes.FirstOrDefault(node => File.Exists(Path.Combine(Folder, node, NodeCertificate.KeyFile)))
+                is { } existing
+        )
+            throw new UserErrorException(
+                new($"{existing} already has a certificate", Path.Combine(Folder, existing), "pass --force to renew it")
+            );
     }
 
     private X509Certificate2 OpenAuthority(TextWriter output)
     {
-        (string file, string keyFile) = (Path.Combine(Folder, NodeCertificate.AuthorityFile), Path.Combine(Folder, AuthorityKeyFile));
-        if (File.Exists(file) || File.Exists(keyFile)) return X509Certificate2.CreateFromPemFile(file, keyFile);
+        (string file, string keyFile) = (
+            Path.Combine(Folder, NodeCertificate.AuthorityFile),
+            Path.Combine(Folder, AuthorityKeyFile)
+        );
+        if (File.Exists(file) || File.Exists(keyFile))
+            return X509Certificate2.CreateFromPemFile(file, keyFile);
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest($"CN=Iridium cluster {RandomNumberGenerator.GetHexString(8)}", key, HashAlgorithmName.SHA256);
+        var request = new CertificateRequest(
+            $"CN=Iridium cluster {RandomNumberGenerator.GetHexString(8)}",
+            key,
+            HashAlgorithmName.SHA256
+        );
         request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority(0));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign, critical: true));
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
-        X509Certificate2 authority = request.CreateSelfSigned(DateTimeOffset.UtcNow - Backdating, DateTimeOffset.UtcNow + AuthorityLifetime);
+        X509Certificate2 authority = request.CreateSelfSigned(
+            DateTimeOffset.UtcNow - Backdating,
+            DateTimeOffset.UtcNow + AuthorityLifetime
+        );
         Directory.CreateDirectory(Folder);
         WriteKey(keyFile, key);
         File.WriteAllText(file, authority.ExportCertificatePem() + "\n");
@@ -76,17 +121,37 @@ internal sealed record CertsCommand(string Folder, string[] Nodes, string[] Host
         var names = new SubjectAlternativeNameBuilder();
         foreach (string host in Hosts.Concat([node, "localhost", "127.0.0.1"]).Distinct())
         {
-            if (IPAddress.TryParse(host, out IPAddress? address)) names.AddIpAddress(address);
-            else names.AddDnsName(host);
+            if (IPAddress.TryParse(host, out IPAddress? address))
+                names.AddIpAddress(address);
+            else
+                names.AddDnsName(host);
         }
         request.CertificateExtensions.Add(names.Build());
         request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForEndEntity());
-        request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, critical: true));
+        request.CertificateExtensions.Add(
+            new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, critical: true)
+        );
         // Server and client authentication: each node is both.
-        request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid("1.3.6.1.5.5.7.3.1"), new Oid("1.3.6.1.5.5.7.3.2")], critical: false));
-        request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(authority, includeKeyIdentifier: true, includeIssuerAndSerial: false));
+        request.CertificateExtensions.Add(
+            new X509EnhancedKeyUsageExtension(
+                [new Oid("1.3.6.1.5.5.7.3.1"), new Oid("1.3.6.1.5.5.7.3.2")],
+                critical: false
+            )
+        );
+        request.CertificateExtensions.Add(
+            X509AuthorityKeyIdentifierExtension.CreateFromCertificate(
+                authority,
+                includeKeyIdentifier: true,
+                includeIssuerAndSerial: false
+            )
+        );
         DateTimeOffset until = new[] { DateTimeOffset.UtcNow + NodeLifetime, authority.NotAfter }.Min();
-        using X509Certificate2 issued = request.Create(authority, authority.NotBefore, until, RandomNumberGenerator.GetBytes(16));
+        using X509Certificate2 issued = request.Create(
+            authority,
+            authority.NotBefore,
+            until,
+            RandomNumberGenerator.GetBytes(16)
+        );
         string folder = Directory.CreateDirectory(Path.Combine(Folder, node)).FullName;
         WriteKey(Path.Combine(folder, NodeCertificate.KeyFile), key);
         File.WriteAllText(Path.Combine(folder, NodeCertificate.CertificateFile), issued.ExportCertificatePem() + "\n");
@@ -96,7 +161,8 @@ internal sealed record CertsCommand(string Folder, string[] Nodes, string[] Host
     private static void WriteKey(string file, ECDsa key)
     {
         var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        if (!OperatingSystem.IsWindows())
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         using var writer = new StreamWriter(file, options);
         writer.WriteLine(key.ExportPkcs8PrivateKeyPem());
     }

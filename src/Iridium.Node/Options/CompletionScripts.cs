@@ -1,8 +1,8 @@
 namespace Iridium.Node.Options;
 
 /// <summary>
-/// The scripts that enable Tab completion of <c>iridium</c> in a system shell. They query the tool through System.CommandLine's
-/// <c>[suggest]</c> directive.
+/// The scripts that enable Tab completion of <c>iridium</c> in a system shell. They query the tool through
+/// System.CommandLine's <c>[suggest]</c> directive.
 /// </summary>
 internal static class CompletionScripts
 {

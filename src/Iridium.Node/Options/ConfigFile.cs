@@ -35,9 +35,12 @@ public sealed class ConfigFile : FileSettings
         HoconValue.Object file = Read(name, name, depth: 0);
         HoconValue.Object resolved = new HoconResolver(file, variable).Resolve();
         ImmutableArray<UserError> errors =
-            [.. new KeyCheck(ReferenceConfig.Everything.Root.GetObject()).Check(file, resolved),
-                .. InvalidSeeds(resolved)];
-        if (errors.Length > 0) throw UserErrorException.Of(errors);
+        [
+            .. new KeyCheck(ReferenceConfig.Everything.Root.GetObject()).Check(file, resolved),
+            .. InvalidSeeds(resolved),
+        ];
+        if (errors.Length > 0)
+            throw UserErrorException.Of(errors);
         Config config = ConfigurationFactory.ParseString(resolved.ToJson().ToJsonString());
         CheckRanges(name, config);
         return new ConfigFile(name, config);
@@ -62,23 +65,28 @@ public sealed class ConfigFile : FileSettings
         }
     }
 
-    /// <summary>Akka.NET fails on a malformed seed node, and retries forever on one that names another actor system.</summary>
+    /// <summary>
+    /// Akka.NET fails on a malformed seed node, and retries forever on one that names another actor system.
+    /// </summary>
     private static IEnumerable<UserError> InvalidSeeds(HoconValue.Object file) =>
         from seed in (file.Find("akka.cluster.seed-nodes") as HoconValue.List)?.Items ?? []
         let text = (seed as HoconValue.Text)?.Characters ?? ""
-        where !Address.TryParse(text, out Address? address)
+        where
+            !Address.TryParse(text, out Address? address)
             || address is not { Host.Length: > 0, Port: > 0, System: Hosting.NodeApplication.SystemName }
         select new UserError(
-            $"akka.cluster.seed-nodes: {ValueKind.Shown(seed)} is not the address of a node", $"{seed.Position}",
-            $"write it as \"akka.tcp://{Hosting.NodeApplication.SystemName}@127.0.0.1:2254\"");
+            $"akka.cluster.seed-nodes: {ValueKind.Shown(seed)} is not the address of a node",
+            $"{seed.Position}",
+            $"write it as \"akka.tcp://{Hosting.NodeApplication.SystemName}@127.0.0.1:2254\""
+        );
 
     private static HoconValue.Object Read(string path, string where, int depth)
     {
         if (depth > MaxIncludeDepth)
-            throw new UserErrorException(
-                new("the includes form a cycle", where, "remove one of the includes"));
+            throw new UserErrorException(new("the includes form a cycle", where, "remove one of the includes"));
         return HoconReader.Read(ReadText(path, where), path, (included, position) =>
-            Read(Path.Combine(Path.GetDirectoryName(path) ?? "", included), $"{position}", depth + 1));
+            Read(Path.Combine(Path.GetDirectoryName(path) ?? "", included), $"{position}", depth + 1)
+        );
     }
 
     private static string ReadText(string path, string where)
@@ -90,20 +98,21 @@ public sealed class ConfigFile : FileSettings
             int length = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
             if (length > MaxFileBytes)
                 throw new UserErrorException(
-                    new($"{path} is longer than {MaxFileBytes} bytes", where, "specify a configuration file"));
+                    new($"{path} is longer than {MaxFileBytes} bytes", where, "specify a configuration file")
+                );
             return SourceEncoding.TryDecode(bytes.AsSpan(0, length), path, out string? text, out _)
                 ? text
                 : throw new UserErrorException(
-                    new($"the configuration file {path} is not UTF-8 text", where, "save the file as UTF-8"));
+                    new($"the configuration file {path} is not UTF-8 text", where, "save the file as UTF-8")
+                );
         }
         catch (Exception failed) when (failed is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            string what = failed is FileNotFoundException or DirectoryNotFoundException
-                ? $"there is no configuration file {path}"
+            string what =
+                failed is FileNotFoundException or DirectoryNotFoundException ? $"there is no configuration file {path}"
                 : Directory.Exists(path) ? $"{path} is a folder, not a configuration file"
                 : $"the configuration file {path} cannot be read: {failed.Message}";
-            throw new UserErrorException(
-                new(what, where, "specify an existing file; hocon/ has two examples"), failed);
+            throw new UserErrorException(new(what, where, "specify an existing file; hocon/ has two examples"), failed);
         }
     }
 }

@@ -10,19 +10,27 @@ internal readonly struct ConfigSection(Config config, string section)
         Read(key, fallback, static (config, path) => config.GetInt(path), "a whole number of at least 1");
 
     /// <exception cref="ConfigurationException">The value is not a positive duration.</exception>
-    public TimeSpan Duration(string key, TimeSpan fallback) => Read(
-        key, fallback, static (config, path) => config.GetTimeSpan(path, null, allowInfinite: false), "a duration above zero, such as 500ms or 10s");
+    public TimeSpan Duration(string key, TimeSpan fallback) =>
+        Read(
+            key,
+            fallback,
+            static (config, path) => config.GetTimeSpan(path, null, allowInfinite: false),
+            "a duration above zero, such as 500ms or 10s"
+        );
 
     private T Read<T>(string key, T fallback, Func<Config, string, T> read, string expected)
         where T : struct, IComparable<T>
     {
         string path = $"{section}.{key}";
-        if (!config.HasPath(path)) return fallback;
+        if (!config.HasPath(path))
+            return fallback;
         try
         {
-            if (read(config, path) is var value && value.CompareTo(default) > 0) return value;
+            if (read(config, path) is var value && value.CompareTo(default) > 0)
+                return value;
         }
-        catch (Exception invalid) when (invalid is FormatException or OverflowException or NotSupportedException or ConfigurationException)
+        catch (Exception invalid)
+            when (invalid is FormatException or OverflowException or NotSupportedException or ConfigurationException)
         {
             // Reported below, like a value that is out of range.
         }

@@ -7,20 +7,25 @@ public enum ExitCode
     Ok = 0,
 
     /// <summary>
-    /// The program raised an exception, ran past its last instruction or met an illegal one; or the node rejected a command.
+    /// The program raised an exception, ran past its last instruction or met an illegal one; or the node rejected a
+    /// command.
     /// </summary>
     Stopped = 1,
 
     /// <summary>An option, environment variable or configuration key is invalid. Nothing was started.</summary>
     Usage = 2,
 
-    /// <summary>The program was not run: the file is missing, the source has errors, or the image was rejected.</summary>
+    /// <summary>
+    /// The program was not run: the file is missing, the source has errors, or the image was rejected.
+    /// </summary>
     NotAProgram = 3,
 
     /// <summary>The program crashed with a fault, such as a division by zero or an exceeded limit.</summary>
     Crashed = 4,
 
-    /// <summary>The node could not start: a requested port is in use, or the data directory or store is unusable.</summary>
+    /// <summary>
+    /// The node could not start: a requested port is in use, or the data directory or store is unusable.
+    /// </summary>
     NotStarted = 5,
 
     /// <summary>The cluster was not joined: there was no reply, or the alias is taken.</summary>

@@ -6,8 +6,8 @@ using System.Text.RegularExpressions;
 namespace Iridium.Node.Options;
 
 /// <summary>
-/// A strict HOCON parser that records source positions. Akka.NET's parser silently misreads input with a missing brace or quote, and
-/// hangs on some input, so it receives only what this parser has accepted.
+/// A strict HOCON parser that records source positions. Akka.NET's parser silently misreads input with a missing brace
+/// or quote, and hangs on some input, so it receives only what this parser has accepted.
 /// </summary>
 internal sealed partial class HoconReader
 {
@@ -36,13 +36,19 @@ internal sealed partial class HoconReader
     /// <param name="file">The file name that errors show.</param>
     /// <param name="include">Reads the file that <c>include "name"</c> refers to.</param>
     /// <exception cref="UserErrorException">The text is not valid HOCON. The error has the position.</exception>
-    public static HoconValue.Object Read(string text, string file, Func<string, FilePosition, HoconValue.Object> include)
+    public static HoconValue.Object Read(
+        string text,
+        string file,
+        Func<string, FilePosition, HoconValue.Object> include
+    )
     {
         var reader = new HoconReader(text, file, include);
         reader.SkipBlank();
         HoconValue.Object root = reader.Current == '{' ? reader.Object() : reader.Fields();
         reader.SkipBlank();
-        return reader.AtEnd ? root : throw reader.Error($"`{reader.Current}` follows the end of the configuration", reader._at);
+        return reader.AtEnd
+            ? root
+            : throw reader.Error($"`{reader.Current}` follows the end of the configuration", reader._at);
     }
 
     private bool AtEnd => _at >= _text.Length;
@@ -68,7 +74,8 @@ internal sealed partial class HoconReader
         while (true)
         {
             SkipSeparators();
-            if (AtEnd || (Current == '}' && _open.Count > 0)) return fields;
+            if (AtEnd || (Current == '}' && _open.Count > 0))
+                return fields;
             if (IncludeLine().Match(_text, _at) is { Success: true } include)
             {
                 fields = (HoconValue.Object)_include(include.Groups["file"].Value, PositionOf(_at)).After(fields);
@@ -91,27 +98,29 @@ internal sealed partial class HoconReader
         {
             SkipSpaces();
             string part = Current == '"' ? Quoted() : Unquoted(Reserved + ".\n").TrimEnd();
-            if (part.Length == 0) throw Error(
-                $"`{Current}` {(Current is '}' or ']' ? "closes nothing" : "cannot start a key")}", _at);
+            if (part.Length == 0)
+                throw Error($"`{Current}` {(Current is '}' or ']' ? "closes nothing" : "cannot start a key")}", _at);
             path.Add(part);
             SkipSpaces();
-        }
-        while (Take('.'));
+        } while (Take('.'));
         return _open.Count + path.Count <= MaxDepth ? [.. path] : throw TooDeep();
     }
 
     private HoconValue Assigned(string[] path, int start)
     {
         SkipBlank();
-        if (Current == '{') return Value() with { Position = PositionOf(start) };
+        if (Current == '{')
+            return Value() with { Position = PositionOf(start) };
         bool appends = Take('+');
-        if (!Take('=') && (appends || !Take(':'))) throw NoValue(path, start);
+        if (!Take('=') && (appends || !Take(':')))
+            throw NoValue(path, start);
         SkipSpaces();
         if (AtEndOfValue)
         {
             // A value may start on the next line only if it cannot be mistaken for a key.
             SkipBlank();
-            if (Current is not ('{' or '[' or '"')) throw NoValue(path, start);
+            if (Current is not ('{' or '[' or '"'))
+                throw NoValue(path, start);
         }
         HoconValue value = Value() with { Position = PositionOf(start) };
         return appends ? new HoconValue.Appended(value, value.Position) : value;
@@ -125,16 +134,20 @@ internal sealed partial class HoconReader
         {
             int end = _at;
             SkipSpaces();
-            if (AtEndOfValue) return parts.Count == 1 ? parts[0] : new HoconValue.Joined(parts.ToImmutable(), position);
-            if (_at > end) parts.Add(new HoconValue.Text(_text[end.._at], position));
-            parts.Add(Current switch
-            {
-                '{' => Object(),
-                '[' => List(),
-                '"' => new HoconValue.Text(Quoted(), position),
-                '$' => Reference(),
-                _ => new HoconValue.Text(Plain(), position),
-            });
+            if (AtEndOfValue)
+                return parts.Count == 1 ? parts[0] : new HoconValue.Joined(parts.ToImmutable(), position);
+            if (_at > end)
+                parts.Add(new HoconValue.Text(_text[end.._at], position));
+            parts.Add(
+                Current switch
+                {
+                    '{' => Object(),
+                    '[' => List(),
+                    '"' => new HoconValue.Text(Quoted(), position),
+                    '$' => Reference(),
+                    _ => new HoconValue.Text(Plain(), position),
+                }
+            );
         }
     }
 
@@ -143,7 +156,8 @@ internal sealed partial class HoconReader
         FilePosition position = PositionOf(_at);
         ImmutableArray<HoconValue>.Builder items = ImmutableArray.CreateBuilder<HoconValue>();
         Open();
-        for (SkipSeparators(); !AtEnd && Current is not (']' or '}'); SkipSeparators()) items.Add(Value());
+        for (SkipSeparators(); !AtEnd && Current is not (']' or '}'); SkipSeparators())
+            items.Add(Value());
         Close(']');
         return new HoconValue.List(items.ToImmutable(), position);
     }
@@ -162,17 +176,23 @@ internal sealed partial class HoconReader
     private string Plain()
     {
         string text = Unquoted(Reserved.Replace("+", "", StringComparison.Ordinal) + " \t\r\n");
-        if (text.Length > 0) return text;
+        if (text.Length > 0)
+            return text;
         // A key inside a list means that the list was not closed on an earlier line.
-        if (Current is '=' or ':' && _open.TryPeek(out int open) && _text[open] == '[') throw NeverClosed(open);
+        if (Current is '=' or ':' && _open.TryPeek(out int open) && _text[open] == '[')
+            throw NeverClosed(open);
         throw Error(
-            $"`{Current}` is not allowed in an unquoted value", _at, "put the value in quotes, or start a new line for a new key");
+            $"`{Current}` is not allowed in an unquoted value",
+            _at,
+            "put the value in quotes, or start a new line for a new key"
+        );
     }
 
     private string Unquoted(string end)
     {
         int start = _at;
-        while (!AtEnd && !AtComment && !end.Contains(Current, StringComparison.Ordinal)) _at++;
+        while (!AtEnd && !AtComment && !end.Contains(Current, StringComparison.Ordinal))
+            _at++;
         return _text[start.._at];
     }
 
@@ -183,14 +203,16 @@ internal sealed partial class HoconReader
         if (_text.AsSpan(_at).StartsWith(triple))
         {
             int end = _text.IndexOf(triple, _at + 3, StringComparison.Ordinal);
-            if (end < 0) throw Error("the triple-quoted string is not closed", start);
+            if (end < 0)
+                throw Error("the triple-quoted string is not closed", start);
             _at = end + 3;
             return _text[(start + 3)..end];
         }
         var value = new StringBuilder();
         for (_at++; Current != '"'; _at++)
         {
-            if (AtEnd || Current == '\n') throw Error("the quoted string is not closed on its line", start);
+            if (AtEnd || Current == '\n')
+                throw Error("the quoted string is not closed on its line", start);
             value.Append(Current == '\\' ? Escape() : Current);
         }
         _at++;
@@ -202,9 +224,18 @@ internal sealed partial class HoconReader
         int start = _at++;
         const string letters = "\"\\/bfnrt";
         int letter = letters.IndexOf(Current, StringComparison.Ordinal);
-        if (letter >= 0 && !AtEnd) return "\"\\/\b\f\n\r\t"[letter];
-        if (Current == 'u' && _at + 4 < _text.Length && ushort.TryParse(
-            _text.AsSpan(_at + 1, 4), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ushort code))
+        if (letter >= 0 && !AtEnd)
+            return "\"\\/\b\f\n\r\t"[letter];
+        if (
+            Current == 'u'
+            && _at + 4 < _text.Length
+            && ushort.TryParse(
+                _text.AsSpan(_at + 1, 4),
+                NumberStyles.AllowHexSpecifier,
+                CultureInfo.InvariantCulture,
+                out ushort code
+            )
+        )
         {
             _at += 4;
             return (char)code;
@@ -214,26 +245,30 @@ internal sealed partial class HoconReader
 
     private void Open()
     {
-        if (_open.Count >= MaxDepth) throw TooDeep();
+        if (_open.Count >= MaxDepth)
+            throw TooDeep();
         _open.Push(_at++);
     }
 
     private void Close(char bracket)
     {
-        if (!Take(bracket)) throw NeverClosed(_open.Peek());
+        if (!Take(bracket))
+            throw NeverClosed(_open.Peek());
         _open.Pop();
     }
 
     private bool Take(char expected)
     {
-        if (Current != expected || AtEnd) return false;
+        if (Current != expected || AtEnd)
+            return false;
         _at++;
         return true;
     }
 
     private void SkipSpaces()
     {
-        while (Current is ' ' or '\t' or '\r') _at++;
+        while (Current is ' ' or '\t' or '\r')
+            _at++;
     }
 
     private void SkipBlank()
@@ -254,7 +289,8 @@ internal sealed partial class HoconReader
     private FilePosition PositionOf(int position)
     {
         int line = Array.BinarySearch(_lines, position);
-        if (line < 0) line = ~line - 1;
+        if (line < 0)
+            line = ~line - 1;
         return new FilePosition(_file, line + 1, position - _lines[line] + 1);
     }
 
@@ -267,6 +303,8 @@ internal sealed partial class HoconReader
     private UserErrorException TooDeep() => Error($"more than {MaxDepth} levels of nesting", _at);
 
     private UserErrorException Error(
-        string what, int position, string next = "correct the file; hocon/seed.conf is an example") =>
-        new(new UserError(what, $"{PositionOf(position)}", next));
+        string what,
+        int position,
+        string next = "correct the file; hocon/seed.conf is an example"
+    ) => new(new UserError(what, $"{PositionOf(position)}", next));
 }

@@ -26,8 +26,8 @@ internal sealed class HoconResolver(HoconValue.Object root, Func<string, string?
         {
             HoconValue.Object fields => fields with
             {
-                Fields = fields.Fields
-                    .Select(field => KeyValuePair.Create(field.Key, Resolve(field.Value)))
+                Fields = fields
+                    .Fields.Select(field => KeyValuePair.Create(field.Key, Resolve(field.Value)))
                     .Where(field => field.Value is not null)
                     .ToImmutableSortedDictionary(field => field.Key, field => field.Value!, StringComparer.Ordinal),
             },
@@ -48,16 +48,24 @@ internal sealed class HoconResolver(HoconValue.Object root, Func<string, string?
     {
         if (root.Find(reference.Path) is { } value)
         {
-            if (!_active.Add(reference.Path)) throw Error($"`{reference.Path}` refers to itself", reference);
+            if (!_active.Add(reference.Path))
+                throw Error($"`{reference.Path}` refers to itself", reference);
             HoconValue? found = Resolve(value);
             _active.Remove(reference.Path);
-            if (found is not null) return found with { Position = reference.Position };
+            if (found is not null)
+                return found with { Position = reference.Position };
         }
-        if (variable(reference.Path) is { } text) return new HoconValue.Text(text, reference.Position);
-        if (reference.Before is not null) return Resolve(reference.Before);
-        return reference.IsOptional ? null : throw Error(
-            $"`${{{reference.Path}}}` is neither an environment variable nor a key in this file", reference,
-            $"set the variable, or write ${{?{reference.Path}}} to make it optional");
+        if (variable(reference.Path) is { } text)
+            return new HoconValue.Text(text, reference.Position);
+        if (reference.Before is not null)
+            return Resolve(reference.Before);
+        return reference.IsOptional
+            ? null
+            : throw Error(
+                $"`${{{reference.Path}}}` is neither an environment variable nor a key in this file",
+                reference,
+                $"set the variable, or write ${{?{reference.Path}}} to make it optional"
+            );
     }
 
     private HoconValue? Join(HoconValue.Joined joined)
@@ -70,7 +78,8 @@ internal sealed class HoconResolver(HoconValue.Object root, Func<string, string?
         }
         // White space between concatenated lists or objects is ignored.
         parts = parts.RemoveAll(part => part is HoconValue.Text text && string.IsNullOrWhiteSpace(text.Characters));
-        if (parts.All(part => part is HoconValue.Object)) return parts.Aggregate((before, part) => part.After(before));
+        if (parts.All(part => part is HoconValue.Object))
+            return parts.Aggregate((before, part) => part.After(before));
         if (!parts.All(part => part is HoconValue.List))
             throw Error("strings, lists and objects cannot be concatenated", joined, "start a new line for each key");
         return new HoconValue.List([.. parts.Cast<HoconValue.List>().SelectMany(list => list.Items)], joined.Position);

@@ -37,7 +37,8 @@ internal abstract record HoconValue(FilePosition Position)
         public Object With(ReadOnlySpan<string> path, HoconValue value)
         {
             HoconValue? before = Fields.GetValueOrDefault(path[0]);
-            HoconValue after = path.Length == 1 ? value.After(before)
+            HoconValue after =
+                path.Length == 1 ? value.After(before)
                 : before is Object inner ? inner.With(path[1..], value)
                 : Empty(value.Position).With(path[1..], value).After(before);
             return this with { Fields = Fields.SetItem(path[0], after) };
@@ -46,7 +47,8 @@ internal abstract record HoconValue(FilePosition Position)
         /// <summary>Returns the value at a dotted path.</summary>
         public HoconValue? Find(string path)
         {
-            if (Fields.TryGetValue(path, out HoconValue? value)) return value;
+            if (Fields.TryGetValue(path, out HoconValue? value))
+                return value;
             int dot = path.IndexOf('.');
             return dot > 0 && Fields.GetValueOrDefault(path[..dot]) is Object inner
                 ? inner.Find(path[(dot + 1)..])
@@ -55,24 +57,28 @@ internal abstract record HoconValue(FilePosition Position)
     }
 
     /// <summary>Merges this value with the key's previous value.</summary>
-    public HoconValue After(HoconValue? before) => (this, before) switch
-    {
-        (Appended more, null) => new List([more.Item], Position),
-        (Appended more, _) => new Joined([before, new List([more.Item], Position)], Position),
-        (Object later, Object earlier) => later.Fields.Aggregate(
-            earlier, (merged, field) => merged.With([field.Key], field.Value)),
-        (Object, Reference or Joined) => new Joined([before, this], Position),
-        (Reference { IsOptional: true } maybe, not null) => maybe with { Before = before },
-        _ => this,
-    };
+    public HoconValue After(HoconValue? before) =>
+        (this, before) switch
+        {
+            (Appended more, null) => new List([more.Item], Position),
+            (Appended more, _) => new Joined([before, new List([more.Item], Position)], Position),
+            (Object later, Object earlier) => later.Fields.Aggregate(earlier, (merged, field) =>
+                merged.With([field.Key], field.Value)
+            ),
+            (Object, Reference or Joined) => new Joined([before, this], Position),
+            (Reference { IsOptional: true } maybe, not null) => maybe with { Before = before },
+            _ => this,
+        };
 
     /// <summary>Converts a resolved value to JSON, which is also valid HOCON.</summary>
-    public JsonNode ToJson() => this switch
-    {
-        Text text => JsonValue.Create(text.Characters),
-        List list => new JsonArray([.. list.Items.Select(item => item.ToJson())]),
-        Object fields => new JsonObject(
-            fields.Fields.Select(field => KeyValuePair.Create<string, JsonNode?>(field.Key, field.Value.ToJson()))),
-        _ => throw new InvalidOperationException($"BUG: {this} was not resolved"),
-    };
+    public JsonNode ToJson() =>
+        this switch
+        {
+            Text text => JsonValue.Create(text.Characters),
+            List list => new JsonArray([.. list.Items.Select(item => item.ToJson())]),
+            Object fields => new JsonObject(
+                fields.Fields.Select(field => KeyValuePair.Create<string, JsonNode?>(field.Key, field.Value.ToJson()))
+            ),
+            _ => throw new InvalidOperationException($"BUG: {this} was not resolved"),
+        };
 }

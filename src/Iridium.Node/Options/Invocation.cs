@@ -5,9 +5,7 @@ namespace Iridium.Node.Options;
 /// <summary>A parsed command line.</summary>
 public abstract record Invocation
 {
-    private Invocation()
-    {
-    }
+    private Invocation() { }
 
     /// <summary>Run a node, with a shell or as a daemon.</summary>
     public sealed record Node(SettingResolver Settings) : Invocation;
@@ -15,8 +13,8 @@ public abstract record Invocation
     /// <summary>Run a program to its end, without a node.</summary>
     /// <param name="Arguments">The program's arguments.</param>
     /// <param name="Fuel">The instruction limit; <see langword="null"/> for none.</param>
-    public sealed record RunProgram(
-        string File, ImmutableArray<string> Arguments, long? Fuel, SettingResolver Settings) : Invocation
+    public sealed record RunProgram(string File, ImmutableArray<string> Arguments, long? Fuel, SettingResolver Settings)
+        : Invocation
     {
         /// <summary>The program's environment variables, as <c>NAME=value</c>.</summary>
         public ImmutableArray<string> Environment { get; init; } = [];
@@ -29,9 +27,12 @@ public abstract record Invocation
     public sealed record Check(ImmutableArray<string> Files, bool AllWarnings, SettingResolver Settings) : Invocation;
 
     /// <summary>Run the tests in files or folders.</summary>
-    /// <param name="Fuel">The instruction limit of each test; <see langword="null"/> for the default limit of a call.</param>
+    /// <param name="Fuel">
+    /// The instruction limit of each test; <see langword="null"/> for the default limit of a call.
+    /// </param>
     /// <param name="Filter">The <c>-k</c> expression; empty for all tests.</param>
-    public sealed record Test(ImmutableArray<string> Paths, long? Fuel, string Filter, SettingResolver Settings) : Invocation;
+    public sealed record Test(ImmutableArray<string> Paths, long? Fuel, string Filter, SettingResolver Settings)
+        : Invocation;
 
     /// <summary>Compile a program to an image.</summary>
     /// <param name="Image">The file to write; <see langword="null"/> to derive it from the program's name.</param>
@@ -45,8 +46,13 @@ public abstract record Invocation
     public sealed record Pbm(string Endpoint, IReadOnlyList<string> Words, SettingResolver Settings) : Invocation;
 
     /// <summary>Run a command that is a client of the HTTP API.</summary>
-    /// <param name="RunAsync">Takes whether to print JSON, standard output, standard error, and the interruption.</param>
-    public sealed record Client(Func<bool, TextWriter, TextWriter, CancellationToken, Task<ExitCode>> RunAsync, SettingResolver Settings) : Invocation;
+    /// <param name="RunAsync">
+    /// Takes whether to print JSON, standard output, standard error, and the interruption.
+    /// </param>
+    public sealed record Client(
+        Func<bool, TextWriter, TextWriter, CancellationToken, Task<ExitCode>> RunAsync,
+        SettingResolver Settings
+    ) : Invocation;
 
     /// <summary>Create an admin token directly in the store.</summary>
     public sealed record CreateAdminToken(string Name, SettingResolver Settings) : Invocation;

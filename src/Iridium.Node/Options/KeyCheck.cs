@@ -5,17 +5,23 @@ using Iridium.Vm.Assembly;
 namespace Iridium.Node.Options;
 
 /// <summary>
-/// Validates a configuration file against the reference configurations of Iridium and Akka.NET. An unknown key is reported as a typo
-/// unless the file refers to it elsewhere, as it does for a custom dispatcher.
+/// Validates a configuration file against the reference configurations of Iridium and Akka.NET. An unknown key is
+/// reported as a typo unless the file refers to it elsewhere, as it does for a custom dispatcher.
 /// </summary>
 internal sealed class KeyCheck(HoconObject reference)
 {
     /// <summary>The Akka.NET sections whose keys are user-defined.</summary>
     private static readonly ImmutableHashSet<string> Open =
     [
-        "akka.actor.deployment", "akka.actor.serializers", "akka.actor.serialization-bindings",
-        "akka.actor.serialization-identifiers", "akka.actor.serialization-settings", "akka.actor.router.type-mapping",
-        "akka.cluster.role", "akka.coordinated-shutdown.phases", "akka.coordinated-shutdown.reason-overrides",
+        "akka.actor.deployment",
+        "akka.actor.serializers",
+        "akka.actor.serialization-bindings",
+        "akka.actor.serialization-identifiers",
+        "akka.actor.serialization-settings",
+        "akka.actor.router.type-mapping",
+        "akka.cluster.role",
+        "akka.coordinated-shutdown.phases",
+        "akka.coordinated-shutdown.reason-overrides",
         "akka.remote.adapters",
     ];
 
@@ -25,23 +31,33 @@ internal sealed class KeyCheck(HoconObject reference)
     public ImmutableArray<UserError> Check(HoconValue.Object file, HoconValue.Object resolved)
     {
         HashSet<string> named = [.. NamesIn(file)];
-        return [.. Check(resolved, reference, "", named)
-            .OrderBy(error => error.Position.Line).ThenBy(error => error.Position.Column).Select(error => error.Error)];
+        return
+        [
+            .. Check(resolved, reference, "", named)
+                .OrderBy(error => error.Position.Line)
+                .ThenBy(error => error.Position.Column)
+                .Select(error => error.Error),
+        ];
     }
 
-    private static IEnumerable<string> NamesIn(HoconValue value) => value switch
-    {
-        HoconValue.Text text => [text.Characters],
-        HoconValue.Reference found => found.Before is { } before ? [found.Path, .. NamesIn(before)] : [found.Path],
-        HoconValue.Object fields => fields.Fields.Values.SelectMany(NamesIn),
-        HoconValue.List list => list.Items.SelectMany(NamesIn),
-        HoconValue.Joined joined => joined.Parts.SelectMany(NamesIn),
-        HoconValue.Appended appended => NamesIn(appended.Item),
-        _ => [],
-    };
+    private static IEnumerable<string> NamesIn(HoconValue value) =>
+        value switch
+        {
+            HoconValue.Text text => [text.Characters],
+            HoconValue.Reference found => found.Before is { } before ? [found.Path, .. NamesIn(before)] : [found.Path],
+            HoconValue.Object fields => fields.Fields.Values.SelectMany(NamesIn),
+            HoconValue.List list => list.Items.SelectMany(NamesIn),
+            HoconValue.Joined joined => joined.Parts.SelectMany(NamesIn),
+            HoconValue.Appended appended => NamesIn(appended.Item),
+            _ => [],
+        };
 
     private IEnumerable<(UserError Error, FilePosition Position)> Check(
-        HoconValue.Object fields, HoconObject known, string parent, HashSet<string> named)
+        HoconValue.Object fields,
+        HoconObject known,
+        string parent,
+        HashSet<string> named
+    )
     {
         foreach ((string key, HoconValue value) in fields.Fields)
         {
@@ -50,13 +66,15 @@ internal sealed class KeyCheck(HoconObject reference)
             {
                 if (value is HoconValue.Object inner && standard.IsObject())
                 {
-                    if (Open.Contains(path) || standard.GetObject().Items.Count == 0) continue;
+                    if (Open.Contains(path) || standard.GetObject().Items.Count == 0)
+                        continue;
                     foreach ((UserError, FilePosition) error in Check(inner, standard.GetObject(), path, named))
                         yield return error;
                 }
-                else if (ValueKind.Of(
-                    standard, isOurs: path.StartsWith("iridium", StringComparison.Ordinal)) is { } kind
-                    && !kind.Accepts(value))
+                else if (
+                    ValueKind.Of(standard, isOurs: path.StartsWith("iridium", StringComparison.Ordinal)) is { } kind
+                    && !kind.Accepts(value)
+                )
                 {
                     yield return (InvalidKind(path, kind, value), value.Position);
                 }
@@ -76,17 +94,27 @@ internal sealed class KeyCheck(HoconObject reference)
         string all = path.StartsWith("akka.", StringComparison.Ordinal)
             ? "Akka.NET's documentation lists the akka keys"
             : "hocon/iridium.conf has every key";
-        return new($"`{path}` is not a key", $"{position}", suggestion is null ? all : $"did you mean {suggestion}? {all}");
+        return new(
+            $"`{path}` is not a key",
+            $"{position}",
+            suggestion is null ? all : $"did you mean {suggestion}? {all}"
+        );
     }
 
     /// <summary>Returns the reference's paths that end in this key, in case it was put in the wrong section.</summary>
-    private static IEnumerable<string> Elsewhere(string key, HoconObject known, string parent) => known.Items
-        .OrderByDescending(item => item.Key, StringComparer.Ordinal)
-        .SelectMany(item => item.Value.IsObject()
-            ? Elsewhere(key, item.Value.GetObject(), $"{parent}{item.Key}.")
-            : item.Key == key ? [parent + key] : []);
+    private static IEnumerable<string> Elsewhere(string key, HoconObject known, string parent) =>
+        known
+            .Items.OrderByDescending(item => item.Key, StringComparer.Ordinal)
+            .SelectMany(item =>
+                item.Value.IsObject() ? Elsewhere(key, item.Value.GetObject(), $"{parent}{item.Key}.")
+                : item.Key == key ? [parent + key]
+                : []
+            );
 
-    private static UserError InvalidKind(string path, ValueKind kind, HoconValue value) => new(
-        $"`{path}` is {ValueKind.Shown(value)}, but must be {kind.Name}", $"{value.Position}",
-        $"the default is {kind.Standard}");
+    private static UserError InvalidKind(string path, ValueKind kind, HoconValue value) =>
+        new(
+            $"`{path}` is {ValueKind.Shown(value)}, but must be {kind.Name}",
+            $"{value.Position}",
+            $"the default is {kind.Standard}"
+        );
 }

@@ -6,7 +6,9 @@ using Iridium.Actors;
 
 namespace Iridium.Node.Options;
 
-/// <summary>Builds the actor system's configuration: the settings override the user's file, which overrides the reference.</summary>
+/// <summary>
+/// Builds the actor system's configuration: the settings override the user's file, which overrides the reference.
+/// </summary>
 internal static class NodeHocon
 {
     public const string StoreMembershipKey = "iridium.cluster.store-membership";
@@ -36,14 +38,20 @@ internal static class NodeHocon
         if (options.Tls is not null || file.GetBoolean("akka.remote.dot-netty.tcp.enable-ssl", false))
         {
             chosen["akka.remote.dot-netty.tcp.enable-ssl"] = "on";
-            if (!file.HasPath(TransportKey)) chosen[TransportKey] = "Iridium.Node.Hosting.TlsTransport, iridium";
+            if (!file.HasPath(TransportKey))
+                chosen[TransportKey] = "Iridium.Node.Hosting.TlsTransport, iridium";
         }
-        if (!file.HasPath(StoreMembershipKey) && FindsClusterInStore(options, file)) chosen[StoreMembershipKey] = "on";
+        if (!file.HasPath(StoreMembershipKey) && FindsClusterInStore(options, file))
+            chosen[StoreMembershipKey] = "on";
         // The nodes of `iridium dev` start at once and compete for the cores, and their peer is known to be running.
-        if (!file.HasPath(JoinTimeoutKey) && Hosting.DevCluster.IsChild) chosen[JoinTimeoutKey] = "2m";
+        if (!file.HasPath(JoinTimeoutKey) && Hosting.DevCluster.IsChild)
+            chosen[JoinTimeoutKey] = "2m";
         var own = new Endpoint(options.PublicHost ?? options.Server.Endpoint.Host, port);
-        string hocon = string.Concat(chosen.Concat(SeedNodes.Choose(file, own, former))
-            .Select(setting => $"{setting.Key} = {setting.Value!.ToJsonString()}\n"));
+        string hocon = string.Concat(
+            chosen
+                .Concat(SeedNodes.Choose(file, own, former))
+                .Select(setting => $"{setting.Key} = {setting.Value!.ToJsonString()}\n")
+        );
         return ConfigurationFactory.ParseString(hocon).WithFallback(file).WithFallback(ReferenceConfig.Iridium);
     }
 
@@ -52,7 +60,8 @@ internal static class NodeHocon
         try
         {
             return options is { DaemonMode: true, Join: null, StartCluster: false, Store: { } store }
-                && file.GetStringList("akka.cluster.seed-nodes").Count == 0 && IridiumStore.IsPostgreSql(store);
+                && file.GetStringList("akka.cluster.seed-nodes").Count == 0
+                && IridiumStore.IsPostgreSql(store);
         }
         catch (StoreUnavailableException)
         {

@@ -27,7 +27,8 @@ public sealed record NodeSettings
     public ListenOptions Server { get; init; } = ListenOptions.Default(2254);
 
     /// <summary>
-    /// The host name at which other nodes reach <see cref="Server"/>; <see langword="null"/> if it is the listening address.
+    /// The host name at which other nodes reach <see cref="Server"/>; <see langword="null"/> if it is the listening
+    /// address.
     /// </summary>
     public string? PublicHost { get; init; }
 
@@ -56,12 +57,17 @@ public sealed record NodeSettings
     public string? ConfigFile { get; init; }
     public bool Json { get; init; }
 
-    /// <summary>The number of nodes of <c>iridium dev</c>, including this one. The others are child processes.</summary>
+    /// <summary>
+    /// The number of nodes of <c>iridium dev</c>, including this one. The others are child processes.
+    /// </summary>
     public int DevNodes { get; init; } = 1;
 
     /// <summary>Whether this node runs the shop of <c>iridium dev --demo</c>.</summary>
     public bool IsDemo { get; init; }
 
-    /// <summary>Whether the node reads no commands and runs until a signal stops it, as <c>iridium dev</c> does without standard input.</summary>
+    /// <summary>
+    /// Whether the node reads no commands and runs until a signal stops it, as <c>iridium dev</c> does without standard
+    /// input.
+    /// </summary>
     public bool IgnoresInput { get; init; }
 }

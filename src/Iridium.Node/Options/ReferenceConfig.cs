@@ -10,21 +10,31 @@ internal static class ReferenceConfig
     public static Config Iridium { get; } = ConfigurationFactory.ParseString(TextOf(typeof(ReferenceConfig).Assembly));
 
     /// <summary>
-    /// <see cref="Iridium"/> together with the reference configurations of all Akka.NET packages. It is parsed only to validate a
-    /// user's file.
+    /// <see cref="Iridium"/> together with the reference configurations of all Akka.NET packages. It is parsed only to
+    /// validate a user's file.
     /// </summary>
-    public static Config Everything => ConfigurationFactory.ParseString(
-        string.Concat(AkkaAssemblies(typeof(ReferenceConfig).Assembly, []).Append(typeof(ReferenceConfig).Assembly)
-            .Select(TextOf)));
+    public static Config Everything =>
+        ConfigurationFactory.ParseString(
+            string.Concat(
+                AkkaAssemblies(typeof(ReferenceConfig).Assembly, [])
+                    .Append(typeof(ReferenceConfig).Assembly)
+                    .Select(TextOf)
+            )
+        );
 
-    private static IEnumerable<Assembly> AkkaAssemblies(Assembly assembly, HashSet<string> seen) => assembly
-        .GetReferencedAssemblies()
-        .Where(name => name.Name!.StartsWith("Akka", StringComparison.Ordinal))
-        .Where(name => seen.Add(name.Name!))
-        .Select(Assembly.Load)
-        .SelectMany(found => AkkaAssemblies(found, seen).Append(found));
+    private static IEnumerable<Assembly> AkkaAssemblies(Assembly assembly, HashSet<string> seen) =>
+        assembly
+            .GetReferencedAssemblies()
+            .Where(name => name.Name!.StartsWith("Akka", StringComparison.Ordinal))
+            .Where(name => seen.Add(name.Name!))
+            .Select(Assembly.Load)
+            .SelectMany(found => AkkaAssemblies(found, seen).Append(found));
 
-    private static string TextOf(Assembly assembly) => string.Concat(assembly.GetManifestResourceNames()
-        .Where(name => name.EndsWith(".conf", StringComparison.Ordinal))
-        .Select(name => new StreamReader(assembly.GetManifestResourceStream(name)!).ReadToEnd() + "\n"));
+    private static string TextOf(Assembly assembly) =>
+        string.Concat(
+            assembly
+                .GetManifestResourceNames()
+                .Where(name => name.EndsWith(".conf", StringComparison.Ordinal))
+                .Select(name => new StreamReader(assembly.GetManifestResourceStream(name)!).ReadToEnd() + "\n")
+        );
 }

@@ -17,5 +17,10 @@ internal static class RuntimeOptions
 
     /// <summary>Returns the limits of a machine that the tool creates itself.</summary>
     public static Limits ToLimits(this VmOptions vm) =>
-        new() { HeapBytes = vm.MaxHeapBytes, StackSlots = vm.MaxStackSlots, OutputBytes = vm.Output.Total };
+        new()
+        {
+            HeapBytes = vm.MaxHeapBytes,
+            StackSlots = vm.MaxStackSlots,
+            OutputBytes = vm.Output.Total,
+        };
 }

@@ -35,7 +35,13 @@ public enum Origin
 /// <param name="Key">The HOCON path; <see langword="null"/> if the setting does not apply to a file.</param>
 /// <param name="Default">The default value as a string; empty for none.</param>
 public sealed record Setting(
-    string Name, SettingKind Kind, string? Key, string Default, string Meaning, char? Letter = null)
+    string Name,
+    SettingKind Kind,
+    string? Key,
+    string Default,
+    string Meaning,
+    char? Letter = null
+)
 {
     public string Option => "--" + Name;
 

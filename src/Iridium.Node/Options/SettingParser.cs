@@ -12,31 +12,48 @@ public static class SettingParser
     private static readonly string[] No = ["off", "false", "no", "0"];
     internal static readonly string[] Levels = ["DEBUG", "INFO", "WARNING", "ERROR", "OFF"];
 
-
     /// <summary>Returns the error in a value, or <see langword="null"/> if it is valid.</summary>
     public static UserError? Check(Setting setting, SettingValue value)
     {
         string text = value.Text;
         return setting.Kind switch
         {
-            SettingKind.Flag when !Yes.Contains(text, Fold) && !No.Contains(text, Fold) =>
-                Error("is neither on nor off", "use on or off (or true, false, yes, no, 1, 0)"),
-            SettingKind.Alias when text.Length > 0 && !Actors.NodeAlias.IsValid(text) =>
-                Error("is not an alias",
-                    $"use 1 to {Actors.NodeAlias.MaxLength} letters, digits, dots, dashes or underscores"),
-            SettingKind.Port when PortOf(text) is null =>
-                Error("is not a port", "specify a number from 1 to 65535, or 0 for any free port"),
-            SettingKind.Count when CountOf(text) is null =>
-                Error("is not a count", $"specify a number from 1 to {MaxThreads}"),
-            SettingKind.Host when text.Length > 0 && !IsHost(text) =>
-                Error("is not a host", "specify an address such as 127.0.0.1, or a name that this machine can look up"),
-            SettingKind.Peer when text.Length > 0 && PeerOf(text) is null =>
-                Error("is not a node's address", "specify host:port, such as 127.0.0.1:2254"),
-            SettingKind.Level when !Levels.Contains(text, Fold) =>
-                Error("is not a log level", $"use one of {string.Join(", ", Levels)}"),
-            SettingKind.Format when !text.Equals("text", Ignore) && !text.Equals("json", Ignore) =>
-                Error("is not an output format", "use text or json"),
-            SettingKind.Path when text.Contains('\0') => Error("is not a path", "specify the name of a file or directory"),
+            SettingKind.Flag when !Yes.Contains(text, Fold) && !No.Contains(text, Fold) => Error(
+                "is neither on nor off",
+                "use on or off (or true, false, yes, no, 1, 0)"
+            ),
+            SettingKind.Alias when text.Length > 0 && !Actors.NodeAlias.IsValid(text) => Error(
+                "is not an alias",
+                $"use 1 to {Actors.NodeAlias.MaxLength} letters, digits, dots, dashes or underscores"
+            ),
+            SettingKind.Port when PortOf(text) is null => Error(
+                "is not a port",
+                "specify a number from 1 to 65535, or 0 for any free port"
+            ),
+            SettingKind.Count when CountOf(text) is null => Error(
+                "is not a count",
+                $"specify a number from 1 to {MaxThreads}"
+            ),
+            SettingKind.Host when text.Length > 0 && !IsHost(text) => Error(
+                "is not a host",
+                "specify an address such as 127.0.0.1, or a name that this machine can look up"
+            ),
+            SettingKind.Peer when text.Length > 0 && PeerOf(text) is null => Error(
+                "is not a node's address",
+                "specify host:port, such as 127.0.0.1:2254"
+            ),
+            SettingKind.Level when !Levels.Contains(text, Fold) => Error(
+                "is not a log level",
+                $"use one of {string.Join(", ", Levels)}"
+            ),
+            SettingKind.Format when !text.Equals("text", Ignore) && !text.Equals("json", Ignore) => Error(
+                "is not an output format",
+                "use text or json"
+            ),
+            SettingKind.Path when text.Contains('\0') => Error(
+                "is not a path",
+                "specify the name of a file or directory"
+            ),
             _ => null,
         };
 
@@ -56,10 +73,13 @@ public static class SettingParser
     public static Endpoint? PeerOf(string text)
     {
         int colon = text.LastIndexOf(':');
-        if (colon <= 0) return null;
+        if (colon <= 0)
+            return null;
         string host = text[..colon];
-        if (host.StartsWith('[') && host.EndsWith(']')) host = host[1..^1];
-        else if (host.Contains(':')) return null;
+        if (host.StartsWith('[') && host.EndsWith(']'))
+            host = host[1..^1];
+        else if (host.Contains(':'))
+            return null;
         return IsHost(host) && PortOf(text[(colon + 1)..]) is int port and > 0 ? new Endpoint(host, port) : null;
     }
 

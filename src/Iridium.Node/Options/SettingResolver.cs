@@ -7,7 +7,10 @@ namespace Iridium.Node.Options;
 /// <param name="variable">Returns an environment variable, or <see langword="null"/>.</param>
 /// <param name="open">Opens the configuration file of this name.</param>
 public sealed class SettingResolver(
-    Func<Setting, string?> option, Func<string, string?> variable, Func<string, FileSettings> open)
+    Func<Setting, string?> option,
+    Func<string, string?> variable,
+    Func<string, FileSettings> open
+)
 {
     private FileSettings? _file;
 
@@ -17,11 +20,13 @@ public sealed class SettingResolver(
 
     public SettingValue ValueOf(Setting setting)
     {
-        if (option(setting) is { } given) return new(given, Origin.Option, $"option {setting.Option}");
+        if (option(setting) is { } given)
+            return new(given, Origin.Option, $"option {setting.Option}");
         // An empty variable counts as unset, which lets a shell script unset one for a single command.
         if (variable(setting.Variable) is { Length: > 0 } found)
             return new(found, Origin.Environment, $"environment variable {setting.Variable}");
-        if (setting.Key is not null && File.ValueOf(setting) is { } written) return written;
+        if (setting.Key is not null && File.ValueOf(setting) is { } written)
+            return written;
         return new(setting.Default, Origin.Default, "default");
     }
 
@@ -33,42 +38,48 @@ public sealed class SettingResolver(
         [
             .. SettingTable.All.Select(s => SettingParser.Check(s, values[s.Name])).OfType<UserError>(),
         ];
-        if (errors.Length > 0) return (null, errors);
+        if (errors.Length > 0)
+            return (null, errors);
 
         string Text(Setting setting) => values[setting.Name].Text;
         bool Flag(Setting setting) => SettingParser.FlagOf(Text(setting));
         string? Optional(Setting setting) => Text(setting) is { Length: > 0 } text ? text : null;
-        ListenOptions Listen(Setting host, Setting port) => new(
-            new(Text(host), SettingParser.PortOf(Text(port))!.Value),
-            values[port.Name].IsExplicit,
-            values[host.Name].Where,
-            values[port.Name].Where);
+        ListenOptions Listen(Setting host, Setting port) =>
+            new(
+                new(Text(host), SettingParser.PortOf(Text(port))!.Value),
+                values[port.Name].IsExplicit,
+                values[host.Name].Where,
+                values[port.Name].Where
+            );
 
-        return (new NodeSettings
-        {
-            Alias = Optional(SettingTable.Alias),
-            Threads = SettingParser.CountOf(Text(SettingTable.Threads))!.Value,
-            Server = Listen(SettingTable.ServerBindHost, SettingTable.ServerBindPort),
-            PublicHost = Optional(SettingTable.PublicHost),
-            Tls = Optional(SettingTable.Tls),
-            Insecure = Flag(SettingTable.Insecure),
-            RemoteAccess = Flag(SettingTable.RemoteAccess),
-            RemoteShell = Listen(SettingTable.BindHost, SettingTable.BindPort),
-            Http = Listen(SettingTable.HttpHost, SettingTable.HttpPort),
-            HttpCertificate = Optional(SettingTable.HttpCertificate),
-            HttpKey = Optional(SettingTable.HttpKey),
-            JwtAuthority = Optional(SettingTable.JwtAuthority),
-            JwtAudience = Optional(SettingTable.JwtAudience),
-            DataRoot = Text(SettingTable.DataRoot),
-            IsDataRootExplicit = values[SettingTable.DataRoot.Name].IsExplicit,
-            Store = Optional(SettingTable.Store),
-            StartCluster = Flag(SettingTable.StartCluster),
-            Join = Optional(SettingTable.Join) is { } peer ? SettingParser.PeerOf(peer) : null,
-            DaemonMode = Flag(SettingTable.DaemonMode),
-            LogLevel = Text(SettingTable.LogLevel).ToUpperInvariant(),
-            LogFile = Optional(SettingTable.LogFile),
-            ConfigFile = Optional(SettingTable.ConfigFile),
-            Json = Text(SettingTable.Output).Equals("json", StringComparison.OrdinalIgnoreCase),
-        }, []);
+        return (
+            new NodeSettings
+            {
+                Alias = Optional(SettingTable.Alias),
+                Threads = SettingParser.CountOf(Text(SettingTable.Threads))!.Value,
+                Server = Listen(SettingTable.ServerBindHost, SettingTable.ServerBindPort),
+                PublicHost = Optional(SettingTable.PublicHost),
+                Tls = Optional(SettingTable.Tls),
+                Insecure = Flag(SettingTable.Insecure),
+                RemoteAccess = Flag(SettingTable.RemoteAccess),
+                RemoteShell = Listen(SettingTable.BindHost, SettingTable.BindPort),
+                Http = Listen(SettingTable.HttpHost, SettingTable.HttpPort),
+                HttpCertificate = Optional(SettingTable.HttpCertificate),
+                HttpKey = Optional(SettingTable.HttpKey),
+                JwtAuthority = Optional(SettingTable.JwtAuthority),
+                JwtAudience = Optional(SettingTable.JwtAudience),
+                DataRoot = Text(SettingTable.DataRoot),
+                IsDataRootExplicit = values[SettingTable.DataRoot.Name].IsExplicit,
+                Store = Optional(SettingTable.Store),
+                StartCluster = Flag(SettingTable.StartCluster),
+                Join = Optional(SettingTable.Join) is { } peer ? SettingParser.PeerOf(peer) : null,
+                DaemonMode = Flag(SettingTable.DaemonMode),
+                LogLevel = Text(SettingTable.LogLevel).ToUpperInvariant(),
+                LogFile = Optional(SettingTable.LogFile),
+                ConfigFile = Optional(SettingTable.ConfigFile),
+                Json = Text(SettingTable.Output).Equals("json", StringComparison.OrdinalIgnoreCase),
+            },
+            []
+        );
     }
 }

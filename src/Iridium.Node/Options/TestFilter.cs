@@ -1,7 +1,8 @@
 namespace Iridium.Node.Options;
 
 /// <summary>
-/// Evaluates a <c>-k</c> expression: substrings of test names, combined with <c>and</c>, <c>or</c>, <c>not</c> and parentheses.
+/// Evaluates a <c>-k</c> expression: substrings of test names, combined with <c>and</c>, <c>or</c>, <c>not</c> and
+/// parentheses.
 /// </summary>
 internal sealed class TestFilter
 {
@@ -14,7 +15,9 @@ internal sealed class TestFilter
 
     private TestFilter(string expression, string name)
     {
-        _words = new(expression.Replace("(", " ( ").Replace(")", " ) ").Split(' ', StringSplitOptions.RemoveEmptyEntries));
+        _words = new(
+            expression.Replace("(", " ( ").Replace(")", " ) ").Split(' ', StringSplitOptions.RemoveEmptyEntries)
+        );
         _name = name;
     }
 
@@ -22,7 +25,8 @@ internal sealed class TestFilter
     public static bool? Matches(string expression, string name)
     {
         var filter = new TestFilter(expression, name);
-        if (filter._words.Count > MaxWords) return null;
+        if (filter._words.Count > MaxWords)
+            return null;
         bool matches = filter._words.Count == 0 || filter.ReadOr();
         return filter._isInvalid || filter._words.Count > 0 ? null : matches;
     }
@@ -33,7 +37,8 @@ internal sealed class TestFilter
 
     private bool ReadOne()
     {
-        if (Take("not")) return !ReadOne();
+        if (Take("not"))
+            return !ReadOne();
         if (Take("("))
         {
             bool matches = ReadOr();

@@ -8,11 +8,11 @@ public sealed record UserError(string What, string Where, string Next, ExitCode 
 {
     public string ToText() =>
         $"""
-        iridium: {Plain(What)}
-          where: {Plain(Where)}
-          next:  {Plain(Next)}
+            iridium: {Plain(What)}
+              where: {Plain(Where)}
+              next:  {Plain(Next)}
 
-        """;
+            """;
 
     private static string Plain(string text) =>
         string.Join("\n         ", text.TrimEnd().Split('\n').Select(TextSanitizer.Of));

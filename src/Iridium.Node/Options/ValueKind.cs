@@ -10,50 +10,92 @@ internal sealed record ValueKind(string Name, string Standard, Func<HoconValue, 
 {
     private static readonly string[] DurationUnits =
     [
-        "ns", "nanos", "nanosecond", "nanoseconds", "us", "micros", "microsecond", "microseconds", "ms", "millis",
-        "millisecond", "milliseconds", "s", "second", "seconds", "m", "minute", "minutes", "h", "hour", "hours", "d",
+        "ns",
+        "nanos",
+        "nanosecond",
+        "nanoseconds",
+        "us",
+        "micros",
+        "microsecond",
+        "microseconds",
+        "ms",
+        "millis",
+        "millisecond",
+        "milliseconds",
+        "s",
+        "second",
+        "seconds",
+        "m",
+        "minute",
+        "minutes",
+        "h",
+        "hour",
+        "hours",
+        "d",
         "day",
         "days",
     ];
 
     private static readonly string[] SizeUnits =
     [
-        "b", "byte", "bytes", "k", "kb", "kib", "m", "mb", "mib", "g", "gb", "gib",
+        "b",
+        "byte",
+        "bytes",
+        "k",
+        "kb",
+        "kib",
+        "m",
+        "mb",
+        "mib",
+        "g",
+        "gb",
+        "gib",
     ];
 
     /// <param name="standard">The key's default value.</param>
-    /// <param name="isOurs">Whether the key is Iridium's. Akka.NET's switches may also take a number or a duration.</param>
+    /// <param name="isOurs">
+    /// Whether the key is Iridium's. Akka.NET's switches may also take a number or a duration.
+    /// </param>
     /// <returns><see langword="null"/> if any value is accepted.</returns>
     public static ValueKind? Of(Akka.Configuration.Hocon.HoconValue standard, bool isOurs)
     {
-        if (standard.IsObject()) return new("an object in braces", "an object", value => value is HoconValue.Object);
+        if (standard.IsObject())
+            return new("an object in braces", "an object", value => value is HoconValue.Object);
         // Akka.NET does not report an empty list that is followed by a space as an array.
         if (standard.Values.Any(part => part.IsArray()))
             return new("a list in brackets", "a list", value => value is HoconValue.List);
         string text = standard.GetString() ?? "";
         string shown = text.Length > 0 ? text : "empty";
-        if (IsFlag(text) && isOurs) return Plain("on or off", IsFlag);
-        if (IsFlag(text)) return Plain("on or off", value => IsFlag(value) || IsDuration(value) || IsSize(value));
-        if (IsWhole(text)) return Plain("a whole number", IsWhole);
-        if (IsNumber(text)) return Plain("a number", IsNumber);
+        if (IsFlag(text) && isOurs)
+            return Plain("on or off", IsFlag);
+        if (IsFlag(text))
+            return Plain("on or off", value => IsFlag(value) || IsDuration(value) || IsSize(value));
+        if (IsWhole(text))
+            return Plain("a whole number", IsWhole);
+        if (IsNumber(text))
+            return Plain("a number", IsNumber);
         if (IsDuration(text))
             return Plain("a duration such as 5s", value => IsDuration(value) || value is "off" or "infinite");
-        if (IsSize(text)) return Plain("a size such as 64KiB", IsSize);
+        if (IsSize(text))
+            return Plain("a size such as 64KiB", IsSize);
         return Plain("a word or a quoted string", _ => true);
 
         ValueKind Plain(string name, Func<string, bool> accepts) =>
-            new(name, shown,
-                value => value is HoconValue.Text given && (given.Characters == text || accepts(given.Characters)));
+            new(name, shown, value =>
+                value is HoconValue.Text given && (given.Characters == text || accepts(given.Characters))
+            );
     }
 
-    public static string Shown(HoconValue value) => value switch
-    {
-        HoconValue.Object => "an object",
-        HoconValue.List => "a list",
-        HoconValue.Text { Characters: "" } => "empty",
-        HoconValue.Text text => $"`{(text.Characters.Length > 60 ? text.Characters[..60] + "…" : text.Characters)}`",
-        _ => "unknown",
-    };
+    public static string Shown(HoconValue value) =>
+        value switch
+        {
+            HoconValue.Object => "an object",
+            HoconValue.List => "a list",
+            HoconValue.Text { Characters: "" } => "empty",
+            HoconValue.Text text =>
+                $"`{(text.Characters.Length > 60 ? text.Characters[..60] + "…" : text.Characters)}`",
+            _ => "unknown",
+        };
 
     private static bool IsFlag(string text) => text is "on" or "off" or "true" or "false" or "yes" or "no";
 
@@ -70,7 +112,8 @@ internal sealed record ValueKind(string Name, string Standard, Func<HoconValue, 
     private static bool HasUnit(string text, string[] units)
     {
         int letter = text.AsSpan().IndexOfAnyInRange('A', 'z');
-        return letter > 0 && IsNumber(text[..letter].Trim())
+        return letter > 0
+            && IsNumber(text[..letter].Trim())
             && units.Contains(text[letter..].Trim(), StringComparer.OrdinalIgnoreCase);
     }
 }

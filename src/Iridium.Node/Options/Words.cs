@@ -10,7 +10,8 @@ public static class Words
         var words = new StringBuilder();
         foreach (char letter in reason.ToString())
         {
-            if (char.IsUpper(letter) && words.Length > 0) words.Append(' ');
+            if (char.IsUpper(letter) && words.Length > 0)
+                words.Append(' ');
             words.Append(char.ToLowerInvariant(letter));
         }
         return words.ToString();

@@ -13,7 +13,8 @@ internal static class BuildCommand
     /// <param name="isShown">Whether to print the instructions instead.</param>
     public static ExitCode Run(string path, string? image, bool isShown, TextWriter output, TextWriter errors)
     {
-        if (LoadedProgram.Load(path, errors) is not { } program) return ExitCode.NotAProgram;
+        if (LoadedProgram.Load(path, errors) is not { } program)
+            return ExitCode.NotAProgram;
         if (isShown)
         {
             output.Write(PythonListing.Of(program.Image) ?? Disassembler.Listing(program.Image, program.Symbols));
@@ -27,8 +28,14 @@ internal static class BuildCommand
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            throw new UserErrorException(new($"the image cannot be written: {error.Message}", file,
-                "specify another file with --image", ExitCode.OutputLost));
+            throw new UserErrorException(
+                new(
+                    $"the image cannot be written: {error.Message}",
+                    file,
+                    "specify another file with --image",
+                    ExitCode.OutputLost
+                )
+            );
         }
         output.WriteLine($"{file}: {bytes.Length} bytes");
         return ExitCode.Ok;

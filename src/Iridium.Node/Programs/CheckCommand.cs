@@ -25,10 +25,9 @@ internal sealed partial class CheckJson : JsonSerializerContext;
 internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool json, bool allWarnings = false)
 {
     // The messages contain many quotes, and are never embedded in HTML.
-    private static readonly CheckJson _json = new(new JsonSerializerOptions(CheckJson.Default.Options)
-    {
-        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-    });
+    private static readonly CheckJson _json = new(
+        new JsonSerializerOptions(CheckJson.Default.Options) { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }
+    );
 
     /// <summary>The full paths of the modules that were checked as part of a program.</summary>
     private readonly HashSet<string> _imported = [];
@@ -42,51 +41,76 @@ internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool js
         foreach ((string file, string named) in files)
         {
             // Checked alone, a module could report imports that resolve within its program.
-            if (file != named && _imported.Contains(Path.GetFullPath(file))) continue;
+            if (file != named && _imported.Contains(Path.GetFullPath(file)))
+                continue;
             foreach ((ProgramError error, string text) in Check(file, named))
             {
-                if (!reported.Add(File.Exists(error.File) ? error with { File = Path.GetFullPath(error.File) } : error)) continue;
-                if (json) output.WriteLine(JsonSerializer.Serialize(error, _json.ProgramError));
-                else if (allWarnings || !packages.TryCount(error.Kind, error.File, named)) Print(text);
+                if (!reported.Add(File.Exists(error.File) ? error with { File = Path.GetFullPath(error.File) } : error))
+                    continue;
+                if (json)
+                    output.WriteLine(JsonSerializer.Serialize(error, _json.ProgramError));
+                else if (allWarnings || !packages.TryCount(error.Kind, error.File, named))
+                    Print(text);
             }
         }
-        foreach (string line in packages.Summarize(paths)) Print(line);
+        foreach (string line in packages.Summarize(paths))
+            Print(line);
         output.Flush();
         // Guarded lines and imported libraries are expected to have unsupported code, which may never run.
         int warnings = reported.Count(error => error.Kind == nameof(SourceErrorKind.UnsupportedWarning));
         int found = reported.Count - warnings;
         string programs = files.Length == 1 ? "1 program" : $"{files.Length} programs";
-        string summary = found == 0 ? "no errors" : found == 1 ? "1 error" : $"{found} errors";
-        errors.WriteLine($"{programs}, {summary}{(warnings == 0 ? "" : warnings == 1 ? ", 1 warning" : $", {warnings} warnings")}.");
+        string summary =
+            found == 0 ? "no errors"
+            : found == 1 ? "1 error"
+            : $"{found} errors";
+        errors.WriteLine(
+            $"{programs}, {summary}{(warnings == 0 ? "" : warnings == 1 ? ", 1 warning" : $", {warnings} warnings")}."
+        );
         if (reported.Any(error => error.Kind == nameof(SourceErrorKind.ModuleNotFoundError)))
-            errors.WriteLine("If a missing module is a host module of your application, run `iridium stubs` in the program's folder.");
+            errors.WriteLine(
+                "If a missing module is a host module of your application, run `iridium stubs` in the program's folder."
+            );
         return found == 0 ? ExitCode.Ok : ExitCode.NotAProgram;
     }
 
     private void Print(string text)
     {
-        foreach (ScreenLine line in ScreenLine.Lines(text)) output.WriteLine(line.Text);
+        foreach (ScreenLine line in ScreenLine.Lines(text))
+            output.WriteLine(line.Text);
     }
 
     /// <summary>
-    /// Lists the files that probably import the others first. A folder without programs is returned itself, to be reported.
+    /// Lists the files that probably import the others first. A folder without programs is returned itself, to be
+    /// reported.
     /// </summary>
-    private static IEnumerable<string> FilesAt(string path) => !Directory.Exists(path) ? [path] :
-        ProjectFile.AllIn(path).Where(file => Path.GetExtension(file) is ".py" or ".iasm")
-            .OrderBy(file => !ProjectFile.HasTests(file)).ThenBy(file => file.AsSpan().Count(Path.DirectorySeparatorChar))
-            .DefaultIfEmpty(path);
+    private static IEnumerable<string> FilesAt(string path) =>
+        !Directory.Exists(path)
+            ? [path]
+            : ProjectFile
+                .AllIn(path)
+                .Where(file => Path.GetExtension(file) is ".py" or ".iasm")
+                .OrderBy(file => !ProjectFile.HasTests(file))
+                .ThenBy(file => file.AsSpan().Count(Path.DirectorySeparatorChar))
+                .DefaultIfEmpty(path);
 
     private IEnumerable<(ProgramError Error, string Text)> Check(string path, string named)
     {
-        if (Path.GetExtension(path) == ".py" && SourceFiles.ReadNow(path, SourceFiles.MaxProgramBytes) is SourceFile.Found python
-            && SourceEncoding.TryDecode(python.Bytes.Span, path, out string? text, out _))
+        if (
+            Path.GetExtension(path) == ".py"
+            && SourceFiles.ReadNow(path, SourceFiles.MaxProgramBytes) is SourceFile.Found python
+            && SourceEncoding.TryDecode(python.Bytes.Span, path, out string? text, out _)
+        )
             return CheckPython(path, named, text).Select(Of);
         SourceFile file = Directory.Exists(path)
-            ? new SourceFile.Unreadable($"There is no file *.py or *.iasm in {path}.") : SourceFiles.ReadProgram(path);
+            ? new SourceFile.Unreadable($"There is no file *.py or *.iasm in {path}.")
+            : SourceFiles.ReadProgram(path);
         if (file is SourceFile.Unreadable { Reason: var reason })
             return [(new ProgramError(path, 0, 0, "Unreadable", reason, null), reason)];
         var source = (SourceFile.Found)file;
-        return source.Python is { } script ? script.Errors.Concat(script.Warnings).Select(Of) : source.Assembled?.Diagnostics.Select(Of) ?? [];
+        return source.Python is { } script
+            ? script.Errors.Concat(script.Warnings).Select(Of)
+            : source.Assembled?.Diagnostics.Select(Of) ?? [];
     }
 
     private IEnumerable<SourceError> CheckPython(string path, string named, string text)
@@ -98,13 +122,23 @@ internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool js
         }
         PythonScript script = ProjectFile.IsInPackage(path)
             ? new ProjectFile(path, named, _imported).CompileModule(text)
-            : PythonScript.Compile(text, path, new PythonFiles(path, SourceFiles.MaxProgramBytes) { Imported = _imported }.Find);
+            : PythonScript.Compile(
+                text,
+                path,
+                new PythonFiles(path, SourceFiles.MaxProgramBytes) { Imported = _imported }.Find
+            );
         return script.Errors.Concat(script.Warnings);
     }
 
-    private static (ProgramError, string) Of(SourceError error) => (
-        new ProgramError(error.File, error.Line, error.Column, error.Kind.ToString(), error.Message, error.Hint), error.ToText());
+    private static (ProgramError, string) Of(SourceError error) =>
+        (
+            new ProgramError(error.File, error.Line, error.Column, error.Kind.ToString(), error.Message, error.Hint),
+            error.ToText()
+        );
 
-    private static (ProgramError, string) Of(Diagnostic error) => (
-        new ProgramError(error.File, error.Line, error.Column, error.Kind.ToString(), error.Message, error.Hint), error.ToText());
+    private static (ProgramError, string) Of(Diagnostic error) =>
+        (
+            new ProgramError(error.File, error.Line, error.Column, error.Kind.ToString(), error.Message, error.Hint),
+            error.ToText()
+        );
 }

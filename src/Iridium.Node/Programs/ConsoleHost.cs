@@ -6,9 +6,17 @@ using Iridium.Vm.Execution;
 namespace Iridium.Node.Programs;
 
 /// <summary>Connects a program that runs without a node to the console's streams, clock and arguments.</summary>
-/// <param name="isTerminal">Whether the output is a terminal, on which the program's control characters are escaped.</param>
+/// <param name="isTerminal">
+/// Whether the output is a terminal, on which the program's control characters are escaped.
+/// </param>
 internal sealed class ConsoleHost(
-    LineReader input, TextWriter output, TextWriter errors, TimeProvider time, Random random, bool isTerminal)
+    LineReader input,
+    TextWriter output,
+    TextWriter errors,
+    TimeProvider time,
+    Random random,
+    bool isTerminal
+)
 {
     /// <summary>JSON input is often a single line. This is half of a program's default memory.</summary>
     private const int MaxLineCharacters = 16 << 20;
@@ -32,9 +40,11 @@ internal sealed class ConsoleHost(
     public void Perform(List<VmEffect> effects)
     {
         foreach (VmEffect effect in effects)
-            if (effect is VmEffect.Print print) Print(print.Text, print.IsError);
+            if (effect is VmEffect.Print print)
+                Print(print.Text, print.IsError);
         effects.Clear();
-        if (_firstUnseen != 0 && time.GetElapsedTime(_firstUnseen) > FlushInterval) Flush();
+        if (_firstUnseen != 0 && time.GetElapsedTime(_firstUnseen) > FlushInterval)
+            Flush();
     }
 
     [MethodImpl(MethodImplOptions.Synchronized)]
@@ -47,7 +57,8 @@ internal sealed class ConsoleHost(
     /// <summary>Ends the program's last line if it is unfinished.</summary>
     public void FreshLine()
     {
-        if (!EndsLine) output.WriteLine();
+        if (!EndsLine)
+            output.WriteLine();
         EndsLine = true;
     }
 
@@ -79,15 +90,18 @@ internal sealed class ConsoleHost(
     {
         Flush();
         LineRead line = input.Read(MaxLineCharacters, interrupted);
-        if (line.IsTooLong) errors.WriteLine($"iridium: an input line was truncated after {MaxLineCharacters} characters");
+        if (line.IsTooLong)
+            errors.WriteLine($"iridium: an input line was truncated after {MaxLineCharacters} characters");
         EndsLine = true;
         return line.IsEnd ? null : line.Text;
     }
 
     private void Print(string text, bool isError)
     {
-        if (text.Length == 0) return;
-        if (isTerminal) text = string.Join('\n', text.Split('\n').Select(line => TextSanitizer.Of(line.TrimEnd('\r'))));
+        if (text.Length == 0)
+            return;
+        if (isTerminal)
+            text = string.Join('\n', text.Split('\n').Select(line => TextSanitizer.Of(line.TrimEnd('\r'))));
         if (isError)
         {
             // Keep standard output and standard error in the order in which they were written.
@@ -97,6 +111,7 @@ internal sealed class ConsoleHost(
         }
         output.Write(text);
         EndsLine = text[^1] == '\n';
-        if (_firstUnseen == 0) _firstUnseen = time.GetTimestamp();
+        if (_firstUnseen == 0)
+            _firstUnseen = time.GetTimestamp();
     }
 }

@@ -10,12 +10,19 @@ using Iridium.Vm.Execution;
 namespace Iridium.Node.Programs;
 
 /// <summary>
-/// The instruction-level debugger: <c>iridium debug fib.iasm</c>. It reads one command per line from standard input, until its end.
+/// The instruction-level debugger: <c>iridium debug fib.iasm</c>. It reads one command per line from standard input,
+/// until its end.
 /// </summary>
 /// <param name="prompts">Whether to show a prompt for each command.</param>
 public sealed class DebugCommand(
-    TextReader input, TextWriter output, TextWriter errors, TimeProvider time, Random random, bool isTerminal,
-    bool prompts)
+    TextReader input,
+    TextWriter output,
+    TextWriter errors,
+    TimeProvider time,
+    Random random,
+    bool isTerminal,
+    bool prompts
+)
 {
     /// <summary>Enough to show a few iterations of a loop.</summary>
     private const int TraceLength = 64;
@@ -48,17 +55,22 @@ public sealed class DebugCommand(
 
     public ExitCode Run(string path, ImmutableArray<string> arguments)
     {
-        if (LoadedProgram.Load(path, errors) is not { } file) return ExitCode.NotAProgram;
+        if (LoadedProgram.Load(path, errors) is not { } file)
+            return ExitCode.NotAProgram;
         _file = file with { Lines = [.. file.Lines, .. PythonListing.Lines(file.Image)] };
-        if (IsPython) arguments = [path, .. arguments];
+        if (IsPython)
+            arguments = [path, .. arguments];
         _host = new ConsoleHost(_input, output, errors, time, random, isTerminal) { Arguments = arguments };
         Restart();
         while (ReadCommand() is { } line)
         {
             string[] words = line.Split(' ', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-            if (words.Length == 0) continue;
-            if (Named(words[0]) is not { } name) continue;
-            if (name == "quit") break;
+            if (words.Length == 0)
+                continue;
+            if (Named(words[0]) is not { } name)
+                continue;
+            if (name == "quit")
+                break;
             Perform(name, words.AsSpan(1));
         }
         return ExitCode.Ok;
@@ -84,7 +96,8 @@ public sealed class DebugCommand(
 
     private string? ReadCommand()
     {
-        if (prompts) output.Write("(debug) ");
+        if (prompts)
+            output.Write("(debug) ");
         output.Flush();
         LineRead line = _input.Read(MaxCommandCharacters);
         return line.IsEnd ? null : line.Text;
@@ -95,11 +108,14 @@ public sealed class DebugCommand(
     {
         string[] matches = [.. _commands.Select(c => c.Name).Where(n => n.StartsWith(word, StringComparison.Ordinal))];
         // `r` means registers, which is used more often than report or restart.
-        if (matches.Length == 1 || word is "r" or "re") return matches[0];
+        if (matches.Length == 1 || word is "r" or "re")
+            return matches[0];
         string? near = Spelling.Nearest(word, _commands.Select(command => command.Name));
-        PrintError(matches.Length > 1
-            ? $"`{word}` may be {string.Join(" or ", matches)}"
-            : $"`{word}` is not a command; " + (near is null ? "`help` lists them" : $"did you mean {near}?"));
+        PrintError(
+            matches.Length > 1
+                ? $"`{word}` may be {string.Join(" or ", matches)}"
+                : $"`{word}` is not a command; " + (near is null ? "`help` lists them" : $"did you mean {near}?")
+        );
         return null;
     }
 
@@ -107,26 +123,50 @@ public sealed class DebugCommand(
     {
         switch (name)
         {
-            case "step": Step(words); break;
-            case "continue": Continue(); break;
-            case "break" when words.IsEmpty: Print(Breakpoints()); break;
-            case "break": Break(words[0]); break;
-            case "delete": Delete(words); break;
+            case "step":
+                Step(words);
+                break;
+            case "continue":
+                Continue();
+                break;
+            case "break" when words.IsEmpty:
+                Print(Breakpoints());
+                break;
+            case "break":
+                Break(words[0]);
+                break;
+            case "delete":
+                Delete(words);
+                break;
             case "list":
-                output.Write(PythonListing.Of(_file.Image, _machine.ProgramCounter, _debugger.Breakpoints)
-                    ?? _debugger.Listing(_machine, _file.Symbols));
+                output.Write(
+                    PythonListing.Of(_file.Image, _machine.ProgramCounter, _debugger.Breakpoints)
+                        ?? _debugger.Listing(_machine, _file.Symbols)
+                );
                 break;
             case "report" when IsPython:
                 Print(PythonTraceback.Of(_machine)?.TrimEnd() ?? Next());
                 PrintVariables();
                 break;
-            case "registers" when IsPython: PrintVariables(); break;
-            case "registers": output.Write(CrashReport.RegisterText(_machine.Registers, _machine.FloatRegisters)); break;
-            case "trace": foreach (TraceEntry entry in _debugger.Trace) Print(entry.ToText()); break;
-            case "report": output.Write(CrashReport.Of(_machine, [], _file.Lines).ToText()); break;
-            case "restart": Restart(); break;
+            case "registers" when IsPython:
+                PrintVariables();
+                break;
+            case "registers":
+                output.Write(CrashReport.RegisterText(_machine.Registers, _machine.FloatRegisters));
+                break;
+            case "trace":
+                foreach (TraceEntry entry in _debugger.Trace)
+                    Print(entry.ToText());
+                break;
+            case "report":
+                output.Write(CrashReport.Of(_machine, [], _file.Lines).ToText());
+                break;
+            case "restart":
+                Restart();
+                break;
             case "help":
-                foreach ((_, string use, string meaning) in _commands) Print($"  {use,-14} {meaning}");
+                foreach ((_, string use, string meaning) in _commands)
+                    Print($"  {use, -14} {meaning}");
                 break;
         }
     }
@@ -144,33 +184,39 @@ public sealed class DebugCommand(
             RunResult result = _machine.State;
             for (; count > 0 && !interrupted.IsCancellationRequested && !result.Ended; count--)
             {
-                if (!Reply(interrupted)) return;
+                if (!Reply(interrupted))
+                    return;
                 result = _debugger.Step(_machine, _effects);
             }
             Reply(interrupted);
         });
     }
 
-    private void Continue() => Drive(interrupted =>
-    {
-        while (!interrupted.IsCancellationRequested && Reply(interrupted))
+    private void Continue() =>
+        Drive(interrupted =>
         {
-            RunResult result = _debugger.Run(_machine, _machine.Limits.SliceFuel, _effects);
-            _host.Perform(_effects);
-            if (result.Ended || result.Stop == Stop.Breakpoint) return;
-        }
-    });
+            while (!interrupted.IsCancellationRequested && Reply(interrupted))
+            {
+                RunResult result = _debugger.Run(_machine, _machine.Limits.SliceFuel, _effects);
+                _host.Perform(_effects);
+                if (result.Ended || result.Stop == Stop.Breakpoint)
+                    return;
+            }
+        });
 
     /// <summary>Completes the program's pending host request, if it has one.</summary>
     /// <returns>Whether the request completed without being interrupted.</returns>
     private bool Reply(CancellationToken interrupted)
     {
-        if (_machine.PendingRequest is not { } request) return true;
+        if (_machine.PendingRequest is not { } request)
+            return true;
         _host.Perform(_effects);
         try
         {
-            if (request.Kind == HostRequestKind.Function) _calls!.Complete(interrupted);
-            else _machine.Reply(_host.ReplyTo(request, interrupted));
+            if (request.Kind == HostRequestKind.Function)
+                _calls!.Complete(interrupted);
+            else
+                _machine.Reply(_host.ReplyTo(request, interrupted));
             return true;
         }
         catch (OperationCanceledException)
@@ -194,30 +240,38 @@ public sealed class DebugCommand(
         }
         _host.Perform(_effects);
         _host.FreshLine();
-        if (PythonTraceback.Of(_machine) is { } traceback) output.Write(traceback);
+        if (PythonTraceback.Of(_machine) is { } traceback)
+            output.Write(traceback);
         else if (_machine.State.Stop == Stop.Crashed)
             output.Write(CrashReport.Of(_machine, [], _file.Lines).ToText());
-        else Print(_machine.State.Ended ? $"The program {_machine.State.ToText()}." : Next());
+        else
+            Print(_machine.State.Ended ? $"The program {_machine.State.ToText()}." : Next());
     }
 
     private void Break(string where)
     {
-        if (AddressOf(where) is not { } address) return;
-        if (_debugger.AddBreakpoint(_machine, address)) Print($"Stops before {At(address)}.");
-        else if (_debugger.Breakpoints.Contains(address)) PrintError($"there is a breakpoint at {address} already");
-        else PrintError($"no instruction starts at {address}; `list` shows the addresses");
+        if (AddressOf(where) is not { } address)
+            return;
+        if (_debugger.AddBreakpoint(_machine, address))
+            Print($"Stops before {At(address)}.");
+        else if (_debugger.Breakpoints.Contains(address))
+            PrintError($"there is a breakpoint at {address} already");
+        else
+            PrintError($"no instruction starts at {address}; `list` shows the addresses");
     }
 
     private void Delete(ReadOnlySpan<string> words)
     {
-        if (words.IsEmpty) PrintError("specify a breakpoint; `break` lists them");
+        if (words.IsEmpty)
+            PrintError("specify a breakpoint; `break` lists them");
         else if (AddressOf(words[0]) is { } address && !_debugger.RemoveBreakpoint(address))
             PrintError($"there is no breakpoint at {address}; `break` lists them");
     }
 
     private int? AddressOf(string where)
     {
-        if (int.TryParse(where, NumberStyles.None, CultureInfo.InvariantCulture, out int address)) return address;
+        if (int.TryParse(where, NumberStyles.None, CultureInfo.InvariantCulture, out int address))
+            return address;
         (string Name, int Address)[] labels =
         [
             .. _file.Symbols.Symbols.Where(s => s.Kind == SymbolKind.Code).Select(s => (s.Name, (int)s.Value)),
@@ -225,15 +279,15 @@ public sealed class DebugCommand(
             .. _file.Lines.Select(line => ($"{Path.GetFileName(line.File)}:{line.Line}", line.Address)),
         ];
         string name = where.TrimStart('@');
-        if (Array.FindIndex(labels, label => label.Name == name) is >= 0 and var found) return labels[found].Address;
+        if (Array.FindIndex(labels, label => label.Name == name) is >= 0 and var found)
+            return labels[found].Address;
         string? near = Spelling.Nearest(name, labels.Select(label => label.Name));
         PrintError($"`{where}` is neither an address nor a label" + (near is null ? "" : $"; did you mean {near}?"));
         return null;
     }
 
-    private string Breakpoints() => _debugger.Breakpoints.Count == 0
-        ? "No breakpoints."
-        : string.Join('\n', _debugger.Breakpoints.Select(At));
+    private string Breakpoints() =>
+        _debugger.Breakpoints.Count == 0 ? "No breakpoints." : string.Join('\n', _debugger.Breakpoints.Select(At));
 
     private string Next() => At(_machine.ProgramCounter);
 
@@ -241,13 +295,16 @@ public sealed class DebugCommand(
     {
         SourceLine? line = _file.Lines.Where(l => l.Address == address).Select(l => (SourceLine?)l).FirstOrDefault();
         string position = line is { } known ? $"  ({known.File}:{known.Line})" : "";
-        return string.Create(CultureInfo.InvariantCulture,
-            $"{address}: {Disassembler.ToText(_machine.Image, address)}{position}");
+        return string.Create(
+            CultureInfo.InvariantCulture,
+            $"{address}: {Disassembler.ToText(_machine.Image, address)}{position}"
+        );
     }
 
     private void PrintVariables()
     {
-        foreach ((string name, string value) in PythonLocation.Variables(_machine)) Print($"  {name} = {value}");
+        foreach ((string name, string value) in PythonLocation.Variables(_machine))
+            Print($"  {name} = {value}");
     }
 
     private void Print(string text) => output.WriteLine(text);

@@ -13,9 +13,13 @@ namespace Iridium.Node.Programs;
 /// <param name="DroppedTimers">The timers that had not fired, earliest first.</param>
 internal sealed record HostedOutcome(ProgramExit? Exit, long Fuel, IReadOnlyList<ProgramTimer> DroppedTimers);
 
-/// <summary>Runs a script that imports <c>iridium</c> on a private node in this process, without a cluster or a database file.</summary>
+/// <summary>
+/// Runs a script that imports <c>iridium</c> on a private node in this process, without a cluster or a database file.
+/// </summary>
 /// <param name="config">The user's configuration file.</param>
-/// <param name="maxFuel">The fuel that all programs may use together. It is checked periodically, so they can exceed it slightly.</param>
+/// <param name="maxFuel">
+/// The fuel that all programs may use together. It is checked periodically, so they can exceed it slightly.
+/// </param>
 internal sealed class HostedScript(ConsoleHost console, Config config, long maxFuel) : IProgramOutputSink
 {
     private const string AkkaSettings = """
@@ -43,7 +47,12 @@ internal sealed class HostedScript(ConsoleHost console, Config config, long maxF
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(interrupted);
         try
         {
-            Task<HostedOutcome> run = RunAsync(host.Services.GetRequiredService<IIridiumClient>(), image, options, stop.Token);
+            Task<HostedOutcome> run = RunAsync(
+                host.Services.GetRequiredService<IIridiumClient>(),
+                image,
+                options,
+                stop.Token
+            );
             await await Task.WhenAny(run, _outputLost.Task);
             return await run;
         }
@@ -58,15 +67,22 @@ internal sealed class HostedScript(ConsoleHost console, Config config, long maxF
         }
     }
 
-    /// <summary>Runs the script as a durable one, until it ends or is interrupted, and returns its whole history.</summary>
+    /// <summary>
+    /// Runs the script as a durable one, until it ends or is interrupted, and returns its whole history.
+    /// </summary>
     /// <returns>The exit is <see langword="null"/> if the script was interrupted.</returns>
-    public async Task<(IProgramHistory History, ProgramExit? Exit)> RecordAsync(ProgramImage image, IReadOnlyList<string> arguments, CancellationToken interrupted)
+    public async Task<(IProgramHistory History, ProgramExit? Exit)> RecordAsync(
+        ProgramImage image,
+        IReadOnlyList<string> arguments,
+        CancellationToken interrupted
+    )
     {
         using IHost host = BuildHost(options => options.Store.MaxHistoryBytes = MaxRecordedBytes);
         await host.StartAsync(CancellationToken.None);
         try
         {
-            IProgramHandle script = await host.Services.GetRequiredService<IIridiumClient>()
+            IProgramHandle script = await host
+                .Services.GetRequiredService<IIridiumClient>()
                 .SpawnAsync(image, new SpawnOptions { Name = "main", Arguments = arguments }, CancellationToken.None);
             Task<ProgramExit> exiting = FeedInputAsync(script, interrupted);
             await ((Task)exiting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -96,8 +112,8 @@ internal sealed class HostedScript(ConsoleHost console, Config config, long maxF
     private IHost BuildHost(Action<IridiumOptions>? configure = null)
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
-        builder.Services
-            .AddSingleton<IHostLifetime, UnattendedLifetime>()
+        builder
+            .Services.AddSingleton<IHostLifetime, UnattendedLifetime>()
             .AddSingleton<IProgramOutputSink>(this)
             .AddIridium(options =>
             {
@@ -111,35 +127,62 @@ internal sealed class HostedScript(ConsoleHost console, Config config, long maxF
         return builder.Build();
     }
 
-    private async Task<HostedOutcome> RunAsync(IIridiumClient client, ProgramImage image, SpawnOptions options, CancellationToken token)
+    private async Task<HostedOutcome> RunAsync(
+        IIridiumClient client,
+        ProgramImage image,
+        SpawnOptions options,
+        CancellationToken token
+    )
     {
         IProgramHandle script = await client.SpawnAsync(image, options, token);
         Task<ProgramExit> exiting = FeedInputAsync(script, token);
         // Without a fuel limit there is nothing to poll for while the script runs.
-        if (maxFuel == long.MaxValue) await exiting;
+        if (maxFuel == long.MaxValue)
+            await exiting;
         (long Fuel, long Calls)? idleAt = null;
         while (true)
         {
             ProgramExit? exit = exiting.IsCompleted ? await exiting : null;
-            if (exit is { Status: not ProgramStatus.Completed }) return new HostedOutcome(exit, exit.Fuel, []);
-            ProgramDescription[] programs = [await script.DescribeAsync(token), .. await client.ListProgramsAsync(null, token).ToArrayAsync(token)];
-            (long Fuel, long Calls) progress = (_fuel = programs.Sum(program => program.Fuel), programs.Sum(program => program.Calls));
-            if (_fuel >= maxFuel) return new HostedOutcome(null, _fuel, []);
+            if (exit is { Status: not ProgramStatus.Completed })
+                return new HostedOutcome(exit, exit.Fuel, []);
+            ProgramDescription[] programs =
+            [
+                await script.DescribeAsync(token),
+                .. await client.ListProgramsAsync(null, token).ToArrayAsync(token),
+            ];
+            (long Fuel, long Calls) progress = (
+                _fuel = programs.Sum(program => program.Fuel),
+                programs.Sum(program => program.Calls)
+            );
+            if (_fuel >= maxFuel)
+                return new HostedOutcome(null, _fuel, []);
             // A listing is not atomic: a call can move from a program that is not yet listed to one that already is.
             bool isIdle = exit is not null && programs.All(IsIdle);
-            if (isIdle && idleAt == progress) return new HostedOutcome(exit, _fuel, await TimersAsync(client, programs, token));
+            if (isIdle && idleAt == progress)
+                return new HostedOutcome(exit, _fuel, await TimersAsync(client, programs, token));
             idleAt = isIdle ? progress : null;
             await Task.Delay(PollInterval, token);
         }
     }
 
-    private static bool IsIdle(ProgramDescription program) => program.HasEnded || program.Status == ProgramStatus.Faulted
-        || program is { Pending: 0, Status: ProgramStatus.Waiting or ProgramStatus.Passivated } && !(program.NextWakeUp <= DateTimeOffset.UtcNow);
+    private static bool IsIdle(ProgramDescription program) =>
+        program.HasEnded
+        || program.Status == ProgramStatus.Faulted
+        || program is { Pending: 0, Status: ProgramStatus.Waiting or ProgramStatus.Passivated }
+            && !(program.NextWakeUp <= DateTimeOffset.UtcNow);
 
-    private static async Task<ProgramTimer[]> TimersAsync(IIridiumClient client, ProgramDescription[] programs, CancellationToken token)
+    private static async Task<ProgramTimer[]> TimersAsync(
+        IIridiumClient client,
+        ProgramDescription[] programs,
+        CancellationToken token
+    )
     {
         var timers = new List<ProgramTimer>();
-        foreach (ProgramDescription program in programs.Where(program => program is { NextWakeUp: not null, HasEnded: false }))
+        foreach (
+            ProgramDescription program in programs.Where(program =>
+                program is { NextWakeUp: not null, HasEnded: false }
+            )
+        )
             timers.AddRange((await client.GetProgram(program.Id).InspectAsync(0, token)).Timers);
         return [.. timers.OrderBy(timer => timer.Due)];
     }
@@ -148,8 +191,10 @@ internal sealed class HostedScript(ConsoleHost console, Config config, long maxF
     {
         await foreach (ProgramUpdate update in script.SubscribeAsync(long.MaxValue, token))
         {
-            if (update is ProgramExited exited) return exited.Exit;
-            if (update is not InputRequested) continue;
+            if (update is ProgramExited exited)
+                return exited.Exit;
+            if (update is not InputRequested)
+                continue;
             string? line = await Task.Run(() => console.ReadLine(token), token);
             await (line is null ? script.CloseInputAsync(token) : script.WriteLineAsync(line, token));
         }

@@ -2,7 +2,9 @@ using Iridium.Vm.Assembly;
 
 namespace Iridium.Node.Programs;
 
-/// <summary>Resolves the includes of an assembly file, relative to the including file. Each file is read once.</summary>
+/// <summary>
+/// Resolves the includes of an assembly file, relative to the including file. Each file is read once.
+/// </summary>
 internal sealed class IncludedFiles
 {
     private readonly int _maxBytes;
@@ -20,7 +22,8 @@ internal sealed class IncludedFiles
     /// <summary>Resolves an include, and reads the file unless it is cached.</summary>
     public IncludedSource? Read(string path, string includedBy)
     {
-        if (Locate(path, includedBy) is not var (name, file)) return null;
+        if (Locate(path, includedBy) is not var (name, file))
+            return null;
         _paths.TryAdd(name, file);
         if (!_sources.ContainsKey(file))
             _sources[file] = SourceFiles.ReadNow(file, _maxBytes) is SourceFile.Found found
@@ -32,12 +35,16 @@ internal sealed class IncludedFiles
     /// <summary>Resolves an include from the cache only. This is thread-safe once reading has finished.</summary>
     public IncludedSource? Known(string path, string includedBy) =>
         Locate(path, includedBy) is var (name, file) && _sources.GetValueOrDefault(file) is { } source
-            ? source with { Name = name }
+            ? source with
+            {
+                Name = name,
+            }
             : null;
 
     private (string Name, string File)? Locate(string path, string includedBy)
     {
-        if (path.Length == 0 || path.Contains('\0') || !_paths.TryGetValue(includedBy, out string? from)) return null;
+        if (path.Length == 0 || path.Contains('\0') || !_paths.TryGetValue(includedBy, out string? from))
+            return null;
         string name = Path.Combine(Path.GetDirectoryName(includedBy) ?? "", path);
         return (name, Path.GetFullPath(path, Path.GetDirectoryName(from)!));
     }

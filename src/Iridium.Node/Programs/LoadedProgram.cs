@@ -14,7 +14,9 @@ namespace Iridium.Node.Programs;
 /// <param name="Lines">The source line of each assembly instruction.</param>
 internal sealed record LoadedProgram(VerifiedImage Image, SymbolTable Symbols, IReadOnlyList<SourceLine> Lines)
 {
-    /// <returns><see langword="null"/> if the program cannot run. The reason is written to <paramref name="errors"/>.</returns>
+    /// <returns>
+    /// <see langword="null"/> if the program cannot run. The reason is written to <paramref name="errors"/>.
+    /// </returns>
     public static LoadedProgram? Load(string path, TextWriter errors, Limits? limits = null)
     {
         SourceFile file = SourceFiles.ReadProgram(path);
@@ -31,7 +33,8 @@ internal sealed record LoadedProgram(VerifiedImage Image, SymbolTable Symbols, I
         }
         else if (found.Assembled is { } assembled)
         {
-            if (!assembled.Succeeded) return Reject(assembled.ErrorText(), errors);
+            if (!assembled.Succeeded)
+                return Reject(assembled.ErrorText(), errors);
             (bytes, symbols, lines) = (assembled.Image, assembled.Symbols, assembled.Lines);
         }
         VerificationResult verified = Verifier.Verify(bytes, limits, StandardLibrary.Instance);
@@ -42,12 +45,13 @@ internal sealed record LoadedProgram(VerifiedImage Image, SymbolTable Symbols, I
 
     /// <summary>Repeats the first error on the last line, which is where users look first.</summary>
     private static string Summary(string path, ImmutableArray<SourceError> errors) =>
-        $"{Path.GetFileName(path)} was rejected: {errors[0].Kind}: {errors[0].Message}" +
-        (errors.Length == 1 ? "" : $" (and {errors.Length - 1} more)");
+        $"{Path.GetFileName(path)} was rejected: {errors[0].Kind}: {errors[0].Message}"
+        + (errors.Length == 1 ? "" : $" (and {errors.Length - 1} more)");
 
     private static LoadedProgram? Reject(string reason, TextWriter errors)
     {
-        foreach (ScreenLine line in ScreenLine.Lines(reason)) errors.WriteLine(line.Text);
+        foreach (ScreenLine line in ScreenLine.Lines(reason))
+            errors.WriteLine(line.Text);
         return null;
     }
 }

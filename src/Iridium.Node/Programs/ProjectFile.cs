@@ -5,8 +5,8 @@ using Iridium.Palladium.Code;
 namespace Iridium.Node.Programs;
 
 /// <summary>
-/// A file that is imported rather than run: a test file or a package's module. Its imports are resolved in the folders from its own up
-/// to the project root, and in the root's <c>src</c>.
+/// A file that is imported rather than run: a test file or a package's module. Its imports are resolved in the folders
+/// from its own up to the project root, and in the root's <c>src</c>.
 /// </summary>
 internal sealed class ProjectFile
 {
@@ -18,48 +18,68 @@ internal sealed class ProjectFile
     private readonly PythonFiles _project;
     private readonly PythonFiles _beside;
 
-    /// <param name="named">The path on the command line. The root is this or the current folder, whichever is outermost.</param>
+    /// <param name="named">
+    /// The path on the command line. The root is this or the current folder, whichever is outermost.
+    /// </param>
     /// <param name="imported">Receives the full paths of the imported modules.</param>
     public ProjectFile(string path, string named, HashSet<string> imported)
     {
         _path = path;
-        for (string? folder = FolderOf(path); folder is not null; folder = Path.GetDirectoryName(folder)) _folders.Add(folder);
+        for (string? folder = FolderOf(path); folder is not null; folder = Path.GetDirectoryName(folder))
+            _folders.Add(folder);
         string[] roots = [Environment.CurrentDirectory, Path.TrimEndingDirectorySeparator(Path.GetFullPath(named))];
         int root = Math.Max(_folders.FindLastIndex(roots.Contains), 0);
-        while (root + 1 < _folders.Count && IsPackage(_folders[root])) root++;
+        while (root + 1 < _folders.Count && IsPackage(_folders[root]))
+            root++;
         _folders = _folders[..(root + 1)];
         _project = Within([.. _folders.Where(folder => !IsPackage(folder)), Path.Combine(_folders[^1], "src")]);
         _beside = Within([.. _folders.Where(IsPackage)]);
 
-        PythonFiles Within(string[] folders) => new(path, SourceFiles.MaxProgramBytes) { Folders = folders, Imported = imported };
+        PythonFiles Within(string[] folders) =>
+            new(path, SourceFiles.MaxProgramBytes) { Folders = folders, Imported = imported };
     }
 
-    public static bool HasTests(string path) => Path.GetFileName(path) is var name
-        && (FileSystemName.MatchesSimpleExpression("test_*.py", name) || name.EndsWith("_test.py", StringComparison.Ordinal)
-            || name == "tests.py");
+    public static bool HasTests(string path) =>
+        Path.GetFileName(path) is var name
+        && (
+            FileSystemName.MatchesSimpleExpression("test_*.py", name)
+            || name.EndsWith("_test.py", StringComparison.Ordinal)
+            || name == "tests.py"
+        );
 
     public static bool IsInPackage(string path) => IsPackage(FolderOf(path));
 
     /// <summary>Lists a folder's files recursively, except hidden ones and installed packages.</summary>
-    public static IEnumerable<string> AllIn(string folder) => new FileSystemEnumerable<string>(
-        folder, (ref entry) => entry.ToSpecifiedFullPath(), new EnumerationOptions { RecurseSubdirectories = true })
-    {
-        ShouldIncludePredicate = (ref entry) => !entry.IsDirectory,
-        ShouldRecursePredicate = (ref entry) => entry.FileName is not ("node_modules" or "site-packages")
-            && !entry.Attributes.HasFlag(FileAttributes.ReparsePoint)
-            && !File.Exists(Path.Join(entry.ToFullPath(), "pyvenv.cfg")),
-    }.Select(file => folder == "." ? file[2..] : file).Order(StringComparer.Ordinal);
+    public static IEnumerable<string> AllIn(string folder) =>
+        new FileSystemEnumerable<string>(
+            folder,
+            (ref entry) => entry.ToSpecifiedFullPath(),
+            new EnumerationOptions { RecurseSubdirectories = true }
+        )
+        {
+            ShouldIncludePredicate = (ref entry) => !entry.IsDirectory,
+            ShouldRecursePredicate = (ref entry) =>
+                entry.FileName is not ("node_modules" or "site-packages")
+                && !entry.Attributes.HasFlag(FileAttributes.ReparsePoint)
+                && !File.Exists(Path.Join(entry.ToFullPath(), "pyvenv.cfg")),
+        }
+            .Select(file => folder == "." ? file[2..] : file)
+            .Order(StringComparer.Ordinal);
 
     public PythonTests CompileTests(string text)
     {
         List<(string Name, PythonModule)> modules = [(NameOf(_path), new PythonModule(text, _path))];
         foreach (string folder in _folders)
         {
-            if (_project.FindAt(Path.Combine(folder, PythonTests.ConftestModule)) is not { } shared) continue;
+            if (_project.FindAt(Path.Combine(folder, PythonTests.ConftestModule)) is not { } shared)
+                continue;
             _project.Imported.Add(Path.GetFullPath(shared.File));
             // Outside packages, these modules all have the same name. The nearest one keeps it.
             string name = NameOf(shared.File);
-            modules.Insert(0, (modules.Exists(module => module.Name == name) ? $"{name}_{modules.Count}" : name, shared));
+            modules.Insert(
+                0,
+                (modules.Exists(module => module.Name == name) ? $"{name}_{modules.Count}" : name, shared)
+            );
         }
         return PythonTests.Compile([.. modules], Find);
     }
@@ -72,12 +92,18 @@ internal sealed class ProjectFile
     }
 
     // A package's types.py must not shadow the standard library's.
-    private PythonModule? Find(string name) => _project.Find(name) ?? (LibrarySources.Has(name) ? null : _beside.Find(name));
+    private PythonModule? Find(string name) =>
+        _project.Find(name) ?? (LibrarySources.Has(name) ? null : _beside.Find(name));
 
     private static string NameOf(string path)
     {
-        List<string> parts = Path.GetFileName(path) == PythonFiles.PackageFile ? [] : [Path.GetFileNameWithoutExtension(path)];
-        for (string? folder = FolderOf(path); folder is not null && IsPackage(folder); folder = Path.GetDirectoryName(folder))
+        List<string> parts =
+            Path.GetFileName(path) == PythonFiles.PackageFile ? [] : [Path.GetFileNameWithoutExtension(path)];
+        for (
+            string? folder = FolderOf(path);
+            folder is not null && IsPackage(folder);
+            folder = Path.GetDirectoryName(folder)
+        )
             parts.Insert(0, Path.GetFileName(folder));
         return string.Join('.', parts.Select(PythonTests.NameOf));
     }

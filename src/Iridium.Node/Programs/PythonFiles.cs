@@ -16,27 +16,34 @@ internal sealed class PythonFiles(string path, int maxBytes)
     /// <summary>The full paths of the modules that were found.</summary>
     public HashSet<string> Imported { get; init; } = [];
 
-    /// <summary>Decides by extension, or else by the absence of the <c>.code</c> section that all assembly has.</summary>
-    public static bool IsPython(string path, ReadOnlySpan<byte> text) => Path.GetExtension(path).ToLowerInvariant() switch
-    {
-        ".py" => true,
-        ".iasm" => false,
-        _ => text.IndexOf(".code"u8) < 0,
-    };
+    /// <summary>
+    /// Decides by extension, or else by the absence of the <c>.code</c> section that all assembly has.
+    /// </summary>
+    public static bool IsPython(string path, ReadOnlySpan<byte> text) =>
+        Path.GetExtension(path).ToLowerInvariant() switch
+        {
+            ".py" => true,
+            ".iasm" => false,
+            _ => text.IndexOf(".code"u8) < 0,
+        };
 
     /// <summary>Finds a module by its dotted name.</summary>
     public PythonModule? Find(string name)
     {
-        string[] places =
-            Array.ConvertAll(Folders, folder => Path.Combine(folder, name.Replace('.', Path.DirectorySeparatorChar)));
+        string[] places = Array.ConvertAll(Folders, folder =>
+            Path.Combine(folder, name.Replace('.', Path.DirectorySeparatorChar))
+        );
         foreach (string place in places)
         {
-            if (FindAt(place) is not { } module) continue;
+            if (FindAt(place) is not { } module)
+                continue;
             Imported.Add(Path.GetFullPath(module.File));
             return module;
         }
         // As in CPython, the standard library takes precedence over a namespace package.
-        return Array.Find(places, Directory.Exists) is { } bare && !LibrarySources.Has(name)
+        return
+            Array.Find(places, Directory.Exists) is { } bare
+            && !LibrarySources.Has(name)
             && Directory.EnumerateFiles(bare, "*.py", new EnumerationOptions()).Any()
             ? new PythonModule("", Path.GetRelativePath(Environment.CurrentDirectory, bare), IsPackage: true)
             : null;
@@ -45,20 +52,26 @@ internal sealed class PythonFiles(string path, int maxBytes)
     /// <param name="file">The module's path without its extension.</param>
     public PythonModule? FindAt(string file)
     {
-        PythonModule? source = Read(file + ".py", isPackage: false) ?? Read(Path.Combine(file, PackageFile), isPackage: true);
+        PythonModule? source = Read(file + ".py", isPackage: false)
+            ?? Read(Path.Combine(file, PackageFile), isPackage: true);
         // A stub inside a Python package describes one of its extension modules. Others describe host functions.
-        if (source is not null || IsInImportedPackage(file)) return source;
+        if (source is not null || IsInImportedPackage(file))
+            return source;
         return Read(file + ".pyi", isPackage: false) ?? Read(Path.Combine(file, "__init__.pyi"), isPackage: true);
     }
 
     private bool IsInImportedPackage(string file) =>
-        Path.GetDirectoryName(file) is { } folder && !Folders.Contains(folder) && File.Exists(Path.Combine(folder, PackageFile));
+        Path.GetDirectoryName(file) is { } folder
+        && !Folders.Contains(folder)
+        && File.Exists(Path.Combine(folder, PackageFile));
 
     // Invalid UTF-8 is passed on as a NUL character, so that the compiler reports an error in that file.
     private PythonModule? Read(string file, bool isPackage) =>
         File.Exists(file) && SourceFiles.ReadNow(file, maxBytes) is SourceFile.Found found
             ? new PythonModule(
                 SourceEncoding.TryDecode(found.Bytes.Span, file, out string? text, out _) ? text : "\0",
-                Path.GetRelativePath(Environment.CurrentDirectory, file), isPackage)
+                Path.GetRelativePath(Environment.CurrentDirectory, file),
+                isPackage
+            )
             : null;
 }

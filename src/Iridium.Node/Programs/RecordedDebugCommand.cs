@@ -8,11 +8,17 @@ using Iridium.Node.Terminal;
 namespace Iridium.Node.Programs;
 
 /// <summary>
-/// The time-travel debugger on a file: <c>iridium debug report.py</c>. It runs the script as <c>iridium run</c> does while recording it,
-/// and then reads the commands of <c>!debug</c> from standard input, one per line.
+/// The time-travel debugger on a file: <c>iridium debug report.py</c>. It runs the script as <c>iridium run</c> does
+/// while recording it, and then reads the commands of <c>!debug</c> from standard input, one per line.
 /// </summary>
 /// <param name="prompts">Whether to show a prompt for each command.</param>
-public sealed class RecordedDebugCommand(TextReader input, TextWriter output, TextWriter errors, bool isTerminal, bool prompts)
+public sealed class RecordedDebugCommand(
+    TextReader input,
+    TextWriter output,
+    TextWriter errors,
+    bool isTerminal,
+    bool prompts
+)
 {
     private const int MaxCommandCharacters = 1_000;
 
@@ -21,19 +27,31 @@ public sealed class RecordedDebugCommand(TextReader input, TextWriter output, Te
 
     public async Task<ExitCode> RunAsync(string path, ImmutableArray<string> arguments)
     {
-        if (LoadedProgram.Load(path, errors) is not { } file) return ExitCode.NotAProgram;
+        if (LoadedProgram.Load(path, errors) is not { } file)
+            return ExitCode.NotAProgram;
         var console = new ConsoleHost(_input, output, errors, TimeProvider.System, Random.Shared, isTerminal);
         _running = new CancellationTokenSource();
-        (IProgramHistory history, ProgramExit? exit) = await new HostedScript(console, Config.Empty, long.MaxValue)
-            .RecordAsync(new ProgramImage(path, file.Image.ToBytes()), arguments, _running.Token);
+        (IProgramHistory history, ProgramExit? exit) = await new HostedScript(
+            console,
+            Config.Empty,
+            long.MaxValue
+        ).RecordAsync(new ProgramImage(path, file.Image.ToBytes()), arguments, _running.Token);
         _running = null;
         console.FreshLine();
 
         var debugger = new HistoryDebugger(path, history);
-        if (exit?.Status == ProgramStatus.Completed) history.GoTo(history.Start);
-        Print($"Recorded {path} {(exit is null ? "until it was interrupted" : "to its end")}. `help` lists the commands.");
-        Print(exit?.Status == ProgramStatus.Failed ? debugger.Execute("failure", CancellationToken.None)! : debugger.Location());
-        while (ReadCommand() is { } line && Execute(debugger, line) is { } reply) Print(reply);
+        if (exit?.Status == ProgramStatus.Completed)
+            history.GoTo(history.Start);
+        Print(
+            $"Recorded {path} {(exit is null ? "until it was interrupted" : "to its end")}. `help` lists the commands."
+        );
+        Print(
+            exit?.Status == ProgramStatus.Failed
+                ? debugger.Execute("failure", CancellationToken.None)!
+                : debugger.Location()
+        );
+        while (ReadCommand() is { } line && Execute(debugger, line) is { } reply)
+            Print(reply);
         return ExitCode.Ok;
     }
 
@@ -64,7 +82,8 @@ public sealed class RecordedDebugCommand(TextReader input, TextWriter output, Te
 
     private string? ReadCommand()
     {
-        if (prompts) output.Write("(debug) ");
+        if (prompts)
+            output.Write("(debug) ");
         output.Flush();
         return _input.Read(MaxCommandCharacters) is { IsEnd: false } line ? line.Text : null;
     }
@@ -72,6 +91,7 @@ public sealed class RecordedDebugCommand(TextReader input, TextWriter output, Te
     /// <remarks>Values and source lines are the program's, and must not control the terminal.</remarks>
     private void Print(string text)
     {
-        foreach (ScreenLine line in ScreenLine.Lines(text)) output.WriteLine(line.Text);
+        foreach (ScreenLine line in ScreenLine.Lines(text))
+            output.WriteLine(line.Text);
     }
 }

@@ -18,24 +18,44 @@ namespace Iridium.Node.Programs;
 
 /// <summary>The JSON output of <c>iridium run</c>. The registers are empty for Python.</summary>
 public sealed record ProgramOutcome(
-    string File, string Stop, int Code, string? Fault, long Instructions, string Output, string Errors,
-    ImmutableArray<int> Registers, ImmutableArray<double> Floats);
+    string File,
+    string Stop,
+    int Code,
+    string? Fault,
+    long Instructions,
+    string Output,
+    string Errors,
+    ImmutableArray<int> Registers,
+    ImmutableArray<double> Floats
+);
 
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = false,
-    NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals)]
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    WriteIndented = false,
+    NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals
+)]
 [JsonSerializable(typeof(ProgramOutcome))]
 internal sealed partial class ProgramJson : JsonSerializerContext;
 
 /// <summary>
-/// Runs one program to its end in this process: <c>iridium order.py</c>. Only a script that imports <c>iridium</c> gets an actor
-/// system; see <see cref="HostedScript"/>.
+/// Runs one program to its end in this process: <c>iridium order.py</c>. Only a script that imports <c>iridium</c> gets
+/// an actor system; see <see cref="HostedScript"/>.
 /// </summary>
 /// <param name="input">The program's standard input.</param>
 /// <param name="output">Receives the program's output or, with <paramref name="json"/>, one object at the end.</param>
 /// <param name="errors">Receives errors and crash reports.</param>
-/// <param name="isTerminal">Whether the output is a terminal, on which the program's control characters are escaped.</param>
+/// <param name="isTerminal">
+/// Whether the output is a terminal, on which the program's control characters are escaped.
+/// </param>
 public sealed class RunCommand(
-    TextReader input, TextWriter output, TextWriter errors, TimeProvider time, Random random, bool json, bool isTerminal)
+    TextReader input,
+    TextWriter output,
+    TextWriter errors,
+    TimeProvider time,
+    Random random,
+    bool json,
+    bool isTerminal
+)
 {
     /// <summary>The user's configuration file, if there is one.</summary>
     public Config? Config { get; init; }
@@ -47,8 +67,8 @@ public sealed class RunCommand(
     public IReadOnlyList<string> Environment { get; init; } = [];
 
     /// <summary>
-    /// Called after an interruption. If it returns a token for the next one, a Python program gets a KeyboardInterrupt, which it can
-    /// catch. Otherwise the program is stopped.
+    /// Called after an interruption. If it returns a token for the next one, a Python program gets a KeyboardInterrupt,
+    /// which it can catch. Otherwise the program is stopped.
     /// </summary>
     public Func<CancellationToken?> Rearm { get; init; } = () => null;
 
@@ -57,13 +77,22 @@ public sealed class RunCommand(
     {
         VmOptions options = Config is null ? new VmOptions() : RuntimeOptions.From(Config).Vm;
         Limits limits = options.ToLimits();
-        if (LoadedProgram.Load(path, errors, limits) is not { } file) return ExitCode.NotAProgram;
-        if (HostedScript.IsNeededFor(file.Image)) return RunHosted(path, file.Image, arguments, interrupted);
+        if (LoadedProgram.Load(path, errors, limits) is not { } file)
+            return ExitCode.NotAProgram;
+        if (HostedScript.IsNeededFor(file.Image))
+            return RunHosted(path, file.Image, arguments, interrupted);
         limits = limits with { InstructionFuel = Math.Min(limits.InstructionFuel, Fuel ?? long.MaxValue) };
         var machine = new Machine(file.Image, limits) { Id = NewId(), Backstop = new ThreadBackstop() };
         using var printed = new StringWriter();
         using var printedErrors = new StringWriter();
-        var host = new ConsoleHost(new LineReader(input), json ? printed : output, json ? printedErrors : errors, time, random, isTerminal)
+        var host = new ConsoleHost(
+            new LineReader(input),
+            json ? printed : output,
+            json ? printedErrors : errors,
+            time,
+            random,
+            isTerminal
+        )
         {
             // sys.argv[0] is the program's name.
             Arguments = machine.Values is null ? arguments : [path, .. arguments],
@@ -78,15 +107,27 @@ public sealed class RunCommand(
         catch (HostFailureException failure)
         {
             host.Flush();
-            errors.WriteLine($"iridium: {path} was stopped by a failure of the host, not of the program. {failure.Message}");
+            errors.WriteLine(
+                $"iridium: {path} was stopped by a failure of the host, not of the program. {failure.Message}"
+            );
             return ExitCode.Internal;
         }
-        if (result.Ended) events = events.Add(VmEvent.Ended(machine, result, time.GetUtcNow()));
+        if (result.Ended)
+            events = events.Add(VmEvent.Ended(machine, result, time.GetUtcNow()));
         if (json)
         {
-            if (ReasonOf(path, machine, result) is { } reason) printedErrors.Write(reason);
+            if (ReasonOf(path, machine, result) is { } reason)
+                printedErrors.Write(reason);
             ProgramOutcome outcome = OutcomeOf(path, result, machine.FuelUsed, printed, printedErrors);
-            WriteJson(machine.Values is null ? outcome with { Registers = [.. machine.Registers], Floats = [.. machine.FloatRegisters] } : outcome);
+            WriteJson(
+                machine.Values is null
+                    ? outcome with
+                    {
+                        Registers = [.. machine.Registers],
+                        Floats = [.. machine.FloatRegisters],
+                    }
+                    : outcome
+            );
         }
         else
         {
@@ -95,42 +136,70 @@ public sealed class RunCommand(
         return machine.Values is { WasInterrupted: true } ? ExitCode.Interrupted : CodeOf(result, interrupted);
     }
 
-    private ExitCode RunHosted(string path, VerifiedImage image, ImmutableArray<string> arguments, CancellationToken interrupted)
+    private ExitCode RunHosted(
+        string path,
+        VerifiedImage image,
+        ImmutableArray<string> arguments,
+        CancellationToken interrupted
+    )
     {
         using var printed = new StringWriter();
         using var printedErrors = new StringWriter();
         TextWriter messages = json ? printedErrors : errors;
-        var console = new ConsoleHost(new LineReader(input), json ? printed : output, messages, time, random, isTerminal);
+        var console = new ConsoleHost(
+            new LineReader(input),
+            json ? printed : output,
+            messages,
+            time,
+            random,
+            isTerminal
+        );
         HostedOutcome outcome = new HostedScript(console, Config ?? Config.Empty, Fuel ?? long.MaxValue)
-            .RunAsync(new ProgramImage(path, image.ToBytes()), new SpawnOptions { Arguments = arguments, Environment = Environment }, interrupted)
-            .GetAwaiter().GetResult();
+            .RunAsync(
+                new ProgramImage(path, image.ToBytes()),
+                new SpawnOptions { Arguments = arguments, Environment = Environment },
+                interrupted
+            )
+            .GetAwaiter()
+            .GetResult();
         RunResult result = outcome.Exit?.Result ?? default;
-        if (!result.Ended) console.FreshLine();
+        if (!result.Ended)
+            console.FreshLine();
         console.Flush();
         foreach (ProgramTimer timer in outcome.DroppedTimers)
-            messages.WriteLine(TextSanitizer.Of($"The timer for {timer.Function}() of {timer.Program} was dropped: only a node waits for timers."));
-        messages.Write(outcome.Exit switch
-        {
-            null when interrupted.IsCancellationRequested => "Interrupted.\n",
-            null => $"The script and its programs were stopped after {outcome.Fuel} instructions: the fuel limit (--fuel) is {Fuel}.\n",
-            { Crash: { } crash } => crash.Traceback ?? crash.ToText(),
-            _ => "",
-        });
-        if (json) WriteJson(OutcomeOf(path, result, outcome.Fuel, printed, printedErrors));
+            messages.WriteLine(
+                TextSanitizer.Of(
+                    $"The timer for {timer.Function}() of {timer.Program} was dropped: only a node waits for timers."
+                )
+            );
+        messages.Write(
+            outcome.Exit switch
+            {
+                null when interrupted.IsCancellationRequested => "Interrupted.\n",
+                null => $"The script and its programs were stopped after {outcome.Fuel} instructions: the fuel "
+                    + $"limit (--fuel) is {Fuel}.\n",
+                { Crash: { } crash } => crash.Traceback ?? crash.ToText(),
+                _ => "",
+            }
+        );
+        if (json)
+            WriteJson(OutcomeOf(path, result, outcome.Fuel, printed, printedErrors));
         return CodeOf(result, interrupted);
     }
 
-    private static ExitCode CodeOf(RunResult result, CancellationToken interrupted) => result.Stop switch
-    {
-        _ when !result.Ended => interrupted.IsCancellationRequested ? ExitCode.Interrupted : ExitCode.Crashed,
-        Stop.Crashed => ExitCode.Crashed,
-        // A process exit code has only eight bits.
-        Stop.Halted => (ExitCode)(result.Code & 0xFF),
-        _ => ExitCode.Stopped,
-    };
+    private static ExitCode CodeOf(RunResult result, CancellationToken interrupted) =>
+        result.Stop switch
+        {
+            _ when !result.Ended => interrupted.IsCancellationRequested ? ExitCode.Interrupted : ExitCode.Crashed,
+            Stop.Crashed => ExitCode.Crashed,
+            // A process exit code has only eight bits.
+            Stop.Halted => (ExitCode)(result.Code & 0xFF),
+            _ => ExitCode.Stopped,
+        };
 
     /// <summary>The program continues in the interpreter while its hot code is compiled on another thread.</summary>
-    internal static IEngine EngineFor(VmOptions options) => options.Jit ? new JitEngine(compile => Task.Run(compile)) : Interpreter.Instance;
+    internal static IEngine EngineFor(VmOptions options) =>
+        options.Jit ? new JitEngine(compile => Task.Run(compile)) : Interpreter.Instance;
 
     private RunResult Finish(Machine machine, IEngine engine, ConsoleHost host, CancellationToken interrupted)
     {
@@ -142,11 +211,15 @@ public sealed class RunCommand(
             host.Perform(effects);
             try
             {
-                if (result.Ended || FuelLeft(machine) <= 0) return result;
+                if (result.Ended || FuelLeft(machine) <= 0)
+                    return result;
                 interrupted.ThrowIfCancellationRequested();
-                if (machine.PendingRequest is not { } request) continue;
-                if (request.Kind == HostRequestKind.Function) calls.Complete(interrupted);
-                else machine.Reply(host.ReplyTo(request, interrupted));
+                if (machine.PendingRequest is not { } request)
+                    continue;
+                if (request.Kind == HostRequestKind.Function)
+                    calls.Complete(interrupted);
+                else
+                    machine.Reply(host.ReplyTo(request, interrupted));
             }
             catch (OperationCanceledException)
             {
@@ -159,16 +232,25 @@ public sealed class RunCommand(
 
     private long FuelLeft(Machine machine) => Fuel is { } limit ? limit - machine.FuelUsed : long.MaxValue;
 
-    private void Report(string path, Machine machine, ConsoleHost host, RunResult result, ImmutableArray<VmEvent> events)
+    private void Report(
+        string path,
+        Machine machine,
+        ConsoleHost host,
+        RunResult result,
+        ImmutableArray<VmEvent> events
+    )
     {
         bool isPython = machine.Values is not null;
-        if (!isPython || !result.Ended) host.FreshLine();
+        if (!isPython || !result.Ended)
+            host.FreshLine();
         host.Flush();
-        if (machine.Values is { WasReportedByExceptHook: true }) return;
+        if (machine.Values is { WasReportedByExceptHook: true })
+            return;
         if (ReasonOf(path, machine, result) is { } reason)
         {
             errors.Write(reason);
-            if (isPython) return;
+            if (isPython)
+                return;
         }
         else if (isPython)
         {
@@ -194,17 +276,35 @@ public sealed class RunCommand(
         {
             return FuelLeft(machine) > 0
                 ? "Interrupted.\n"
-                : $"{PythonTraceback.LocationOf(machine)}The program was stopped after {machine.FuelUsed} instructions: the fuel limit (--fuel) is {Fuel}.\n";
+                : $"{PythonTraceback.LocationOf(machine)}The program was stopped after {machine.FuelUsed} "
+                    + $"instructions: the fuel limit (--fuel) is {Fuel}.\n";
         }
-        if (machine.Values is null || LimitTexts.Traceback(machine) is not { } traceback) return null;
+        if (machine.Values is null || LimitTexts.Traceback(machine) is not { } traceback)
+            return null;
         // Repeat the exception after a long traceback, because users read the last line first.
-        return result.Stop != Stop.Raised ? traceback
+        return result.Stop != Stop.Raised
+            ? traceback
             : $"{traceback}{Path.GetFileName(path)} ended with {PythonTraceback.MessageOf(machine).Split('\n')[0]}\n";
     }
 
-    private static ProgramOutcome OutcomeOf(string path, RunResult result, long fuel, StringWriter printed, StringWriter printedErrors) => new(
-        path, result.Ended ? result.Stop.ToString() : "Interrupted", result.Code,
-        result.Fault == Fault.None ? null : result.Fault.ToString(), fuel, printed.ToString(), printedErrors.ToString(), [], []);
+    private static ProgramOutcome OutcomeOf(
+        string path,
+        RunResult result,
+        long fuel,
+        StringWriter printed,
+        StringWriter printedErrors
+    ) =>
+        new(
+            path,
+            result.Ended ? result.Stop.ToString() : "Interrupted",
+            result.Code,
+            result.Fault == Fault.None ? null : result.Fault.ToString(),
+            fuel,
+            printed.ToString(),
+            printedErrors.ToString(),
+            [],
+            []
+        );
 
     private void WriteJson(ProgramOutcome outcome)
     {

@@ -9,7 +9,8 @@ namespace Iridium.Node.Programs;
 public interface ISourceFiles
 {
     /// <summary>
-    /// Reads and compiles a source file, or reads an image. Errors are returned as <see cref="SourceFile.Unreadable"/>, never thrown.
+    /// Reads and compiles a source file, or reads an image. Errors are returned as <see cref="SourceFile.Unreadable"/>,
+    /// never thrown.
     /// </summary>
     /// <param name="path">The path as typed. A relative path starts at the node's working directory.</param>
     /// <param name="maxBytes">The size limit. A larger file is rejected without being read to its end.</param>
@@ -39,11 +40,18 @@ public abstract record SourceFile
         /// <param name="known">Resolves the same includes from a cache.</param>
         /// <param name="modules">Finds the modules that a Python file imports.</param>
         public Found Translate(
-            SourceResolver? read = null, SourceResolver? known = null, Func<string, PythonModule?>? modules = null,
-            HostFunctions? host = null)
+            SourceResolver? read = null,
+            SourceResolver? known = null,
+            Func<string, PythonModule?>? modules = null,
+            HostFunctions? host = null
+        )
         {
-            if (Bytes.Span.StartsWith(ImageFormat.Magic)) return this;
-            if (PythonFiles.IsPython(Name, Bytes.Span) && SourceEncoding.TryDecode(Bytes.Span, Name, out string? text, out _))
+            if (Bytes.Span.StartsWith(ImageFormat.Magic))
+                return this;
+            if (
+                PythonFiles.IsPython(Name, Bytes.Span)
+                && SourceEncoding.TryDecode(Bytes.Span, Name, out string? text, out _)
+            )
                 return this with { Python = PythonScript.Compile(text, Name, modules, host) };
             AssemblerOptions options = AssemblerOptions.Default with { Include = read };
             return this with { Include = known, Assembled = Assembler.Assemble(Bytes.Span, Name, options) };
@@ -62,21 +70,28 @@ public sealed class SourceFiles(HostFunctions? host = null) : ISourceFiles
 
     internal const int MaxProgramBytes = 16 << 20;
 
-    public Task<SourceFile> Read(string path, int maxBytes) => Task.Run(() =>
-    {
-        SourceFile file = ReadNow(path, maxBytes);
-        return file is SourceFile.Found found ? Translate(found, path, maxBytes, host) : file;
-    });
+    public Task<SourceFile> Read(string path, int maxBytes) =>
+        Task.Run(() =>
+        {
+            SourceFile file = ReadNow(path, maxBytes);
+            return file is SourceFile.Found found ? Translate(found, path, maxBytes, host) : file;
+        });
 
     /// <summary>Reads a program that is named on the command line. Errors show its path as it was given.</summary>
     public static SourceFile ReadProgram(string path)
     {
         SourceFile file = path == StandardInput ? ReadInput() : ReadNow(path, MaxProgramBytes);
-        if (file is not SourceFile.Found found) return file;
+        if (file is not SourceFile.Found found)
+            return file;
         return Translate(path == StandardInput ? found : found with { Name = path }, path, MaxProgramBytes);
     }
 
-    private static SourceFile.Found Translate(SourceFile.Found file, string path, int maxBytes, HostFunctions? host = null)
+    private static SourceFile.Found Translate(
+        SourceFile.Found file,
+        string path,
+        int maxBytes,
+        HostFunctions? host = null
+    )
     {
         var included = new IncludedFiles(path, file.Name, maxBytes);
         return file.Translate(included.Read, included.Known, new PythonFiles(path, maxBytes).Find, host);
@@ -104,31 +119,37 @@ public sealed class SourceFiles(HostFunctions? host = null) : ISourceFiles
         {
             bytes.Write(chunk, 0, length);
             if (bytes.Length > maxBytes)
-                return new SourceFile.Unreadable($"{name} is longer than {maxBytes} bytes (iridium.shell.max-file-bytes).");
+                return new SourceFile.Unreadable(
+                    $"{name} is longer than {maxBytes} bytes (iridium.shell.max-file-bytes)."
+                );
         }
         return new SourceFile.Found(name, bytes.GetBuffer().AsMemory(0, (int)bytes.Length));
     }
 
     /// <summary>Expands <c>~/</c>, because no system shell has processed a path that is typed at the prompt.</summary>
-    internal static string Expand(string path) => path.StartsWith("~/", StringComparison.Ordinal)
-        ? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), path[2..])
-        : path;
+    internal static string Expand(string path) =>
+        path.StartsWith("~/", StringComparison.Ordinal)
+            ? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), path[2..])
+            : path;
 
     /// <summary>Reads a file synchronously, without compiling it.</summary>
     public static SourceFile ReadNow(string path, int maxBytes)
     {
-        if (path.Length == 0 || path.Contains('\0')) return new SourceFile.Unreadable("No file is specified.");
+        if (path.Length == 0 || path.Contains('\0'))
+            return new SourceFile.Unreadable("No file is specified.");
         path = Expand(path);
         try
         {
-            if (Directory.Exists(path)) return new SourceFile.Unreadable($"{path} is a folder; specify a file in it.");
+            if (Directory.Exists(path))
+                return new SourceFile.Unreadable($"{path} is a folder; specify a file in it.");
             using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, 1);
             return Found(Path.GetFileName(path), file, maxBytes);
         }
         catch (Exception missing) when (missing is FileNotFoundException or DirectoryNotFoundException)
         {
             return new SourceFile.Unreadable(
-                $"There is no file {path}; relative paths start at {Environment.CurrentDirectory}.");
+                $"There is no file {path}; relative paths start at {Environment.CurrentDirectory}."
+            );
         }
         catch (UnauthorizedAccessException)
         {

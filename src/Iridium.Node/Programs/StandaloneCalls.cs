@@ -3,7 +3,9 @@ using Iridium.Vm.Execution;
 
 namespace Iridium.Node.Programs;
 
-/// <summary>Completes the host calls of a script that runs without a node. It can sleep; any other host call raises an error.</summary>
+/// <summary>
+/// Completes the host calls of a script that runs without a node. It can sleep; any other host call raises an error.
+/// </summary>
 internal sealed class StandaloneCalls(Machine machine, ConsoleHost host)
 {
     private ProgramCalls? _calls;

@@ -17,8 +17,14 @@ namespace Iridium.Node.Programs;
 /// <param name="Output">The test's output.</param>
 /// <param name="Skipped">Why the test was skipped, in which case it neither passed nor failed.</param>
 public sealed record TestReport(
-    string File, string? Test, bool Passed, string? Message, string? Traceback, string Output,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Skipped = null);
+    string File,
+    string? Test,
+    bool Passed,
+    string? Message,
+    string? Traceback,
+    string Output,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Skipped = null
+);
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
 [JsonSerializable(typeof(TestReport))]
@@ -31,10 +37,9 @@ internal sealed partial class TestJson : JsonSerializerContext;
 /// <param name="limits">The limits of each test.</param>
 internal sealed class TestCommand(TextWriter output, TextWriter errors, bool json, Limits limits)
 {
-    private static readonly TestJson _json = new(new JsonSerializerOptions(TestJson.Default.Options)
-    {
-        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-    });
+    private static readonly TestJson _json = new(
+        new JsonSerializerOptions(TestJson.Default.Options) { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }
+    );
 
     private int _passed;
     private int _failed;
@@ -56,8 +61,10 @@ internal sealed class TestCommand(TextWriter output, TextWriter errors, bool jso
                 if (Directory.Exists(path))
                     foreach (string file in ProjectFile.AllIn(path).Where(ProjectFile.HasTests))
                         Run(file, path, null, interrupted);
-                else if (path.Split("::", 2) is [var file, var test]) Run(file, file, test, interrupted);
-                else Run(path, path, null, interrupted);
+                else if (path.Split("::", 2) is [var file, var test])
+                    Run(file, file, test, interrupted);
+                else
+                    Run(path, path, null, interrupted);
             }
         }
         catch (OperationCanceledException)
@@ -68,46 +75,64 @@ internal sealed class TestCommand(TextWriter output, TextWriter errors, bool jso
         output.Flush();
         if (_passed + _failed + _skipped + _notRun == 0)
         {
-            errors.WriteLine(_deselected > 0 ? $"No test matches -k {Filter}." :
-                $"No tests in {string.Join(", ", paths)}: " +
-                "a test is a function whose name begins with test_, in a file test_*.py.");
+            errors.WriteLine(
+                _deselected > 0
+                    ? $"No test matches -k {Filter}."
+                    : $"No tests in {string.Join(", ", paths)}: "
+                        + "a test is a function whose name begins with test_, in a file test_*.py."
+            );
             return ExitCode.NotAProgram;
         }
-        errors.WriteLine($"{_passed} passed, {_failed} failed{Also(_skipped, "skipped")}{Also(_deselected, "deselected")}" +
-            $"{Also(_notRun, _notRun == 1 ? "file not run" : "files not run")}.");
-        return _notRun > 0 ? ExitCode.NotAProgram : _failed > 0 ? ExitCode.Stopped : ExitCode.Ok;
+        errors.WriteLine(
+            $"{_passed} passed, {_failed} failed{Also(_skipped, "skipped")}{Also(_deselected, "deselected")}"
+                + $"{Also(_notRun, _notRun == 1 ? "file not run" : "files not run")}."
+        );
+        return _notRun > 0 ? ExitCode.NotAProgram
+            : _failed > 0 ? ExitCode.Stopped
+            : ExitCode.Ok;
 
         static string Also(int count, string what) => count > 0 ? $", {count} {what}" : "";
     }
 
     private void Run(string path, string named, string? test, CancellationToken interrupted)
     {
-        if (TryRun(path, named, test, interrupted) is not { } why) return;
+        if (TryRun(path, named, test, interrupted) is not { } why)
+            return;
         _notRun++;
-        if (json) Write(new TestReport(path, null, false, why, null, ""));
-        else Print(why);
+        if (json)
+            Write(new TestReport(path, null, false, why, null, ""));
+        else
+            Print(why);
     }
 
     /// <returns>Why the file could not be run; otherwise <see langword="null"/>.</returns>
     private string? TryRun(string path, string named, string? test, CancellationToken interrupted)
     {
         SourceFile read = SourceFiles.ReadNow(path, SourceFiles.MaxProgramBytes);
-        if (read is SourceFile.Unreadable { Reason: var reason }) return reason;
+        if (read is SourceFile.Unreadable { Reason: var reason })
+            return reason;
         var file = (SourceFile.Found)read;
-        if (!SourceEncoding.TryDecode(file.Bytes.Span, path, out string? text, out Diagnostic? error)) return error.ToText();
+        if (!SourceEncoding.TryDecode(file.Bytes.Span, path, out string? text, out Diagnostic? error))
+            return error.ToText();
         PythonTests tests = new ProjectFile(path, named, []).CompileTests(text);
-        if (!tests.Errors.IsEmpty) return string.Join('\n', tests.Errors);
+        if (!tests.Errors.IsEmpty)
+            return string.Join('\n', tests.Errors);
         int before = Found();
         try
         {
-            foreach (TestOutcome outcome in tests.Run(IsChosen, limits, PythonHost.Default.WithVirtualTime(), interrupted)) Report(path, outcome);
+            foreach (
+                TestOutcome outcome in tests.Run(IsChosen, limits, PythonHost.Default.WithVirtualTime(), interrupted)
+            )
+                Report(path, outcome);
         }
         catch (PythonException failed)
         {
             return (failed as UncaughtException)?.Traceback ?? $"{path}: {failed.Message}";
         }
-        if (Found() > before) return null;
-        if (test is not null) return $"{path} has no test {test}.";
+        if (Found() > before)
+            return null;
+        if (test is not null)
+            return $"{path} has no test {test}.";
         errors.WriteLine($"{path} has no tests.");
         return null;
 
@@ -115,8 +140,10 @@ internal sealed class TestCommand(TextWriter output, TextWriter errors, bool jso
 
         bool IsChosen(string name)
         {
-            if (test is not null && !IsWithin(name, test)) return false;
-            if (TestFilter.Matches(Filter, $"{file.Name}::{name}") == true) return true;
+            if (test is not null && !IsWithin(name, test))
+                return false;
+            if (TestFilter.Matches(Filter, $"{file.Name}::{name}") == true)
+                return true;
             _deselected++;
             return false;
         }
@@ -128,22 +155,43 @@ internal sealed class TestCommand(TextWriter output, TextWriter errors, bool jso
 
     private void Report(string path, TestOutcome outcome)
     {
-        if (outcome.HasPassed) _passed++;
-        else if (outcome.HasFailed) _failed++;
-        else _skipped++;
+        if (outcome.HasPassed)
+            _passed++;
+        else if (outcome.HasFailed)
+            _failed++;
+        else
+            _skipped++;
         if (json)
         {
-            Write(new TestReport(
-                path, outcome.Name, outcome.HasPassed, outcome.Message, outcome.Traceback, outcome.Output, outcome.Skipped));
+            Write(
+                new TestReport(
+                    path,
+                    outcome.Name,
+                    outcome.HasPassed,
+                    outcome.Message,
+                    outcome.Traceback,
+                    outcome.Output,
+                    outcome.Skipped
+                )
+            );
             return;
         }
-        if (outcome.Skipped is { } reason) Print($"SKIPPED {path}::{outcome.Name} {reason}");
-        if (!outcome.HasFailed) return;
+        if (outcome.Skipped is { } reason)
+            Print($"SKIPPED {path}::{outcome.Name} {reason}");
+        if (!outcome.HasFailed)
+            return;
         Print($"FAILED {path}::{outcome.Name}");
         // Name the limits as the tool's options and keys do.
-        Print((outcome.Traceback ?? outcome.Message!.Replace("Limits.Fuel", "--fuel").Replace("Limits.Memory", "iridium.vm.max-heap-bytes"))
-            .TrimEnd('\n'));
-        if (outcome.Output.Length > 0) Print($"Output:\n{outcome.Output.TrimEnd('\n')}");
+        Print(
+            (
+                outcome.Traceback
+                ?? outcome
+                    .Message!.Replace("Limits.Fuel", "--fuel")
+                    .Replace("Limits.Memory", "iridium.vm.max-heap-bytes")
+            ).TrimEnd('\n')
+        );
+        if (outcome.Output.Length > 0)
+            Print($"Output:\n{outcome.Output.TrimEnd('\n')}");
         output.WriteLine();
     }
 
@@ -151,6 +199,7 @@ internal sealed class TestCommand(TextWriter output, TextWriter errors, bool jso
 
     private void Print(string text)
     {
-        foreach (ScreenLine line in ScreenLine.Lines(text)) output.WriteLine(line.Text);
+        foreach (ScreenLine line in ScreenLine.Lines(text))
+            output.WriteLine(line.Text);
     }
 }

@@ -19,8 +19,9 @@ internal enum AttachReason
 }
 
 /// <summary>
-/// Shows what a session did not just ask for: the updates of attached programs, and notices. Unnamed scripts and notices are rate
-/// limited by dropping lines. Named programs lose no lines: they are slowed instead, by acknowledging their updates late.
+/// Shows what a session did not just ask for: the updates of attached programs, and notices. Unnamed scripts and
+/// notices are rate limited by dropping lines. Named programs lose no lines: they are slowed instead, by acknowledging
+/// their updates late.
 /// </summary>
 internal sealed class BackgroundOutput(int maxLinesPerSecond, bool isInteractive, List<SessionEffect> effects)
 {
@@ -48,17 +49,22 @@ internal sealed class BackgroundOutput(int maxLinesPerSecond, bool isInteractive
         public bool NeedsAcknowledgement { get; set; }
     }
 
-    /// <param name="End">The end of the line in the program's output; <see langword="null"/> for a message about the program.</param>
+    /// <param name="End">
+    /// The end of the line in the program's output; <see langword="null"/> for a message about the program.
+    /// </param>
     private readonly record struct QueuedLine(ProgramId Program, ScreenLine Line, long? End);
 
     public bool HasPrograms => _attached.Count > 0;
 
     public bool IsAttached(ProgramId program) => _attached.ContainsKey(program);
 
-    /// <param name="isNew">Whether the program was just created, so that offsets of an earlier one of its name do not apply.</param>
+    /// <param name="isNew">
+    /// Whether the program was just created, so that offsets of an earlier one of its name do not apply.
+    /// </param>
     public void Attach(ProgramId program, string file, AttachReason reason, bool isNew)
     {
-        if (isNew) _shownOffsets.Remove(program);
+        if (isNew)
+            _shownOffsets.Remove(program);
         // The new subscription delivers the queued lines again.
         DropQueued(program);
         long offset = _shownOffsets.GetValueOrDefault(program);
@@ -69,8 +75,11 @@ internal sealed class BackgroundOutput(int maxLinesPerSecond, bool isInteractive
     /// <returns>Whether a program of this name was attached, or still had lines to show.</returns>
     public bool Detach(string name)
     {
-        ProgramId? program = _attached.Keys.Concat(_queue.Select(line => line.Program)).FirstOrDefault(id => id.Name == name);
-        if (program is null) return false;
+        ProgramId? program = _attached
+            .Keys.Concat(_queue.Select(line => line.Program))
+            .FirstOrDefault(id => id.Name == name);
+        if (program is null)
+            return false;
         Unsubscribe(program);
         DropQueued(program);
         return true;
@@ -81,12 +90,14 @@ internal sealed class BackgroundOutput(int maxLinesPerSecond, bool isInteractive
     {
         Unsubscribe(program);
         _shownOffsets.Remove(program);
-        if (DropQueued(program) is > 0 and int lines) Write(ScreenLine.Of(Texts.Suppressed(lines), TextStyle.Quiet));
+        if (DropQueued(program) is > 0 and int lines)
+            Write(ScreenLine.Of(Texts.Suppressed(lines), TextStyle.Quiet));
     }
 
     public void OnUpdate(ProgramId id, ProgramUpdate update, TimeSpan now)
     {
-        if (!_attached.TryGetValue(id, out Attachment? program)) return;
+        if (!_attached.TryGetValue(id, out Attachment? program))
+            return;
         program.NeedsAcknowledgement = true;
         switch (update)
         {
@@ -109,8 +120,10 @@ internal sealed class BackgroundOutput(int maxLinesPerSecond, bool isInteractive
     /// <summary>Handles the end of a subscription that had no final exit.</summary>
     public void OnSubscriptionEnded(ProgramId program, string? error)
     {
-        if (!Unsubscribe(program)) return;
-        if (error is not null) Announce(program, ScreenLine.Of(Texts.SubscriptionFailed(program.Name, error), TextStyle.Bad));
+        if (!Unsubscribe(program))
+            return;
+        if (error is not null)
+            Announce(program, ScreenLine.Of(Texts.SubscriptionFailed(program.Name, error), TextStyle.Bad));
         Flush();
     }
 
@@ -123,13 +136,16 @@ internal sealed class BackgroundOutput(int maxLinesPerSecond, bool isInteractive
     /// <summary>Shows a line unless the rate limit is exceeded.</summary>
     public void Notify(ScreenLine line, TimeSpan now)
     {
-        if (_rateLimiter.Allows(now)) Write(line);
-        else if (_rateLimiter.Suppressed == 1) effects.Add(new SessionEffect.StartTimer(SessionTimer.Suppressed, TimeSpan.FromSeconds(1)));
+        if (_rateLimiter.Allows(now))
+            Write(line);
+        else if (_rateLimiter.Suppressed == 1)
+            effects.Add(new SessionEffect.StartTimer(SessionTimer.Suppressed, TimeSpan.FromSeconds(1)));
     }
 
     public void ReportSuppressed()
     {
-        if (_rateLimiter.TakeSuppressed() is > 0 and int lines) Write(ScreenLine.Of(Texts.Suppressed(lines), TextStyle.Quiet));
+        if (_rateLimiter.TakeSuppressed() is > 0 and int lines)
+            Write(ScreenLine.Of(Texts.Suppressed(lines), TextStyle.Quiet));
     }
 
     private void OnAttached(Attachment program, ProgramAttached attached)
@@ -143,7 +159,8 @@ internal sealed class BackgroundOutput(int maxLinesPerSecond, bool isInteractive
             _ => Texts.AttachedTo(name, attached),
         };
         program.WasLocated = true;
-        if (text is not null) Announce(program.Id, ScreenLine.Of(text, TextStyle.Good));
+        if (text is not null)
+            Announce(program.Id, ScreenLine.Of(text, TextStyle.Good));
     }
 
     private void OnOutput(Attachment program, OutputChunk chunk, TimeSpan now)
@@ -155,26 +172,34 @@ internal sealed class BackgroundOutput(int maxLinesPerSecond, bool isInteractive
             Announce(program.Id, ScreenLine.Of(Texts.OutputTruncated(program.Id.Name), TextStyle.Quiet));
         }
         program.Offset = chunk.End;
-        foreach ((string line, int end) in program.Lines.Add(chunk.Text)) ShowOutput(program, line, chunk.Offset + end, now);
+        foreach ((string line, int end) in program.Lines.Add(chunk.Text))
+            ShowOutput(program, line, chunk.Offset + end, now);
     }
 
     private void OnExited(Attachment program, ProgramExit exit, TimeSpan now)
     {
-        if (program.Lines.Flush() is { } rest) ShowOutput(program, rest, program.Offset, now);
+        if (program.Lines.Flush() is { } rest)
+            ShowOutput(program, rest, program.Offset, now);
         (string text, TextStyle style) = Texts.ProgramExited(program.Label, exit);
         Announce(program.Id, ScreenLine.Of(text, style));
         if (exit.Crash is { } crash)
-            foreach (ScreenLine line in ScreenLine.Lines(Texts.Details(crash), TextStyle.Bad)) Announce(program.Id, line);
-        if (exit.RestartsIn is not null) return;
+            foreach (ScreenLine line in ScreenLine.Lines(Texts.Details(crash), TextStyle.Bad))
+                Announce(program.Id, line);
+        if (exit.RestartsIn is not null)
+            return;
         Unsubscribe(program.Id);
-        if (program.Id.Node is not null) _shownOffsets.Remove(program.Id);
+        if (program.Id.Node is not null)
+            _shownOffsets.Remove(program.Id);
         if (program.Reason == AttachReason.SpawnedAgain)
             Announce(program.Id, ScreenLine.Of(Texts.RunsOnce(program.Id.Name), TextStyle.Warning));
     }
 
     private void ShowOutput(Attachment program, string text, long end, TimeSpan now)
     {
-        ScreenLine line = ScreenLine.Of(new TextSpan(TextStyle.Quiet, $"{program.Id} | "), new TextSpan(TextStyle.Output, text));
+        ScreenLine line = ScreenLine.Of(
+            new TextSpan(TextStyle.Quiet, $"{program.Id} | "),
+            new TextSpan(TextStyle.Output, text)
+        );
         if (program.IsTruncated)
         {
             program.IsTruncated = false;
@@ -192,17 +217,21 @@ internal sealed class BackgroundOutput(int maxLinesPerSecond, bool isInteractive
 
     private void Announce(ProgramId program, ScreenLine line)
     {
-        if (program.Node is null) _queue.Add(new QueuedLine(program, line, null));
-        else Write(line);
+        if (program.Node is null)
+            _queue.Add(new QueuedLine(program, line, null));
+        else
+            Write(line);
     }
 
     private void Flush()
     {
-        if (_isBatchDue && _queue.Count > 0) ShowBatch();
+        if (_isBatchDue && _queue.Count > 0)
+            ShowBatch();
         foreach (Attachment program in _attached.Values.Where(program => program.NeedsAcknowledgement))
         {
             // About one second of output may be queued.
-            if (program.Id.Node is null && _queue.Count >= maxLinesPerSecond) continue;
+            if (program.Id.Node is null && _queue.Count >= maxLinesPerSecond)
+                continue;
             program.NeedsAcknowledgement = false;
             effects.Add(new SessionEffect.Acknowledge(program.Id));
         }
@@ -211,26 +240,34 @@ internal sealed class BackgroundOutput(int maxLinesPerSecond, bool isInteractive
     private void ShowBatch()
     {
         // A person reads a limited number of lines per second; a file or a pipe takes them all.
-        int count = isInteractive ? Math.Min(_queue.Count, Math.Max(1, maxLinesPerSecond / BatchesPerSecond)) : _queue.Count;
+        int count = isInteractive
+            ? Math.Min(_queue.Count, Math.Max(1, maxLinesPerSecond / BatchesPerSecond))
+            : _queue.Count;
         foreach (QueuedLine line in _queue.Take(count))
         {
             Write(line.Line);
-            if (line.End is { } end) _shownOffsets[line.Program] = end;
+            if (line.End is { } end)
+                _shownOffsets[line.Program] = end;
         }
         _queue.RemoveRange(0, count);
-        if (!isInteractive) return;
+        if (!isInteractive)
+            return;
         _isBatchDue = false;
-        effects.Add(new SessionEffect.StartTimer(SessionTimer.OutputBatch, TimeSpan.FromSeconds(1.0 / BatchesPerSecond)));
+        effects.Add(
+            new SessionEffect.StartTimer(SessionTimer.OutputBatch, TimeSpan.FromSeconds(1.0 / BatchesPerSecond))
+        );
     }
 
     private bool Unsubscribe(ProgramId program)
     {
-        if (!_attached.Remove(program)) return false;
+        if (!_attached.Remove(program))
+            return false;
         effects.Add(new SessionEffect.Unsubscribe(program));
         return true;
     }
 
-    private int DropQueued(ProgramId program) => _queue.RemoveAll(line => line.Program == program && line.End is not null);
+    private int DropQueued(ProgramId program) =>
+        _queue.RemoveAll(line => line.Program == program && line.End is not null);
 
     private void Write(ScreenLine line) => effects.Add(new SessionEffect.Write([line]));
 }

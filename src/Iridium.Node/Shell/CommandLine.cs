@@ -17,7 +17,10 @@ public abstract record CommandLine
     /// <param name="Values">The values by argument name. A flag that is present has an empty value.</param>
     /// <param name="Rest">The values of the variadic argument.</param>
     public sealed record Command(
-        CommandEntry Entry, ImmutableDictionary<string, string> Values, ImmutableArray<string> Rest) : CommandLine
+        CommandEntry Entry,
+        ImmutableDictionary<string, string> Values,
+        ImmutableArray<string> Rest
+    ) : CommandLine
     {
         public string? this[string argument] => Values.GetValueOrDefault(argument);
     }

@@ -5,25 +5,32 @@ using Iridium.Vm.Assembly;
 namespace Iridium.Node.Shell;
 
 /// <summary>
-/// Parses a line from the prompt according to the <see cref="CommandTable"/>. White space separates words, and single or double
-/// quotes group them. Options may appear anywhere before <c>--</c>. Parsing never throws.
+/// Parses a line from the prompt according to the <see cref="CommandTable"/>. White space separates words, and single
+/// or double quotes group them. Options may appear anywhere before <c>--</c>. Parsing never throws.
 /// </summary>
-/// <remarks>System.CommandLine would need as much code around it: it splits only at double quotes, does not expose its error
-/// messages, and has no argument kinds for completion.</remarks>
+/// <remarks>
+/// System.CommandLine would need as much code around it: it splits only at double quotes, does not expose its error
+/// messages, and has no argument kinds for completion.
+/// </remarks>
 public static class CommandParser
 {
     public static CommandLine Parse(string line)
     {
         string text = line.Trim();
-        if (text.Length == 0) return new CommandLine.Empty();
+        if (text.Length == 0)
+            return new CommandLine.Empty();
         // These are habits from other shells.
-        if (text is "quit" or "exit" or "quit()" or "exit()") text = "!quit";
-        else if (text == "help") text = "!help";
-        if (text[0] != '!') return new CommandLine.Code(line);
+        if (text is "quit" or "exit" or "quit()" or "exit()")
+            text = "!quit";
+        else if (text == "help")
+            text = "!help";
+        if (text[0] != '!')
+            return new CommandLine.Code(line);
 
         ImmutableArray<Word> words = Split(text);
         string name = words[0].Text;
-        if (CommandTable.Find(name) is not { } entry) return Unknown(name);
+        if (CommandTable.Find(name) is not { } entry)
+            return Unknown(name);
         return Match(entry, words.AsSpan()[1..], text);
     }
 
@@ -31,7 +38,9 @@ public static class CommandParser
     internal static CommandLine.Unknown Unknown(string name) =>
         new(name, Spelling.Nearest(name, CommandTable.Entries.Select(entry => entry.Name)));
 
-    /// <summary>Splits a line into words and removes their quotes. An unclosed quote extends to the end of the line.</summary>
+    /// <summary>
+    /// Splits a line into words and removes their quotes. An unclosed quote extends to the end of the line.
+    /// </summary>
     public static ImmutableArray<string> Words(string text) => [.. Split(text).Select(word => word.Text)];
 
     /// <param name="Start">The word's index in the line.</param>
@@ -57,16 +66,20 @@ public static class CommandParser
             }
             else if (!quoted && !optionsEnded && word.StartsWith("--", StringComparison.Ordinal))
             {
-                if (OptionOf(entry, word) is not { } option) return Invalid(entry, $"There is no option {word}.");
-                if (values.ContainsKey(option.Name)) return Invalid(entry, $"{word} is specified twice.");
+                if (OptionOf(entry, word) is not { } option)
+                    return Invalid(entry, $"There is no option {word}.");
+                if (values.ContainsKey(option.Name))
+                    return Invalid(entry, $"{word} is specified twice.");
                 if (!option.IsFlag && index + 1 == words.Length)
                     return Invalid(entry, $"{word} needs a value for <{option.Name}>.");
                 values[option.Name] = option.IsFlag ? "" : words[++index].Text;
             }
             else if (positional.TryPeek(out CommandArgument? next))
             {
-                if (next.TakesRest) rest.Add(word);
-                else values[positional.Dequeue().Name] = word;
+                if (next.TakesRest)
+                    rest.Add(word);
+                else
+                    values[positional.Dequeue().Name] = word;
             }
             else
             {
@@ -79,8 +92,10 @@ public static class CommandParser
             : Invalid(entry, $"The argument <{missing.Name}> is missing.");
     }
 
-    private static CommandArgument? OptionOf(CommandEntry entry, string word) => entry.Arguments
-        .FirstOrDefault(argument => string.Equals(argument.Option, word, StringComparison.OrdinalIgnoreCase));
+    private static CommandArgument? OptionOf(CommandEntry entry, string word) =>
+        entry.Arguments.FirstOrDefault(argument =>
+            string.Equals(argument.Option, word, StringComparison.OrdinalIgnoreCase)
+        );
 
     private static CommandLine.Invalid Invalid(CommandEntry entry, string problem) => new(entry, problem);
 
@@ -90,8 +105,10 @@ public static class CommandParser
         int index = 0;
         while (true)
         {
-            while (index < text.Length && char.IsWhiteSpace(text[index])) index++;
-            if (index == text.Length) return words.ToImmutable();
+            while (index < text.Length && char.IsWhiteSpace(text[index]))
+                index++;
+            if (index == text.Length)
+                return words.ToImmutable();
             words.Add(ReadWord(text, ref index));
         }
     }
@@ -109,7 +126,8 @@ public static class CommandParser
             return new Word(quoted, WasQuoted: true, start);
         }
         var word = new StringBuilder();
-        while (index < text.Length && !char.IsWhiteSpace(text[index])) word.Append(text[index++]);
+        while (index < text.Length && !char.IsWhiteSpace(text[index]))
+            word.Append(text[index++]);
         return new Word(word.ToString(), WasQuoted: false, start);
     }
 }

@@ -18,20 +18,31 @@ public enum ArgumentKind
 }
 
 /// <param name="Name">The name that help shows in angle brackets.</param>
-/// <param name="Option">The option that introduces the value, such as <c>--on</c>; <see langword="null"/> for a positional argument.</param>
+/// <param name="Option">
+/// The option that introduces the value, such as <c>--on</c>; <see langword="null"/> for a positional argument.
+/// </param>
 /// <param name="IsFlag">Whether the option takes no value.</param>
 /// <param name="TakesRest">Whether the argument takes all remaining words.</param>
 /// <param name="TakesLine">Whether the argument takes the rest of the line verbatim.</param>
 public sealed record CommandArgument(
-    string Name, ArgumentKind Kind, bool Required = true, string? Option = null, bool IsFlag = false,
-    bool TakesRest = false, bool TakesLine = false)
+    string Name,
+    ArgumentKind Kind,
+    bool Required = true,
+    string? Option = null,
+    bool IsFlag = false,
+    bool TakesRest = false,
+    bool TakesLine = false
+)
 {
     /// <summary>The syntax for help, such as <c>[--on &lt;alias&gt;]</c>.</summary>
     public string Syntax
     {
         get
         {
-            string value = IsFlag ? "" : TakesRest || TakesLine ? $"<{Name}>..." : $"<{Name}>";
+            string value =
+                IsFlag ? ""
+                : TakesRest || TakesLine ? $"<{Name}>..."
+                : $"<{Name}>";
             string text = Option is null ? value : $"{Option} {value}".TrimEnd();
             return Required ? text : $"[{text}]";
         }
@@ -44,7 +55,12 @@ public sealed record CommandArgument(
 /// <param name="Summary">One line for the list of commands.</param>
 /// <param name="Details">Further text for <c>!help &lt;command&gt;</c>; may be empty.</param>
 public sealed record CommandEntry(
-    ShellCommand Command, string Name, ImmutableArray<CommandArgument> Arguments, string Summary, string Details)
+    ShellCommand Command,
+    string Name,
+    ImmutableArray<CommandArgument> Arguments,
+    string Summary,
+    string Details
+)
 {
     /// <summary>The name and arguments, as help shows them.</summary>
     public string Syntax => string.Join(' ', Arguments.Select(argument => argument.Syntax).Prepend(Name));
@@ -55,7 +71,12 @@ public static class CommandTable
 {
     private static readonly CommandArgument On = new("alias", ArgumentKind.Alias, Required: false, Option: "--on");
     private static readonly CommandArgument Name = new("name", ArgumentKind.Text, Required: false, Option: "--name");
-    private static readonly CommandArgument Canary = new("percent", ArgumentKind.Text, Required: false, Option: "--canary");
+    private static readonly CommandArgument Canary = new(
+        "percent",
+        ArgumentKind.Text,
+        Required: false,
+        Option: "--canary"
+    );
     private static readonly CommandArgument NamedProgram = new("name", ArgumentKind.NamedProgram);
     private static readonly CommandArgument OptionalProgram = new("program", ArgumentKind.Program, Required: false);
     private static readonly CommandArgument OptionalFile = new("file", ArgumentKind.File, Required: false);
@@ -63,21 +84,48 @@ public static class CommandTable
 
     public static ImmutableArray<CommandEntry> Entries { get; } =
     [
-        Entry(ShellCommand.Help, "!help", "Lists the commands, or describes one.", "",
-            new CommandArgument("command", ArgumentKind.Command, Required: false)),
-        Entry(ShellCommand.LoadFile, "!load_file", "Runs a Python or assembly file in this shell's VM.", """
+        Entry(
+            ShellCommand.Help,
+            "!help",
+            "Lists the commands, or describes one.",
+            "",
+            new CommandArgument("command", ArgumentKind.Command, Required: false)
+        ),
+        Entry(
+            ShellCommand.LoadFile,
+            "!load_file",
+            "Runs a Python or assembly file in this shell's VM.",
+            """
             Prompts for the file if none is specified. The code is appended to the VM's program, so you can inspect its
             registers, symbols and variables afterward, and continue from its state. Ctrl+C stops it.
-            """, OptionalFile, Rest),
-        Entry(ShellCommand.Spawn, "!spawn", "Runs a Python or assembly script in the background, on any node.", """
+            """,
+            OptionalFile,
+            Rest
+        ),
+        Entry(
+            ShellCommand.Spawn,
+            "!spawn",
+            "Runs a Python or assembly script in the background, on any node.",
+            """
             Prompts for the file if none is specified. The script's output appears at this prompt, wherever it runs.
             --on      the alias of the node to run on (`!cluster_members` lists them)
             --restart restart the script when it crashes
             --durable give the script a cluster-wide name, and resume it on another node if its node fails
             --name    the name of a durable script; the default is the file's name
             --        pass all remaining words to the script, even if they look like options
-            """, OptionalFile, On, Flag("restart"), Flag("durable"), Name, Rest),
-        Entry(ShellCommand.Start, "!start", "Deploys a Python module as a service, and starts its singleton.", """
+            """,
+            OptionalFile,
+            On,
+            Flag("restart"),
+            Flag("durable"),
+            Name,
+            Rest
+        ),
+        Entry(
+            ShellCommand.Start,
+            "!start",
+            "Deploys a Python module as a service, and starts its singleton.",
+            """
             The top-level code runs once. The module's variables are then its state, and its functions can be called
             from any node: `iridium call counter add 5`. Calling `counter/KEY` creates a separate instance for that key.
             Instances survive node failures until `!kill` deletes them. Changed source is deployed as the next version:
@@ -88,69 +136,188 @@ public static class CommandTable
             --dry-run print the plan of the upgrade, and deploy nothing
             --force   deploy even if copies reject the upgrade
             --canary  give the version to this percentage of keys only, until `!promote`
-            """, OptionalFile, Name, On, Flag("memory"), Flag("dry-run"), Flag("force"), Canary, Rest),
-        Entry(ShellCommand.Versions, "!versions", "Shows which versions a deployment's instances are on.",
-            "It also lists the instances that rejected the latest version, with their reasons.", NamedProgram),
+            """,
+            OptionalFile,
+            Name,
+            On,
+            Flag("memory"),
+            Flag("dry-run"),
+            Flag("force"),
+            Canary,
+            Rest
+        ),
+        Entry(
+            ShellCommand.Versions,
+            "!versions",
+            "Shows which versions a deployment's instances are on.",
+            "It also lists the instances that rejected the latest version, with their reasons.",
+            NamedProgram
+        ),
         Entry(ShellCommand.Promote, "!promote", "Gives a deployment's canary version to all keys.", "", NamedProgram),
-        Entry(ShellCommand.Rollback, "!rollback", "Deploys a deployment's previous source as a new version.", """
+        Entry(
+            ShellCommand.Rollback,
+            "!rollback",
+            "Deploys a deployment's previous source as a new version.",
+            """
             Instances keep their state. Migrations are not undone.
             --dry-run print the plan, and deploy nothing
             --force   deploy even if copies reject the upgrade
-            """, NamedProgram, Flag("dry-run"), Flag("force")),
-        Entry(ShellCommand.Upgrade, "!upgrade", "Upgrades the instances of a deployment that are behind.",
-            "Passivated instances are activated for it, and those that rejected the version try it again.", NamedProgram),
-        Entry(ShellCommand.Restore, "!restore", "Returns an instance's code and state to a point in its history.",
+            """,
+            NamedProgram,
+            Flag("dry-run"),
+            Flag("force")
+        ),
+        Entry(
+            ShellCommand.Upgrade,
+            "!upgrade",
+            "Upgrades the instances of a deployment that are behind.",
+            "Passivated instances are activated for it, and those that rejected the version try it again.",
+            NamedProgram
+        ),
+        Entry(
+            ShellCommand.Restore,
+            "!restore",
+            "Returns an instance's code and state to a point in its history.",
             "The point is an event number, a time such as 2027-01-31T09:30:00Z, or before-upgrade. Pending calls fail.",
-            NamedProgram, new CommandArgument("point", ArgumentKind.Text)),
-        Entry(ShellCommand.Programs, "!ps", "Lists the programs of all nodes.",
-            "Shows all unnamed scripts and the first 100 named programs, with their last failures and reasons for stalling."),
-        Entry(ShellCommand.Send, "!send", "Sends a line of input to a durable script.",
+            NamedProgram,
+            new CommandArgument("point", ArgumentKind.Text)
+        ),
+        Entry(
+            ShellCommand.Programs,
+            "!ps",
+            "Lists the programs of all nodes.",
+            "Shows all unnamed scripts and the first 100 named programs, with their last failures and reasons "
+                + "for stalling."
+        ),
+        Entry(
+            ShellCommand.Send,
+            "!send",
+            "Sends a line of input to a durable script.",
             "Everything after the name is sent verbatim.",
-            NamedProgram, new CommandArgument("line", ArgumentKind.Text, Required: false, TakesLine: true)),
-        Entry(ShellCommand.Query, "!query", "Shows the value of a Python expression in a program.",
-            "Everything after the name is the expression: `!query order/7 status`. It runs on a copy, so it changes nothing.",
-            OptionalProgram with { Required = true }, new CommandArgument("expression", ArgumentKind.Text, TakesLine: true)),
-        Entry(ShellCommand.Result, "!result", "Waits for the result of a call, and shows it.",
+            NamedProgram,
+            new CommandArgument("line", ArgumentKind.Text, Required: false, TakesLine: true)
+        ),
+        Entry(
+            ShellCommand.Query,
+            "!query",
+            "Shows the value of a Python expression in a program.",
+            "Everything after the name is the expression: `!query order/7 status`. "
+                + "It runs on a copy, so it changes nothing.",
+            OptionalProgram with
+            {
+                Required = true,
+            },
+            new CommandArgument("expression", ArgumentKind.Text, TakesLine: true)
+        ),
+        Entry(
+            ShellCommand.Result,
+            "!result",
+            "Waits for the result of a call, and shows it.",
             "`iridium send` prints the id. Ctrl+C ends the wait, and the call continues.",
-            new CommandArgument("id", ArgumentKind.Text)),
-        Entry(ShellCommand.Cancel, "!cancel", "Cancels a call.",
-            "A queued call is removed. In one that has started, CancelledError is raised. `iridium send` prints the id.",
-            new CommandArgument("id", ArgumentKind.Text)),
-        Entry(ShellCommand.Attach, "!attach", "Shows a program's output at this prompt.", """
+            new CommandArgument("id", ArgumentKind.Text)
+        ),
+        Entry(
+            ShellCommand.Cancel,
+            "!cancel",
+            "Cancels a call.",
+            "A queued call is removed. In one that has started, CancelledError is raised. "
+                + "`iridium send` prints the id.",
+            new CommandArgument("id", ArgumentKind.Text)
+        ),
+        Entry(
+            ShellCommand.Attach,
+            "!attach",
+            "Shows a program's output at this prompt.",
+            """
             Output continues where this shell last showed it, or starts at the oldest retained line. A named program that
             prints faster than the shell shows is slowed, so no line is lost. Use it also for programs started with start().
-            """, NamedProgram),
-        Entry(ShellCommand.Detach, "!detach", "Stops showing a program's output.",
-            "The program keeps running, and is no longer slowed by this shell.", NamedProgram),
-        Entry(ShellCommand.Move, "!move", "Moves a durable program to another node.",
+            """,
+            NamedProgram
+        ),
+        Entry(
+            ShellCommand.Detach,
+            "!detach",
+            "Stops showing a program's output.",
+            "The program keeps running, and is no longer slowed by this shell.",
+            NamedProgram
+        ),
+        Entry(
+            ShellCommand.Move,
+            "!move",
+            "Moves a durable program to another node.",
             "That node becomes the program's preferred node. If it fails, the program resumes elsewhere.",
-            NamedProgram, new CommandArgument("alias", ArgumentKind.Alias)),
-        Entry(ShellCommand.Resume, "!resume", "Lets a quarantined program run again.", """
+            NamedProgram,
+            new CommandArgument("alias", ArgumentKind.Alias)
+        ),
+        Entry(
+            ShellCommand.Resume,
+            "!resume",
+            "Lets a quarantined program run again.",
+            """
             A program is quarantined, and listed as faulted, if it repeatedly crashes its node or its replay diverges.
             --skip    fail the call that caused the quarantine instead of running it again
-            """, NamedProgram, Flag("skip")),
-        Entry(ShellCommand.Drain, "!drain", "Moves all durable programs off a node.",
-            "A node that is stopped by !quit or SIGTERM drains itself.", new CommandArgument("alias", ArgumentKind.Alias)),
-        Entry(ShellCommand.Debug, "!debug", "Steps backward and forward through a durable program's history.", """
+            """,
+            NamedProgram,
+            Flag("skip")
+        ),
+        Entry(
+            ShellCommand.Drain,
+            "!drain",
+            "Moves all durable programs off a node.",
+            "A node that is stopped by !quit or SIGTERM drains itself.",
+            new CommandArgument("alias", ArgumentKind.Alias)
+        ),
+        Entry(
+            ShellCommand.Debug,
+            "!debug",
+            "Steps backward and forward through a durable program's history.",
+            """
             The debugger works on a copy, and the program keeps running. Its commands include `failure`, `back`, `step`,
             `last total` and `variables`. `help` lists them all, and `quit` returns to the shell.
-            """, NamedProgram),
-        Entry(ShellCommand.Kill, "!kill", "Terminates a script, or deletes a named program.", """
+            """,
+            NamedProgram
+        ),
+        Entry(
+            ShellCommand.Kill,
+            "!kill",
+            "Terminates a script, or deletes a named program.",
+            """
             `!kill 3` terminates script 3 of this node, and `!kill node2/3` script 3 of node2. `!kill cart/ada` deletes that
             instance with its state. `!kill counter` also deletes the deployment, unless it has other instances.
             Without an argument, it stops the code that is running at this prompt.
             --all     delete the deployment with all its instances
-            """, OptionalProgram, Flag("all")),
-        Entry(ShellCommand.State, "!state", "Shows a program's position, timers and last failure, or this prompt's variables.", "",
-            OptionalProgram),
-        Entry(ShellCommand.Trace, "!trace", "Traces the next instructions of a running program.",
-            "`!trace node2/3 50` traces 50 instructions. The default is 20 and the limit is 100. The program is not affected.",
-            OptionalProgram with { Required = true }, new CommandArgument("count", ArgumentKind.Text, Required: false)),
+            """,
+            OptionalProgram,
+            Flag("all")
+        ),
+        Entry(
+            ShellCommand.State,
+            "!state",
+            "Shows a program's position, timers and last failure, or this prompt's variables.",
+            "",
+            OptionalProgram
+        ),
+        Entry(
+            ShellCommand.Trace,
+            "!trace",
+            "Traces the next instructions of a running program.",
+            "`!trace node2/3 50` traces 50 instructions. The default is 20 and the limit is 100. "
+                + "The program is not affected.",
+            OptionalProgram with
+            {
+                Required = true,
+            },
+            new CommandArgument("count", ArgumentKind.Text, Required: false)
+        ),
         Entry(ShellCommand.StartCluster, "!start_cluster", "Starts a cluster that other nodes can join.", ""),
-        Entry(ShellCommand.JoinCluster, "!join_cluster", "Joins the cluster of another node.",
+        Entry(
+            ShellCommand.JoinCluster,
+            "!join_cluster",
+            "Joins the cluster of another node.",
             "For example: !join_cluster 127.0.0.1 2254, or !join_cluster localhost:2254",
             new CommandArgument("host", ArgumentKind.Host),
-            new CommandArgument("port", ArgumentKind.Port, Required: false)),
+            new CommandArgument("port", ArgumentKind.Port, Required: false)
+        ),
         Entry(ShellCommand.ClusterMembers, "!cluster_members", "Lists the nodes of the cluster.", ""),
         Entry(ShellCommand.Registers, "!registers", "Lists the registers of this shell's VM.", ""),
         Entry(ShellCommand.ClearRegisters, "!clear_registers", "Sets the VM's registers to zero.", ""),
@@ -162,18 +329,24 @@ public static class CommandTable
         Entry(ShellCommand.Quit, "!quit", "Ends this session.", ""),
     ];
 
-    private static readonly Dictionary<string, CommandEntry> ByName =
-        Entries.ToDictionary(entry => entry.Name, StringComparer.OrdinalIgnoreCase);
+    private static readonly Dictionary<string, CommandEntry> ByName = Entries.ToDictionary(
+        entry => entry.Name,
+        StringComparer.OrdinalIgnoreCase
+    );
 
     /// <param name="name">The name in any case, with or without its exclamation mark.</param>
-    public static CommandEntry? Find(string name) =>
-        ByName.GetValueOrDefault(name.StartsWith('!') ? name : "!" + name);
+    public static CommandEntry? Find(string name) => ByName.GetValueOrDefault(name.StartsWith('!') ? name : "!" + name);
 
     public static CommandEntry Of(ShellCommand command) => Entries.First(entry => entry.Command == command);
 
-    private static CommandArgument Flag(string name) => new(name, ArgumentKind.Text, Required: false, Option: $"--{name}", IsFlag: true);
+    private static CommandArgument Flag(string name) =>
+        new(name, ArgumentKind.Text, Required: false, Option: $"--{name}", IsFlag: true);
 
     private static CommandEntry Entry(
-        ShellCommand command, string name, string summary, string details, params CommandArgument[] arguments) =>
-        new(command, name, [.. arguments], summary, details);
+        ShellCommand command,
+        string name,
+        string summary,
+        string details,
+        params CommandArgument[] arguments
+    ) => new(command, name, [.. arguments], summary, details);
 }

@@ -14,7 +14,9 @@ public static class Completion
     private static readonly CompletionOffer None = new(0, [], null);
 
     /// <param name="cursor">The cursor's index. Text after it is ignored.</param>
-    /// <param name="known">Returns the existing aliases or programs for a prefix. It is called only where one is expected.</param>
+    /// <param name="known">
+    /// Returns the existing aliases or programs for a prefix. It is called only where one is expected.
+    /// </param>
     public static CompletionOffer For(string line, int cursor, Func<ArgumentKind, string, IEnumerable<string>> known)
     {
         string typed = line[..Math.Clamp(cursor, 0, line.Length)];
@@ -27,7 +29,8 @@ public static class Completion
                 ? new(start, StartingWith(word, CommandTable.Entries.Select(entry => entry.Name)), ArgumentKind.Command)
                 : None;
         }
-        if (before[0] != '!') return None;
+        if (before[0] != '!')
+            return None;
         ImmutableArray<string> words = CommandParser.Words(before);
         return CommandTable.Find(words[0]) is { } entry ? ForArgument(entry, words, start, word, known) : None;
     }
@@ -39,22 +42,32 @@ public static class Completion
         char quote = '\0';
         for (int at = 0; at < typed.Length; at++)
         {
-            if (quote != '\0') quote = typed[at] == quote ? '\0' : quote;
-            else if (char.IsWhiteSpace(typed[at])) start = at + 1;
-            else if (at == start && typed[at] is '"' or '\'') quote = typed[at];
+            if (quote != '\0')
+                quote = typed[at] == quote ? '\0' : quote;
+            else if (char.IsWhiteSpace(typed[at]))
+                start = at + 1;
+            else if (at == start && typed[at] is '"' or '\'')
+                quote = typed[at];
         }
         return start;
     }
 
     private static CompletionOffer ForArgument(
-        CommandEntry entry, ImmutableArray<string> words, int start, string word,
-        Func<ArgumentKind, string, IEnumerable<string>> known)
+        CommandEntry entry,
+        ImmutableArray<string> words,
+        int start,
+        string word,
+        Func<ArgumentKind, string, IEnumerable<string>> known
+    )
     {
         CommandArgument? option = Option(entry, words[^1]);
-        if (option is { IsFlag: false }) return Offer(option.Kind, start, word, known);
+        if (option is { IsFlag: false })
+            return Offer(option.Kind, start, word, known);
         if (word.StartsWith('-'))
         {
-            IEnumerable<string> unused = entry.Arguments.Select(argument => argument.Option).OfType<string>()
+            IEnumerable<string> unused = entry
+                .Arguments.Select(argument => argument.Option)
+                .OfType<string>()
                 .Where(name => !words.Contains(name));
             return new(start, StartingWith(word, unused), null);
         }
@@ -64,15 +77,21 @@ public static class Completion
         for (int index = 1; index < words.Length; index++)
         {
             CommandArgument? named = Option(entry, words[index]);
-            if (named is null) position++;
-            else if (!named.IsFlag) index++;
+            if (named is null)
+                position++;
+            else if (!named.IsFlag)
+                index++;
         }
         CommandArgument? argument = entry.Arguments.Where(one => one.Option is null).ElementAtOrDefault(position);
         return argument is null ? None : Offer(argument.Kind, start, word, known);
     }
 
     private static CompletionOffer Offer(
-        ArgumentKind kind, int start, string word, Func<ArgumentKind, string, IEnumerable<string>> known)
+        ArgumentKind kind,
+        int start,
+        string word,
+        Func<ArgumentKind, string, IEnumerable<string>> known
+    )
     {
         IEnumerable<string> candidates = kind switch
         {
@@ -89,9 +108,9 @@ public static class Completion
         entry.Arguments.FirstOrDefault(argument => argument.Option == word);
 
     private static ImmutableArray<string> StartingWith(string word, IEnumerable<string> candidates) =>
-    [
-        .. candidates
-            .Where(one => one.StartsWith(word, StringComparison.OrdinalIgnoreCase))
-            .Order(StringComparer.Ordinal),
-    ];
+        [
+            .. candidates
+                .Where(one => one.StartsWith(word, StringComparison.OrdinalIgnoreCase))
+                .Order(StringComparer.Ordinal),
+        ];
 }

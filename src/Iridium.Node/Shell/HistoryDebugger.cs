@@ -6,7 +6,9 @@ using Iridium.Vm.Execution;
 
 namespace Iridium.Node.Shell;
 
-/// <summary>Executes the commands of <c>!debug</c> and <c>iridium debug FILE.py</c>, which move through a program's history.</summary>
+/// <summary>
+/// Executes the commands of <c>!debug</c> and <c>iridium debug FILE.py</c>, which move through a program's history.
+/// </summary>
 internal sealed class HistoryDebugger(string name, IProgramHistory history)
 {
     private const int MaxSteps = 100_000;
@@ -42,13 +44,18 @@ internal sealed class HistoryDebugger(string name, IProgramHistory history)
     private Machine Machine => history.Machine;
 
     /// <summary>Returns the introduction and the current position.</summary>
-    public string Start() => Invariant(
-        $"Debugging a copy of {name}; the program itself keeps running. Its history covers positions {history.Start} to {history.End}.\n{Location()}");
+    public string Start() =>
+        Invariant($"Debugging a copy of {name}; the program itself keeps running. ")
+        + Invariant($"Its history covers positions {history.Start} to {history.End}.\n{Location()}");
 
     /// <returns>The text to show, or <see langword="null"/> to leave the debugger.</returns>
     public string? Execute(string line, CancellationToken cancellationToken)
     {
-        if (line.Split(' ', 2, StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries) is not [var word, .. var rest]) return Location();
+        if (
+            line.Split(' ', 2, StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+            is not [var word, .. var rest]
+        )
+            return Location();
         string argument = rest.FirstOrDefault() ?? "";
         return Commands.FirstOrDefault(command => command.Name.StartsWith(word, StringComparison.Ordinal)).Name switch
         {
@@ -63,15 +70,25 @@ internal sealed class HistoryDebugger(string name, IProgramHistory history)
             "list" => List(),
             "last" => LastChange(argument, cancellationToken),
             "failure" => Failure(cancellationToken),
-            "timeline" => Lines(history.GetTimeline(cancellationToken).Take(ShownLines).Reverse().Select(TextOf), "Nothing has happened yet."),
+            "timeline" => Lines(
+                history.GetTimeline(cancellationToken).Take(ShownLines).Reverse().Select(TextOf),
+                "Nothing has happened yet."
+            ),
             "goto" => GoTo(argument),
-            "where" => Lines(history.Frames.Reverse().Select(frame => $"  {frame.File}:{frame.Line} in {frame.Function}"), "No function is running."),
+            "where" => Lines(
+                history.Frames.Reverse().Select(frame => $"  {frame.File}:{frame.Line} in {frame.Function}"),
+                "No function is running."
+            ),
             "variables" => Variables(argument),
             "output" => string.Join('\n', history.Output.TrimEnd('\n').Split('\n').TakeLast(ShownLines)),
-            "help" => string.Join('\n', Commands.Select(command => $"  {command.Use,-24} {command.Meaning}")),
+            "help" => string.Join('\n', Commands.Select(command => $"  {command.Use, -24} {command.Meaning}")),
             "quit" => null,
             _ => $"`{word}` is not a command; "
-                + (Spelling.Nearest(word, Commands.Select(command => command.Name)) is { } near ? $"did you mean {near}?" : "`help` lists them"),
+                + (
+                    Spelling.Nearest(word, Commands.Select(command => command.Name)) is { } near
+                        ? $"did you mean {near}?"
+                        : "`help` lists them"
+                ),
         };
     }
 
@@ -80,27 +97,54 @@ internal sealed class HistoryDebugger(string name, IProgramHistory history)
     {
         string at = Invariant($"{history.Position}: ");
         string waits = Machine.PendingRequest is { Kind: HostRequestKind.Line } ? "  (waiting for input)" : "";
-        if (Machine.Values is null) return at + (Machine.State.Ended ? $"the program {Machine.State.ToText()}" : Disassembler.ToText(Machine.Image, Machine.ProgramCounter) + waits);
-        if (history.Frames is not [var frame, ..]) return at + "no line is running";
+        if (Machine.Values is null)
+            return at
+                + (
+                    Machine.State.Ended
+                        ? $"the program {Machine.State.ToText()}"
+                        : Disassembler.ToText(Machine.Image, Machine.ProgramCounter) + waits
+                );
+        if (history.Frames is not [var frame, ..])
+            return at + "no line is running";
         _file = frame.File;
-        return at + Invariant($"{frame.File}:{frame.Line}  {LinesOf(frame).ElementAtOrDefault(frame.Line - 1)?.Trim()}{waits}");
+        return at
+            + Invariant(
+                $"{frame.File}:{frame.Line}  {LinesOf(frame).ElementAtOrDefault(frame.Line - 1)?.Trim()}{waits}"
+            );
     }
 
     private string Step(string argument, StepKind kind, int direction, CancellationToken cancellationToken)
     {
         string[] words = argument.Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        if (words is [.., var unit] && ("instructions".StartsWith(unit, StringComparison.Ordinal) || "lines".StartsWith(unit, StringComparison.Ordinal)))
+        if (
+            words is [.., var unit]
+            && (
+                "instructions".StartsWith(unit, StringComparison.Ordinal)
+                || "lines".StartsWith(unit, StringComparison.Ordinal)
+            )
+        )
             (kind, words) = (unit[0] == 'i' ? StepKind.Instruction : kind, words[..^1]);
         int count = 1;
-        return words is [] || (words is [var number] && int.TryParse(number, CultureInfo.InvariantCulture, out count) && count is > 0 and <= MaxSteps)
+        return
+            words is []
+            || (
+                words is [var number]
+                && int.TryParse(number, CultureInfo.InvariantCulture, out count)
+                && count is > 0 and <= MaxSteps
+            )
             ? Moved(history.Step(kind, direction * count, cancellationToken))
-            : Invariant($"`{string.Join(' ', words)}` is not a number from 1 to {MaxSteps}; use `goto` for longer distances");
+            : Invariant(
+                $"`{string.Join(' ', words)}` is not a number from 1 to {MaxSteps}; use `goto` for longer distances"
+            );
     }
 
-    private string Moved(bool hasArrived) => (hasArrived ? ""
-        : history.Position <= history.Start ? "No earlier history is retained.\n"
-        : history.Position >= history.End ? "This is the end of the history.\n"
-        : "The search stopped here; repeat the command to continue it.\n") + Location();
+    private string Moved(bool hasArrived) =>
+        (
+            hasArrived ? ""
+            : history.Position <= history.Start ? "No earlier history is retained.\n"
+            : history.Position >= history.End ? "This is the end of the history.\n"
+            : "The search stopped here; repeat the command to continue it.\n"
+        ) + Location();
 
     private string GoTo(string argument)
     {
@@ -112,22 +156,34 @@ internal sealed class HistoryDebugger(string name, IProgramHistory history)
 
     private string Break(string argument)
     {
-        if (argument.Length == 0) return Lines(_breakpoints.Select(one => $"{one.File}:{one.Line}"), "No breakpoints.");
+        if (argument.Length == 0)
+            return Lines(_breakpoints.Select(one => $"{one.File}:{one.Line}"), "No breakpoints.");
         int colon = argument.LastIndexOf(':');
-        if (!int.TryParse(argument.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out int line) || line == 0 || (colon < 0 && _file.Length == 0))
+        if (
+            !int.TryParse(argument.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out int line)
+            || line == 0
+            || (colon < 0 && _file.Length == 0)
+        )
             return "Specify a line, such as `break cart.py:12`, or `break 12` for the current file.";
-        string file = colon < 0 || _file.EndsWith($"/{argument[..colon]}", StringComparison.Ordinal) ? _file : argument[..colon];
+        string file =
+            colon < 0 || _file.EndsWith($"/{argument[..colon]}", StringComparison.Ordinal) ? _file : argument[..colon];
         var breakpoint = new Breakpoint(file, line);
-        if (_breakpoints.Remove(breakpoint)) return $"Removed the breakpoint at {file}:{line}.";
+        if (_breakpoints.Remove(breakpoint))
+            return $"Removed the breakpoint at {file}:{line}.";
         _breakpoints.Add(breakpoint);
         return $"Stops before {file}:{line}.";
     }
 
-    private string List() => history.Frames is not [var frame, ..] ? "No line is running; `back` moves to the last one." : string.Join('\n',
-        from line in LinesOf(frame).Index()
-        let number = line.Index + 1
-        where Math.Abs(number - frame.Line) <= ContextLines
-        select $"{(number == frame.Line ? "=>" : "  ")}{(_breakpoints.Contains(new(frame.File, number)) ? '*' : ' ')}{number,4}  {line.Item}".TrimEnd());
+    private string List() =>
+        history.Frames is not [var frame, ..]
+            ? "No line is running; `back` moves to the last one."
+            : string.Join(
+                '\n',
+                from line in LinesOf(frame).Index()
+                let number = line.Index + 1
+                where Math.Abs(number - frame.Line) <= ContextLines
+                select $"{(number == frame.Line ? "=>" : "  ")}{(_breakpoints.Contains(new(frame.File, number)) ? '*' : ' ')}{number, 4}  {line.Item}".TrimEnd()
+            );
 
     private string LastChange(string path, CancellationToken cancellationToken)
     {
@@ -135,7 +191,8 @@ internal sealed class HistoryDebugger(string name, IProgramHistory history)
         {
             return history.RunBackToChange(path, FrameOf(path), cancellationToken) is not { } change
                 ? $"No change of {path} was found before this position."
-                : $"{change.Part ?? path} {(change.IsByLine ? "is changed by this line" : "was set here")}: {change.Before ?? "(unset)"} -> {change.After ?? "(unset)"}\n{Location()}";
+                : $"{change.Part ?? path} {(change.IsByLine ? "is changed by this line" : "was set here")}: "
+                    + $"{change.Before ?? "(unset)"} -> {change.After ?? "(unset)"}\n{Location()}";
         }
         catch (ArgumentException)
         {
@@ -145,7 +202,12 @@ internal sealed class HistoryDebugger(string name, IProgramHistory history)
 
     private string Failure(CancellationToken cancellationToken)
     {
-        if (history.GetTimeline(cancellationToken).FirstOrDefault(entry => entry is { Failure: not null, Kind: not TimelineEntryKind.HostCall }) is not { } failed)
+        if (
+            history
+                .GetTimeline(cancellationToken)
+                .FirstOrDefault(entry => entry is { Failure: not null, Kind: not TimelineEntryKind.HostCall })
+            is not { } failed
+        )
             return "The retained history has no failure.";
         history.GoTo(failed, cancellationToken);
         return $"{failed.Failure!.Message}\n{Location()}";
@@ -153,31 +215,58 @@ internal sealed class HistoryDebugger(string name, IProgramHistory history)
 
     private string Variables(string path)
     {
-        if (Machine.Values is null) return CrashReport.RegisterText(Machine.Registers, Machine.FloatRegisters).TrimEnd('\n');
+        if (Machine.Values is null)
+            return CrashReport.RegisterText(Machine.Registers, Machine.FloatRegisters).TrimEnd('\n');
         if (path.Length > 0)
         {
             int? frame = FrameOf(path);
-            return Lines(TextsOf(history.GetVariables(new VariableQuery(path), frame)), $"{path} does not exist, or has no items or attributes.");
+            return Lines(
+                TextsOf(history.GetVariables(new VariableQuery(path), frame)),
+                $"{path} does not exist, or has no items or attributes."
+            );
         }
-        IEnumerable<string> locals = history.Frames is [{ IsTopLevel: false }, ..] ? TextsOf(history.GetVariables(frame: 0)) : [];
+        IEnumerable<string> locals = history.Frames is [{ IsTopLevel: false }, ..]
+            ? TextsOf(history.GetVariables(frame: 0))
+            : [];
         return Lines(locals.Concat(TextsOf(history.GetVariables())), "No variables yet.");
     }
 
     /// <summary>Resolves a name as Python does: a local variable hides a global one.</summary>
-    private int? FrameOf(string path) => history.Frames is [{ IsTopLevel: false }, ..]
-        && history.GetVariables(frame: 0).Variables.Any(local => local.Name == path.Split('.', '[', '{')[0]) ? 0 : null;
+    private int? FrameOf(string path) =>
+        history.Frames is [{ IsTopLevel: false }, ..]
+        && history.GetVariables(frame: 0).Variables.Any(local => local.Name == path.Split('.', '[', '{')[0])
+            ? 0
+            : null;
 
-    private static IEnumerable<string> TextsOf(VariablePage page) => page.Variables.Select(variable => $"{variable.Path} = {variable.Value}")
-        .Concat(page.Total > page.Variables.Length ? [Invariant($"and {page.Total - page.Variables.Length:N0} more")] : []);
+    private static IEnumerable<string> TextsOf(VariablePage page) =>
+        page
+            .Variables.Select(variable => $"{variable.Path} = {variable.Value}")
+            .Concat(
+                page.Total > page.Variables.Length
+                    ? [Invariant($"and {page.Total - page.Variables.Length:N0} more")]
+                    : []
+            );
 
     private static string TextOf(TimelineEntry entry) =>
-        Invariant($"{entry.Start,10}  {(entry.Kind == TimelineEntryKind.HostCall ? "  " : "")}{entry.Name}")
-        + (entry.Kind is TimelineEntryKind.Call or TimelineEntryKind.Timer or TimelineEntryKind.HostCall ? $"({entry.Arguments})" : entry.Node is { } node ? $" ({node})" : "")
-        + (entry.Failure is { } failure ? $" raised {failure.Message}" : entry.Result is { } result ? $" -> {result}" : entry.End is null ? " (in flight)" : "");
+        Invariant($"{entry.Start, 10}  {(entry.Kind == TimelineEntryKind.HostCall ? "  " : "")}{entry.Name}")
+        + (
+            entry.Kind is TimelineEntryKind.Call or TimelineEntryKind.Timer or TimelineEntryKind.HostCall
+                ? $"({entry.Arguments})"
+            : entry.Node is { } node ? $" ({node})"
+            : ""
+        )
+        + (
+            entry.Failure is { } failure ? $" raised {failure.Message}"
+            : entry.Result is { } result ? $" -> {result}"
+            : entry.End is null ? " (in flight)"
+            : ""
+        );
 
-    private static string[] LinesOf(ProgramFrame frame) => frame.Source.Split(["\r\n", "\n", "\r"], StringSplitOptions.None);
+    private static string[] LinesOf(ProgramFrame frame) =>
+        frame.Source.Split(["\r\n", "\n", "\r"], StringSplitOptions.None);
 
-    private static string Lines(IEnumerable<string> lines, string none) => string.Join('\n', lines.DefaultIfEmpty(none));
+    private static string Lines(IEnumerable<string> lines, string none) =>
+        string.Join('\n', lines.DefaultIfEmpty(none));
 
     private static string Invariant(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 }

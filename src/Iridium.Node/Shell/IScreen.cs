@@ -3,18 +3,18 @@ using System.Collections.Immutable;
 namespace Iridium.Node.Shell;
 
 /// <summary>
-/// The display of one session: a console, a remote shell's socket, or a test. The session writes whole lines and prompts for
-/// the next one. Typed lines reach its actor as <see cref="ReplMessages.LineTyped"/>.
+/// The display of one session: a console, a remote shell's socket, or a test. The session writes whole lines and
+/// prompts for the next one. Typed lines reach its actor as <see cref="ReplMessages.LineTyped"/>.
 /// </summary>
 /// <remarks>
-/// The session's actor makes one call at a time, from varying threads. A call must not block for long or call back into the
-/// session. If lines are written while the user is typing, the screen redraws the prompt and the input below them.
+/// The session's actor makes one call at a time, from varying threads. A call must not block for long or call back into
+/// the session. If lines are written while the user is typing, the screen redraws the prompt and the input below them.
 /// </remarks>
 public interface IScreen
 {
     /// <summary>
-    /// Whether a person is typing. If so, the prompt returns while a long evaluation continues. Otherwise, as with piped input,
-    /// each line completes before the next is read.
+    /// Whether a person is typing. If so, the prompt returns while a long evaluation continues. Otherwise, as with
+    /// piped input, each line completes before the next is read.
     /// </summary>
     bool IsInteractive { get; }
 

@@ -22,7 +22,8 @@ internal sealed class OutputLines
                 continue;
             }
             // Splitting a surrogate pair would corrupt both halves.
-            if (_partial.Length >= MaxLineLength && !char.IsLowSurrogate(character)) lines.Add((Take(), at));
+            if (_partial.Length >= MaxLineLength && !char.IsLowSurrogate(character))
+                lines.Add((Take(), at));
             _partial.Append(character);
         }
         return lines;
@@ -33,7 +34,8 @@ internal sealed class OutputLines
 
     private string Take()
     {
-        if (_partial.Length > 0 && _partial[^1] == '\r') _partial.Length--;
+        if (_partial.Length > 0 && _partial[^1] == '\r')
+            _partial.Length--;
         string line = _partial.ToString();
         _partial.Clear();
         return line;

@@ -6,8 +6,8 @@ using Iridium.Node.Programs;
 namespace Iridium.Node.Shell;
 
 /// <summary>
-/// One shell session. It passes typed lines, replies, program output and membership events to its <see cref="Session"/>, and
-/// performs the resulting effects. It never waits for the cluster and never runs a program.
+/// One shell session. It passes typed lines, replies, program output and membership events to its
+/// <see cref="Session"/>, and performs the resulting effects. It never waits for the cluster and never runs a program.
 /// </summary>
 internal sealed class ReplActor : ReceiveActor, IWithTimers
 {
@@ -22,12 +22,20 @@ internal sealed class ReplActor : ReceiveActor, IWithTimers
     private readonly CancellationTokenSource _stopped = new();
     private CancellationTokenSource? _request;
 
-    public ReplActor(ShellOptions options, IIridiumClient client, IIridiumCluster cluster, IScreen screen, ISourceFiles files)
+    public ReplActor(
+        ShellOptions options,
+        IIridiumClient client,
+        IIridiumCluster cluster,
+        IScreen screen,
+        ISourceFiles files
+    )
     {
         IActorRef self = Self;
         (_client, _cluster, _screen) = (client, cluster, screen);
         _session = new Session(options, screen.IsInteractive);
-        _prompt = new PromptEvaluator(client, options.VmLimits, options.RequestTimeout, item => self.Ask(item, _stopped.Token));
+        _prompt = new PromptEvaluator(client, options.VmLimits, options.RequestTimeout, item =>
+            self.Ask(item, _stopped.Token)
+        );
         _requests = new RequestHandler(client, cluster, _prompt, files, options);
 
         On<ReplMessages.LineTyped>(line => _session.OnLine(line.Text));
@@ -64,9 +72,16 @@ internal sealed class ReplActor : ReceiveActor, IWithTimers
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
-    /// <summary>Creates a session that shows the banner and the prompt when it starts, and stops when it is closed.</summary>
-    public static Props Props(ShellOptions options, IIridiumClient client, IIridiumCluster cluster, IScreen screen, ISourceFiles files) =>
-        Akka.Actor.Props.Create(() => new ReplActor(options, client, cluster, screen, files));
+    /// <summary>
+    /// Creates a session that shows the banner and the prompt when it starts, and stops when it is closed.
+    /// </summary>
+    public static Props Props(
+        ShellOptions options,
+        IIridiumClient client,
+        IIridiumCluster cluster,
+        IScreen screen,
+        ISourceFiles files
+    ) => Akka.Actor.Props.Create(() => new ReplActor(options, client, cluster, screen, files));
 
     protected override void PreStart()
     {
@@ -81,25 +96,39 @@ internal sealed class ReplActor : ReceiveActor, IWithTimers
         _ = _prompt.DisposeAsync().AsTask();
     }
 
-    /// <summary>Sends each item after the previous one was acknowledged, so that a blocked screen cannot fill the mailbox.</summary>
-    private static async Task ForwardAsync<T>(IAsyncEnumerable<T> items, IActorRef target, Func<T, object> wrap, CancellationToken token)
+    /// <summary>
+    /// Sends each item after the previous one was acknowledged, so that a blocked screen cannot fill the mailbox.
+    /// </summary>
+    private static async Task ForwardAsync<T>(
+        IAsyncEnumerable<T> items,
+        IActorRef target,
+        Func<T, object> wrap,
+        CancellationToken token
+    )
     {
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        await foreach (T item in items.WithCancellation(token)) await target.Ask(wrap(item), token);
+        await foreach (T item in items.WithCancellation(token))
+            await target.Ask(wrap(item), token);
     }
 
-    private void On<T>(Action<T> decide) => Receive<T>(message =>
-    {
-        decide(message);
-        Perform();
-    });
+    private void On<T>(Action<T> decide) =>
+        Receive<T>(message =>
+        {
+            decide(message);
+            Perform();
+        });
 
-    private void OnComplete(ReplMessages.Complete complete) => _prompt.CompleteAsync(complete.Typed, _stopped.Token)
-        .PipeTo(Sender, Self, names => new ReplMessages.Completed(names), _ => new ReplMessages.Completed([]));
+    private void OnComplete(ReplMessages.Complete complete) =>
+        _prompt
+            .CompleteAsync(complete.Typed, _stopped.Token)
+            .PipeTo(Sender, Self, names => new ReplMessages.Completed(names), _ => new ReplMessages.Completed([]));
 
     private void OnReplied(Replied replied)
     {
-        if (replied is { IsUnexpected: true, Reply: ShellReply.Failed { Error: not OperationCanceledException and var error } })
+        if (
+            replied is
+            { IsUnexpected: true, Reply: ShellReply.Failed { Error: not OperationCanceledException and var error } }
+        )
             _log.Error(error, "The shell request {0} failed.", replied.Request.GetType().Name);
         _session.OnReply(replied.Request, replied.Reply);
     }
@@ -120,21 +149,25 @@ internal sealed class ReplActor : ReceiveActor, IWithTimers
 
     private void OnUpdated(Updated updated)
     {
-        if (!IsCurrent(updated.Subscription)) return;
+        if (!IsCurrent(updated.Subscription))
+            return;
         updated.Subscription.Reader = Sender;
         _session.OnProgramUpdate(updated.Subscription.Program, updated.Update, Now);
     }
 
     private void OnSubscriptionEnded(SubscriptionEnded ended)
     {
-        if (IsCurrent(ended.Subscription)) _session.OnSubscriptionEnded(ended.Subscription.Program, ended.Error);
+        if (IsCurrent(ended.Subscription))
+            _session.OnSubscriptionEnded(ended.Subscription.Program, ended.Error);
     }
 
-    private bool IsCurrent(Subscription subscription) => _subscriptions.GetValueOrDefault(subscription.Program) == subscription;
+    private bool IsCurrent(Subscription subscription) =>
+        _subscriptions.GetValueOrDefault(subscription.Program) == subscription;
 
     private void Perform()
     {
-        foreach (SessionEffect effect in _session.Effects) Perform(effect);
+        foreach (SessionEffect effect in _session.Effects)
+            Perform(effect);
         _session.Effects.Clear();
     }
 
@@ -193,26 +226,39 @@ internal sealed class ReplActor : ReceiveActor, IWithTimers
         _request = CancellationTokenSource.CreateLinkedTokenSource(_stopped.Token);
         CancellationToken token = _request.Token;
         // On the thread pool, because some requests compile or replay.
-        Task.Run(() => _requests.ExecuteAsync(request, token)).PipeTo(
-            Self,
-            success: reply => new Replied(request, reply),
-            failure: error => new Replied(request, new ShellReply.Failed(error), IsUnexpected: true));
+        Task.Run(() => _requests.ExecuteAsync(request, token))
+            .PipeTo(
+                Self,
+                success: reply => new Replied(request, reply),
+                failure: error => new Replied(request, new ShellReply.Failed(error), IsUnexpected: true)
+            );
     }
 
     private void Subscribe(ProgramId program, long offset)
     {
         Unsubscribe(program);
-        var subscription = _subscriptions[program] = new Subscription(program, CancellationTokenSource.CreateLinkedTokenSource(_stopped.Token));
+        var subscription = _subscriptions[program] = new Subscription(
+            program,
+            CancellationTokenSource.CreateLinkedTokenSource(_stopped.Token)
+        );
         CancellationToken token = subscription.Cancellation.Token;
-        ForwardAsync(_client.GetProgram(program).SubscribeAsync(offset, token), Self, update => new Updated(subscription, update), token).PipeTo(
-            Self,
-            success: () => new SubscriptionEnded(subscription, null),
-            failure: error => new SubscriptionEnded(subscription, error.Message));
+        ForwardAsync(
+                _client.GetProgram(program).SubscribeAsync(offset, token),
+                Self,
+                update => new Updated(subscription, update),
+                token
+            )
+            .PipeTo(
+                Self,
+                success: () => new SubscriptionEnded(subscription, null),
+                failure: error => new SubscriptionEnded(subscription, error.Message)
+            );
     }
 
     private void Unsubscribe(ProgramId program)
     {
-        if (!_subscriptions.Remove(program, out Subscription? subscription)) return;
+        if (!_subscriptions.Remove(program, out Subscription? subscription))
+            return;
         subscription.Cancellation.Cancel();
         subscription.Cancellation.Dispose();
     }

@@ -14,7 +14,9 @@ public static class ReplMessages
         public static Interrupted Instance { get; } = new();
     }
 
-    /// <summary>Requests completions of a partial name such as <c>order.cou</c>. The reply is <see cref="Completed"/>.</summary>
+    /// <summary>
+    /// Requests completions of a partial name such as <c>order.cou</c>. The reply is <see cref="Completed"/>.
+    /// </summary>
     public sealed record Complete(string Typed);
 
     /// <param name="Names">The full names, sorted.</param>

@@ -8,7 +8,12 @@ namespace Iridium.Node.Shell;
 
 /// <summary>Executes the requests of one session with the public API of Iridium.Actors.</summary>
 internal sealed class RequestHandler(
-    IIridiumClient client, IIridiumCluster cluster, PromptEvaluator prompt, ISourceFiles files, ShellOptions options)
+    IIridiumClient client,
+    IIridiumCluster cluster,
+    PromptEvaluator prompt,
+    ISourceFiles files,
+    ShellOptions options
+)
 {
     /// <summary>The number of named programs that a list shows. A tenant can have millions.</summary>
     public const int PageSize = 100;
@@ -21,16 +26,23 @@ internal sealed class RequestHandler(
         {
             return await DispatchAsync(request, cancellationToken);
         }
-        catch (Exception error) when (error is IridiumException or PythonException or ArgumentException or FormatException)
+        catch (Exception error)
+            when (error is IridiumException or PythonException or ArgumentException or FormatException)
         {
             return new ShellReply.Failed(error);
         }
     }
 
     /// <summary>Lists the scripts of all nodes and the first page of named programs.</summary>
-    /// <param name="storeTimeout">How long to wait for the named programs, which a node that has not joined yet cannot list.</param>
+    /// <param name="storeTimeout">
+    /// How long to wait for the named programs, which a node that has not joined yet cannot list.
+    /// </param>
     public static async Task<ShellReply.Programs> ListAsync(
-        IIridiumClient client, IIridiumCluster cluster, TimeSpan storeTimeout, CancellationToken cancellationToken)
+        IIridiumClient client,
+        IIridiumCluster cluster,
+        TimeSpan storeTimeout,
+        CancellationToken cancellationToken
+    )
     {
         Task<ScriptList> listing = client.ListScriptsAsync(cancellationToken);
         ProgramDescription[] named = [];
@@ -41,49 +53,99 @@ internal sealed class RequestHandler(
         {
             named = await client.ListProgramsAsync(null, timeout.Token).Take(PageSize + 1).ToArrayAsync(timeout.Token);
         }
-        catch (Exception error) when (error is IridiumException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
+        catch (Exception error)
+            when (error is IridiumException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
         {
-            storeError = error is IridiumException ? error.Message : cluster.Status.Reason ?? "the store did not reply in time";
+            storeError =
+                error is IridiumException ? error.Message : cluster.Status.Reason ?? "the store did not reply in time";
         }
         ScriptList scripts = await listing;
         return new ShellReply.Programs(
-            [.. scripts.Scripts, .. named.Take(PageSize)], named.Length > PageSize, scripts.UnresponsiveNodes, storeError, DateTimeOffset.UtcNow);
+            [.. scripts.Scripts, .. named.Take(PageSize)],
+            named.Length > PageSize,
+            scripts.UnresponsiveNodes,
+            storeError,
+            DateTimeOffset.UtcNow
+        );
     }
 
-    private async Task<ShellReply> DispatchAsync(ShellRequest request, CancellationToken token) => request switch
-    {
-        ShellRequest.ReadFile read => new ShellReply.FileRead(await files.Read(read.Path, options.MaxFileBytes)),
-        ShellRequest.ViewVm view => new ShellReply.VmViewed(await prompt.ViewAsync(view.Part, token)),
-        ShellRequest.ClearVm clear => await prompt.ClearAsync(clear.Part, token) ? new ShellReply.Done() : new ShellReply.VmBusy(),
-        ShellRequest.Spawn spawn => await SpawnAsync(spawn, token),
-        ShellRequest.Start { IsDryRun: true } start => new ShellReply.Planned(await client.GetDeploymentHandle(start.Name).PlanAsync(start.Script, start.Options, token)),
-        ShellRequest.ShowVersions show => new ShellReply.Versions(await client.GetDeploymentHandle(show.Deployment).GetStatusAsync(token)),
-        ShellRequest.Promote promote => new ShellReply.RolledOut(await client.GetDeploymentHandle(promote.Deployment).PromoteAsync(token)),
-        ShellRequest.Rollback { IsDryRun: true } rollback => new ShellReply.Planned(await client.GetDeploymentHandle(rollback.Deployment).PlanRollbackAsync(null, token)),
-        ShellRequest.Rollback rollback =>
-            new ShellReply.RolledOut(await client.GetDeploymentHandle(rollback.Deployment).RollbackAsync(new DeployOptions { Force = rollback.Force }, token)),
-        ShellRequest.Upgrade upgrade => new ShellReply.Upgraded(await client.GetDeploymentHandle(upgrade.Deployment).UpgradeAsync(cancellationToken: token)),
-        ShellRequest.Restore restore => await DoneAsync((await ResolveAsync(restore.Program, token)).RestoreAsync(RestorePoint.Parse(restore.Point), token)),
-        ShellRequest.Start start => await StartAsync(start, token),
-        // The list itself may wait for unresponsive nodes for one ListTimeout.
-        ShellRequest.ListPrograms => await ListAsync(client, cluster, 3 * options.ListTimeout, token),
-        ShellRequest.Attach attach => new ShellReply.Found(await (await ResolveAsync(attach.Program, token)).DescribeAsync(token)),
-        ShellRequest.WriteLine write => await DoneAsync((await ResolveAsync(write.Program, token)).WriteLineAsync(write.Line, token)),
-        ShellRequest.Query query => new ShellReply.Returned((await (await ResolveAsync(query.Program, token)).QueryAsync<JsonElement>(query.Expression, token)).GetRawText()),
-        ShellRequest.GetResult get => new ShellReply.Returned((await client.GetResultAsync<JsonElement>(CallId.Parse(get.CallId), token)).GetRawText()),
-        ShellRequest.Cancel cancel => new ShellReply.Cancelled(await client.CancelAsync(CallId.Parse(cancel.CallId), token)),
-        ShellRequest.Move move => await DoneAsync((await ResolveAsync(move.Program, token)).MoveAsync(move.Node, token)),
-        ShellRequest.Resume resume => await DoneAsync((await ResolveAsync(resume.Program, token)).ResumeAsync(resume.Skip, token)),
-        ShellRequest.Kill kill => await KillAsync(await ResolveAsync(kill.Program, token), kill.All, token),
-        ShellRequest.Inspect inspect => await InspectAsync(await ResolveAsync(inspect.Program, token), inspect.TraceInstructions, token),
-        ShellRequest.OpenHistory open => await OpenHistoryAsync(open.Program, token),
-        ShellRequest.HistoryCommand command => new ShellReply.History(command.Program, _debugger!.Execute(command.Line, token)),
-        ShellRequest.Drain drain => await DoneAsync(cluster.DrainAsync(drain.Node, token)),
-        ShellRequest.StartCluster => new ShellReply.Joined(await cluster.StartClusterAsync(token)),
-        ShellRequest.JoinCluster join => new ShellReply.Joined(await cluster.JoinAsync(join.Host, join.Port, token)),
-        ShellRequest.ListMembers => new ShellReply.Members(await cluster.GetMembersAsync(token)),
-        _ => throw new ArgumentOutOfRangeException(nameof(request), request, null),
-    };
+    private async Task<ShellReply> DispatchAsync(ShellRequest request, CancellationToken token) =>
+        request switch
+        {
+            ShellRequest.ReadFile read => new ShellReply.FileRead(await files.Read(read.Path, options.MaxFileBytes)),
+            ShellRequest.ViewVm view => new ShellReply.VmViewed(await prompt.ViewAsync(view.Part, token)),
+            ShellRequest.ClearVm clear => await prompt.ClearAsync(clear.Part, token)
+                ? new ShellReply.Done()
+                : new ShellReply.VmBusy(),
+            ShellRequest.Spawn spawn => await SpawnAsync(spawn, token),
+            ShellRequest.Start { IsDryRun: true } start => new ShellReply.Planned(
+                await client.GetDeploymentHandle(start.Name).PlanAsync(start.Script, start.Options, token)
+            ),
+            ShellRequest.ShowVersions show => new ShellReply.Versions(
+                await client.GetDeploymentHandle(show.Deployment).GetStatusAsync(token)
+            ),
+            ShellRequest.Promote promote => new ShellReply.RolledOut(
+                await client.GetDeploymentHandle(promote.Deployment).PromoteAsync(token)
+            ),
+            ShellRequest.Rollback { IsDryRun: true } rollback => new ShellReply.Planned(
+                await client.GetDeploymentHandle(rollback.Deployment).PlanRollbackAsync(null, token)
+            ),
+            ShellRequest.Rollback rollback => new ShellReply.RolledOut(
+                await client
+                    .GetDeploymentHandle(rollback.Deployment)
+                    .RollbackAsync(new DeployOptions { Force = rollback.Force }, token)
+            ),
+            ShellRequest.Upgrade upgrade => new ShellReply.Upgraded(
+                await client.GetDeploymentHandle(upgrade.Deployment).UpgradeAsync(cancellationToken: token)
+            ),
+            ShellRequest.Restore restore => await DoneAsync(
+                (await ResolveAsync(restore.Program, token)).RestoreAsync(RestorePoint.Parse(restore.Point), token)
+            ),
+            ShellRequest.Start start => await StartAsync(start, token),
+            // The list itself may wait for unresponsive nodes for one ListTimeout.
+            ShellRequest.ListPrograms => await ListAsync(client, cluster, 3 * options.ListTimeout, token),
+            ShellRequest.Attach attach => new ShellReply.Found(
+                await (await ResolveAsync(attach.Program, token)).DescribeAsync(token)
+            ),
+            ShellRequest.WriteLine write => await DoneAsync(
+                (await ResolveAsync(write.Program, token)).WriteLineAsync(write.Line, token)
+            ),
+            ShellRequest.Query query => new ShellReply.Returned(
+                (
+                    await (await ResolveAsync(query.Program, token)).QueryAsync<JsonElement>(query.Expression, token)
+                ).GetRawText()
+            ),
+            ShellRequest.GetResult get => new ShellReply.Returned(
+                (await client.GetResultAsync<JsonElement>(CallId.Parse(get.CallId), token)).GetRawText()
+            ),
+            ShellRequest.Cancel cancel => new ShellReply.Cancelled(
+                await client.CancelAsync(CallId.Parse(cancel.CallId), token)
+            ),
+            ShellRequest.Move move => await DoneAsync(
+                (await ResolveAsync(move.Program, token)).MoveAsync(move.Node, token)
+            ),
+            ShellRequest.Resume resume => await DoneAsync(
+                (await ResolveAsync(resume.Program, token)).ResumeAsync(resume.Skip, token)
+            ),
+            ShellRequest.Kill kill => await KillAsync(await ResolveAsync(kill.Program, token), kill.All, token),
+            ShellRequest.Inspect inspect => await InspectAsync(
+                await ResolveAsync(inspect.Program, token),
+                inspect.TraceInstructions,
+                token
+            ),
+            ShellRequest.OpenHistory open => await OpenHistoryAsync(open.Program, token),
+            ShellRequest.HistoryCommand command => new ShellReply.History(
+                command.Program,
+                _debugger!.Execute(command.Line, token)
+            ),
+            ShellRequest.Drain drain => await DoneAsync(cluster.DrainAsync(drain.Node, token)),
+            ShellRequest.StartCluster => new ShellReply.Joined(await cluster.StartClusterAsync(token)),
+            ShellRequest.JoinCluster join => new ShellReply.Joined(
+                await cluster.JoinAsync(join.Host, join.Port, token)
+            ),
+            ShellRequest.ListMembers => new ShellReply.Members(await cluster.GetMembersAsync(token)),
+            _ => throw new ArgumentOutOfRangeException(nameof(request), request, null),
+        };
 
     private static async Task<ShellReply> DoneAsync(Task operation)
     {
@@ -91,15 +153,20 @@ internal sealed class RequestHandler(
         return new ShellReply.Done();
     }
 
-    /// <summary><c>node2/3</c> is a script if <c>node2</c> is a member, and otherwise instance 3 of the deployment <c>node2</c>.</summary>
+    /// <summary>
+    /// <c>node2/3</c> is a script if <c>node2</c> is a member, and otherwise instance 3 of the deployment <c>node2</c>.
+    /// </summary>
     private async Task<IProgramHandle> ResolveAsync(string program, CancellationToken token)
     {
         int slash = program.IndexOf('/');
         string node = slash < 0 ? cluster.Alias : program[..slash];
-        bool isScript = long.TryParse(program.AsSpan(slash + 1), NumberStyles.None, CultureInfo.InvariantCulture, out long number)
+        bool isScript =
+            long.TryParse(program.AsSpan(slash + 1), NumberStyles.None, CultureInfo.InvariantCulture, out long number)
             && number > 0
             && (node == cluster.Alias || (await cluster.GetMembersAsync(token)).Any(member => member.Alias == node));
-        return client.GetProgram(isScript ? ProgramId.ForScript(client.Tenant, node, number) : ProgramId.Parse(client.Tenant, program));
+        return client.GetProgram(
+            isScript ? ProgramId.ForScript(client.Tenant, node, number) : ProgramId.Parse(client.Tenant, program)
+        );
     }
 
     private async Task<ShellReply> SpawnAsync(ShellRequest.Spawn spawn, CancellationToken token)
@@ -113,7 +180,8 @@ internal sealed class RequestHandler(
     {
         Deployment deployment = await client.DeployAsync(start.Name, start.Script, start.Options, token);
         IProgramHandle singleton = client.GetProgram(start.Name);
-        bool isFirst = deployment is { IsNew: true, Version: 1 }, isNew = isFirst || !await ExistsAsync(singleton, token);
+        bool isFirst = deployment is { IsNew: true, Version: 1 },
+            isNew = isFirst || !await ExistsAsync(singleton, token);
         try
         {
             await singleton.StartAsync(start.Node, token);
@@ -136,16 +204,27 @@ internal sealed class RequestHandler(
             return new ShellReply.Terminated(id);
         }
         bool isSingleton = id.Key.Length == 0;
-        if (all && !isSingleton) throw new ArgumentException($"--all takes the name of a deployment: !kill {id.Deployment} --all");
+        if (all && !isSingleton)
+            throw new ArgumentException($"--all takes the name of a deployment: !kill {id.Deployment} --all");
         bool existed = await program.DeleteAsync(token);
-        bool isKept = isSingleton && !all
+        bool isKept =
+            isSingleton
+            && !all
             && await client.ListProgramsAsync(new ProgramQuery { Deployment = id.Deployment }, token).AnyAsync(token);
-        if (isSingleton && !isKept) existed |= await client.DeleteDeploymentAsync(id.Deployment, token);
-        if (existed) return new ShellReply.Deleted(id, isKept);
-        throw new ProgramNotFoundException(isKept ? Texts.DeploymentHasInstances(id.Name) : $"There is no program {id}.");
+        if (isSingleton && !isKept)
+            existed |= await client.DeleteDeploymentAsync(id.Deployment, token);
+        if (existed)
+            return new ShellReply.Deleted(id, isKept);
+        throw new ProgramNotFoundException(
+            isKept ? Texts.DeploymentHasInstances(id.Name) : $"There is no program {id}."
+        );
     }
 
-    private static async Task<ShellReply> InspectAsync(IProgramHandle program, int traceInstructions, CancellationToken token)
+    private static async Task<ShellReply> InspectAsync(
+        IProgramHandle program,
+        int traceInstructions,
+        CancellationToken token
+    )
     {
         ProgramDescription description = await program.DescribeAsync(token);
         // These cannot be activated, but their status and last failure are what the user is looking for.

@@ -18,7 +18,8 @@ internal sealed partial class Session
 
     private void ExecuteLine(CommandLine line, string text)
     {
-        if (line is not CommandLine.Empty) AddToHistory(text);
+        if (line is not CommandLine.Empty)
+            AddToHistory(text);
         switch (line)
         {
             case CommandLine.Code code:
@@ -57,8 +58,10 @@ internal sealed partial class Session
                 Detach(command["name"]!);
                 break;
             case ShellCommand.Kill when command["program"] is null:
-                if (_isEvaluating) InterruptEvaluation();
-                else Print(Texts.NothingRuns, TextStyle.Warning);
+                if (_isEvaluating)
+                    InterruptEvaluation();
+                else
+                    Print(Texts.NothingRuns, TextStyle.Warning);
                 break;
             case ShellCommand.Trace:
                 Trace(command["program"]!, command["count"]);
@@ -72,36 +75,41 @@ internal sealed partial class Session
         }
     }
 
-    private static ShellRequest RequestOf(CommandLine.Command command) => command.Entry.Command switch
-    {
-        ShellCommand.Registers => new ShellRequest.ViewVm(VmPart.Registers),
-        ShellCommand.Program => new ShellRequest.ViewVm(VmPart.Program),
-        ShellCommand.Symbols => new ShellRequest.ViewVm(VmPart.Symbols),
-        ShellCommand.State when command["program"] is { } program => new ShellRequest.Inspect(program, 0),
-        ShellCommand.State => new ShellRequest.ViewVm(VmPart.Variables),
-        ShellCommand.ClearRegisters => new ShellRequest.ClearVm(VmPart.Registers),
-        ShellCommand.ClearProgram => new ShellRequest.ClearVm(VmPart.Program),
-        ShellCommand.Reset => new ShellRequest.ClearVm(VmPart.All),
-        ShellCommand.Programs => new ShellRequest.ListPrograms(),
-        ShellCommand.Send => new ShellRequest.WriteLine(command["name"]!, command["line"] ?? ""),
-        ShellCommand.Query => new ShellRequest.Query(command["program"]!, command["expression"]!),
-        ShellCommand.Result => new ShellRequest.GetResult(command["id"]!),
-        ShellCommand.Cancel => new ShellRequest.Cancel(command["id"]!),
-        ShellCommand.Attach => new ShellRequest.Attach(command["name"]!),
-        ShellCommand.Move => new ShellRequest.Move(command["name"]!, command["alias"]!),
-        ShellCommand.Resume => new ShellRequest.Resume(command["name"]!, command["skip"] is not null),
-        ShellCommand.Versions => new ShellRequest.ShowVersions(command["name"]!),
-        ShellCommand.Promote => new ShellRequest.Promote(command["name"]!),
-        ShellCommand.Rollback => new ShellRequest.Rollback(command["name"]!, command["dry-run"] is not null, command["force"] is not null),
-        ShellCommand.Upgrade => new ShellRequest.Upgrade(command["name"]!),
-        ShellCommand.Restore => new ShellRequest.Restore(command["name"]!, command["point"]!),
-        ShellCommand.Drain => new ShellRequest.Drain(command["alias"]!),
-        ShellCommand.Debug => new ShellRequest.OpenHistory(command["name"]!),
-        ShellCommand.Kill => new ShellRequest.Kill(command["program"]!, command["all"] is not null),
-        ShellCommand.StartCluster => new ShellRequest.StartCluster(),
-        ShellCommand.ClusterMembers => new ShellRequest.ListMembers(),
-        _ => throw new ArgumentOutOfRangeException(nameof(command), command.Entry.Command, null),
-    };
+    private static ShellRequest RequestOf(CommandLine.Command command) =>
+        command.Entry.Command switch
+        {
+            ShellCommand.Registers => new ShellRequest.ViewVm(VmPart.Registers),
+            ShellCommand.Program => new ShellRequest.ViewVm(VmPart.Program),
+            ShellCommand.Symbols => new ShellRequest.ViewVm(VmPart.Symbols),
+            ShellCommand.State when command["program"] is { } program => new ShellRequest.Inspect(program, 0),
+            ShellCommand.State => new ShellRequest.ViewVm(VmPart.Variables),
+            ShellCommand.ClearRegisters => new ShellRequest.ClearVm(VmPart.Registers),
+            ShellCommand.ClearProgram => new ShellRequest.ClearVm(VmPart.Program),
+            ShellCommand.Reset => new ShellRequest.ClearVm(VmPart.All),
+            ShellCommand.Programs => new ShellRequest.ListPrograms(),
+            ShellCommand.Send => new ShellRequest.WriteLine(command["name"]!, command["line"] ?? ""),
+            ShellCommand.Query => new ShellRequest.Query(command["program"]!, command["expression"]!),
+            ShellCommand.Result => new ShellRequest.GetResult(command["id"]!),
+            ShellCommand.Cancel => new ShellRequest.Cancel(command["id"]!),
+            ShellCommand.Attach => new ShellRequest.Attach(command["name"]!),
+            ShellCommand.Move => new ShellRequest.Move(command["name"]!, command["alias"]!),
+            ShellCommand.Resume => new ShellRequest.Resume(command["name"]!, command["skip"] is not null),
+            ShellCommand.Versions => new ShellRequest.ShowVersions(command["name"]!),
+            ShellCommand.Promote => new ShellRequest.Promote(command["name"]!),
+            ShellCommand.Rollback => new ShellRequest.Rollback(
+                command["name"]!,
+                command["dry-run"] is not null,
+                command["force"] is not null
+            ),
+            ShellCommand.Upgrade => new ShellRequest.Upgrade(command["name"]!),
+            ShellCommand.Restore => new ShellRequest.Restore(command["name"]!, command["point"]!),
+            ShellCommand.Drain => new ShellRequest.Drain(command["alias"]!),
+            ShellCommand.Debug => new ShellRequest.OpenHistory(command["name"]!),
+            ShellCommand.Kill => new ShellRequest.Kill(command["program"]!, command["all"] is not null),
+            ShellCommand.StartCluster => new ShellRequest.StartCluster(),
+            ShellCommand.ClusterMembers => new ShellRequest.ListMembers(),
+            _ => throw new ArgumentOutOfRangeException(nameof(command), command.Entry.Command, null),
+        };
 
     private void Help(string? name)
     {
@@ -130,11 +138,16 @@ internal sealed partial class Session
     private void ExecuteWithFile(CommandLine.Command command)
     {
         ShellCommand kind = command.Entry.Command;
-        if (command["alias"] is { } node && !NodeAlias.IsValid(node)) Print(Texts.InvalidAlias(node), TextStyle.Bad);
-        else if (kind == ShellCommand.LoadFile && _isEvaluating) Print(Texts.Busy, TextStyle.Warning);
-        else if (kind == ShellCommand.Spawn && command["name"] is not null && command["durable"] is null) Print(Texts.NameNeedsDurable, TextStyle.Bad);
-        else if (command["file"] is { } path) Send(new ShellRequest.ReadFile(path, command));
-        else (_pathCommand, _mode) = (command, InputMode.Path);
+        if (command["alias"] is { } node && !NodeAlias.IsValid(node))
+            Print(Texts.InvalidAlias(node), TextStyle.Bad);
+        else if (kind == ShellCommand.LoadFile && _isEvaluating)
+            Print(Texts.Busy, TextStyle.Warning);
+        else if (kind == ShellCommand.Spawn && command["name"] is not null && command["durable"] is null)
+            Print(Texts.NameNeedsDurable, TextStyle.Bad);
+        else if (command["file"] is { } path)
+            Send(new ShellRequest.ReadFile(path, command));
+        else
+            (_pathCommand, _mode) = (command, InputMode.Path);
     }
 
     private void ExecuteWithPath(string line)
@@ -142,28 +155,36 @@ internal sealed partial class Session
         CommandLine.Command command = _pathCommand!;
         _pathCommand = null;
         ImmutableArray<string> words = CommandParser.Words(line.Trim());
-        if (words.IsEmpty) Print(Texts.NoFile, TextStyle.Warning);
+        if (words.IsEmpty)
+            Print(Texts.NoFile, TextStyle.Warning);
         // The line holds only the path, so spaces need no quotes.
-        else Send(new ShellRequest.ReadFile(words.Length == 1 ? words[0] : line.Trim(), command));
+        else
+            Send(new ShellRequest.ReadFile(words.Length == 1 ? words[0] : line.Trim(), command));
     }
 
     private void Detach(string name)
     {
-        if (_background.Detach(name)) Print(Texts.Detached(name));
-        else Print(Texts.NotAttached(name), TextStyle.Warning);
+        if (_background.Detach(name))
+            Print(Texts.Detached(name));
+        else
+            Print(Texts.NotAttached(name), TextStyle.Warning);
     }
 
     private void Trace(string program, string? count)
     {
         int instructions = DefaultTraceInstructions;
-        bool isNumber = count is null || int.TryParse(count, NumberStyles.None, CultureInfo.InvariantCulture, out instructions);
-        if (isNumber && instructions is > 0 and <= MaxTraceInstructions) Send(new ShellRequest.Inspect(program, instructions));
-        else Print(Texts.InvalidCount(count!, MaxTraceInstructions), TextStyle.Bad);
+        bool isNumber =
+            count is null || int.TryParse(count, NumberStyles.None, CultureInfo.InvariantCulture, out instructions);
+        if (isNumber && instructions is > 0 and <= MaxTraceInstructions)
+            Send(new ShellRequest.Inspect(program, instructions));
+        else
+            Print(Texts.InvalidCount(count!, MaxTraceInstructions), TextStyle.Bad);
     }
 
     private void Join(string host, string? port)
     {
-        Endpoint? peer = port is null ? SettingParser.PeerOf(host)
+        Endpoint? peer =
+            port is null ? SettingParser.PeerOf(host)
             : SettingParser.PortOf(port) is int number and > 0 ? new Endpoint(host, number)
             : null;
         if (peer is null)

@@ -12,11 +12,14 @@ internal sealed partial class Session
 
     public void OnPromptEvent(PromptEvent promptEvent)
     {
-        if (IsClosed) return;
+        if (IsClosed)
+            return;
         switch (promptEvent)
         {
             case PromptEvent.Printed printed:
-                Write([.. _evaluationOutput.Add(printed.Text).Select(line => ScreenLine.Of(line.Text, TextStyle.Output))]);
+                Write([
+                    .. _evaluationOutput.Add(printed.Text).Select(line => ScreenLine.Of(line.Text, TextStyle.Output)),
+                ]);
                 break;
             case PromptEvent.InputRequested:
                 PromptForInput();
@@ -27,13 +30,16 @@ internal sealed partial class Session
                 (_typed, _mode) = (typed, InputMode.Continuation);
                 break;
             case PromptEvent.Rejected rejected:
-                foreach (string error in rejected.Errors) Print(error, TextStyle.Bad);
+                foreach (string error in rejected.Errors)
+                    Print(error, TextStyle.Bad);
                 EndEvaluation();
                 break;
             case PromptEvent.Ended ended:
                 EndEvaluation();
-                if (ended.Report is { } report) Print(report, TextStyle.Bad);
-                else if (Texts.EvaluationEnded(ended.Result) is { } message) Print(message.Text, message.Style);
+                if (ended.Report is { } report)
+                    Print(report, TextStyle.Bad);
+                else if (Texts.EvaluationEnded(ended.Result) is { } message)
+                    Print(message.Text, message.Style);
                 break;
             case PromptEvent.Failed failed:
                 EndEvaluation();
@@ -64,7 +70,8 @@ internal sealed partial class Session
     private void AwaitEvaluation()
     {
         _wait = Wait.Evaluation;
-        if (_isInteractive) Do(new SessionEffect.StartTimer(SessionTimer.Foreground, _options.ForegroundTimeout));
+        if (_isInteractive)
+            Do(new SessionEffect.StartTimer(SessionTimer.Foreground, _options.ForegroundTimeout));
     }
 
     private void InterruptEvaluation()
@@ -79,13 +86,16 @@ internal sealed partial class Session
         _inputPrompt = _evaluationOutput.Flush() is { } prompt ? ScreenLine.Of(prompt).Text : "";
         _isPrompted = false;
         _mode = InputMode.Input;
-        if (_wait == Wait.Evaluation) _wait = Wait.Nothing;
-        else Print(Texts.WaitsForInput, TextStyle.Warning);
+        if (_wait == Wait.Evaluation)
+            _wait = Wait.Nothing;
+        else
+            Print(Texts.WaitsForInput, TextStyle.Warning);
     }
 
     private void WriteInput(string? line)
     {
-        if (!_isEvaluating) return;
+        if (!_isEvaluating)
+            return;
         Do(new SessionEffect.WriteInput(line));
         AwaitEvaluation();
     }
@@ -95,13 +105,16 @@ internal sealed partial class Session
         FlushEvaluation();
         _isEvaluating = false;
         _typed = null;
-        if (_mode == InputMode.Input) (_mode, _isPrompted) = (InputMode.Line, false);
-        if (_wait == Wait.Evaluation) _wait = Wait.Nothing;
+        if (_mode == InputMode.Input)
+            (_mode, _isPrompted) = (InputMode.Line, false);
+        if (_wait == Wait.Evaluation)
+            _wait = Wait.Nothing;
         Do(new SessionEffect.StopTimer(SessionTimer.Foreground));
     }
 
     private void FlushEvaluation()
     {
-        if (_evaluationOutput.Flush() is { } rest) Write([ScreenLine.Of(rest, TextStyle.Output)]);
+        if (_evaluationOutput.Flush() is { } rest)
+            Write([ScreenLine.Of(rest, TextStyle.Output)]);
     }
 }

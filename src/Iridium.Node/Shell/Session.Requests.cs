@@ -20,7 +20,8 @@ internal sealed partial class Session
     /// <summary>Handles a reply. Replies to requests that were canceled or timed out are ignored.</summary>
     public void OnReply(ShellRequest request, ShellReply reply)
     {
-        if (IsClosed || !ReferenceEquals(request, _request)) return;
+        if (IsClosed || !ReferenceEquals(request, _request))
+            return;
         EndRequest();
         Write(ReplyTexts.Of(request, reply));
         switch (reply)
@@ -29,14 +30,21 @@ internal sealed partial class Session
                 UseFile(file, ((ShellRequest.ReadFile)request).Command);
                 break;
             case ShellReply.Spawned spawned:
-                _background.Attach(spawned.Id, spawned.File, spawned.IsNew ? AttachReason.Spawned : AttachReason.SpawnedAgain, spawned.IsNew);
+                _background.Attach(
+                    spawned.Id,
+                    spawned.File,
+                    spawned.IsNew ? AttachReason.Spawned : AttachReason.SpawnedAgain,
+                    spawned.IsNew
+                );
                 break;
             case ShellReply.Started started when started.IsNew || !_background.IsAttached(started.Id):
                 _background.Attach(started.Id, started.Deployment.File, AttachReason.Started, started.IsNew);
                 break;
             case ShellReply.Found { Program: var program }:
-                if (_background.IsAttached(program.Id)) Print(Texts.AlreadyAttached(program.Id.Name), TextStyle.Warning);
-                else _background.Attach(program.Id, program.File, AttachReason.Requested, isNew: false);
+                if (_background.IsAttached(program.Id))
+                    Print(Texts.AlreadyAttached(program.Id.Name), TextStyle.Warning);
+                else
+                    _background.Attach(program.Id, program.File, AttachReason.Requested, isNew: false);
                 break;
             case ShellReply.Deleted deleted:
                 _background.Discard(deleted.Id);
@@ -56,19 +64,24 @@ internal sealed partial class Session
         Do(new SessionEffect.Send(request));
     }
 
-    private TimeSpan TimeoutOf(ShellRequest request) => request switch
-    {
-        ShellRequest.OpenHistory or ShellRequest.HistoryCommand => HistoryTimeout,
-        ShellRequest.Start or ShellRequest.Rollback or ShellRequest.Restore => _options.RequestTimeout > HistoryTimeout ? _options.RequestTimeout : HistoryTimeout,
-        ShellRequest.Upgrade or ShellRequest.GetResult => TimeSpan.FromDays(1),
-        // The node gives up first, and knows the reason.
-        ShellRequest.JoinCluster => _options.JoinTimeout + _options.RequestTimeout,
-        _ => _options.RequestTimeout,
-    };
+    private TimeSpan TimeoutOf(ShellRequest request) =>
+        request switch
+        {
+            ShellRequest.OpenHistory or ShellRequest.HistoryCommand => HistoryTimeout,
+            ShellRequest.Start or ShellRequest.Rollback or ShellRequest.Restore => _options.RequestTimeout
+            > HistoryTimeout
+                ? _options.RequestTimeout
+                : HistoryTimeout,
+            ShellRequest.Upgrade or ShellRequest.GetResult => TimeSpan.FromDays(1),
+            // The node gives up first, and knows the reason.
+            ShellRequest.JoinCluster => _options.JoinTimeout + _options.RequestTimeout,
+            _ => _options.RequestTimeout,
+        };
 
     private void CancelRequest()
     {
-        if (_request is null) return;
+        if (_request is null)
+            return;
         Do(new SessionEffect.CancelRequest());
         EndRequest();
     }
@@ -82,10 +95,14 @@ internal sealed partial class Session
 
     private void UseFile(SourceFile.Found file, CommandLine.Command command)
     {
-        if (command.Entry.Command == ShellCommand.LoadFile) Load(file, command.Rest);
-        else if (ImageOf(file) is not { } image) return;
-        else if (command.Entry.Command == ShellCommand.Start) Deploy(file, command);
-        else Spawn(new ProgramImage(file.Name, image), command);
+        if (command.Entry.Command == ShellCommand.LoadFile)
+            Load(file, command.Rest);
+        else if (ImageOf(file) is not { } image)
+            return;
+        else if (command.Entry.Command == ShellCommand.Start)
+            Deploy(file, command);
+        else
+            Spawn(new ProgramImage(file.Name, image), command);
     }
 
     private void Load(SourceFile.Found file, ImmutableArray<string> arguments)
@@ -103,14 +120,19 @@ internal sealed partial class Session
     private void Spawn(ProgramImage image, CommandLine.Command command)
     {
         bool isDurable = command["durable"] is not null;
-        Send(new ShellRequest.Spawn(image, new SpawnOptions
-        {
-            Name = isDurable ? NameOf(image.File, command) : null,
-            Node = command["alias"],
-            Arguments = command.Rest,
-            Restart = command["restart"] is null ? RestartPolicy.Never : RestartPolicy.OnCrash,
-            IsInputClosed = !isDurable,
-        }));
+        Send(
+            new ShellRequest.Spawn(
+                image,
+                new SpawnOptions
+                {
+                    Name = isDurable ? NameOf(image.File, command) : null,
+                    Node = command["alias"],
+                    Arguments = command.Rest,
+                    Restart = command["restart"] is null ? RestartPolicy.Never : RestartPolicy.OnCrash,
+                    IsInputClosed = !isDurable,
+                }
+            )
+        );
     }
 
     private void Deploy(SourceFile.Found file, CommandLine.Command command)
@@ -122,26 +144,40 @@ internal sealed partial class Session
         }
         var options = new DeployOptions
         {
-            IsDurable = command["memory"] is null ? null : false, Arguments = command.Rest, Force = command["force"] is not null,
+            IsDurable = command["memory"] is null ? null : false,
+            Arguments = command.Rest,
+            Force = command["force"] is not null,
             // The deploy rejects 0 with the valid range.
             CanaryPercent = command["percent"] is { } percent ? SettingParser.CountOf(percent) ?? 0 : null,
         };
-        Send(new ShellRequest.Start(NameOf(file.Name, command), script, options, command["alias"]) { IsDryRun = command["dry-run"] is not null });
+        Send(
+            new ShellRequest.Start(NameOf(file.Name, command), script, options, command["alias"])
+            {
+                IsDryRun = command["dry-run"] is not null,
+            }
+        );
     }
 
-    private static string NameOf(string file, CommandLine.Command command) => command["name"] ?? Path.GetFileNameWithoutExtension(file);
+    private static string NameOf(string file, CommandLine.Command command) =>
+        command["name"] ?? Path.GetFileNameWithoutExtension(file);
 
-    /// <summary>Returns the file's image, or prints its compilation errors and returns <see langword="null"/>.</summary>
+    /// <summary>
+    /// Returns the file's image, or prints its compilation errors and returns <see langword="null"/>.
+    /// </summary>
     private byte[]? ImageOf(SourceFile.Found file)
     {
         if (file.Python is { } script)
         {
-            foreach (SourceError error in script.Errors) Print(error.ToText(), TextStyle.Bad);
+            foreach (SourceError error in script.Errors)
+                Print(error.ToText(), TextStyle.Bad);
             return script.Image;
         }
-        if (file.Assembled is not { } result) return file.Bytes.ToArray();
-        if (result.Succeeded) return result.Image;
-        foreach (Diagnostic diagnostic in result.Diagnostics) Print(diagnostic.ToText(), TextStyle.Bad);
+        if (file.Assembled is not { } result)
+            return file.Bytes.ToArray();
+        if (result.Succeeded)
+            return result.Image;
+        foreach (Diagnostic diagnostic in result.Diagnostics)
+            Print(diagnostic.ToText(), TextStyle.Bad);
         return null;
     }
 }

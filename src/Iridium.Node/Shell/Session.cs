@@ -5,8 +5,8 @@ namespace Iridium.Node.Shell;
 
 /// <summary>
 /// The logic of a shell session, as a state machine without I/O: every input appends to <see cref="Effects"/>, which
-/// <see cref="ReplActor"/> performs in order. Lines execute one at a time. While one waits for an evaluation or a reply, later
-/// lines are queued, and the prompt returns when the queue is empty.
+/// <see cref="ReplActor"/> performs in order. Lines execute one at a time. While one waits for an evaluation or a
+/// reply, later lines are queued, and the prompt returns when the queue is empty.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -74,26 +74,32 @@ internal sealed partial class Session
     public void Start()
     {
         Print(Texts.Banner);
-        if (_options.FirstLine is { } line) _queue.Enqueue(line);
+        if (_options.FirstLine is { } line)
+            _queue.Enqueue(line);
         RunPending();
     }
 
     public void OnLine(string text)
     {
-        if (IsClosed || _hasInputEnded) return;
+        if (IsClosed || _hasInputEnded)
+            return;
         _isPrompted = false;
-        if (_queue.Count < MaxQueuedLines) _queue.Enqueue(text);
-        else Print(Texts.TooManyLines, TextStyle.Bad);
+        if (_queue.Count < MaxQueuedLines)
+            _queue.Enqueue(text);
+        else
+            Print(Texts.TooManyLines, TextStyle.Bad);
         RunPending();
     }
 
     /// <summary>Handles Ctrl+C: stops the evaluation or cancels the request, and discards the queued lines.</summary>
     public void OnInterrupt()
     {
-        if (IsClosed) return;
+        if (IsClosed)
+            return;
         _queue.Clear();
         _isPrompted = false;
-        bool wasWaiting = _request is not null || _mode is InputMode.Path or InputMode.Continuation or InputMode.History;
+        bool wasWaiting =
+            _request is not null || _mode is InputMode.Path or InputMode.Continuation or InputMode.History;
         CancelRequest();
         (_mode, _pathCommand) = (InputMode.Line, null);
         if (_isEvaluating)
@@ -111,15 +117,19 @@ internal sealed partial class Session
     /// <summary>Closes an interactive session at once. A non-interactive one executes its queued lines first.</summary>
     public void OnInputEnded()
     {
-        if (IsClosed) return;
+        if (IsClosed)
+            return;
         _hasInputEnded = true;
-        if (_isInteractive) Quit();
-        else RunPending();
+        if (_isInteractive)
+            Quit();
+        else
+            RunPending();
     }
 
     public void OnTimer(SessionTimer timer)
     {
-        if (IsClosed) return;
+        if (IsClosed)
+            return;
         switch (timer)
         {
             case SessionTimer.Foreground when _wait == Wait.Evaluation:
@@ -147,14 +157,16 @@ internal sealed partial class Session
     /// <param name="now">A monotonic time, for the rate limit.</param>
     public void OnProgramUpdate(ProgramId program, ProgramUpdate update, TimeSpan now)
     {
-        if (IsClosed) return;
+        if (IsClosed)
+            return;
         _background.OnUpdate(program, update, now);
         RunPending();
     }
 
     public void OnSubscriptionEnded(ProgramId program, string? error)
     {
-        if (IsClosed) return;
+        if (IsClosed)
+            return;
         _background.OnSubscriptionEnded(program, error);
         RunPending();
     }
@@ -162,7 +174,8 @@ internal sealed partial class Session
     /// <param name="now">A monotonic time, for the rate limit.</param>
     public void OnNodeEvent(NodeEvent nodeEvent, TimeSpan now)
     {
-        if (IsClosed) return;
+        if (IsClosed)
+            return;
         switch (nodeEvent)
         {
             // Joined follows a moment after Joining.
@@ -181,23 +194,31 @@ internal sealed partial class Session
 
     private void RunPending()
     {
-        while (!IsClosed && _wait == Wait.Nothing && _queue.TryDequeue(out string? line)) Execute(line);
-        if (IsClosed || _wait != Wait.Nothing) return;
-        if (_hasInputEnded) FinishInput();
-        else if (!_isPrompted) ShowPrompt();
+        while (!IsClosed && _wait == Wait.Nothing && _queue.TryDequeue(out string? line))
+            Execute(line);
+        if (IsClosed || _wait != Wait.Nothing)
+            return;
+        if (_hasInputEnded)
+            FinishInput();
+        else if (!_isPrompted)
+            ShowPrompt();
     }
 
     private void ShowPrompt()
     {
         _isPrompted = true;
-        Do(new SessionEffect.Prompt(_mode switch
-        {
-            InputMode.Continuation => Texts.ContinuationPrompt,
-            InputMode.Path => Texts.PathPrompt,
-            InputMode.Input => _inputPrompt,
-            InputMode.History => Texts.HistoryPrompt(_debuggedProgram),
-            _ => Texts.Prompt,
-        }));
+        Do(
+            new SessionEffect.Prompt(
+                _mode switch
+                {
+                    InputMode.Continuation => Texts.ContinuationPrompt,
+                    InputMode.Path => Texts.PathPrompt,
+                    InputMode.Input => _inputPrompt,
+                    InputMode.History => Texts.HistoryPrompt(_debuggedProgram),
+                    _ => Texts.Prompt,
+                }
+            )
+        );
     }
 
     private void Execute(string line)
@@ -255,9 +276,11 @@ internal sealed partial class Session
 
     private void Quit()
     {
-        if (IsClosed) return;
+        if (IsClosed)
+            return;
         _background.ReportSuppressed();
-        if (_isInteractive || !_hasInputEnded) Print(Texts.Farewell);
+        if (_isInteractive || !_hasInputEnded)
+            Print(Texts.Farewell);
         IsClosed = true;
         Do(new SessionEffect.Close(0));
     }
@@ -265,7 +288,8 @@ internal sealed partial class Session
     private void AddToHistory(string line)
     {
         _history.Enqueue(line);
-        if (_history.Count <= _options.HistoryLines) return;
+        if (_history.Count <= _options.HistoryLines)
+            return;
         _history.Dequeue();
         _historyStart++;
     }
@@ -276,6 +300,7 @@ internal sealed partial class Session
 
     private void Write(ImmutableArray<ScreenLine> lines)
     {
-        if (!lines.IsEmpty) Do(new SessionEffect.Write(lines));
+        if (!lines.IsEmpty)
+            Do(new SessionEffect.Write(lines));
     }
 }

@@ -29,8 +29,8 @@ internal abstract record SessionEffect
     public sealed record WriteInput(string? Line) : SessionEffect;
 
     /// <summary>
-    /// Passes a program's updates to <see cref="Session.OnProgramUpdate"/>, each after the previous one was acknowledged. It replaces
-    /// an earlier subscription to the same program.
+    /// Passes a program's updates to <see cref="Session.OnProgramUpdate"/>, each after the previous one was
+    /// acknowledged. It replaces an earlier subscription to the same program.
     /// </summary>
     public sealed record Subscribe(ProgramId Program, long Offset) : SessionEffect;
 

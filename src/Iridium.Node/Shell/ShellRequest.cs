@@ -6,7 +6,9 @@ using Iridium.Palladium;
 namespace Iridium.Node.Shell;
 
 /// <summary>An operation that a session needs done. <see cref="RequestHandler"/> executes it.</summary>
-/// <remarks>A <c>Program</c> is what the user typed: <c>3</c>, <c>node2/3</c>, <c>counter</c> or <c>cart/ada</c>.</remarks>
+/// <remarks>
+/// A <c>Program</c> is what the user typed: <c>3</c>, <c>node2/3</c>, <c>counter</c> or <c>cart/ada</c>.
+/// </remarks>
 internal abstract record ShellRequest
 {
     private ShellRequest() { }
@@ -88,7 +90,9 @@ internal abstract record ShellReply
     /// <summary>Nothing was changed, because an evaluation is running.</summary>
     public sealed record VmBusy : ShellReply;
 
-    /// <param name="IsNew"><see langword="false"/> if a durable script with this name and source already existed.</param>
+    /// <param name="IsNew">
+    /// <see langword="false"/> if a durable script with this name and source already existed.
+    /// </param>
     public sealed record Spawned(ProgramId Id, string File, bool IsNew) : ShellReply;
 
     /// <param name="IsNew">Whether the singleton was created.</param>
@@ -108,8 +112,12 @@ internal abstract record ShellReply
     /// <param name="HasMore">Whether there are more named programs than the page holds.</param>
     /// <param name="StoreError">Why named programs could not be listed.</param>
     public sealed record Programs(
-        ImmutableArray<ProgramDescription> All, bool HasMore, ImmutableArray<string> UnresponsiveNodes, string? StoreError,
-        DateTimeOffset Now) : ShellReply;
+        ImmutableArray<ProgramDescription> All,
+        bool HasMore,
+        ImmutableArray<string> UnresponsiveNodes,
+        string? StoreError,
+        DateTimeOffset Now
+    ) : ShellReply;
 
     public sealed record Returned(string Json) : ShellReply;
 

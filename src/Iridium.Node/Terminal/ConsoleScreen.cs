@@ -7,19 +7,20 @@ using Iridium.Node.Shell;
 namespace Iridium.Node.Terminal;
 
 /// <summary>
-/// The session's screen on this process's terminal. Keys, output and resizes go through one queue. One loop applies them to
-/// <see cref="ShellState"/> and is the only writer, so output never corrupts the line being typed.
+/// The session's screen on this process's terminal. Keys, output and resizes go through one queue. One loop applies
+/// them to <see cref="ShellState"/> and is the only writer, so output never corrupts the line being typed.
 /// </summary>
 public sealed class ConsoleScreen : ILocalScreen, IDisposable
 {
     /// <summary>
-    /// The lines that are buffered for a slow or paused terminal, about 1 MB. Further lines are counted and dropped, because the
-    /// session's actor must never block on the user.
+    /// The lines that are buffered for a slow or paused terminal, about 1 MB. Further lines are counted and dropped,
+    /// because the session's actor must never block on the user.
     /// </summary>
     public const int WaitingLines = 10_000;
 
     private readonly Channel<ShellInput> _inputs = Channel.CreateUnbounded<ShellInput>(
-        new UnboundedChannelOptions { SingleReader = true });
+        new UnboundedChannelOptions { SingleReader = true }
+    );
 
     private readonly TaskCompletionSource<int> _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly LineEditor _editor;
@@ -36,7 +37,8 @@ public sealed class ConsoleScreen : ILocalScreen, IDisposable
         var stream = new StreamWriter(Console.OpenStandardOutput(), new UTF8Encoding(false), 16 * 1024);
         _out = stream;
         Console.TreatControlCAsInput = true;
-        if (OperatingSystem.IsWindows()) return;
+        if (OperatingSystem.IsWindows())
+            return;
         _signals =
         [
             PosixSignalRegistration.Create(PosixSignal.SIGWINCH, _ => PostSize()),
@@ -69,13 +71,14 @@ public sealed class ConsoleScreen : ILocalScreen, IDisposable
     public void Start(Action<ShellEffect> perform)
     {
         new Thread(ReadKeys) { IsBackground = true, Name = "console keys" }.Start();
-        _ = Task.Run(() => Run(perform)).ContinueWith(
-            run => _closed.TrySetException(run.Exception!), TaskContinuationOptions.OnlyOnFaulted);
+        _ = Task.Run(() => Run(perform))
+            .ContinueWith(run => _closed.TrySetException(run.Exception!), TaskContinuationOptions.OnlyOnFaulted);
     }
 
     public void Dispose()
     {
-        foreach (PosixSignalRegistration signal in _signals) signal.Dispose();
+        foreach (PosixSignalRegistration signal in _signals)
+            signal.Dispose();
         _inputs.Writer.TryComplete();
     }
 
@@ -125,12 +128,14 @@ public sealed class ConsoleScreen : ILocalScreen, IDisposable
         {
             while (await _inputs.Reader.WaitToReadAsync())
             {
-                while (_inputs.Reader.TryRead(out ShellInput? input)) state = Take(state, input, output, effects);
+                while (_inputs.Reader.TryRead(out ShellInput? input))
+                    state = Take(state, input, output, effects);
                 state = state.Settled(output);
                 _out.Write(output);
                 _out.Flush();
                 output.Clear();
-                foreach (ShellEffect effect in effects) Perform(effect, perform);
+                foreach (ShellEffect effect in effects)
+                    Perform(effect, perform);
                 effects.Clear();
             }
         }
@@ -143,14 +148,19 @@ public sealed class ConsoleScreen : ILocalScreen, IDisposable
 
     private ShellState Take(ShellState state, ShellInput input, StringBuilder output, List<ShellEffect> effects)
     {
-        if (input is ShellInput.Written written) Interlocked.Add(ref _waiting, -written.Lines.Length);
+        if (input is ShellInput.Written written)
+            Interlocked.Add(ref _waiting, -written.Lines.Length);
         // Another process may have changed the terminal's mode while this one was suspended.
-        if (input is ShellInput.Resized) output.Append(KeyReader.EnableBracketedPaste);
+        if (input is ShellInput.Resized)
+            output.Append(KeyReader.EnableBracketedPaste);
         ShellState next = state.After(input, _editor, output, effects);
         int dropped = Interlocked.Exchange(ref _dropped, 0);
-        if (dropped == 0) return next;
-        ScreenLine note =
-            ScreenLine.Of($"[{dropped} lines were dropped because the terminal is too slow]", TextStyle.Quiet);
+        if (dropped == 0)
+            return next;
+        ScreenLine note = ScreenLine.Of(
+            $"[{dropped} lines were dropped because the terminal is too slow]",
+            TextStyle.Quiet
+        );
         return next.After(new ShellInput.Written([note]), _editor, output, effects);
     }
 
@@ -175,7 +185,8 @@ public sealed class ConsoleScreen : ILocalScreen, IDisposable
     /// <summary>Suspends this process's job, as the terminal driver does on Ctrl+Z.</summary>
     private void Suspend()
     {
-        if (OperatingSystem.IsWindows()) return;
+        if (OperatingSystem.IsWindows())
+            return;
         _out.Write(KeyReader.DisableBracketedPaste);
         _out.Flush();
         const int ThisJob = 0;

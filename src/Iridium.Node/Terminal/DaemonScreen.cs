@@ -24,7 +24,8 @@ public sealed class DaemonScreen(TextWriter output) : ILocalScreen
         {
             try
             {
-                foreach (ScreenLine line in lines) output.WriteLine(line.Text);
+                foreach (ScreenLine line in lines)
+                    output.WriteLine(line.Text);
                 output.Flush();
             }
             catch (IOException)

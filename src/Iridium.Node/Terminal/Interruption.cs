@@ -4,7 +4,8 @@ using Iridium.Node.Options;
 namespace Iridium.Node.Terminal;
 
 /// <summary>
-/// Turns the first Ctrl+C or SIGTERM into a cancellation, so that output is flushed. The second one terminates the process.
+/// Turns the first Ctrl+C or SIGTERM into a cancellation, so that output is flushed. The second one terminates the
+/// process.
 /// </summary>
 internal sealed class Interruption : IDisposable
 {
@@ -12,11 +13,11 @@ internal sealed class Interruption : IDisposable
     private volatile CancellationTokenSource _source = new();
     private ExitCode _code = ExitCode.Interrupted;
 
-    public Interruption() => _signals =
-    [
-        PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal),
-        PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal),
-    ];
+    public Interruption() =>
+        _signals = [
+            PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal),
+            PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal),
+        ];
 
     public CancellationToken Token => _source.Token;
 
@@ -30,14 +31,16 @@ internal sealed class Interruption : IDisposable
 
     public void Dispose()
     {
-        foreach (PosixSignalRegistration signal in _signals) signal.Dispose();
+        foreach (PosixSignalRegistration signal in _signals)
+            signal.Dispose();
         _source.Dispose();
     }
 
     private void OnSignal(PosixSignalContext signal)
     {
         signal.Cancel = !_source.IsCancellationRequested;
-        if (signal.Signal == PosixSignal.SIGTERM) _code = ExitCode.Terminated;
+        if (signal.Signal == PosixSignal.SIGTERM)
+            _code = ExitCode.Terminated;
         StandardStreams.StopWaiting();
         _source.Cancel();
     }

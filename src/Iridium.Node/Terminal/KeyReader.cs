@@ -3,7 +3,8 @@ using System.Text;
 namespace Iridium.Node.Terminal;
 
 /// <summary>
-/// Converts console keys to keystrokes. It joins surrogate pairs, and treats bracketed paste (<c>ESC [200~ … ESC [201~</c>) as text.
+/// Converts console keys to keystrokes. It joins surrogate pairs, and treats bracketed paste
+/// (<c>ESC [200~ … ESC [201~</c>) as text.
 /// </summary>
 public sealed class KeyReader
 {
@@ -18,7 +19,9 @@ public sealed class KeyReader
     private bool _isPasting;
     private char _high;
 
-    /// <summary>The white space after a pasted line, held until the next character shows whether the block continues.</summary>
+    /// <summary>
+    /// The white space after a pasted line, held until the next character shows whether the block continues.
+    /// </summary>
     private List<Keystroke>? _gap;
 
     public IEnumerable<Keystroke> Read(ConsoleKeyInfo info)
@@ -28,7 +31,8 @@ public sealed class KeyReader
             info.Key == ConsoleKey.Escape || (info.KeyChar == '[' && info.Modifiers.HasFlag(ConsoleModifiers.Alt));
         if (begins || _mark.Count > 0)
         {
-            if (begins) _mark.Clear();
+            if (begins)
+                _mark.Clear();
             _mark.Add(info);
             string text = string.Concat(_mark.Where(key => key.Key != ConsoleKey.Escape).Select(key => key.KeyChar));
             if (text is Begin or End)
@@ -49,13 +53,16 @@ public sealed class KeyReader
     private IEnumerable<Keystroke> ToKeystroke(ConsoleKeyInfo info)
     {
         Key key = KeyTable.Of(info);
-        if (_isPasting && key is not (Key.Character or Key.Enter)) key = key == Key.Tab ? Key.PastedTab : Key.Ignored;
+        if (_isPasting && key is not (Key.Character or Key.Enter))
+            key = key == Key.Tab ? Key.PastedTab : Key.Ignored;
         Rune rune = default;
-        if (key == Key.Character && !TryJoin(info.KeyChar, out rune)) return [];
+        if (key == Key.Character && !TryJoin(info.KeyChar, out rune))
+            return [];
         var stroke = new Keystroke(key, rune);
         if (_gap is null)
         {
-            if (_isPasting && key == Key.Enter) _gap = [];
+            if (_isPasting && key == Key.Enter)
+                _gap = [];
             return [stroke];
         }
         if (key is Key.Enter or Key.PastedTab || rune.Value == ' ')
@@ -64,7 +71,11 @@ public sealed class KeyReader
             return [];
         }
         bool isIndented = _gap is [.., { Key: not Key.Enter }];
-        return [.. TakeGap().Select(one => isIndented && one.Key == Key.Enter ? new Keystroke(Key.PastedBlankLine) : one), stroke];
+        return
+        [
+            .. TakeGap().Select(one => isIndented && one.Key == Key.Enter ? new Keystroke(Key.PastedBlankLine) : one),
+            stroke,
+        ];
     }
 
     private List<Keystroke> TakeGap()

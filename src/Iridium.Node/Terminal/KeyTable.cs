@@ -30,32 +30,34 @@ public static class KeyTable
         };
     }
 
-    private static Key OfAlt(ConsoleKey key) => key switch
-    {
-        ConsoleKey.B => Key.WordLeft,
-        ConsoleKey.F => Key.WordRight,
-        _ => Key.Ignored,
-    };
+    private static Key OfAlt(ConsoleKey key) =>
+        key switch
+        {
+            ConsoleKey.B => Key.WordLeft,
+            ConsoleKey.F => Key.WordRight,
+            _ => Key.Ignored,
+        };
 
-    private static Key OfControl(char character) => (char)(character + 'A' - 1) switch
-    {
-        'A' => Key.Home,
-        'B' => Key.Left,
-        'C' => Key.Interrupt,
-        'D' => Key.EndOfInput,
-        'E' => Key.End,
-        'F' => Key.Right,
-        'H' => Key.Backspace,
-        'I' => Key.Tab,
-        'J' or 'M' => Key.Enter,
-        'K' => Key.DeleteToEnd,
-        'L' => Key.ClearScreen,
-        'N' => Key.Down,
-        'P' => Key.Up,
-        'U' => Key.DeleteToStart,
-        'W' => Key.DeleteWord,
-        'Y' => Key.PutBack,
-        'Z' => Key.Suspend,
-        _ => Key.Ignored,
-    };
+    private static Key OfControl(char character) =>
+        (char)(character + 'A' - 1) switch
+        {
+            'A' => Key.Home,
+            'B' => Key.Left,
+            'C' => Key.Interrupt,
+            'D' => Key.EndOfInput,
+            'E' => Key.End,
+            'F' => Key.Right,
+            'H' => Key.Backspace,
+            'I' => Key.Tab,
+            'J' or 'M' => Key.Enter,
+            'K' => Key.DeleteToEnd,
+            'L' => Key.ClearScreen,
+            'N' => Key.Down,
+            'P' => Key.Up,
+            'U' => Key.DeleteToStart,
+            'W' => Key.DeleteWord,
+            'Y' => Key.PutBack,
+            'Z' => Key.Suspend,
+            _ => Key.Ignored,
+        };
 }

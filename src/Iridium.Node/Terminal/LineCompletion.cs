@@ -7,7 +7,9 @@ namespace Iridium.Node.Terminal;
 /// <param name="known">Returns the existing aliases or programs for a prefix.</param>
 /// <param name="names">Completes a partial Python name.</param>
 public sealed partial class LineCompletion(
-    Func<ArgumentKind, string, IEnumerable<string>> known, Func<string, IEnumerable<string>> names)
+    Func<ArgumentKind, string, IEnumerable<string>> known,
+    Func<string, IEnumerable<string>> names
+)
 {
     /// <summary>More candidates than this are not useful on a screen.</summary>
     private const int MaxFiles = 200;
@@ -35,14 +37,17 @@ public sealed partial class LineCompletion(
         string typed = word[quote.Length..];
         int slash = typed.LastIndexOf('/') + 1;
         (string folder, string start) = (typed[..slash], typed[slash..]);
-        string position = folder.StartsWith("~/", StringComparison.Ordinal)
-            ? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), folder[2..])
-            : folder.Length == 0 ? "." : folder;
+        string position =
+            folder.StartsWith("~/", StringComparison.Ordinal)
+                ? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), folder[2..])
+            : folder.Length == 0 ? "."
+            : folder;
         try
         {
             return
             [
-                .. new DirectoryInfo(position).EnumerateFileSystemInfos(start + "*")
+                .. new DirectoryInfo(position)
+                    .EnumerateFileSystemInfos(start + "*")
                     .Where(entry => start.Length > 0 || !entry.Name.StartsWith('.'))
                     .Take(MaxFiles)
                     .Select(entry => Quoted(folder + entry.Name, entry is DirectoryInfo, quote))
@@ -58,7 +63,8 @@ public sealed partial class LineCompletion(
     /// <summary>Quotes a path if necessary. A folder's quote is left open, so that the user can continue.</summary>
     private static string Quoted(string path, bool isFolder, string quote)
     {
-        if (quote.Length == 0 && path.Any(char.IsWhiteSpace)) quote = path.Contains('"') ? "'" : "\"";
+        if (quote.Length == 0 && path.Any(char.IsWhiteSpace))
+            quote = path.Contains('"') ? "'" : "\"";
         return quote + path + (isFolder ? "/" : quote);
     }
 }

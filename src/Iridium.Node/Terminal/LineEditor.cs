@@ -11,7 +11,13 @@ namespace Iridium.Node.Terminal;
 /// <param name="Draft">The line that was being typed before the user browsed the history.</param>
 /// <param name="Deleted">The text that <see cref="Key.PutBack"/> inserts.</param>
 public sealed record LineState(
-    string Text, int Cursor, ImmutableArray<string> History, int Recalled, string Draft, string Deleted)
+    string Text,
+    int Cursor,
+    ImmutableArray<string> History,
+    int Recalled,
+    string Draft,
+    string Deleted
+)
 {
     public static readonly LineState Empty = new("", 0, [], 0, "", "");
 }
@@ -19,9 +25,7 @@ public sealed record LineState(
 /// <summary>The effect of a keystroke beyond editing the line.</summary>
 public abstract record LineEvent
 {
-    private LineEvent()
-    {
-    }
+    private LineEvent() { }
 
     /// <summary>The user pressed Enter.</summary>
     public sealed record Submitted(string Line) : LineEvent;
@@ -56,42 +60,51 @@ public sealed class LineEditor(Func<string, CompletionWords> complete)
     /// <summary>The distance between tab stops.</summary>
     private const int TabStop = 4;
 
-    public (LineState State, LineEvent? Event) Press(LineState line, Keystroke stroke) => stroke.Key switch
-    {
-        Key.Character => Insert(line, stroke.Rune.ToString()),
-        Key.Enter or Key.PastedBlankLine => Submit(line),
-        Key.Tab => Complete(line),
-        Key.PastedTab => Insert(line, Indent(line)),
-        Key.Backspace => Cut(line, ElementBefore(line.Text, line.Cursor), line.Cursor, keep: false),
-        Key.Delete => Cut(line, line.Cursor, ElementAfter(line.Text, line.Cursor), keep: false),
-        Key.Left => MoveTo(line, ElementBefore(line.Text, line.Cursor)),
-        Key.Right => MoveTo(line, ElementAfter(line.Text, line.Cursor)),
-        Key.WordLeft => MoveTo(line, WordBefore(line.Text, line.Cursor)),
-        Key.WordRight => MoveTo(line, WordAfter(line.Text, line.Cursor)),
-        Key.Home => (line with { Cursor = 0 }, null),
-        Key.End => (line with { Cursor = line.Text.Length }, null),
-        Key.Up => Recall(line, line.Recalled - 1),
-        Key.Down => Recall(line, line.Recalled + 1),
-        Key.DeleteToEnd => Cut(line, line.Cursor, line.Text.Length, keep: true),
-        Key.DeleteToStart => Cut(line, 0, line.Cursor, keep: true),
-        Key.DeleteWord => Cut(line, WordBefore(line.Text, line.Cursor), line.Cursor, keep: true),
-        Key.PutBack => Insert(line, line.Deleted),
-        Key.Interrupt => (Fresh(line), new LineEvent.Interrupted(line.Text)),
-        Key.EndOfInput => line.Text.Length == 0
-            ? (line, new LineEvent.Ended())
-            : Cut(line, line.Cursor, ElementAfter(line.Text, line.Cursor), keep: false),
-        Key.ClearScreen => (line, new LineEvent.ScreenCleared()),
-        _ => (line, null),
-    };
+    public (LineState State, LineEvent? Event) Press(LineState line, Keystroke stroke) =>
+        stroke.Key switch
+        {
+            Key.Character => Insert(line, stroke.Rune.ToString()),
+            Key.Enter or Key.PastedBlankLine => Submit(line),
+            Key.Tab => Complete(line),
+            Key.PastedTab => Insert(line, Indent(line)),
+            Key.Backspace => Cut(line, ElementBefore(line.Text, line.Cursor), line.Cursor, keep: false),
+            Key.Delete => Cut(line, line.Cursor, ElementAfter(line.Text, line.Cursor), keep: false),
+            Key.Left => MoveTo(line, ElementBefore(line.Text, line.Cursor)),
+            Key.Right => MoveTo(line, ElementAfter(line.Text, line.Cursor)),
+            Key.WordLeft => MoveTo(line, WordBefore(line.Text, line.Cursor)),
+            Key.WordRight => MoveTo(line, WordAfter(line.Text, line.Cursor)),
+            Key.Home => (line with { Cursor = 0 }, null),
+            Key.End => (line with { Cursor = line.Text.Length }, null),
+            Key.Up => Recall(line, line.Recalled - 1),
+            Key.Down => Recall(line, line.Recalled + 1),
+            Key.DeleteToEnd => Cut(line, line.Cursor, line.Text.Length, keep: true),
+            Key.DeleteToStart => Cut(line, 0, line.Cursor, keep: true),
+            Key.DeleteWord => Cut(line, WordBefore(line.Text, line.Cursor), line.Cursor, keep: true),
+            Key.PutBack => Insert(line, line.Deleted),
+            Key.Interrupt => (Fresh(line), new LineEvent.Interrupted(line.Text)),
+            Key.EndOfInput => line.Text.Length == 0
+                ? (line, new LineEvent.Ended())
+                : Cut(line, line.Cursor, ElementAfter(line.Text, line.Cursor), keep: false),
+            Key.ClearScreen => (line, new LineEvent.ScreenCleared()),
+            _ => (line, null),
+        };
 
     private static LineState Fresh(LineState line) =>
-        line with { Text = "", Cursor = 0, Recalled = line.History.Length, Draft = "" };
+        line with
+        {
+            Text = "",
+            Cursor = 0,
+            Recalled = line.History.Length,
+            Draft = "",
+        };
 
     private static (LineState, LineEvent?) Insert(LineState line, string text)
     {
         // Pasted text can contain control characters, which the terminal would interpret.
-        if (text.Length == 0 || TextSanitizer.Of(text) != text) return Ignore(line);
-        if (line.Text.Length + text.Length > LineCharacters) return Ignore(line);
+        if (text.Length == 0 || TextSanitizer.Of(text) != text)
+            return Ignore(line);
+        if (line.Text.Length + text.Length > LineCharacters)
+            return Ignore(line);
         string after = line.Text.Insert(line.Cursor, text);
         // A combining mark merges with its neighbor, so the cursor may have to move further than the inserted text.
         int cursor = AtElement(after, line.Cursor + text.Length);
@@ -100,14 +113,18 @@ public sealed class LineEditor(Func<string, CompletionWords> complete)
 
     private static (LineState, LineEvent?) Cut(LineState line, int from, int to, bool keep)
     {
-        if (from == to) return Ignore(line);
+        if (from == to)
+            return Ignore(line);
         string after = line.Text.Remove(from, to - from);
-        return (line with
-        {
-            Text = after,
-            Cursor = AtElement(after, from),
-            Deleted = keep ? line.Text[from..to] : line.Deleted,
-        }, null);
+        return (
+            line with
+            {
+                Text = after,
+                Cursor = AtElement(after, from),
+                Deleted = keep ? line.Text[from..to] : line.Deleted,
+            },
+            null
+        );
     }
 
     private static (LineState, LineEvent?) MoveTo(LineState line, int cursor) =>
@@ -126,7 +143,8 @@ public sealed class LineEditor(Func<string, CompletionWords> complete)
 
     private static (LineState, LineEvent?) Recall(LineState line, int index)
     {
-        if (index < 0 || index > line.History.Length) return Ignore(line);
+        if (index < 0 || index > line.History.Length)
+            return Ignore(line);
         string draft = line.Recalled == line.History.Length ? line.Text : line.Draft;
         string text = index == line.History.Length ? draft : line.History[index];
         return (line with { Text = text, Cursor = text.Length, Recalled = index, Draft = draft }, null);
@@ -146,8 +164,11 @@ public sealed class LineEditor(Func<string, CompletionWords> complete)
             completion.Words.Length == 1 && completion.EndsWord && !common.EndsWith('/') ? common + " " : common;
         if (completion.Words.Length > 1 && common.Length <= typed.Length)
             return (line, new LineEvent.Choices(completion.Words));
-        LineState cut =
-            line with { Text = line.Text.Remove(completion.Start, typed.Length), Cursor = completion.Start };
+        LineState cut = line with
+        {
+            Text = line.Text.Remove(completion.Start, typed.Length),
+            Cursor = completion.Start,
+        };
         (LineState after, LineEvent? error) = Insert(cut, addition);
         return error is null ? (after, null) : Ignore(line);
     }
@@ -160,7 +181,8 @@ public sealed class LineEditor(Func<string, CompletionWords> complete)
         foreach (string word in words)
         {
             int same = 0;
-            while (same < common.Length && same < word.Length && common[same] == word[same]) same++;
+            while (same < common.Length && same < word.Length && common[same] == word[same])
+                same++;
             common = common[..same];
         }
         // Do not split a surrogate pair.
@@ -173,7 +195,8 @@ public sealed class LineEditor(Func<string, CompletionWords> complete)
     private static int ElementBefore(string text, int index)
     {
         int start = 0;
-        for (int at = 0; at < index; at = ElementAfter(text, at)) start = at;
+        for (int at = 0; at < index; at = ElementAfter(text, at))
+            start = at;
         return start;
     }
 
@@ -181,21 +204,26 @@ public sealed class LineEditor(Func<string, CompletionWords> complete)
     private static int AtElement(string text, int index)
     {
         int at = 0;
-        while (at < index) at = ElementAfter(text, at);
+        while (at < index)
+            at = ElementAfter(text, at);
         return at;
     }
 
     private static int WordBefore(string text, int index)
     {
-        while (index > 0 && char.IsWhiteSpace(text[index - 1])) index--;
-        while (index > 0 && !char.IsWhiteSpace(text[index - 1])) index--;
+        while (index > 0 && char.IsWhiteSpace(text[index - 1]))
+            index--;
+        while (index > 0 && !char.IsWhiteSpace(text[index - 1]))
+            index--;
         return AtElement(text, index);
     }
 
     private static int WordAfter(string text, int index)
     {
-        while (index < text.Length && char.IsWhiteSpace(text[index])) index++;
-        while (index < text.Length && !char.IsWhiteSpace(text[index])) index++;
+        while (index < text.Length && char.IsWhiteSpace(text[index]))
+            index++;
+        while (index < text.Length && !char.IsWhiteSpace(text[index]))
+            index++;
         return AtElement(text, index);
     }
 }

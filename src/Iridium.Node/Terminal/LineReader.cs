@@ -6,7 +6,8 @@ namespace Iridium.Node.Terminal;
 public readonly record struct LineRead(string Text, bool IsTooLong, bool IsEnd);
 
 /// <summary>
-/// Reads lines of bounded length, and discards the excess. A line ends with LF, CR or CRLF; Enter is CR on a terminal in raw mode.
+/// Reads lines of bounded length, and discards the excess. A line ends with LF, CR or CRLF; Enter is CR on a terminal
+/// in raw mode.
 /// </summary>
 /// <param name="input">A reader that returns what is available without waiting to fill the buffer.</param>
 public sealed class LineReader(TextReader input)
@@ -28,15 +29,20 @@ public sealed class LineReader(TextReader input)
     {
         while (true)
         {
-            if (_next == _length && !Fill(cancellation)) return Take(isEnd: _line.Length == 0);
+            if (_next == _length && !Fill(cancellation))
+                return Take(isEnd: _line.Length == 0);
             char next = _block[_next++];
             // Skip the LF of a CRLF.
             bool isRest = next == '\n' && _endedWithReturn;
             _endedWithReturn = next == '\r';
-            if (isRest) continue;
-            if (next is '\n' or '\r') return Take(isEnd: false);
-            if (_line.Length < maxCharacters) _line.Append(next);
-            else _isTooLong = true;
+            if (isRest)
+                continue;
+            if (next is '\n' or '\r')
+                return Take(isEnd: false);
+            if (_line.Length < maxCharacters)
+                _line.Append(next);
+            else
+                _isTooLong = true;
         }
     }
 

@@ -5,8 +5,8 @@ using Iridium.Node.Shell;
 namespace Iridium.Node.Terminal;
 
 /// <summary>
-/// The screen of a process without a terminal: standard input and output, without colors. A prompt is written together with its line,
-/// so that the output reads like a session and events never split a line.
+/// The screen of a process without a terminal: standard input and output, without colors. A prompt is written together
+/// with its line, so that the output reads like a session and events never split a line.
 /// </summary>
 public sealed class PlainScreen : ILocalScreen
 {
@@ -17,7 +17,9 @@ public sealed class PlainScreen : ILocalScreen
     private readonly bool _echo;
     private readonly Lock _writing = new();
 
-    /// <param name="echo">Whether to write the input lines. If not, the terminal echoes them, and the prompt is written first.</param>
+    /// <param name="echo">
+    /// Whether to write the input lines. If not, the terminal echoes them, and the prompt is written first.
+    /// </param>
     public PlainScreen(TextReader input, TextWriter output, bool echo)
     {
         _in = new LineReader(input);
@@ -37,7 +39,8 @@ public sealed class PlainScreen : ILocalScreen
 
     public void Prompt(string text)
     {
-        if (!_echo) Put(text);
+        if (!_echo)
+            Put(text);
         _prompts.Writer.TryWrite(text);
     }
 
@@ -53,13 +56,15 @@ public sealed class PlainScreen : ILocalScreen
         {
             string prompt = "";
             // A prompt replaces the one before it.
-            while (_prompts.Reader.TryRead(out string? asked)) prompt = asked;
+            while (_prompts.Reader.TryRead(out string? asked))
+                prompt = asked;
             if (ReadLine(prompt) is { } line)
             {
                 perform(new ShellEffect.Submit(line));
                 continue;
             }
-            if (!_echo) Put(Environment.NewLine);
+            if (!_echo)
+                Put(Environment.NewLine);
             perform(new ShellEffect.EndInput());
             return;
         }
@@ -70,16 +75,20 @@ public sealed class PlainScreen : ILocalScreen
         while (true)
         {
             LineRead read = _in.Read(LineEditor.LineCharacters);
-            if (read.IsEnd) return null;
+            if (read.IsEnd)
+                return null;
             // Windows editors start a file with a byte order mark.
             read = read with { Text = read.Text.StartsWith('\uFEFF') ? read.Text[1..] : read.Text };
             // A truncated command is never executed.
             if (_echo)
-                Put(prompt + TextSanitizer.Of(read.IsTooLong ? read.Text[..40] + "…" : read.Text)
-                    + Environment.NewLine);
-            if (!read.IsTooLong) return read.Text;
+                Put(
+                    prompt + TextSanitizer.Of(read.IsTooLong ? read.Text[..40] + "…" : read.Text) + Environment.NewLine
+                );
+            if (!read.IsTooLong)
+                return read.Text;
             Put($"Not run: a line has at most {LineEditor.LineCharacters} characters.{Environment.NewLine}");
-            if (!_echo) Put(prompt);
+            if (!_echo)
+                Put(prompt);
         }
     }
 
@@ -95,7 +104,8 @@ public sealed class PlainScreen : ILocalScreen
             }
             catch (OutputLostException lost)
             {
-                if (!_closed.Task.IsCompleted) _closed.TrySetResult((int)lost.Report());
+                if (!_closed.Task.IsCompleted)
+                    _closed.TrySetResult((int)lost.Report());
             }
         }
     }

@@ -8,9 +8,7 @@ namespace Iridium.Node.Terminal;
 /// <summary>An input of the terminal's state machine.</summary>
 public abstract record ShellInput
 {
-    private ShellInput()
-    {
-    }
+    private ShellInput() { }
 
     public sealed record KeyPressed(Keystroke Stroke) : ShellInput;
 
@@ -26,9 +24,7 @@ public abstract record ShellInput
 /// <summary>An effect of the terminal's state machine, other than drawing.</summary>
 public abstract record ShellEffect
 {
-    private ShellEffect()
-    {
-    }
+    private ShellEffect() { }
 
     public sealed record Submit(string Line) : ShellEffect;
 
@@ -43,8 +39,8 @@ public abstract record ShellEffect
 }
 
 /// <summary>
-/// The terminal's state machine: a state and an input give the next state, the characters to write, and effects. Keys that are pressed
-/// without a prompt are queued until the next one, except Ctrl+C.
+/// The terminal's state machine: a state and an input give the next state, the characters to write, and effects. Keys
+/// that are pressed without a prompt are queued until the next one, except Ctrl+C.
 /// </summary>
 /// <param name="Waiting">The queued keys.</param>
 public sealed record ShellState(TerminalView View, LineState Line, ImmutableQueue<Keystroke> Waiting)
@@ -69,8 +65,7 @@ public sealed record ShellState(TerminalView View, LineState Line, ImmutableQueu
                 effects.Add(new ShellEffect.Exit(closed.ExitCode));
                 return Drawn(View.Show(null, "", 0), output);
             case ShellInput.Prompted prompted:
-                return Drawn(View.Show(prompted.Text, Line.Text, Line.Cursor), output)
-                    .Replay(editor, output, effects);
+                return Drawn(View.Show(prompted.Text, Line.Text, Line.Cursor), output).Replay(editor, output, effects);
             case ShellInput.KeyPressed { Stroke.Key: Key.Interrupt } when View.Prompt is null:
                 effects.Add(new ShellEffect.Interrupt());
                 return this with { Waiting = ImmutableQueue<Keystroke>.Empty };
@@ -86,15 +81,16 @@ public sealed record ShellState(TerminalView View, LineState Line, ImmutableQueu
         }
     }
 
-    /// <summary>Redraws the edited line. It is called once per burst of inputs, so that a large paste is drawn once.</summary>
+    /// <summary>
+    /// Redraws the edited line. It is called once per burst of inputs, so that a large paste is drawn once.
+    /// </summary>
     public ShellState Settled(StringBuilder output) =>
         View.Prompt is null || (View.Text == Line.Text && View.Cursor == Line.Cursor)
             ? this
             : Drawn(View.Show(View.Prompt, Line.Text, Line.Cursor), output);
 
     /// <summary>The view with the current line, which may not be drawn yet.</summary>
-    private TerminalView Current =>
-        View.Prompt is null ? View : View with { Text = Line.Text, Cursor = Line.Cursor };
+    private TerminalView Current => View.Prompt is null ? View : View with { Text = Line.Text, Cursor = Line.Cursor };
 
     private ShellState Drawn((TerminalView View, string Output) drawn, StringBuilder output)
     {
@@ -116,7 +112,8 @@ public sealed record ShellState(TerminalView View, LineState Line, ImmutableQueu
     private ShellState Press(Keystroke stroke, LineEditor editor, StringBuilder output, List<ShellEffect> effects)
     {
         bool isInBlock = View.Prompt == Texts.ContinuationPrompt;
-        if (isInBlock && stroke.Key == Key.Tab && Line.Cursor == 0) stroke = new Keystroke(Key.PastedTab);
+        if (isInBlock && stroke.Key == Key.Tab && Line.Cursor == 0)
+            stroke = new Keystroke(Key.PastedTab);
         (LineState line, LineEvent? happened) = editor.Press(Line, stroke);
         ShellState next = this with { Line = line };
         switch (happened)

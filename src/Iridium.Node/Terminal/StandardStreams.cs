@@ -6,8 +6,8 @@ using Microsoft.Win32.SafeHandles;
 namespace Iridium.Node.Terminal;
 
 /// <summary>
-/// Standard streams with Unix behavior. .NET's own ignore a broken pipe (<c>iridium … | head -1</c> would run forever), and mistake a
-/// runtime pipe for a stream that was closed (<c>iridium &lt;&amp;-</c> would wait forever).
+/// Standard streams with Unix behavior. .NET's own ignore a broken pipe (<c>iridium … | head -1</c> would run forever),
+/// and mistake a runtime pipe for a stream that was closed (<c>iridium &lt;&amp;-</c> would wait forever).
 /// </summary>
 internal static class StandardStreams
 {
@@ -17,40 +17,54 @@ internal static class StandardStreams
     /// <summary>Standard input, which is empty if it was closed when the process started.</summary>
     public static TextReader Input => IsClosed(0) ? TextReader.Null : new InputReader();
 
-    /// <summary>Whether standard input is closed or <c>/dev/null</c>, as under a service manager or in the background of a script.</summary>
+    /// <summary>
+    /// Whether standard input is closed or <c>/dev/null</c>, as under a service manager or in the background of a
+    /// script.
+    /// </summary>
     public static bool HasNoInput => IsClosed(0) || (Console.IsInputRedirected && IsNullDevice());
 
     /// <summary>Opens standard input as bytes.</summary>
     public static Stream OpenInput() => IsClosed(0) ? Stream.Null : Console.OpenStandardInput();
 
     /// <summary>
-    /// Makes <see cref="Console.Out"/> throw <see cref="OutputLostException"/> on a write error. <see cref="Console.Error"/> ignores
-    /// errors, because there is nowhere to report them.
+    /// Makes <see cref="Console.Out"/> throw <see cref="OutputLostException"/> on a write error.
+    /// <see cref="Console.Error"/> ignores errors, because there is nowhere to report them.
     /// </summary>
     public static void Open()
     {
-        if (OperatingSystem.IsWindows()) return;
+        if (OperatingSystem.IsWindows())
+            return;
         Console.SetOut(new StreamWriter(new DescriptorStream(1, IsClosed(1)), _encoding, 16 * 1024));
-        Console.SetError(new StreamWriter(
-            new DescriptorStream(2, IsClosed(2)) { IgnoresErrors = true }, _encoding) { AutoFlush = true });
+        Console.SetError(
+            new StreamWriter(new DescriptorStream(2, IsClosed(2)) { IgnoresErrors = true }, _encoding)
+            {
+                AutoFlush = true,
+            }
+        );
     }
 
-    /// <summary>Marks the process as exiting: from now on, output is dropped if its reader blocks for a second.</summary>
+    /// <summary>
+    /// Marks the process as exiting: from now on, output is dropped if its reader blocks for a second.
+    /// </summary>
     public static void StopWaiting() => _isEnding = true;
 
     /// <summary>
-    /// Returns whether a descriptor was closed at startup. The runtime then reuses its number for a pipe with both ends in this
-    /// process.
+    /// Returns whether a descriptor was closed at startup. The runtime then reuses its number for a pipe with both ends
+    /// in this process.
     /// </summary>
     private static bool IsClosed(int descriptor)
     {
-        if (!OperatingSystem.IsLinux()) return false;
+        if (!OperatingSystem.IsLinux())
+            return false;
         try
         {
             string? pipe = TargetOf(descriptor);
-            if (pipe is null) return true;
+            if (pipe is null)
+                return true;
             return pipe.Contains("pipe:[", StringComparison.Ordinal)
-                && Directory.EnumerateFiles("/proc/self/fd").Select(file => int.Parse(Path.GetFileName(file)))
+                && Directory
+                    .EnumerateFiles("/proc/self/fd")
+                    .Select(file => int.Parse(Path.GetFileName(file)))
                     .Any(other => TargetOf(other) == pipe && IsWritten(other) != IsWritten(descriptor));
         }
         catch (IOException)
@@ -59,10 +73,13 @@ internal static class StandardStreams
         }
     }
 
-    /// <summary>Unlike a pipe or a terminal, the device can seek. An empty file looks the same, and has no commands either.</summary>
+    /// <summary>
+    /// Unlike a pipe or a terminal, the device can seek. An empty file looks the same, and has no commands either.
+    /// </summary>
     private static bool IsNullDevice()
     {
-        if (OperatingSystem.IsWindows()) return false;
+        if (OperatingSystem.IsWindows())
+            return false;
         try
         {
             using var input = new SafeFileHandle(0, ownsHandle: false);
@@ -117,25 +134,29 @@ internal static class StandardStreams
 
         public override void Write(ReadOnlySpan<byte> buffer)
         {
-            if (isClosed && IgnoresErrors) return;
-            if (isClosed && buffer.Length > 0) throw new OutputLostException("it is closed", readerHasGone: false);
+            if (isClosed && IgnoresErrors)
+                return;
+            if (isClosed && buffer.Length > 0)
+                throw new OutputLostException("it is closed", readerHasGone: false);
             while (buffer.Length > 0 && AwaitReader())
             {
                 nint written = Write(descriptor, in buffer[0], Math.Min(buffer.Length, PipeBytes));
                 int error = written < 0 ? Marshal.GetLastPInvokeError() : 0;
-                if (error is Interrupted) continue;
+                if (error is Interrupted)
+                    continue;
                 // Another process has made the terminal or pipe non-blocking.
-                if (error is TryAgain) Thread.Sleep(1);
-                else if (error != 0 && IgnoresErrors) return;
+                if (error is TryAgain)
+                    Thread.Sleep(1);
+                else if (error != 0 && IgnoresErrors)
+                    return;
                 else if (error != 0)
                     throw new OutputLostException(Marshal.GetPInvokeErrorMessage(error), error == BrokenPipe);
-                else buffer = buffer[(int)written..];
+                else
+                    buffer = buffer[(int)written..];
             }
         }
 
-        public override void Flush()
-        {
-        }
+        public override void Flush() { }
 
         public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 
@@ -149,8 +170,10 @@ internal static class StandardStreams
             while (!_isGivenUp)
             {
                 int ready = Poll(ref wanted, count: 1, milliseconds: 1000);
-                if (ready == 0) _isGivenUp = _isEnding;
-                else if (ready > 0 || Marshal.GetLastPInvokeError() != Interrupted) return true;
+                if (ready == 0)
+                    _isGivenUp = _isEnding;
+                else if (ready > 0 || Marshal.GetLastPInvokeError() != Interrupted)
+                    return true;
             }
             return false;
         }
@@ -174,7 +197,8 @@ internal static class StandardStreams
         {
             try
             {
-                if (_redirected is not null) return Decode(_redirected, buffer.AsSpan(index, count));
+                if (_redirected is not null)
+                    return Decode(_redirected, buffer.AsSpan(index, count));
                 return Console.In.Read(buffer, index, 1);
             }
             catch (IOException broken)
@@ -193,7 +217,8 @@ internal static class StandardStreams
             {
                 int read = from.Read(bytes);
                 int length = _decoder.GetChars(bytes[..read], text, flush: read == 0);
-                if (length > 0 || read == 0) return length;
+                if (length > 0 || read == 0)
+                    return length;
             }
         }
     }
@@ -208,9 +233,14 @@ public sealed class OutputLostException(string reason, bool readerHasGone) : IOE
     /// <returns>The process's exit code.</returns>
     public ExitCode Report()
     {
-        if (readerHasGone) return ExitCode.ReaderGone;
-        var error = new UserError($"the output cannot be written: {Message}", "standard output",
-            "free some disk space, or redirect the output", ExitCode.OutputLost);
+        if (readerHasGone)
+            return ExitCode.ReaderGone;
+        var error = new UserError(
+            $"the output cannot be written: {Message}",
+            "standard output",
+            "free some disk space, or redirect the output",
+            ExitCode.OutputLost
+        );
         Console.Error.Write(error.ToText());
         return error.Code;
     }

@@ -6,14 +6,23 @@ using Iridium.Node.Shell;
 namespace Iridium.Node.Terminal;
 
 /// <summary>
-/// The prompt and the line being edited, at the bottom of the terminal. Each method returns the next view and the characters that
-/// update the screen.
+/// The prompt and the line being edited, at the bottom of the terminal. Each method returns the next view and the
+/// characters that update the screen.
 /// </summary>
-/// <param name="Prompt">The prompt; <see langword="null"/> while no line is requested, in which case nothing is drawn.</param>
+/// <param name="Prompt">
+/// The prompt; <see langword="null"/> while no line is requested, in which case nothing is drawn.
+/// </param>
 /// <param name="Cursor">The cursor's index in <paramref name="Text"/>.</param>
 /// <param name="CursorRow">The cursor's row, counted from the first row of the prompt.</param>
 public sealed record TerminalView(
-    int Columns, int Rows, bool Color, string? Prompt = null, string Text = "", int Cursor = 0, int CursorRow = 0)
+    int Columns,
+    int Rows,
+    bool Color,
+    string? Prompt = null,
+    string Text = "",
+    int Cursor = 0,
+    int CursorRow = 0
+)
 {
     // The smallest size for which the layout arithmetic holds.
     private const int MinColumns = 2;
@@ -26,7 +35,8 @@ public sealed record TerminalView(
         Erase(output);
         foreach (ScreenLine line in lines)
         {
-            foreach (TextSpan span in line.Spans) output.Append(Styled(span));
+            foreach (TextSpan span in line.Spans)
+                output.Append(Styled(span));
             output.Append("\r\n");
         }
         return (Draw(output), output.ToString());
@@ -43,7 +53,8 @@ public sealed record TerminalView(
     /// <summary>Leaves the prompt and the line on the screen, and moves below them.</summary>
     public (TerminalView View, string Output) Finish(string mark)
     {
-        if (Prompt is null) return (this, "");
+        if (Prompt is null)
+            return (this, "");
         (TerminalView atEnd, string output) = Show(Prompt, Text, Text.Length);
         return (atEnd with { Prompt = null, Text = "", Cursor = 0, CursorRow = 0 }, output + mark + "\r\n");
     }
@@ -55,18 +66,15 @@ public sealed record TerminalView(
     }
 
     /// <summary>
-    /// Redraws after a resize. Each row ends with an explicit line break, so a wider terminal keeps the rows and a narrower one wraps
-    /// each separately.
+    /// Redraws after a resize. Each row ends with an explicit line break, so a wider terminal keeps the rows and a
+    /// narrower one wraps each separately.
     /// </summary>
     public (TerminalView View, string Output) Resize(int columns, int rows)
     {
-        TerminalView resized = this with
-        {
-            Columns = Math.Max(columns, MinColumns),
-            Rows = Math.Max(rows, MinRows),
-        };
+        TerminalView resized = this with { Columns = Math.Max(columns, MinColumns), Rows = Math.Max(rows, MinRows) };
         var output = new StringBuilder();
-        if (Prompt is null) return (resized, "");
+        if (Prompt is null)
+            return (resized, "");
         Window window = Layout();
         int cursorRow =
             window.RowWidths.Take(window.CursorRow).Sum(width => Math.Max(1, RowsOf(width, resized.Columns)))
@@ -79,29 +87,40 @@ public sealed record TerminalView(
 
     private void Erase(StringBuilder output)
     {
-        if (Prompt is null) return;
+        if (Prompt is null)
+            return;
         output.Append('\r');
-        if (CursorRow > 0) output.Append(CultureInfo.InvariantCulture, $"\e[{CursorRow}A");
+        if (CursorRow > 0)
+            output.Append(CultureInfo.InvariantCulture, $"\e[{CursorRow}A");
         output.Append("\e[J");
     }
 
     private TerminalView Draw(StringBuilder output)
     {
-        if (Prompt is null) return this with { CursorRow = 0 };
+        if (Prompt is null)
+            return this with { CursorRow = 0 };
         Window window = Layout();
         output.Append(window.Shown);
         // At the right edge a terminal defers wrapping until the next character, so wrap explicitly.
-        if (window.EndsAtEdge) output.Append("\r\n");
+        if (window.EndsAtEdge)
+            output.Append("\r\n");
         if (window.LastRow > window.CursorRow)
             output.Append(CultureInfo.InvariantCulture, $"\e[{window.LastRow - window.CursorRow}A");
         output.Append('\r');
-        if (window.CursorColumn > 0) output.Append(CultureInfo.InvariantCulture, $"\e[{window.CursorColumn}C");
+        if (window.CursorColumn > 0)
+            output.Append(CultureInfo.InvariantCulture, $"\e[{window.CursorColumn}C");
         return this with { CursorRow = window.CursorRow };
     }
 
     /// <summary>The visible part of the prompt and the line. Rows are counted from the first visible one.</summary>
     private readonly record struct Window(
-        string Shown, ImmutableArray<int> RowWidths, int CursorRow, int CursorColumn, int LastRow, bool EndsAtEdge);
+        string Shown,
+        ImmutableArray<int> RowWidths,
+        int CursorRow,
+        int CursorColumn,
+        int LastRow,
+        bool EndsAtEdge
+    );
 
     private Window Layout()
     {
@@ -111,7 +130,7 @@ public sealed record TerminalView(
         List<int> widths = [];
         (int cursorRow, int cursorColumn) = (0, 0);
         int column = 0;
-        for (int at = 0; at < whole.Length;)
+        for (int at = 0; at < whole.Length; )
         {
             int length = StringInfo.GetNextTextElementLength(whole, at);
             int width = DisplayWidth.OfElement(whole.AsSpan(at, length));
@@ -121,14 +140,16 @@ public sealed record TerminalView(
                 widths.Add(column);
                 column = 0;
             }
-            if (at == target) (cursorRow, cursorColumn) = (rowStarts.Count - 1, column);
+            if (at == target)
+                (cursorRow, cursorColumn) = (rowStarts.Count - 1, column);
             column += width;
             at += length;
         }
         widths.Add(column);
         bool edge = column == Columns;
         int lastRow = rowStarts.Count - 1 + (edge ? 1 : 0);
-        if (target >= whole.Length) (cursorRow, cursorColumn) = (lastRow, edge ? 0 : column);
+        if (target >= whole.Length)
+            (cursorRow, cursorColumn) = (lastRow, edge ? 0 : column);
 
         // If the line is taller than the screen, show the rows around the cursor and leave one row free.
         int visible = Rows - 1;
@@ -138,26 +159,38 @@ public sealed record TerminalView(
         var shown = new StringBuilder();
         for (int row = first; row < rowStarts.Count && rowStarts[row] < end; row++)
         {
-            if (row > first) shown.Append("\r\n");
-            shown.Append(whole, rowStarts[row],
-                (row + 1 < rowStarts.Count ? rowStarts[row + 1] : whole.Length) - rowStarts[row]);
+            if (row > first)
+                shown.Append("\r\n");
+            shown.Append(
+                whole,
+                rowStarts[row],
+                (row + 1 < rowStarts.Count ? rowStarts[row + 1] : whole.Length) - rowStarts[row]
+            );
         }
         int shownLastRow = Math.Min(lastRow - first, visible - 1);
-        return new(shown.ToString(), [.. widths.Skip(first)], cursorRow - first, cursorColumn, shownLastRow,
-            edge && !cut && lastRow - first < visible);
+        return new(
+            shown.ToString(),
+            [.. widths.Skip(first)],
+            cursorRow - first,
+            cursorColumn,
+            shownLastRow,
+            edge && !cut && lastRow - first < visible
+        );
     }
 
     private string Styled(TextSpan span)
     {
-        string code = !Color ? "" : span.Style switch
-        {
-            TextStyle.Heading => "1",
-            TextStyle.Good => "32",
-            TextStyle.Warning => "33",
-            TextStyle.Bad => "31",
-            TextStyle.Quiet => "2",
-            _ => "",
-        };
+        string code = !Color
+            ? ""
+            : span.Style switch
+            {
+                TextStyle.Heading => "1",
+                TextStyle.Good => "32",
+                TextStyle.Warning => "33",
+                TextStyle.Bad => "31",
+                TextStyle.Quiet => "2",
+                _ => "",
+            };
         return code.Length == 0 ? span.Text : $"\e[{code}m{span.Text}\e[0m";
     }
 }

@@ -7,4 +7,8 @@ namespace Iridium.Palladium.Code;
 /// <param name="Image">The image, or null if there are errors.</param>
 /// <param name="Errors">The errors in all files.</param>
 /// <param name="Warnings">Code that will fail if it is reached.</param>
-internal sealed record Compilation(byte[]? Image, ImmutableArray<SourceError> Errors, ImmutableArray<SourceError> Warnings);
+internal sealed record Compilation(
+    byte[]? Image,
+    ImmutableArray<SourceError> Errors,
+    ImmutableArray<SourceError> Warnings
+);

@@ -9,22 +9,26 @@ namespace Iridium.Palladium.Code;
 /// <summary>Evaluates constant expressions at compile time.</summary>
 internal static class Constants
 {
-    /// <summary>Deeper tuples are built at run time. The loader limits their depth, and one that is not constant is tried at each level.</summary>
+    /// <summary>
+    /// Deeper tuples are built at run time. The loader limits their depth, and one that is not constant is tried at
+    /// each level.
+    /// </summary>
     private const int MaxTupleDepth = 10;
 
-    public static Value Of(object? value) => value switch
-    {
-        null => Value.None,
-        bool truth => truth,
-        long number => number,
-        BigInteger number => Value.Of(number),
-        double number => number,
-        Complex number => new ComplexObject(number),
-        string text => text,
-        byte[] bytes => new BytesObject(bytes),
-        Ellipsis => SingletonObject.Ellipsis,
-        _ => throw new ArgumentException($"{value.GetType()} is not a valid constant type.", nameof(value)),
-    };
+    public static Value Of(object? value) =>
+        value switch
+        {
+            null => Value.None,
+            bool truth => truth,
+            long number => number,
+            BigInteger number => Value.Of(number),
+            double number => number,
+            Complex number => new ComplexObject(number),
+            string text => text,
+            byte[] bytes => new BytesObject(bytes),
+            Ellipsis => SingletonObject.Ellipsis,
+            _ => throw new ArgumentException($"{value.GetType()} is not a valid constant type.", nameof(value)),
+        };
 
     /// <summary>Evaluates a literal, a signed number, short arithmetic on integers, or a tuple of those.</summary>
     public static bool TryEvaluate(Expression expression, out Value value, int depth = 0)
@@ -40,7 +44,8 @@ internal static class Constants
             case Expression.Binary or Expression.Unary when Fold(expression, depth: 0) is { } number:
                 value = Value.Of(number);
                 return true;
-            case Expression.Tuple tuple when depth < MaxTupleDepth && TryEvaluate(tuple.Items, depth + 1, out Value[]? items):
+            case Expression.Tuple tuple
+                when depth < MaxTupleDepth && TryEvaluate(tuple.Items, depth + 1, out Value[]? items):
                 value = new TupleObject(items);
                 return true;
             default:
@@ -56,26 +61,41 @@ internal static class Constants
         return known && number == value.Bits;
     }
 
-    private static bool TryEvaluate(ImmutableArray<Expression> items, int depth, [NotNullWhen(true)] out Value[]? values)
+    private static bool TryEvaluate(
+        ImmutableArray<Expression> items,
+        int depth,
+        [NotNullWhen(true)] out Value[]? values
+    )
     {
         values = null;
         var found = new Value[items.Length];
         for (int i = 0; i < found.Length; i++)
         {
-            if (!TryEvaluate(items[i], out found[i], depth)) return false;
+            if (!TryEvaluate(items[i], out found[i], depth))
+                return false;
         }
         values = found;
         return true;
     }
 
-    /// <summary>Computes constants such as <c>2 ** 32 - 1</c>. Returns null for anything long, large, or not an integer.</summary>
+    /// <summary>
+    /// Computes constants such as <c>2 ** 32 - 1</c>. Returns null for anything long, large, or not an integer.
+    /// </summary>
     private static BigInteger? Fold(Expression expression, int depth)
     {
-        const int maxDepth = 4, maxBits = 128;
-        if (expression is Expression.Constant { Value: long literal }) return literal;
-        if (depth == maxDepth) return null;
-        if (expression is Expression.Unary { Operator: "-" } negation) return -Fold(negation.Operand, depth + 1);
-        if (expression is not Expression.Binary binary || Fold(binary.Right, depth + 1) is not { } right || Fold(binary.Left, depth + 1) is not { } left)
+        const int maxDepth = 4,
+            maxBits = 128;
+        if (expression is Expression.Constant { Value: long literal })
+            return literal;
+        if (depth == maxDepth)
+            return null;
+        if (expression is Expression.Unary { Operator: "-" } negation)
+            return -Fold(negation.Operand, depth + 1);
+        if (
+            expression is not Expression.Binary binary
+            || Fold(binary.Right, depth + 1) is not { } right
+            || Fold(binary.Left, depth + 1) is not { } left
+        )
             return null;
         BigInteger? result = binary.Operator switch
         {
@@ -84,7 +104,10 @@ internal static class Constants
             "*" => left * right,
             "|" => left | right,
             "<<" when right >= 0 && right <= maxBits => left << (int)right,
-            "**" when right >= 0 && right * left.GetBitLength() <= 2 * maxBits && right <= maxBits => BigInteger.Pow(left, (int)right),
+            "**" when right >= 0 && right * left.GetBitLength() <= 2 * maxBits && right <= maxBits => BigInteger.Pow(
+                left,
+                (int)right
+            ),
             _ => null,
         };
         return result?.GetBitLength() <= maxBits ? result : null;

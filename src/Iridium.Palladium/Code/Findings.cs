@@ -3,8 +3,8 @@ using Iridium.Palladium.Errors;
 namespace Iridium.Palladium.Code;
 
 /// <summary>
-/// Decides what becomes of something unsupported in a module. It is an error in the user's own script, where it can be fixed. In an
-/// imported module or on a guarded line it is a warning, and raises an exception if it runs.
+/// Decides what becomes of something unsupported in a module. It is an error in the user's own script, where it can be
+/// fixed. In an imported module or on a guarded line it is a warning, and raises an exception if it runs.
 /// </summary>
 internal sealed class Findings(SourceModule module, bool isImported)
 {
@@ -14,8 +14,9 @@ internal sealed class Findings(SourceModule module, bool isImported)
     public ErrorList Warnings { get; } = new(module.Errors.Source);
 
     /// <summary>
-    /// The top-level imports of unavailable parts of the standard library in an imported module. They succeed, as they do on
-    /// CPython, and bind a placeholder that fails when it is used: most libraries need them only for a few of their functions.
+    /// The top-level imports of unavailable parts of the standard library in an imported module. They succeed, as they
+    /// do on CPython, and bind a placeholder that fails when it is used: most libraries need them only for a few of
+    /// their functions.
     /// </summary>
     public HashSet<object> Placeholders { get; } = new(ReferenceEqualityComparer.Instance);
 
@@ -25,15 +26,20 @@ internal sealed class Findings(SourceModule module, bool isImported)
 
     public void Add(SourceErrorKind kind, Span span, string message, string? hint = null)
     {
-        if (module.Names.Guards.IsUnreachable(span)) return;
-        if (module.Names.Guards.Handles(kind, span)) AddWarning(span, message, hint);
-        else AddUnguarded(kind, span, message, hint);
+        if (module.Names.Guards.IsUnreachable(span))
+            return;
+        if (module.Names.Guards.Handles(kind, span))
+            AddWarning(span, message, hint);
+        else
+            AddUnguarded(kind, span, message, hint);
     }
 
     public void AddUnguarded(SourceErrorKind kind, Span span, string message, string? hint)
     {
-        if (isImported) AddWarning(span, message, hint);
-        else module.Errors.Add(kind, span, message, hint);
+        if (isImported)
+            AddWarning(span, message, hint);
+        else
+            module.Errors.Add(kind, span, message, hint);
     }
 
     public void AddWarning(Span span, string message, string? hint) =>

@@ -15,18 +15,27 @@ internal sealed partial class FunctionCompiler
         // If the target is the top temporary, use it for the callee so that the result needs no move.
         int callee = target == _top - 1 && !IsVariable(target) ? target : Temporary();
         _top = callee + 1;
-        bool plain = call.Arguments.Length <= ChunkLength && call.Arguments.All(
-            argument => argument.Kind is ArgumentKind.Positional or ArgumentKind.Keyword);
-        if (IsSuperWithoutArguments(call)) CallSuper(call, callee);
-        else if (plain && call.Function is Expression.Attribute method) CallMethod(call, method, callee);
+        bool plain =
+            call.Arguments.Length <= ChunkLength
+            && call.Arguments.All(argument => argument.Kind is ArgumentKind.Positional or ArgumentKind.Keyword);
+        if (IsSuperWithoutArguments(call))
+            CallSuper(call, callee);
+        else if (plain && call.Function is Expression.Attribute method)
+            CallMethod(call, method, callee);
         else if (!TryCallLength(call, callee) && !TryReduce(call, callee))
         {
             Evaluate(call.Function, callee);
-            if (plain) CallPlain(call.Arguments, call.Span, callee);
-            else CallUnpacked(call.Arguments, call.Span, callee);
+            if (plain)
+                CallPlain(call.Arguments, call.Span, callee);
+            else
+                CallUnpacked(call.Arguments, call.Span, callee);
         }
-        if (_scope != _frame && call is { Arguments: [], Function: Expression.Name { Id: "locals" or "vars" } name }
-            && _scope.Find(name.Id) is null && (_module.Names.Module.UseOf(name.Id) & NameUse.Bound) == 0)
+        if (
+            _scope != _frame
+            && call is { Arguments: [], Function: Expression.Name { Id: "locals" or "vars" } name }
+            && _scope.Find(name.Id) is null
+            && (_module.Names.Module.UseOf(name.Id) & NameUse.Bound) == 0
+        )
             AddInlineVariables(callee);
         Move(target, callee);
     }
@@ -45,10 +54,13 @@ internal sealed partial class FunctionCompiler
             foreach ((string name, Variable variable) in scope.Variables)
             {
                 // Bound the number of instructions that one source token can generate.
-                if (seen.Count == ChunkLength) break;
-                if (!_bound.Has(_registers[variable]) || variable.IsCell || !seen.Add(name)) continue;
+                if (seen.Count == ChunkLength)
+                    break;
+                if (!_bound.Has(_registers[variable]) || variable.IsCell || !seen.Add(name))
+                    continue;
                 LoadConstant(name, copy + 1);
-                if (variable.Owner.Accumulates(name)) Emit(Opcode.Check, _registers[variable], d: StringConstant(name));
+                if (variable.Owner.Accumulates(name))
+                    Emit(Opcode.Check, _registers[variable], d: StringConstant(name));
                 Emit(Opcode.Dictset, copy, copy + 1, _registers[variable]);
             }
         }
@@ -83,7 +95,8 @@ internal sealed partial class FunctionCompiler
         foreach (Argument argument in arguments)
         {
             Evaluate(argument.Value, Temporary());
-            if (argument.Name is not null) names.Add(argument.Name);
+            if (argument.Name is not null)
+                names.Add(argument.Name);
         }
         return names.Count == 0 ? -1 : Image.Constant(new TupleObject(names.ToArray()));
     }
@@ -102,11 +115,16 @@ internal sealed partial class FunctionCompiler
             return;
         }
         Emit(Opcode.List, positional, positional, d: 0);
-        if (arguments.All(argument => argument.Kind is ArgumentKind.Positional or ArgumentKind.Star)) LoadNone(named);
-        else Emit(Opcode.Dict, named, named, d: 0);
+        if (arguments.All(argument => argument.Kind is ArgumentKind.Positional or ArgumentKind.Star))
+            LoadNone(named);
+        else
+            Emit(Opcode.Dict, named, named, d: 0);
         Argument[] keywords = [.. arguments.Where(IsNamed)];
-        if (arguments.Length == keywords.Length + 1 && keywords.Any(keyword => keyword.Value is not Expression.Name)
-            && arguments.Where(argument => argument.Kind == ArgumentKind.Star).ToArray() is [var only])
+        if (
+            arguments.Length == keywords.Length + 1
+            && keywords.Any(keyword => keyword.Value is not Expression.Name)
+            && arguments.Where(argument => argument.Kind == ArgumentKind.Star).ToArray() is [var only]
+        )
         {
             // CPython evaluates a lone starred argument before the keywords, but iterates it after them.
             int iterable = Temporary();
@@ -116,20 +134,30 @@ internal sealed partial class FunctionCompiler
             Emit(Opcode.Extend, positional, iterable);
             _top = iterable;
         }
-        else AddUnpacked(arguments, positional, named);
+        else
+            AddUnpacked(arguments, positional, named);
         At(span);
         Emit(Opcode.Callx, callee);
     }
 
-    /// <summary>Passes a function's own <c>*args</c> and <c>**kwargs</c> on without copying them, which CALLX allows.</summary>
+    /// <summary>
+    /// Passes a function's own <c>*args</c> and <c>**kwargs</c> on without copying them, which CALLX allows.
+    /// </summary>
     private bool TryForward(ImmutableArray<Argument> arguments, int positional, int named)
     {
-        Argument? keywords = arguments is [.., { Kind: ArgumentKind.DoubleStar } last] && IsCollector(last.Value, NameUse.DoubleStar) ? last : null;
+        Argument? keywords =
+            arguments is [.., { Kind: ArgumentKind.DoubleStar } last] && IsCollector(last.Value, NameUse.DoubleStar)
+                ? last
+                : null;
         ImmutableArray<Argument> others = keywords is null ? arguments : arguments[..^1];
-        if (others.Any(IsNamed)) return false;
-        if (others is [{ Kind: ArgumentKind.Star } only] && IsCollector(only.Value, NameUse.Star)) Evaluate(only.Value, positional);
-        else if (keywords is null) return false;
-        else if (others.IsEmpty) LoadConstant(TupleObject.Empty, positional);
+        if (others.Any(IsNamed))
+            return false;
+        if (others is [{ Kind: ArgumentKind.Star } only] && IsCollector(only.Value, NameUse.Star))
+            Evaluate(only.Value, positional);
+        else if (keywords is null)
+            return false;
+        else if (others.IsEmpty)
+            LoadConstant(TupleObject.Empty, positional);
         else
         {
             Emit(Opcode.List, positional, positional, d: 0);
@@ -141,12 +169,16 @@ internal sealed partial class FunctionCompiler
 
     /// <summary>Whether an expression is a parameter that still holds the tuple or dict that its call made.</summary>
     private bool IsCollector(Expression expression, NameUse kind) =>
-        expression is Expression.Name name && _scope.Kind != ScopeKind.Class && _scope.Find(name.Id) is { IsDeclaredNonlocal: false } variable
+        expression is Expression.Name name
+        && _scope.Kind != ScopeKind.Class
+        && _scope.Find(name.Id) is { IsDeclaredNonlocal: false } variable
         && (variable.Owner.UseOf(variable.Name) & (kind | NameUse.Bound)) == kind;
 
     private static bool IsNamed(Argument argument) => argument.Kind is ArgumentKind.Keyword or ArgumentKind.DoubleStar;
 
-    /// <summary>Adds arguments to a list and a dict. Positional ones, starred or not, are evaluated before keywords.</summary>
+    /// <summary>
+    /// Adds arguments to a list and a dict. Positional ones, starred or not, are evaluated before keywords.
+    /// </summary>
     private void AddUnpacked(ImmutableArray<Argument> arguments, int positional, int named)
     {
         foreach (Argument argument in arguments.Where(argument => !IsNamed(argument)).Concat(arguments.Where(IsNamed)))
@@ -156,9 +188,15 @@ internal sealed partial class FunctionCompiler
             At(argument.Span);
             switch (argument.Kind)
             {
-                case ArgumentKind.Positional: Emit(Opcode.Append, positional, value); break;
-                case ArgumentKind.Star: Emit(Opcode.Extend, positional, value); break;
-                case ArgumentKind.DoubleStar: Emit(Opcode.Merge, named, value, 1); break;
+                case ArgumentKind.Positional:
+                    Emit(Opcode.Append, positional, value);
+                    break;
+                case ArgumentKind.Star:
+                    Emit(Opcode.Extend, positional, value);
+                    break;
+                case ArgumentKind.DoubleStar:
+                    Emit(Opcode.Merge, named, value, 1);
+                    break;
                 case ArgumentKind.Keyword:
                     int pair = Temporaries(2);
                     LoadConstant(argument.Name!, pair);
@@ -172,9 +210,11 @@ internal sealed partial class FunctionCompiler
     }
 
     private bool IsSuperWithoutArguments(Expression.Call call) =>
-        call is { Arguments: [], Function: Expression.Name { Id: "super" } } && _scope.Find("super") is null &&
-        _scope.Find(NameResolver.ClassCell) is not null && _frame.FirstParameter is not null &&
-        (_module.Names.Module.UseOf("super") & NameUse.Bound) == 0;
+        call is { Arguments: [], Function: Expression.Name { Id: "super" } }
+        && _scope.Find("super") is null
+        && _scope.Find(NameResolver.ClassCell) is not null
+        && _frame.FirstParameter is not null
+        && (_module.Names.Module.UseOf("super") & NameUse.Bound) == 0;
 
     /// <summary>Compiles <c>super()</c> as <c>super(__class__, self)</c>.</summary>
     private void CallSuper(Expression.Call call, int callee)

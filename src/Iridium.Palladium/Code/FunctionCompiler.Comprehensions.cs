@@ -6,19 +6,30 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Code;
 
-/// <summary>Comprehensions run in the enclosing frame. Generator expressions are functions, except for <see cref="InlineGenerators"/>.</summary>
+/// <summary>
+/// Comprehensions run in the enclosing frame. Generator expressions are functions, except for
+/// <see cref="InlineGenerators"/>.
+/// </summary>
 internal sealed partial class FunctionCompiler
 {
     private const string GeneratorParameter = ".0";
 
     private void EvaluateComprehension(Expression.Comprehension comprehension, int target)
     {
-        if (_module.Names[comprehension].Kind == ScopeKind.Generator) EvaluateGenerator(comprehension, target);
-        else Collect(comprehension, comprehension.Kind, comprehension.Element, comprehension.Value, target);
+        if (_module.Names[comprehension].Kind == ScopeKind.Generator)
+            EvaluateGenerator(comprehension, target);
+        else
+            Collect(comprehension, comprehension.Kind, comprehension.Element, comprehension.Value, target);
     }
 
     /// <summary>Builds a set or a dict, or a list for any other kind.</summary>
-    private void Collect(Expression.Comprehension comprehension, ComprehensionKind kind, Expression element, Expression? value, int target)
+    private void Collect(
+        Expression.Comprehension comprehension,
+        ComprehensionKind kind,
+        Expression element,
+        Expression? value,
+        int target
+    )
     {
         int collected = Scratch(target);
         (Opcode empty, Opcode add) = kind switch
@@ -34,8 +45,10 @@ internal sealed partial class FunctionCompiler
             int first = Operand(element);
             int second = value is null ? 0 : Operand(value);
             At(element.Span);
-            if (add == Opcode.Append || comprehension.Kind != ComprehensionKind.Generator) Emit(add, collected, first, second);
-            else WriteOutsideGenerator(() => Emit(add, collected, first, second));
+            if (add == Opcode.Append || comprehension.Kind != ComprehensionKind.Generator)
+                Emit(add, collected, first, second);
+            else
+                WriteOutsideGenerator(() => Emit(add, collected, first, second));
         });
         Move(target, collected);
     }
@@ -46,14 +59,19 @@ internal sealed partial class FunctionCompiler
         RegisterSet before = _bound;
         Scope outer = EnterInline(_module.Names[comprehension]);
         bool isGenerator = comprehension.Kind == ComprehensionKind.Generator;
-        if (isGenerator) Open(new ControlBlock.Guard());
+        if (isGenerator)
+            Open(new ControlBlock.Guard());
         WriteClause(comprehension, 0, iterator, writeElement);
-        if (isGenerator) CloseGenerator(exception: iterator);
+        if (isGenerator)
+            CloseGenerator(exception: iterator);
         _scope = outer;
         _bound = before;
     }
 
-    /// <summary>Emits the work of the built-in that consumes an inline generator. A StopIteration that it raises does not leave the generator.</summary>
+    /// <summary>
+    /// Emits the work of the built-in that consumes an inline generator. A StopIteration that it raises does not leave
+    /// the generator.
+    /// </summary>
     private void WriteOutsideGenerator(Action write)
     {
         ControlBlock generator = _blocks[^1];
@@ -80,10 +98,17 @@ internal sealed partial class FunctionCompiler
     private void EvaluateIterator(ComprehensionClause clause, int iterator)
     {
         // A list that only the loop can see need not be built.
-        Evaluate(clause is { IsAsync: false, Iterable: Expression.List list } ? new Expression.Tuple(list.Items, list.Span) : clause.Iterable, iterator);
+        Evaluate(
+            clause is { IsAsync: false, Iterable: Expression.List list }
+                ? new Expression.Tuple(list.Items, list.Span)
+                : clause.Iterable,
+            iterator
+        );
         At(clause.Iterable.Span);
-        if (clause.IsAsync) CallSpecial("__aiter__", iterator, iterator);
-        else Emit(Opcode.Iter, iterator, iterator);
+        if (clause.IsAsync)
+            CallSpecial("__aiter__", iterator, iterator);
+        else
+            Emit(Opcode.Iter, iterator, iterator);
     }
 
     /// <summary>Emits the loop for one clause, with the later clauses nested inside.</summary>
@@ -93,21 +118,24 @@ internal sealed partial class FunctionCompiler
     /// <param name="writeElement">Emits the body of the innermost loop.</param>
     private void WriteClause(Expression.Comprehension comprehension, int number, int iterator, Action writeElement)
     {
-        if (_isOutOfRegisters) return;
+        if (_isOutOfRegisters)
+            return;
         ComprehensionClause clause = comprehension.Clauses[number];
         int top = _top;
         CodeLabel end = _code.NewLabel();
         EnterLoop();
         CodeLabel next = BeginLoop(clause.Target);
         WriteNext(clause.Target, clause.Iterable.Span, clause.IsAsync, iterator, end);
-        foreach (Expression condition in clause.Conditions) Branch(condition, next, when: false);
+        foreach (Expression condition in clause.Conditions)
+            Branch(condition, next, when: false);
         if (number + 1 < comprehension.Clauses.Length)
         {
             int inner = Temporary();
             EvaluateIterator(comprehension.Clauses[number + 1], inner);
             WriteClause(comprehension, number + 1, inner, writeElement);
         }
-        else writeElement();
+        else
+            writeElement();
         _loops--;
         Jump(next);
         _code.Mark(end);
@@ -132,11 +160,16 @@ internal sealed partial class FunctionCompiler
         Emit(Opcode.Callv, callee, 1, 0, -1);
         Move(target, callee);
         var compiler = new FunctionCompiler(_module, code, scope);
-        var frame = new FrameCode { Parameters = [GeneratorParameter], Positional = 1, Captures = CapturesOf(scope) };
-        _module.Pending.Enqueue(() => compiler.WriteFunction(frame, () =>
+        var frame = new FrameCode
         {
-            compiler.WriteClause(comprehension, 0, iterator: 0, () => compiler.YieldElement(comprehension.Element));
-            compiler.ReturnNone();
-        }));
+            Parameters = [GeneratorParameter],
+            Positional = 1,
+            Captures = CapturesOf(scope),
+        };
+        _module.Pending.Enqueue(() => compiler.WriteFunction(frame, () =>
+            {
+                compiler.WriteClause(comprehension, 0, iterator: 0, () => compiler.YieldElement(comprehension.Element));
+                compiler.ReturnNone();
+            }));
     }
 }

@@ -19,7 +19,8 @@ internal sealed partial class FunctionCompiler
         if (!starred && items.Length <= ChunkLength)
         {
             int first = items.IsEmpty ? target : Temporaries(items.Length);
-            for (int i = 0; i < items.Length; i++) Evaluate(items[i], first + i);
+            for (int i = 0; i < items.Length; i++)
+                Evaluate(items[i], first + i);
             Emit(opcode, target, first, d: items.Length);
             return;
         }
@@ -30,12 +31,16 @@ internal sealed partial class FunctionCompiler
             int top = _top;
             int value = Operand(item is Expression.Starred unpacked ? unpacked.Value : item);
             At(item.Span);
-            if (item is Expression.Starred) Emit(Opcode.Extend, collected, value);
-            else Emit(opcode == Opcode.Set ? Opcode.Setadd : Opcode.Append, collected, value);
+            if (item is Expression.Starred)
+                Emit(Opcode.Extend, collected, value);
+            else
+                Emit(opcode == Opcode.Set ? Opcode.Setadd : Opcode.Append, collected, value);
             _top = top;
         }
-        if (opcode == Opcode.Tuple) Emit(Opcode.Totuple, target, collected);
-        else Move(target, collected);
+        if (opcode == Opcode.Tuple)
+            Emit(Opcode.Totuple, target, collected);
+        else
+            Move(target, collected);
     }
 
     private void EvaluateDict(Expression.Dict dict, int target)
@@ -60,8 +65,10 @@ internal sealed partial class FunctionCompiler
             int key = item.Key is null ? -1 : Operand(item.Key);
             int value = Operand(item.Value);
             At(item.Key is null ? item.Value.Span : item.Key.Span.To(item.Value.Span));
-            if (key < 0) Emit(Opcode.Merge, collected, value);
-            else Emit(Opcode.Dictset, collected, key, value);
+            if (key < 0)
+                Emit(Opcode.Merge, collected, value);
+            else
+                Emit(Opcode.Dictset, collected, key, value);
             _top = top;
         }
         Move(target, collected);
@@ -83,8 +90,10 @@ internal sealed partial class FunctionCompiler
                 _top = first + 1;
             }
             int register = Temporary();
-            if (part is FormatPart.Field field) EvaluateField(field, register);
-            else LoadConstant(((FormatPart.Text)part).Value, register);
+            if (part is FormatPart.Field field)
+                EvaluateField(field, register);
+            else
+                LoadConstant(((FormatPart.Text)part).Value, register);
         }
         Emit(Opcode.Join, target, first == _top ? target : first, d: _top - first);
     }
@@ -94,7 +103,8 @@ internal sealed partial class FunctionCompiler
         int top = _top;
         int value = Operand(field.Value);
         int specification = field.Specification is null ? NoRegister : Temporary();
-        if (field.Specification is not null) Evaluate(field.Specification, specification);
+        if (field.Specification is not null)
+            Evaluate(field.Specification, specification);
         At(field.Span);
         Emit(Opcode.Format, target, value, specification, field.Conversion);
         _top = top;

@@ -17,7 +17,8 @@ internal sealed partial class FunctionCompiler
     private void Open(ControlBlock block, bool guard = true)
     {
         _blocks.Add(block);
-        if (guard) block.GuardedFrom = _code.MarkNew();
+        if (guard)
+            block.GuardedFrom = _code.MarkNew();
     }
 
     /// <summary>Closes the innermost block and routes its exceptions to a handler.</summary>
@@ -25,7 +26,8 @@ internal sealed partial class FunctionCompiler
     {
         ControlBlock block = _blocks[^1];
         Suspend(block);
-        foreach ((CodeLabel first, CodeLabel end) in block.Guarded) _code.Guard(first, end, handler, register);
+        foreach ((CodeLabel first, CodeLabel end) in block.Guarded)
+            _code.Guard(first, end, handler, register);
         _blocks.RemoveAt(_blocks.Count - 1);
     }
 
@@ -33,7 +35,8 @@ internal sealed partial class FunctionCompiler
 
     private void Suspend(ControlBlock block)
     {
-        if (block.GuardedFrom is not { } first) return;
+        if (block.GuardedFrom is not { } first)
+            return;
         // Each early exit splits the ranges of all blocks that it leaves.
         _module.Errors.Source.Spend(2);
         block.Guarded.Add((first, _code.MarkNew()));
@@ -52,17 +55,22 @@ internal sealed partial class FunctionCompiler
         for (int i = _blocks.Count - 1; i >= 0 && _blocks[i] != loop && !handedOver; i--)
         {
             // Cleanup code is not protected by the block that it exits.
-            if (_blocks[i].GuardedFrom is not null) suspended.Add(_blocks[i]);
+            if (_blocks[i].GuardedFrom is not null)
+                suspended.Add(_blocks[i]);
             Suspend(_blocks[i]);
             handedOver = LeaveBlock(_blocks[i], exit, loop, result);
         }
         if (!handedOver)
         {
-            if (exit == Exit.Break) LeaveBlock(loop!, exit, loop, result);
-            if (exit == Exit.Return) Emit(Opcode.Return, result);
-            else Jump(exit == Exit.Break ? loop!.End : loop!.Next);
+            if (exit == Exit.Break)
+                LeaveBlock(loop!, exit, loop, result);
+            if (exit == Exit.Return)
+                Emit(Opcode.Return, result);
+            else
+                Jump(exit == Exit.Break ? loop!.End : loop!.Next);
         }
-        foreach (ControlBlock block in suspended) block.GuardedFrom = _code.MarkNew();
+        foreach (ControlBlock block in suspended)
+            block.GuardedFrom = _code.MarkNew();
         _bound = before | RegisterSet.All;
     }
 
@@ -90,7 +98,8 @@ internal sealed partial class FunctionCompiler
                     choice = final.Exits.Count;
                     final.Exits.Add((exit, loop));
                 }
-                if (exit == Exit.Return) Move(final.Result, result);
+                if (exit == Exit.Return)
+                    Move(final.Result, result);
                 Emit(Opcode.Int, final.Choice, d: choice + 1);
                 Jump(final.Start);
                 return true;
@@ -101,8 +110,10 @@ internal sealed partial class FunctionCompiler
 
     private void Write(Statement.Try guarded)
     {
-        if (guarded.Finally.IsEmpty) WriteHandled(guarded);
-        else WriteFinally(guarded);
+        if (guarded.Finally.IsEmpty)
+            WriteHandled(guarded);
+        else
+            WriteFinally(guarded);
     }
 
     private void WriteFinally(Statement.Try guarded)
@@ -111,7 +122,9 @@ internal sealed partial class FunctionCompiler
         int previous = exception + 1;
         var final = new ControlBlock.Finally
         {
-            Start = _code.NewLabel(), Choice = exception + 2, Result = exception + 3,
+            Start = _code.NewLabel(),
+            Choice = exception + 2,
+            Result = exception + 3,
         };
         RegisterSet before = _bound;
         // Each entry to the block sets only some of these registers, and stale values in the others would count as
@@ -120,8 +133,10 @@ internal sealed partial class FunctionCompiler
         LoadNone(final.Choice);
         LoadNone(final.Result);
         Open(final);
-        if (guarded.Handlers.IsEmpty) Write(guarded.Body);
-        else WriteHandled(guarded);
+        if (guarded.Handlers.IsEmpty)
+            Write(guarded.Body);
+        else
+            WriteHandled(guarded);
         RegisterSet after = _bound;
         Emit(Opcode.Int, final.Choice, d: 0);
         Jump(final.Start);
@@ -204,7 +219,8 @@ internal sealed partial class FunctionCompiler
             Jump(handled);
             _code.Mark(next);
         }
-        if (guarded.Handlers[^1].Type is not null) Emit(Opcode.Reraise, exception);
+        if (guarded.Handlers[^1].Type is not null)
+            Emit(Opcode.Reraise, exception);
         _code.Mark(handled);
         CloseHandler(previous);
         Emit(Opcode.Handled, previous);
@@ -267,12 +283,14 @@ internal sealed partial class FunctionCompiler
         Emit(Opcode.Special, entered, context, d: StringConstant(with.IsAsync ? "__aenter__" : "__enter__"));
         Emit(Opcode.Special, exit, context, d: StringConstant(with.IsAsync ? "__aexit__" : "__exit__"));
         Emit(Opcode.Callv, entered, 0, 1, -1);
-        if (with.IsAsync) Await(entered, entered);
+        if (with.IsAsync)
+            Await(entered, entered);
         _top = entered + 1;
         var block = new ControlBlock.With(exit, with.IsAsync);
         RegisterSet before = _bound;
         Open(block);
-        if (item.Target is not null) Assign(item.Target, entered);
+        if (item.Target is not null)
+            Assign(item.Target, entered);
         _top = entered;
         WriteWith(with, number + 1);
         RegisterSet after = _bound;
@@ -310,7 +328,8 @@ internal sealed partial class FunctionCompiler
         Move(callee + 1, with.ExitMethod + 1);
         if (exception < 0)
         {
-            for (int i = 2; i < 5; i++) LoadNone(callee + i);
+            for (int i = 2; i < 5; i++)
+                LoadNone(callee + i);
         }
         else
         {
@@ -319,7 +338,8 @@ internal sealed partial class FunctionCompiler
             Emit(Opcode.Getattr, callee + 4, exception, d: StringConstant("__traceback__"));
         }
         Emit(Opcode.Callv, callee, 3, 1, -1);
-        if (with.IsAsync) Await(callee, callee);
+        if (with.IsAsync)
+            Await(callee, callee);
         _top = callee;
         return callee;
     }

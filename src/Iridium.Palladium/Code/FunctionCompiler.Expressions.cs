@@ -26,20 +26,25 @@ internal sealed partial class FunctionCompiler
     /// <summary>Evaluates an expression into a register and frees its temporaries.</summary>
     private void Evaluate(Expression expression, int target)
     {
-        if (_isOutOfRegisters) return;
+        if (_isOutOfRegisters)
+            return;
         _module.Errors.Source.CheckStack();
         int top = _top;
         switch (expression)
         {
-            case Expression.Constant or Expression.Tuple or Expression.Unary or Expression.Binary
-                when Constants.TryEvaluate(expression, out Value value):
+            case Expression.Constant
+            or Expression.Tuple
+            or Expression.Unary
+            or Expression.Binary when Constants.TryEvaluate(expression, out Value value):
                 LoadConstant(value, target);
                 break;
             case Expression.Name name:
                 At(name.Span);
                 Load(name.Id, target);
                 break;
-            case Expression.Binary binary: EvaluateBinary(binary, target); break;
+            case Expression.Binary binary:
+                EvaluateBinary(binary, target);
+                break;
             case Expression.Attribute attribute:
                 int owner = Operand(attribute.Value);
                 At(attribute.Span);
@@ -51,9 +56,15 @@ internal sealed partial class FunctionCompiler
                 At(subscript.Span);
                 Emit(Opcode.Getitem, target, container, index);
                 break;
-            case Expression.Call call: EvaluateCall(call, target); break;
-            case Expression.Unary unary: EvaluateUnary(unary, target); break;
-            default: EvaluateRarer(expression, target); break;
+            case Expression.Call call:
+                EvaluateCall(call, target);
+                break;
+            case Expression.Unary unary:
+                EvaluateUnary(unary, target);
+                break;
+            default:
+                EvaluateRarer(expression, target);
+                break;
         }
         _top = top;
     }
@@ -62,12 +73,24 @@ internal sealed partial class FunctionCompiler
     {
         switch (expression)
         {
-            case Expression.List list: EvaluateItems(list.Items, Opcode.List, target); break;
-            case Expression.Tuple tuple: EvaluateItems(tuple.Items, Opcode.Tuple, target); break;
-            case Expression.Set set: EvaluateItems(set.Items, Opcode.Set, target); break;
-            case Expression.Dict dict: EvaluateDict(dict, target); break;
-            case Expression.Format format: EvaluateFormat(format, target); break;
-            case Expression.Comprehension comprehension: EvaluateComprehension(comprehension, target); break;
+            case Expression.List list:
+                EvaluateItems(list.Items, Opcode.List, target);
+                break;
+            case Expression.Tuple tuple:
+                EvaluateItems(tuple.Items, Opcode.Tuple, target);
+                break;
+            case Expression.Set set:
+                EvaluateItems(set.Items, Opcode.Set, target);
+                break;
+            case Expression.Dict dict:
+                EvaluateDict(dict, target);
+                break;
+            case Expression.Format format:
+                EvaluateFormat(format, target);
+                break;
+            case Expression.Comprehension comprehension:
+                EvaluateComprehension(comprehension, target);
+                break;
             case Expression.Boolean or Expression.Comparison or Expression.Conditional:
                 EvaluateBranches(expression, target);
                 break;
@@ -85,7 +108,9 @@ internal sealed partial class FunctionCompiler
                 StoreNamed(named.Target.Id, value);
                 Move(target, value);
                 break;
-            case Expression.Lambda lambda: EvaluateLambda(lambda, target); break;
+            case Expression.Lambda lambda:
+                EvaluateLambda(lambda, target);
+                break;
             case Expression.Await await:
                 int awaited = Temporary();
                 Evaluate(await.Value, awaited);
@@ -102,7 +127,8 @@ internal sealed partial class FunctionCompiler
                 int source = Temporary();
                 Evaluate(yield.Value, source);
                 At(yield.Span);
-                if (_frame.ActsAsCoroutine) CallPrelude("iterable_of_coroutine", source, source);
+                if (_frame.ActsAsCoroutine)
+                    CallPrelude("iterable_of_coroutine", source, source);
                 Emit(Opcode.Iter, source, source);
                 Delegate(source, target);
                 break;
@@ -116,14 +142,18 @@ internal sealed partial class FunctionCompiler
 
     private void EvaluateOrNone(Expression? expression, int target)
     {
-        if (expression is null) LoadNone(target);
-        else Evaluate(expression, target);
+        if (expression is null)
+            LoadNone(target);
+        else
+            Evaluate(expression, target);
     }
 
     private void LoadConstant(Value value, int target)
     {
-        if (value.IsInteger && value.Bits == (int)value.Bits) Emit(Opcode.Int, target, d: (int)value.Bits);
-        else Emit(Opcode.Const, target, d: Image.Constant(value));
+        if (value.IsInteger && value.Bits == (int)value.Bits)
+            Emit(Opcode.Int, target, d: (int)value.Bits);
+        else
+            Emit(Opcode.Const, target, d: Image.Constant(value));
     }
 
     /// <summary>
@@ -152,7 +182,8 @@ internal sealed partial class FunctionCompiler
     private void StoreNamed(string name, int value)
     {
         Scope inner = _scope;
-        while (_scope.Kind == ScopeKind.Inline) _scope = _scope.Parent!;
+        while (_scope.Kind == ScopeKind.Inline)
+            _scope = _scope.Parent!;
         Store(name, value);
         _scope = inner;
     }
@@ -167,7 +198,8 @@ internal sealed partial class FunctionCompiler
         }
         var chain = new Stack<Expression.Binary>();
         Expression first = binary;
-        for (; first is Expression.Binary inner; first = inner.Left) chain.Push(inner);
+        for (; first is Expression.Binary inner; first = inner.Left)
+            chain.Push(inner);
         int sum = Temporary();
         int left = Operand(first);
         while (chain.TryPop(out Expression.Binary? next))
@@ -181,8 +213,11 @@ internal sealed partial class FunctionCompiler
     /// <summary>Emits an operation whose left operand is already evaluated.</summary>
     private void Combine(Expression.Binary binary, int left, int target)
     {
-        if (binary.Operator is "+" or "-" && Constants.TryInteger(binary.Right, out int number) &&
-            number != int.MinValue)
+        if (
+            binary.Operator is "+" or "-"
+            && Constants.TryInteger(binary.Right, out int number)
+            && number != int.MinValue
+        )
         {
             bool minus = binary.Operator == "-";
             At(binary.Span);
@@ -194,33 +229,34 @@ internal sealed partial class FunctionCompiler
         Emit(OpcodeOf(binary.Operator), target, left, right);
     }
 
-    private static Opcode OpcodeOf(string sign) => sign switch
-    {
-        "+" => Opcode.Addv,
-        "-" => Opcode.Subv,
-        "*" => Opcode.Mulv,
-        "/" => Opcode.Divv,
-        "//" => Opcode.Floordiv,
-        "%" => Opcode.Mod,
-        "**" => Opcode.Pow,
-        "@" => Opcode.Matmul,
-        "<<" => Opcode.Shlv,
-        ">>" => Opcode.Shrv,
-        "&" => Opcode.Andv,
-        "|" => Opcode.Orv,
-        "^" => Opcode.Xorv,
-        "==" => Opcode.Eqv,
-        "!=" => Opcode.Ne,
-        "<" => Opcode.Ltv,
-        "<=" => Opcode.Le,
-        ">" => Opcode.Gtv,
-        ">=" => Opcode.Ge,
-        "is" => Opcode.Is,
-        "is not" => Opcode.Isnot,
-        "in" => Opcode.In,
-        "not in" => Opcode.Notin,
-        _ => throw new ArgumentOutOfRangeException(nameof(sign), sign, null),
-    };
+    private static Opcode OpcodeOf(string sign) =>
+        sign switch
+        {
+            "+" => Opcode.Addv,
+            "-" => Opcode.Subv,
+            "*" => Opcode.Mulv,
+            "/" => Opcode.Divv,
+            "//" => Opcode.Floordiv,
+            "%" => Opcode.Mod,
+            "**" => Opcode.Pow,
+            "@" => Opcode.Matmul,
+            "<<" => Opcode.Shlv,
+            ">>" => Opcode.Shrv,
+            "&" => Opcode.Andv,
+            "|" => Opcode.Orv,
+            "^" => Opcode.Xorv,
+            "==" => Opcode.Eqv,
+            "!=" => Opcode.Ne,
+            "<" => Opcode.Ltv,
+            "<=" => Opcode.Le,
+            ">" => Opcode.Gtv,
+            ">=" => Opcode.Ge,
+            "is" => Opcode.Is,
+            "is not" => Opcode.Isnot,
+            "in" => Opcode.In,
+            "not in" => Opcode.Notin,
+            _ => throw new ArgumentOutOfRangeException(nameof(sign), sign, null),
+        };
 
     private void EvaluateUnary(Expression.Unary unary, int target)
     {
@@ -277,17 +313,20 @@ internal sealed partial class FunctionCompiler
     /// </summary>
     private void Compare(Expression.Comparison comparison, int target, CodeLabel end)
     {
-        if (TrySearchConstantSet(comparison, target)) return;
+        if (TrySearchConstantSet(comparison, target))
+            return;
         int left = Operand(comparison.First);
         RegisterSet before = default;
         for (int i = 0; i < comparison.Steps.Length; i++)
         {
             ComparisonStep step = comparison.Steps[i];
             int right = ComparisonOperand(step, comparison.Steps.Length == 1);
-            if (i == 0) before = _bound;
+            if (i == 0)
+                before = _bound;
             At(comparison.Span);
             Emit(OpcodeOf(step.Operator), target, left, right);
-            if (i < comparison.Steps.Length - 1) _code.Emit(Opcode.Jumpf, end, target);
+            if (i < comparison.Steps.Length - 1)
+                _code.Emit(Opcode.Jumpf, end, target);
             left = right;
         }
         _bound = before;
@@ -296,13 +335,19 @@ internal sealed partial class FunctionCompiler
     /// <summary>A list that is only searched need not be built.</summary>
     private int ComparisonOperand(ComparisonStep step, bool isAlone) =>
         // In a chain the list is also the left side of the next comparison.
-        Operand(isAlone && step is { Operator: "in" or "not in", Right: Expression.List list } ? new Expression.Tuple(list.Items, list.Span) : step.Right);
+        Operand(
+            isAlone && step is { Operator: "in" or "not in", Right: Expression.List list }
+                ? new Expression.Tuple(list.Items, list.Span)
+                : step.Right
+        );
 
     /// <summary>A set cannot be a constant, because each program hashes strings differently. Its members can.</summary>
     private bool TrySearchConstantSet(Expression.Comparison comparison, int target)
     {
-        if (comparison.Steps is not [{ Operator: "in" or "not in", Right: Expression.Set set } step]
-            || !set.Items.All(item => item is Expression.Constant { Value: string or long }))
+        if (
+            comparison.Steps is not [{ Operator: "in" or "not in", Right: Expression.Set set } step]
+            || !set.Items.All(item => item is Expression.Constant { Value: string or long })
+        )
             return false;
         int callee = Temporaries(3);
         Emit(Opcode.Prelude, callee, d: StringConstant("_is_among"));
@@ -310,8 +355,10 @@ internal sealed partial class FunctionCompiler
         Evaluate(new Expression.Tuple(set.Items, set.Span), callee + 2);
         At(comparison.Span);
         Emit(Opcode.Callv, callee, 2, 0, -1);
-        if (step.Operator == "in") Move(target, callee);
-        else Emit(Opcode.Notv, target, callee);
+        if (step.Operator == "in")
+            Move(target, callee);
+        else
+            Emit(Opcode.Notv, target, callee);
         return true;
     }
 
@@ -340,7 +387,8 @@ internal sealed partial class FunctionCompiler
                 _code.Emit(when ? Opcode.Jumpt : Opcode.Jumpf, target, value);
                 break;
             case Expression.Constant { Value: bool truth }:
-                if (truth == when) Jump(target);
+                if (truth == when)
+                    Jump(target);
                 break;
             default:
                 int operand = TruthOperand(test);
@@ -361,9 +409,12 @@ internal sealed partial class FunctionCompiler
         for (int i = 0; i < boolean.Operands.Length; i++)
         {
             bool last = i == boolean.Operands.Length - 1;
-            if (direct || last) Branch(boolean.Operands[i], target, when);
-            else Branch(boolean.Operands[i], skip, !when);
-            if (i == 0) before = _bound;
+            if (direct || last)
+                Branch(boolean.Operands[i], target, when);
+            else
+                Branch(boolean.Operands[i], skip, !when);
+            if (i == 0)
+                before = _bound;
         }
         _code.Mark(skip);
         _bound = before;

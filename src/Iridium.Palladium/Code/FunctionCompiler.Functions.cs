@@ -28,7 +28,8 @@ internal sealed partial class FunctionCompiler
                 compiler.Store("__doc__", text);
                 compiler._top = text;
             }
-            if (compiler.StoresAnnotations) compiler.BuildAnnotations();
+            if (compiler.StoresAnnotations)
+                compiler.BuildAnnotations();
             compiler.Write(body);
             compiler.FinishAccumulators();
             compiler.ReturnNone();
@@ -46,7 +47,9 @@ internal sealed partial class FunctionCompiler
             var compiler = new FunctionCompiler(module, code, module.Names[function]);
             ImmutableArray<Parameter> parameters = function.Signature.Parameters;
             ImmutableArray<Expression> defaults =
-                [.. from parameter in parameters where parameter.Default is not null select parameter.Default];
+            [
+                .. from parameter in parameters where parameter.Default is not null select parameter.Default,
+            ];
             Constants.TryEvaluate(new Expression.Tuple(defaults, function.Header), out Value constant);
             FrameCode frame = compiler.FrameOf(parameters, compiler._frame) with
             {
@@ -61,7 +64,9 @@ internal sealed partial class FunctionCompiler
     }
 
     private static string? DocstringOf(ImmutableArray<Statement> body) =>
-        body is [Statement.Evaluation { Value: Expression.Constant { Value: string text } }, ..] ? WithoutIndent(text) : null;
+        body is [Statement.Evaluation { Value: Expression.Constant { Value: string text } }, ..]
+            ? WithoutIndent(text)
+            : null;
 
     /// <summary>Since Python 3.13, a docstring is dedented and its tabs are expanded.</summary>
     private static string WithoutIndent(string text)
@@ -69,10 +74,13 @@ internal sealed partial class FunctionCompiler
         string[] lines = Array.ConvertAll(text.Split('\n'), WithoutTabs);
         int common = int.MaxValue;
         foreach (string line in lines.AsSpan(1))
-            if (line.AsSpan().IndexOfAnyExcept(' ') is >= 0 and var indent) common = Math.Min(common, indent);
-        if (common == int.MaxValue) common = 0;
+            if (line.AsSpan().IndexOfAnyExcept(' ') is >= 0 and var indent)
+                common = Math.Min(common, indent);
+        if (common == int.MaxValue)
+            common = 0;
         lines[0] = lines[0].TrimStart(' ');
-        foreach (ref string line in lines.AsSpan(1)) line = line[Math.Min(common, line.Length)..];
+        foreach (ref string line in lines.AsSpan(1))
+            line = line[Math.Min(common, line.Length)..];
         return string.Join('\n', lines);
     }
 
@@ -81,8 +89,10 @@ internal sealed partial class FunctionCompiler
         var expanded = new StringBuilder();
         foreach (char letter in line)
         {
-            if (letter == '\t') expanded.Append(' ', 8 - expanded.Length % 8);
-            else expanded.Append(letter);
+            if (letter == '\t')
+                expanded.Append(' ', 8 - expanded.Length % 8);
+            else
+                expanded.Append(letter);
         }
         return expanded.ToString();
     }
@@ -100,10 +110,13 @@ internal sealed partial class FunctionCompiler
     {
         foreach (string parameter in frame.Parameters)
         {
-            if (_frame.Variables.TryGetValue(parameter, out Variable? variable)) AddVariable(variable, bound: true);
-            else Temporary();
+            if (_frame.Variables.TryGetValue(parameter, out Variable? variable))
+                AddVariable(variable, bound: true);
+            else
+                Temporary();
         }
-        foreach (Variable variable in _frame.Captured) AddVariable(variable, bound: true);
+        foreach (Variable variable in _frame.Captured)
+            AddVariable(variable, bound: true);
         foreach (Variable variable in _frame.Variables.Values)
         {
             if (!_registers.ContainsKey(variable) && (variable.IsCell || _frame.HasVariables))
@@ -112,7 +125,8 @@ internal sealed partial class FunctionCompiler
         _firstTemporary = _top;
         foreach (Variable variable in _frame.Variables.Values)
         {
-            if (variable.IsCell) Emit(Opcode.Cell, _registers[variable]);
+            if (variable.IsCell)
+                Emit(Opcode.Cell, _registers[variable]);
         }
         writeBody();
         Finish(frame);
@@ -122,7 +136,8 @@ internal sealed partial class FunctionCompiler
     {
         int register = Temporary();
         _registers[variable] = register;
-        if (bound && !variable.IsCell) Bind(register, variable.Name);
+        if (bound && !variable.IsCell)
+            Bind(register, variable.Name);
     }
 
     private void Finish(FrameCode frame)
@@ -135,25 +150,29 @@ internal sealed partial class FunctionCompiler
             ScopeKind.Module => FunctionKind.Module,
             _ => FunctionKind.Plain,
         };
-        if (_frame.IsGenerator) kind |= FunctionKind.Generator;
-        if (_frame.IsAsync) kind |= FunctionKind.Coroutine;
-        _code.Finish(new FunctionCode
-        {
-            Name = _frame.Name,
-            QualifiedName = _frame.QualifiedName,
-            Module = _module.Number,
-            Kind = kind,
-            Registers = _maxRegisters,
-            Parameters = frame.Parameters,
-            PositionalOnly = frame.PositionalOnly,
-            Positional = frame.Positional,
-            TakesRest = frame.TakesRest,
-            TakesKeywords = frame.TakesKeywords,
-            Captures = frame.Captures,
-            Documentation = frame.Docstring,
-            Defaults = frame.Defaults,
-            Variables = NamedRegisters(),
-        });
+        if (_frame.IsGenerator)
+            kind |= FunctionKind.Generator;
+        if (_frame.IsAsync)
+            kind |= FunctionKind.Coroutine;
+        _code.Finish(
+            new FunctionCode
+            {
+                Name = _frame.Name,
+                QualifiedName = _frame.QualifiedName,
+                Module = _module.Number,
+                Kind = kind,
+                Registers = _maxRegisters,
+                Parameters = frame.Parameters,
+                PositionalOnly = frame.PositionalOnly,
+                Positional = frame.Positional,
+                TakesRest = frame.TakesRest,
+                TakesKeywords = frame.TakesKeywords,
+                Captures = frame.Captures,
+                Documentation = frame.Docstring,
+                Defaults = frame.Defaults,
+                Variables = NamedRegisters(),
+            }
+        );
     }
 
     /// <remarks>Not LINQ: over value types it cannot be precompiled, and every new process would wait for it.</remarks>
@@ -161,10 +180,12 @@ internal sealed partial class FunctionCompiler
     {
         var names = new string?[_firstTemporary];
         foreach ((Variable variable, int register) in _registers)
-            if (register < names.Length) names[register] = variable.Name;
+            if (register < names.Length)
+                names[register] = variable.Name;
         ImmutableArray<(string, byte)>.Builder named = ImmutableArray.CreateBuilder<(string, byte)>(names.Length);
         for (int register = 0; register < names.Length; register++)
-            if (names[register] is { } name) named.Add((name, (byte)register));
+            if (names[register] is { } name)
+                named.Add((name, (byte)register));
         return named.DrainToImmutable();
     }
 
@@ -196,8 +217,12 @@ internal sealed partial class FunctionCompiler
 
     /// <summary>Emits the creation of a function and its defaults. The body is compiled later.</summary>
     private void MakeFunction(
-        object node, ImmutableArray<Parameter> parameters, int target, string? documentation,
-        Action<FunctionCompiler> writeBody)
+        object node,
+        ImmutableArray<Parameter> parameters,
+        int target,
+        string? documentation,
+        Action<FunctionCompiler> writeBody
+    )
     {
         Scope scope = _module.Names[node];
         int top = _top;
@@ -217,9 +242,13 @@ internal sealed partial class FunctionCompiler
     private (int Positional, int Keywords) EvaluateDefaults(ImmutableArray<Parameter> parameters, Scope scope)
     {
         Parameter[] positional =
-            [.. parameters.Where(item => item.Default is not null && item.Kind != ParameterKind.KeywordOnly)];
+        [
+            .. parameters.Where(item => item.Default is not null && item.Kind != ParameterKind.KeywordOnly),
+        ];
         Parameter[] named =
-            [.. parameters.Where(item => item.Default is not null && item.Kind == ParameterKind.KeywordOnly)];
+        [
+            .. parameters.Where(item => item.Default is not null && item.Kind == ParameterKind.KeywordOnly),
+        ];
         int defaults = NoRegister;
         int keywordDefaults = NoRegister;
         if (positional.Length > 0)
@@ -234,7 +263,8 @@ internal sealed partial class FunctionCompiler
             Expression Key(Parameter item) => new Expression.Constant(scope.Mangle(item.Name), item.Span);
             Evaluate(
                 new Expression.Dict([.. named.Select(item => new DictItem(Key(item), item.Default!))], named[0].Span),
-                keywordDefaults);
+                keywordDefaults
+            );
         }
         return (defaults, keywordDefaults);
     }
@@ -250,7 +280,8 @@ internal sealed partial class FunctionCompiler
             compiler.Write(function.Body);
             compiler.ReturnNone();
         });
-        if (function.Signature.HasTypes) AttachAnnotations(function.Signature, function.Header, result);
+        if (function.Signature.HasTypes)
+            AttachAnnotations(function.Signature, function.Header, result);
         KeepTypeParameters(function.TypeParameters, result);
         _scope = outer;
         CallDecorators(function.Decorators, result);
@@ -263,7 +294,8 @@ internal sealed partial class FunctionCompiler
     /// <returns>The register for the decorated object.</returns>
     private int EvaluateDecorators(ImmutableArray<Expression> decorators)
     {
-        foreach (Expression decorator in decorators) Evaluate(decorator, Temporary());
+        foreach (Expression decorator in decorators)
+            Evaluate(decorator, Temporary());
         return Temporary();
     }
 
@@ -278,7 +310,8 @@ internal sealed partial class FunctionCompiler
             int callee = result - (decorators.Length - i);
             Emit(Opcode.Callv, callee, 1, 0, -1);
         }
-        if (decorators.Length > 0) Move(result, result - decorators.Length);
+        if (decorators.Length > 0)
+            Move(result, result - decorators.Length);
     }
 
     private void Write(Statement.Class type)
@@ -287,7 +320,8 @@ internal sealed partial class FunctionCompiler
         At(type.Header);
         Scope outer = EnterTypeParameters(type.TypeParameters);
         ImmutableArray<Argument> arguments = type.Arguments;
-        if (type.TypeParameters is not null) arguments = AddGenericBase(type, arguments);
+        if (type.TypeParameters is not null)
+            arguments = AddGenericBase(type, arguments);
         int callee = _top;
         Emit(Opcode.Prelude, Temporary(), d: StringConstant("__build_class__"));
         Scope scope = _module.Names[type];
@@ -301,7 +335,8 @@ internal sealed partial class FunctionCompiler
             At(type.Header);
             Emit(Opcode.Callv, callee, arguments.Length + 2, 0, names);
         }
-        else BuildClassUnpacked(type, arguments, callee);
+        else
+            BuildClassUnpacked(type, arguments, callee);
         KeepTypeParameters(type.TypeParameters, callee);
         _scope = outer;
         Move(result, callee);
@@ -310,7 +345,12 @@ internal sealed partial class FunctionCompiler
         Store(type.Name, result);
         _top = result - type.Decorators.Length;
         var compiler = new FunctionCompiler(_module, code, scope);
-        var frame = new FrameCode { Parameters = [NamespaceParameter], Positional = 1, Captures = CapturesOf(scope) };
+        var frame = new FrameCode
+        {
+            Parameters = [NamespaceParameter],
+            Positional = 1,
+            Captures = CapturesOf(scope),
+        };
         _module.Pending.Enqueue(() => compiler.WriteFunction(frame, () => compiler.WriteClassBody(type)));
     }
 
@@ -334,18 +374,22 @@ internal sealed partial class FunctionCompiler
     {
         int value = Temporary();
         Emit(Opcode.Getglobal, value, d: Image.Global(_module.GlobalsNumber, "__name__"));
-        if (_module.AccumulatesGlobals) Emit(Opcode.Check, value, d: StringConstant("__name__"));
+        if (_module.AccumulatesGlobals)
+            Emit(Opcode.Check, value, d: StringConstant("__name__"));
         Store("__module__", value);
         LoadConstant(_frame.QualifiedName, value);
         Store("__qualname__", value);
-        StoreDetail("__firstlineno__",
-            _module.Errors.Source.LineOf((type.Decorators is [var first, ..] ? first.Span : type.Header).Start));
+        StoreDetail(
+            "__firstlineno__",
+            _module.Errors.Source.LineOf((type.Decorators is [var first, ..] ? first.Span : type.Header).Start)
+        );
         if (DocstringOf(type.Body) is { } documentation)
         {
             LoadConstant(documentation, value);
             Store("__doc__", value);
         }
-        if (HasAnnotations(type.Body)) BuildAnnotations();
+        if (HasAnnotations(type.Body))
+            BuildAnnotations();
         _top = value;
         Write(type.Body);
         StoreDetail("__static_attributes__", new TupleObject([.. _frame.StaticAttributes.Select(name => (Value)name)]));
@@ -357,7 +401,8 @@ internal sealed partial class FunctionCompiler
     /// <summary>Library classes omit these details, which would otherwise be in every snapshot.</summary>
     private void StoreDetail(string name, Value constant)
     {
-        if (_module.Module.IsLibrary) return;
+        if (_module.Module.IsLibrary)
+            return;
         int value = Temporary();
         LoadConstant(constant, value);
         Store(name, value);
@@ -365,14 +410,20 @@ internal sealed partial class FunctionCompiler
     }
 
     /// <summary>Whether a class body has annotations, including in nested blocks.</summary>
-    private static bool HasAnnotations(ImmutableArray<Statement> body) => body.Any(statement => statement switch
-    {
-        Statement.Annotation { IsSimple: true } => true,
-        Statement.If branches => branches.Branches.Any(branch => HasAnnotations(branch.Body)) || HasAnnotations(branches.Else),
-        Statement.Try guarded => HasAnnotations(guarded.Body) || guarded.Handlers.Any(handler => HasAnnotations(handler.Body))
-            || HasAnnotations(guarded.Else) || HasAnnotations(guarded.Finally),
-        Statement.With with => HasAnnotations(with.Body),
-        Statement.For loop => HasAnnotations(loop.Body),
-        _ => false,
-    });
+    private static bool HasAnnotations(ImmutableArray<Statement> body) =>
+        body.Any(statement =>
+            statement switch
+            {
+                Statement.Annotation { IsSimple: true } => true,
+                Statement.If branches => branches.Branches.Any(branch => HasAnnotations(branch.Body))
+                    || HasAnnotations(branches.Else),
+                Statement.Try guarded => HasAnnotations(guarded.Body)
+                    || guarded.Handlers.Any(handler => HasAnnotations(handler.Body))
+                    || HasAnnotations(guarded.Else)
+                    || HasAnnotations(guarded.Finally),
+                Statement.With with => HasAnnotations(with.Body),
+                Statement.For loop => HasAnnotations(loop.Body),
+                _ => false,
+            }
+        );
 }

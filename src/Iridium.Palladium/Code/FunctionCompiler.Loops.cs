@@ -9,7 +9,8 @@ namespace Iridium.Palladium.Code;
 internal sealed partial class FunctionCompiler
 {
     /// <summary>The number of loops around the current instruction, and the most that there have been.</summary>
-    private int _loops, _maxLoops;
+    private int _loops,
+        _maxLoops;
 
     private void Write(Statement.If branches)
     {
@@ -25,7 +26,8 @@ internal sealed partial class FunctionCompiler
             Write(branch.Body);
             after &= _bound;
             _bound = before;
-            if (last) break;
+            if (last)
+                break;
             Jump(end);
             _code.Mark(next);
         }
@@ -40,7 +42,8 @@ internal sealed partial class FunctionCompiler
         CodeLabel test = _code.NewLabel();
         CodeLabel end = _code.NewLabel();
         RegisterSet before = _bound;
-        if (loop.Test is not Expression.Constant { Value: true }) Jump(test);
+        if (loop.Test is not Expression.Constant { Value: true })
+            Jump(test);
         CodeLabel body = _code.MarkNew();
         Open(new ControlBlock.Loop { Next = test, End = end }, guard: false);
         EnterLoop();
@@ -64,7 +67,15 @@ internal sealed partial class FunctionCompiler
         RegisterSet before = _bound;
         CodeLabel next = BeginLoop(loop.Target);
         WriteNext(loop.Target, loop.Iterable.Span, loop.IsAsync, iterator, exhausted);
-        Open(new ControlBlock.Loop { Next = next, End = end, Iterator = loop.IsAsync ? null : iterator }, guard: false);
+        Open(
+            new ControlBlock.Loop
+            {
+                Next = next,
+                End = end,
+                Iterator = loop.IsAsync ? null : iterator,
+            },
+            guard: false
+        );
         EnterLoop();
         Write(loop.Body);
         _loops--;
@@ -96,7 +107,8 @@ internal sealed partial class FunctionCompiler
     private void WriteNext(Expression target, Span span, bool isAsync, int iterator, CodeLabel end)
     {
         int top = _top;
-        if (isAsync) WriteNextAsync(target, span, iterator, end);
+        if (isAsync)
+            WriteNextAsync(target, span, iterator, end);
         else if (target is Expression.Name name && LocalOf(name.Id) is >= 0 and var register)
         {
             At(span);
@@ -109,7 +121,8 @@ internal sealed partial class FunctionCompiler
             At(span);
             _code.Emit(Opcode.Next, end, item, iterator);
             // Unpack into the item's own register, so that the machine can see that the tuple is dead.
-            if (target is Expression.Tuple) _top = top;
+            if (target is Expression.Tuple)
+                _top = top;
             Assign(target, item);
         }
         _top = top;

@@ -24,8 +24,10 @@ internal sealed partial class FunctionCompiler
             RegisterSet before = _bound;
             var captured = new List<(string Name, int Register)>();
             Match(branch.Pattern, subject, next, captured);
-            foreach ((string name, int register) in captured) Store(name, register);
-            if (branch.Guard is not null) Branch(branch.Guard, next, when: false);
+            foreach ((string name, int register) in captured)
+                Store(name, register);
+            if (branch.Guard is not null)
+                Branch(branch.Guard, next, when: false);
             _top = top;
             Write(branch.Body);
             after &= _bound;
@@ -43,21 +45,36 @@ internal sealed partial class FunctionCompiler
     /// </summary>
     private void Match(Pattern pattern, int value, CodeLabel fails, List<(string Name, int Register)> captured)
     {
-        if (_isOutOfRegisters) return;
+        if (_isOutOfRegisters)
+            return;
         At(pattern.Span);
         switch (pattern)
         {
-            case Pattern.Value constant: MatchValue(constant, value, fails); break;
-            case Pattern.Capture { Name: { } name }: captured.Add((name, value)); break;
-            case Pattern.Star { Name: { } name }: captured.Add((name, value)); break;
+            case Pattern.Value constant:
+                MatchValue(constant, value, fails);
+                break;
+            case Pattern.Capture { Name: { } name }:
+                captured.Add((name, value));
+                break;
+            case Pattern.Star { Name: { } name }:
+                captured.Add((name, value));
+                break;
             case Pattern.As named:
                 Match(named.Inner, value, fails, captured);
                 captured.Add((named.Name, value));
                 break;
-            case Pattern.Or or: MatchAny(or, value, fails, captured); break;
-            case Pattern.Sequence sequence: MatchSequence(sequence, value, fails, captured); break;
-            case Pattern.Mapping mapping: MatchMapping(mapping, value, fails, captured); break;
-            case Pattern.Class type: MatchClass(type, value, fails, captured); break;
+            case Pattern.Or or:
+                MatchAny(or, value, fails, captured);
+                break;
+            case Pattern.Sequence sequence:
+                MatchSequence(sequence, value, fails, captured);
+                break;
+            case Pattern.Mapping mapping:
+                MatchMapping(mapping, value, fails, captured);
+                break;
+            case Pattern.Class type:
+                MatchClass(type, value, fails, captured);
+                break;
         }
     }
 
@@ -86,7 +103,8 @@ internal sealed partial class FunctionCompiler
             CodeLabel next = last ? fails : _code.NewLabel();
             var own = new List<(string Name, int Register)>();
             Match(or.Alternatives[i], value, next, own);
-            foreach ((string name, int register) in own) Move(first + names.IndexOf(name), register);
+            foreach ((string name, int register) in own)
+                Move(first + names.IndexOf(name), register);
             if (!last)
             {
                 Jump(fits);
@@ -95,17 +113,24 @@ internal sealed partial class FunctionCompiler
             _top = top;
         }
         _code.Mark(fits);
-        for (int i = 0; i < names.Count; i++) captured.Add((names[i], first + i));
+        for (int i = 0; i < names.Count; i++)
+            captured.Add((names[i], first + i));
     }
 
     /// <summary>Calls a library function that returns the parts of a matching value, or None.</summary>
     /// <returns>The register with the parts. Higher registers are free.</returns>
-    private int EmitDestructuring(string function, CodeLabel fails, int value, params ReadOnlySpan<Action<int>> arguments)
+    private int EmitDestructuring(
+        string function,
+        CodeLabel fails,
+        int value,
+        params ReadOnlySpan<Action<int>> arguments
+    )
     {
         int callee = Temporaries(2 + arguments.Length);
         Emit(Opcode.Prelude, callee, d: StringConstant(function));
         Move(callee + 1, value);
-        for (int i = 0; i < arguments.Length; i++) arguments[i](callee + 2 + i);
+        for (int i = 0; i < arguments.Length; i++)
+            arguments[i](callee + 2 + i);
         Emit(Opcode.Callv, callee, 1 + arguments.Length, 0, -1);
         LoadNone(callee + 1);
         Emit(Opcode.Isnot, callee + 1, callee, callee + 1);
@@ -115,23 +140,37 @@ internal sealed partial class FunctionCompiler
     }
 
     private void MatchSequence(
-        Pattern.Sequence sequence, int value, CodeLabel fails, List<(string Name, int Register)> captured)
+        Pattern.Sequence sequence,
+        int value,
+        CodeLabel fails,
+        List<(string Name, int Register)> captured
+    )
     {
         int star = -1;
         for (int i = 0; i < sequence.Items.Length; i++)
         {
-            if (sequence.Items[i] is Pattern.Star) star = i;
+            if (sequence.Items[i] is Pattern.Star)
+                star = i;
         }
         int count = sequence.Items.Length;
-        int parts = EmitDestructuring("_match_sequence", fails, value,
+        int parts = EmitDestructuring(
+            "_match_sequence",
+            fails,
+            value,
             register => LoadConstant(star < 0 ? count : count - 1, register),
-            register => LoadConstant(star >= 0, register));
-        if (count == 0) return;
+            register => LoadConstant(star >= 0, register)
+        );
+        if (count == 0)
+            return;
         int first = Temporaries(count);
-        if (star < 0) Emit(Opcode.Unpack, first, parts, d: count);
-        else if (sequence.Items[star] is Pattern.Star { Name: null }) TakeEnds(parts, first, star, count);
-        else Emit(Opcode.Unpackx, first, parts, d: star | count - star - 1 << 16);
-        for (int i = 0; i < count; i++) Match(sequence.Items[i], first + i, fails, captured);
+        if (star < 0)
+            Emit(Opcode.Unpack, first, parts, d: count);
+        else if (sequence.Items[star] is Pattern.Star { Name: null })
+            TakeEnds(parts, first, star, count);
+        else
+            Emit(Opcode.Unpackx, first, parts, d: star | count - star - 1 << 16);
+        for (int i = 0; i < count; i++)
+            Match(sequence.Items[i], first + i, fails, captured);
     }
 
     /// <summary>
@@ -140,46 +179,65 @@ internal sealed partial class FunctionCompiler
     private void TakeEnds(int sequence, int first, int star, int count)
     {
         int length = Temporary();
-        if (star < count - 1) CallPrelude("len", sequence, length);
+        if (star < count - 1)
+            CallPrelude("len", sequence, length);
         for (int i = 0; i < count; i++)
         {
-            if (i == star) continue;
+            if (i == star)
+                continue;
             LoadConstant(i < star ? i : i - count, first + i);
-            if (i > star) Emit(Opcode.Addv, first + i, first + i, length);
+            if (i > star)
+                Emit(Opcode.Addv, first + i, first + i, length);
             Emit(Opcode.Getitem, first + i, sequence, first + i);
         }
         _top = length;
     }
 
     private void MatchMapping(
-        Pattern.Mapping mapping, int value, CodeLabel fails, List<(string Name, int Register)> captured)
+        Pattern.Mapping mapping,
+        int value,
+        CodeLabel fails,
+        List<(string Name, int Register)> captured
+    )
     {
         int count = mapping.Items.Length;
         ImmutableArray<Expression> keys = [.. mapping.Items.Select(item => item.Key)];
-        int parts = EmitDestructuring("_match_mapping", fails, value,
+        int parts = EmitDestructuring(
+            "_match_mapping",
+            fails,
+            value,
             register => Evaluate(new Expression.Tuple(keys, mapping.Span), register),
-            register => LoadConstant(mapping.Rest is not null, register));
+            register => LoadConstant(mapping.Rest is not null, register)
+        );
         // The values in key order, followed by a dict of the rest if the pattern captures it.
         int wanted = count + (mapping.Rest is null ? 0 : 1);
-        if (wanted == 0) return;
+        if (wanted == 0)
+            return;
         int first = Temporaries(wanted);
         Emit(Opcode.Unpack, first, parts, d: wanted);
-        for (int i = 0; i < count; i++) Match(mapping.Items[i].Value, first + i, fails, captured);
-        if (mapping.Rest is not null) captured.Add((mapping.Rest, first + count));
+        for (int i = 0; i < count; i++)
+            Match(mapping.Items[i].Value, first + i, fails, captured);
+        if (mapping.Rest is not null)
+            captured.Add((mapping.Rest, first + count));
     }
 
-    private void MatchClass(
-        Pattern.Class type, int value, CodeLabel fails, List<(string Name, int Register)> captured)
+    private void MatchClass(Pattern.Class type, int value, CodeLabel fails, List<(string Name, int Register)> captured)
     {
         ImmutableArray<Pattern> items = [.. type.Positional, .. type.Keywords.Select(keyword => keyword.Value)];
         Value[] names = [.. type.Keywords.Select(keyword => (Value)keyword.Name)];
-        int parts = EmitDestructuring("_match_class", fails, value,
+        int parts = EmitDestructuring(
+            "_match_class",
+            fails,
+            value,
             register => Evaluate(type.Type, register),
             register => LoadConstant(type.Positional.Length, register),
-            register => LoadConstant(new TupleObject(names), register));
-        if (items.IsEmpty) return;
+            register => LoadConstant(new TupleObject(names), register)
+        );
+        if (items.IsEmpty)
+            return;
         int first = Temporaries(items.Length);
         Emit(Opcode.Unpack, first, parts, d: items.Length);
-        for (int i = 0; i < items.Length; i++) Match(items[i], first + i, fails, captured);
+        for (int i = 0; i < items.Length; i++)
+            Match(items[i], first + i, fails, captured);
     }
 }

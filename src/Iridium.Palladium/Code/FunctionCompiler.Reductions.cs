@@ -5,29 +5,51 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Code;
 
-/// <summary>Calls of <c>sum</c>, <c>any</c> and other built-ins that become loops. See <see cref="InlineGenerators"/>.</summary>
+/// <summary>
+/// Calls of <c>sum</c>, <c>any</c> and other built-ins that become loops. See <see cref="InlineGenerators"/>.
+/// </summary>
 internal sealed partial class FunctionCompiler
 {
     /// <param name="call">Any call.</param>
     /// <param name="result">The top temporary.</param>
-    /// <returns>False if the function has to be called. An inline generator expression then evaluates to a list.</returns>
+    /// <returns>
+    /// False if the function has to be called. An inline generator expression then evaluates to a list.
+    /// </returns>
     private bool TryReduce(Expression.Call call, int result)
     {
-        if (InlineGenerators.GeneratorOf(call) is not { } generator || _module.Names[generator].Kind != ScopeKind.Inline
-            || call.Function is not Expression.Name { Id: not "sorted" and var name })
+        if (
+            InlineGenerators.GeneratorOf(call) is not { } generator
+            || _module.Names[generator].Kind != ScopeKind.Inline
+            || call.Function is not Expression.Name { Id: not "sorted" and var name }
+        )
             return false;
         switch (name)
         {
-            case "sum": WriteSum(call, generator, result); break;
-            case "any" or "all": WriteAny(generator, endsWith: name == "any", result); break;
-            case "next": WriteFirst(call, generator, result); break;
-            case "min" or "max": WriteExtreme(call, generator, name, result); break;
+            case "sum":
+                WriteSum(call, generator, result);
+                break;
+            case "any" or "all":
+                WriteAny(generator, endsWith: name == "any", result);
+                break;
+            case "next":
+                WriteFirst(call, generator, result);
+                break;
+            case "min" or "max":
+                WriteExtreme(call, generator, name, result);
+                break;
             case "dict" when generator.Element is Expression.Tuple { Items: [var key, var value] }:
                 Collect(generator, ComprehensionKind.Dict, key, value, result);
                 break;
             default:
-                Collect(generator, name == "set" ? ComprehensionKind.Set : ComprehensionKind.List, generator.Element, null, result);
-                if (name == "tuple") Emit(Opcode.Totuple, result, result);
+                Collect(
+                    generator,
+                    name == "set" ? ComprehensionKind.Set : ComprehensionKind.List,
+                    generator.Element,
+                    null,
+                    result
+                );
+                if (name == "tuple")
+                    Emit(Opcode.Totuple, result, result);
                 break;
         }
         return true;
@@ -43,19 +65,25 @@ internal sealed partial class FunctionCompiler
     private void WriteSum(Expression.Call call, Expression.Comprehension generator, int total)
     {
         int iterator = OpenIterator(generator);
-        if (call.Arguments is [_, var start]) Evaluate(start.Value, total);
-        else LoadConstant(0, total);
+        if (call.Arguments is [_, var start])
+            Evaluate(start.Value, total);
+        else
+            LoadConstant(0, total);
         // Only floats need a running total, which compensates for rounding.
-        bool isCount = call.Arguments.Length == 1 && generator.Element is Expression.Constant { Value: long } or Expression.Comparison;
+        bool isCount =
+            call.Arguments.Length == 1
+            && generator.Element is Expression.Constant { Value: long } or Expression.Comparison;
         At(call.Span);
-        if (!isCount) CallPrelude("_new_total", total, total);
+        if (!isCount)
+            CallPrelude("_new_total", total, total);
         WriteInline(generator, iterator, () =>
         {
             int item = Operand(generator.Element);
             At(call.Span);
             WriteOutsideGenerator(() => Emit(Opcode.Addv, total, total, item));
         });
-        if (!isCount) CallPrelude("_total", total, total);
+        if (!isCount)
+            CallPrelude("_total", total, total);
     }
 
     private void WriteAny(Expression.Comprehension generator, bool endsWith, int result)
@@ -65,7 +93,9 @@ internal sealed partial class FunctionCompiler
         CodeLabel end = _code.NewLabel();
         WriteInline(generator, iterator, () =>
         {
-            if (generator.Element is Expression.Comparison or Expression.Boolean or Expression.Unary { Operator: "not" })
+            if (
+                generator.Element is Expression.Comparison or Expression.Boolean or Expression.Unary { Operator: "not" }
+            )
             {
                 Branch(generator.Element, found, when: endsWith);
                 return;
@@ -114,14 +144,17 @@ internal sealed partial class FunctionCompiler
         LoadConstant(false, hasBest);
         // Until there is an item, this is the argument with which the built-in raises its error.
         LoadConstant(TupleObject.Empty, best);
-        if (hasKey) LoadNone(bestKey);
-        foreach (Argument argument in call.Arguments.Skip(1)) Evaluate(argument.Value, argument.Name == "key" ? function : best);
+        if (hasKey)
+            LoadNone(bestKey);
+        foreach (Argument argument in call.Arguments.Skip(1))
+            Evaluate(argument.Value, argument.Name == "key" ? function : best);
         WriteInline(generator, iterator, () =>
         {
             int item = Operand(generator.Element);
             WriteOutsideGenerator(() => WriteChoice(item));
         });
-        if (call.Arguments.Any(argument => argument.Name == "default")) return;
+        if (call.Arguments.Any(argument => argument.Name == "default"))
+            return;
         CodeLabel end = _code.NewLabel();
         _code.Emit(Opcode.Jumpt, end, hasBest);
         CallPrelude(name, best, best);
@@ -145,7 +178,8 @@ internal sealed partial class FunctionCompiler
             _code.Emit(Opcode.Jumpf, skip, isBetter);
             _code.Mark(take);
             Move(best, item);
-            if (hasKey) Move(bestKey, key);
+            if (hasKey)
+                Move(bestKey, key);
             LoadConstant(true, hasBest);
             _code.Mark(skip);
         }

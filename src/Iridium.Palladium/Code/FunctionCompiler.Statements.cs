@@ -26,29 +26,74 @@ internal sealed partial class FunctionCompiler
         At(statement.Span);
         switch (statement)
         {
-            case Statement.Evaluation evaluation when _module.ShowsValues && _frame.Kind == ScopeKind.Module: Show(evaluation); break;
-            case Statement.Evaluation { Value: Expression.Constant } or Statement.Pass: break;
-            case Statement.Evaluation evaluation: Evaluate(evaluation.Value, Temporary()); break;
-            case Statement.Assignment assignment: Write(assignment); break;
-            case Statement.Augmentation augmentation: Write(augmentation); break;
-            case Statement.Annotation annotation: Write(annotation); break;
-            case Statement.Delete delete: Delete(delete.Target); break;
-            case Statement.Return returned: Write(returned); break;
-            case Statement.Raise raise: Write(raise); break;
-            case Statement.Assert assertion: Write(assertion); break;
-            case Statement.Break: Leave(Exit.Break, CurrentLoop, NoRegister); break;
-            case Statement.Continue: Leave(Exit.Continue, CurrentLoop, NoRegister); break;
-            case Statement.Import import: Write(import); break;
-            case Statement.ImportFrom import: Write(import); break;
-            case Statement.TypeAlias alias: Write(alias); break;
-            case Statement.Function function: Write(function); break;
-            case Statement.Class type: Write(type); break;
-            case Statement.If branches: Write(branches); break;
-            case Statement.While loop: Write(loop); break;
-            case Statement.For loop: Write(loop); break;
-            case Statement.Try guarded: Write(guarded); break;
-            case Statement.With with: WriteWith(with, 0); break;
-            case Statement.Match match: Write(match); break;
+            case Statement.Evaluation evaluation when _module.ShowsValues && _frame.Kind == ScopeKind.Module:
+                Show(evaluation);
+                break;
+            case Statement.Evaluation { Value: Expression.Constant } or Statement.Pass:
+                break;
+            case Statement.Evaluation evaluation:
+                Evaluate(evaluation.Value, Temporary());
+                break;
+            case Statement.Assignment assignment:
+                Write(assignment);
+                break;
+            case Statement.Augmentation augmentation:
+                Write(augmentation);
+                break;
+            case Statement.Annotation annotation:
+                Write(annotation);
+                break;
+            case Statement.Delete delete:
+                Delete(delete.Target);
+                break;
+            case Statement.Return returned:
+                Write(returned);
+                break;
+            case Statement.Raise raise:
+                Write(raise);
+                break;
+            case Statement.Assert assertion:
+                Write(assertion);
+                break;
+            case Statement.Break:
+                Leave(Exit.Break, CurrentLoop, NoRegister);
+                break;
+            case Statement.Continue:
+                Leave(Exit.Continue, CurrentLoop, NoRegister);
+                break;
+            case Statement.Import import:
+                Write(import);
+                break;
+            case Statement.ImportFrom import:
+                Write(import);
+                break;
+            case Statement.TypeAlias alias:
+                Write(alias);
+                break;
+            case Statement.Function function:
+                Write(function);
+                break;
+            case Statement.Class type:
+                Write(type);
+                break;
+            case Statement.If branches:
+                Write(branches);
+                break;
+            case Statement.While loop:
+                Write(loop);
+                break;
+            case Statement.For loop:
+                Write(loop);
+                break;
+            case Statement.Try guarded:
+                Write(guarded);
+                break;
+            case Statement.With with:
+                WriteWith(with, 0);
+                break;
+            case Statement.Match match:
+                Write(match);
+                break;
         }
     }
 
@@ -62,8 +107,10 @@ internal sealed partial class FunctionCompiler
 
     private void Write(Statement.Assignment assignment)
     {
-        if (Accumulators.PartOf(assignment) is { } part
-            && TryAccumulate((Expression.Name)assignment.Targets[0], part, assignment.Value.Span, isInPlace: false))
+        if (
+            Accumulators.PartOf(assignment) is { } part
+            && TryAccumulate((Expression.Name)assignment.Targets[0], part, assignment.Value.Span, isInPlace: false)
+        )
             return;
         if (assignment.Targets is [Expression.Name name] && LocalOf(name.Id) is >= 0 and var register)
         {
@@ -71,24 +118,33 @@ internal sealed partial class FunctionCompiler
             Bind(register, _scope.Mangle(name.Id));
             return;
         }
-        if (assignment.Targets is [var only] && TryAssignInParallel(only, assignment.Value)) return;
+        if (assignment.Targets is [var only] && TryAssignInParallel(only, assignment.Value))
+            return;
         // An earlier target can overwrite the variable that holds the value, as in `a, b = c = a`.
         int value = assignment.Targets.Length == 1 ? Operand(assignment.Value) : Temporary();
-        if (assignment.Targets.Length > 1) Evaluate(assignment.Value, value);
-        foreach (Expression target in assignment.Targets) Assign(target, value);
+        if (assignment.Targets.Length > 1)
+            Evaluate(assignment.Value, value);
+        foreach (Expression target in assignment.Targets)
+            Assign(target, value);
     }
 
     /// <summary><c>a, b = b, a</c> needs no tuple.</summary>
     private bool TryAssignInParallel(Expression target, Expression value)
     {
-        if (target is not Expression.Tuple targets || value is not Expression.Tuple values) return false;
+        if (target is not Expression.Tuple targets || value is not Expression.Tuple values)
+            return false;
         int count = targets.Items.Length;
-        bool plain = values.Items.Length == count && count <= ChunkLength &&
-            !targets.Items.Concat(values.Items).Any(item => item is Expression.Starred);
-        if (!plain) return false;
+        bool plain =
+            values.Items.Length == count
+            && count <= ChunkLength
+            && !targets.Items.Concat(values.Items).Any(item => item is Expression.Starred);
+        if (!plain)
+            return false;
         int first = Temporaries(count);
-        for (int i = 0; i < count; i++) Evaluate(values.Items[i], first + i);
-        for (int i = 0; i < count; i++) Assign(targets.Items[i], first + i);
+        for (int i = 0; i < count; i++)
+            Evaluate(values.Items[i], first + i);
+        for (int i = 0; i < count; i++)
+            Assign(targets.Items[i], first + i);
         return true;
     }
 
@@ -113,8 +169,12 @@ internal sealed partial class FunctionCompiler
                 At(subscript.Span);
                 Emit(Opcode.Setitem, container, index, value);
                 break;
-            case Expression.Tuple tuple: Unpack(tuple.Items, tuple.Span, value); break;
-            case Expression.List list: Unpack(list.Items, list.Span, value); break;
+            case Expression.Tuple tuple:
+                Unpack(tuple.Items, tuple.Span, value);
+                break;
+            case Expression.List list:
+                Unpack(list.Items, list.Span, value);
+                break;
         }
         _top = top;
     }
@@ -125,11 +185,14 @@ internal sealed partial class FunctionCompiler
         int star = -1;
         for (int i = 0; i < targets.Length; i++)
         {
-            if (targets[i] is Expression.Starred) star = i;
+            if (targets[i] is Expression.Starred)
+                star = i;
         }
         At(span);
-        if (star < 0) Emit(Opcode.Unpack, first, value, d: targets.Length);
-        else Emit(Opcode.Unpackx, first, value, d: star | targets.Length - star - 1 << 16);
+        if (star < 0)
+            Emit(Opcode.Unpack, first, value, d: targets.Length);
+        else
+            Emit(Opcode.Unpackx, first, value, d: star | targets.Length - star - 1 << 16);
         for (int i = 0; i < targets.Length; i++)
             Assign(targets[i] is Expression.Starred starred ? starred.Value : targets[i], first + i);
     }
@@ -138,7 +201,9 @@ internal sealed partial class FunctionCompiler
     {
         switch (augmentation.Target)
         {
-            case Expression.Name name when augmentation.Operator == "+" && TryAccumulate(name, augmentation.Value, augmentation.Span, isInPlace: true):
+            case Expression.Name name
+                when augmentation.Operator == "+"
+                    && TryAccumulate(name, augmentation.Value, augmentation.Span, isInPlace: true):
                 break;
             case Expression.Name name:
                 // A := on the right can change the variable, but its earlier value must be used.
@@ -147,7 +212,8 @@ internal sealed partial class FunctionCompiler
                 At(name.Span);
                 Load(name.Id, result);
                 Augment(augmentation, result);
-                if (current < 0) Store(name.Id, result);
+                if (current < 0)
+                    Store(name.Id, result);
                 break;
             case Expression.Attribute attribute:
                 int owner = Operand(attribute.Value);
@@ -174,8 +240,11 @@ internal sealed partial class FunctionCompiler
 
     private void Augment(Statement.Augmentation augmentation, int register)
     {
-        if (augmentation.Operator is "+" or "-" && Constants.TryInteger(augmentation.Value, out int number) &&
-            number != int.MinValue)
+        if (
+            augmentation.Operator is "+" or "-"
+            && Constants.TryInteger(augmentation.Value, out int number)
+            && number != int.MinValue
+        )
         {
             bool minus = augmentation.Operator == "-";
             At(augmentation.Span);
@@ -189,12 +258,15 @@ internal sealed partial class FunctionCompiler
 
     private void Write(Statement.Annotation annotation)
     {
-        if (annotation.Value is not null) Assign(annotation.Target, Operand(annotation.Value));
+        if (annotation.Value is not null)
+            Assign(annotation.Target, Operand(annotation.Value));
         // Annotations inside functions are not evaluated.
-        if (_scope.HasVariables) return;
+        if (_scope.HasVariables)
+            return;
         int pair = Temporaries(2);
         EvaluateType(annotation.Type, pair + 1);
-        if (!StoresAnnotations || !annotation.IsSimple) return;
+        if (!StoresAnnotations || !annotation.IsSimple)
+            return;
         int types = Temporary();
         string name = ((Expression.Name)annotation.Target).Id;
         Load(AllTypes, types);
@@ -232,10 +304,12 @@ internal sealed partial class FunctionCompiler
                 Emit(Opcode.Delitem, container, index);
                 break;
             case Expression.Tuple tuple:
-                foreach (Expression item in tuple.Items) Delete(item);
+                foreach (Expression item in tuple.Items)
+                    Delete(item);
                 break;
             case Expression.List list:
-                foreach (Expression item in list.Items) Delete(item);
+                foreach (Expression item in list.Items)
+                    Delete(item);
                 break;
         }
     }
@@ -310,7 +384,8 @@ internal sealed partial class FunctionCompiler
         RegisterSet before = _bound;
         Emit(Opcode.Prelude, callee, d: StringConstant("failed_comparison"));
         LoadConstant(step.Operator, callee + 2);
-        if (assertion.Message is not null) Evaluate(assertion.Message, Temporary());
+        if (assertion.Message is not null)
+            Evaluate(assertion.Message, Temporary());
         At(comparison.Span);
         Emit(Opcode.Callv, callee, assertion.Message is null ? 3 : 4, 0, -1);
         Emit(Opcode.Raise, callee, NoRegister);
@@ -322,15 +397,18 @@ internal sealed partial class FunctionCompiler
     {
         foreach (ImportedModule module in import.Modules)
         {
-            if (_module.UnusedImports.Contains(module)) continue;
+            if (_module.UnusedImports.Contains(module))
+                continue;
             int value = Temporary();
             At(module.Span);
             string first = module.Module.Split('.')[0];
             if (_module.Placeholders.Contains(module))
             {
                 // `import urllib.request` binds urllib, which is available.
-                if (module.Alias is null && LibrarySources.Has(first)) Emit(Opcode.Import, value, d: StringConstant(first));
-                else LoadPlaceholder(module.Module, value);
+                if (module.Alias is null && LibrarySources.Has(first))
+                    Emit(Opcode.Import, value, d: StringConstant(first));
+                else
+                    LoadPlaceholder(module.Module, value);
                 Store(module.Alias ?? first, value);
                 continue;
             }
@@ -338,7 +416,8 @@ internal sealed partial class FunctionCompiler
             foreach (string part in _module.Module.PartsUsedOf(module))
                 Emit(Opcode.Import, value, d: StringConstant($"{module.Module}.{part}"));
             Emit(Opcode.Import, value, d: StringConstant(module.Module));
-            if (module.Alias is null && first != module.Module) Emit(Opcode.Import, value, d: StringConstant(first));
+            if (module.Alias is null && first != module.Module)
+                Emit(Opcode.Import, value, d: StringConstant(first));
             Store(module.Alias ?? first, value);
         }
     }
@@ -348,7 +427,8 @@ internal sealed partial class FunctionCompiler
     /// </summary>
     private void RejectIfInternal(string module)
     {
-        if (_module.Module.IsLibrary || !_module.IsInternal(module)) return;
+        if (_module.Module.IsLibrary || !_module.IsInternal(module))
+            return;
         int name = Temporary();
         LoadConstant(module, name);
         CallPrelude("reject_import", name, name);
@@ -363,15 +443,21 @@ internal sealed partial class FunctionCompiler
 
     private void Write(Statement.ImportFrom import)
     {
-        if (import is { Module: "__future__", Level: 0 }) return;
-        if (!import.Names.IsEmpty && import.Names.All(_module.UnusedImports.Contains)) return;
+        if (import is { Module: "__future__", Level: 0 })
+            return;
+        if (!import.Names.IsEmpty && import.Names.All(_module.UnusedImports.Contains))
+            return;
         int module = Temporary();
         int value = Temporary();
         // With too many dots, Python fails at run time. A module name that starts with a dot has the same effect.
         string source = _module.Module.Resolve(import) ?? "." + import.Module;
         At(import.Span);
-        if (!import.IsImplied) RejectIfInternal(source);
-        if (import.Names.IsEmpty || !import.Names.All(name => _module.Placeholders.Contains(name) || _module.UnusedImports.Contains(name)))
+        if (!import.IsImplied)
+            RejectIfInternal(source);
+        if (
+            import.Names.IsEmpty
+            || !import.Names.All(name => _module.Placeholders.Contains(name) || _module.UnusedImports.Contains(name))
+        )
             Emit(Opcode.Import, module, d: StringConstant(source));
         if (import.Names.IsEmpty && !LibrarySources.Has(source) && source != ShapedModule.Prelude)
         {
@@ -396,12 +482,16 @@ internal sealed partial class FunctionCompiler
         }
         foreach (ImportedName name in import.Names)
         {
-            if (_module.UnusedImports.Contains(name)) continue;
+            if (_module.UnusedImports.Contains(name))
+                continue;
             At(name.Span);
-            if (_module.IsSubmodule(source, name.Name)) Emit(Opcode.Import, value, d: StringConstant($"{source}.{name.Name}"));
+            if (_module.IsSubmodule(source, name.Name))
+                Emit(Opcode.Import, value, d: StringConstant($"{source}.{name.Name}"));
             // The package might have replaced its submodule with a function: `from .parse import parse`.
-            if (_module.Placeholders.Contains(name)) LoadPlaceholder($"{source}.{name.Name}", value);
-            else Emit(Opcode.Importfrom, value, module, d: StringConstant(name.Name));
+            if (_module.Placeholders.Contains(name))
+                LoadPlaceholder($"{source}.{name.Name}", value);
+            else
+                Emit(Opcode.Importfrom, value, module, d: StringConstant(name.Name));
             Store(name.Alias ?? name.Name, value);
         }
     }

@@ -31,8 +31,8 @@ internal sealed partial class FunctionCompiler
         ImmutableArray<Parameter> ofClass =
         [
             .. from name in _module.Names[signature].Uses.Keys
-               where (_module.Names[signature].UseOf(name) & NameUse.Parameter) != 0 && !_module.AnnotationsAreStrings
-               select new Parameter(ParameterKind.Positional, name, null, new Expression.Name(name, header), header),
+            where (_module.Names[signature].UseOf(name) & NameUse.Parameter) != 0 && !_module.AnnotationsAreStrings
+            select new Parameter(ParameterKind.Positional, name, null, new Expression.Name(name, header), header),
         ];
         MakeFunction(signature, ofClass, types, documentation: null, compiler =>
         {
@@ -49,7 +49,8 @@ internal sealed partial class FunctionCompiler
 
     private void AddType(int types, string name, Expression? type)
     {
-        if (type is null) return;
+        if (type is null)
+            return;
         int key = Temporaries(2);
         LoadConstant(_scope.Mangle(name), key);
         EvaluateType(type, key + 1);
@@ -59,8 +60,10 @@ internal sealed partial class FunctionCompiler
 
     private void EvaluateType(Expression type, int target)
     {
-        if (_module.AnnotationsAreStrings) LoadConstant(_module.Errors.Source.Text[type.Span.Start..type.Span.End], target);
-        else EvaluateUnpacked(type, target);
+        if (_module.AnnotationsAreStrings)
+            LoadConstant(_module.Errors.Source.Text[type.Span.Start..type.Span.End], target);
+        else
+            EvaluateUnpacked(type, target);
     }
 
     /// <summary><c>*Ts</c> evaluates to the only item of <c>Ts</c>.</summary>
@@ -71,21 +74,24 @@ internal sealed partial class FunctionCompiler
             Evaluate(starred.Value, target);
             Emit(Opcode.Unpack, target, target, d: 1);
         }
-        else Evaluate(type, target);
+        else
+            Evaluate(type, target);
     }
 
     /// <summary>Creates the type parameters.</summary>
     /// <returns>The scope to restore afterwards.</returns>
     private Scope EnterTypeParameters(TypeParameterList? parameters)
     {
-        if (parameters is null) return _scope;
+        if (parameters is null)
+            return _scope;
         Scope outer = EnterInline(_module.Names[parameters]);
         foreach (TypeParameter parameter in parameters.Items)
         {
             At(parameter.Span);
             int type = ImportTyping(TypingNames.TypeOf(parameter.Stars));
             LoadConstant(parameter.Name, Temporary());
-            if (parameter.Stars != 1) LoadConstant(true, Temporary());
+            if (parameter.Stars != 1)
+                LoadConstant(true, Temporary());
             int names = parameter.Stars != 1 ? Image.Constant(new TupleObject("infer_variance")) : -1;
             Emit(Opcode.Callv, type, parameter.Stars != 1 ? 2 : 1, 0, names);
             Store(parameter.Name, type);
@@ -102,28 +108,46 @@ internal sealed partial class FunctionCompiler
     /// </summary>
     private void AttachLazily(int variable, string attribute, Expression? type)
     {
-        if (type is null) return;
+        if (type is null)
+            return;
         int callee = Temporaries(4);
         Emit(Opcode.Method, callee, variable, d: StringConstant("_evaluate_later"));
         LoadConstant(attribute, callee + 2);
-        MakeFunction(_module.Names.LazyTypes[type], NamespaceIfInClass(type.Span), callee + 3, documentation: null, compiler =>
-        {
-            int result = compiler.Temporary();
-            compiler.EvaluateUnpacked(type, result);
-            compiler.Emit(Opcode.Return, result);
-        });
+        MakeFunction(
+            _module.Names.LazyTypes[type],
+            NamespaceIfInClass(type.Span),
+            callee + 3,
+            documentation: null,
+            compiler =>
+            {
+                int result = compiler.Temporary();
+                compiler.EvaluateUnpacked(type, result);
+                compiler.Emit(Opcode.Return, result);
+            }
+        );
         Emit(Opcode.Callv, callee, 2, 1, -1);
     }
 
     /// <summary>With the namespace in its first register, a function resolves names as the class body does.</summary>
-    private ImmutableArray<Parameter> NamespaceIfInClass(Span span) => _frame.Kind != ScopeKind.Class ? []
-        : [new Parameter(ParameterKind.Positional, NamespaceParameter, null,
-            new Expression.Name(NamespaceParameter, span), span)];
+    private ImmutableArray<Parameter> NamespaceIfInClass(Span span) =>
+        _frame.Kind != ScopeKind.Class
+            ? []
+            :
+            [
+                new Parameter(
+                    ParameterKind.Positional,
+                    NamespaceParameter,
+                    null,
+                    new Expression.Name(NamespaceParameter, span),
+                    span
+                ),
+            ];
 
     /// <summary>Stores the type parameters of a function or class in <c>__type_params__</c>.</summary>
     private void KeepTypeParameters(TypeParameterList? parameters, int target)
     {
-        if (parameters is null) return;
+        if (parameters is null)
+            return;
         int value = Temporary();
         Evaluate(new Expression.Tuple(NamesOf(parameters), parameters.Items[0].Span), value);
         Emit(Opcode.Setattr, target, value, d: StringConstant("__type_params__"));
@@ -150,7 +174,11 @@ internal sealed partial class FunctionCompiler
         Store(TypingNames.GenericBase, generic);
         _top = generic;
         var argument = new Argument(
-            ArgumentKind.Positional, null, new Expression.Name(TypingNames.GenericBase, type.Header), type.Header);
+            ArgumentKind.Positional,
+            null,
+            new Expression.Name(TypingNames.GenericBase, type.Header),
+            type.Header
+        );
         int bases = arguments.Count(item => item.Kind is ArgumentKind.Positional or ArgumentKind.Star);
         return arguments.Insert(bases, argument);
     }

@@ -34,8 +34,8 @@ internal sealed partial class FunctionCompiler
     private Span _position;
 
     /// <summary>
-    /// Whether the current statement has run out of registers. The rest of it is skipped: only the registers limit how deeply the items of
-    /// a <c>with</c> and the clauses of comprehensions nest, and how many names a pattern binds.
+    /// Whether the current statement has run out of registers. The rest of it is skipped: only the registers limit how
+    /// deeply the items of a <c>with</c> and the clauses of comprehensions nest, and how many names a pattern binds.
     /// </summary>
     private bool _isOutOfRegisters;
 
@@ -60,8 +60,12 @@ internal sealed partial class FunctionCompiler
         if (_top > MaxRegisters)
         {
             // This code will never run. Code generation only has to be able to continue.
-            _module.Errors.Add(_position, _firstTemporary >= MaxRegisters / 2
-                ? ErrorMessages.TooManyVariables(_frame.Name) : ErrorMessages.TooComplex);
+            _module.Errors.Add(
+                _position,
+                _firstTemporary >= MaxRegisters / 2
+                    ? ErrorMessages.TooManyVariables(_frame.Name)
+                    : ErrorMessages.TooComplex
+            );
             _isOutOfRegisters = true;
             return 0;
         }
@@ -80,7 +84,8 @@ internal sealed partial class FunctionCompiler
     /// <summary>Sets the source position of the following instructions.</summary>
     private void At(Span span)
     {
-        if (span == _position) return;
+        if (span == _position)
+            return;
         _position = span;
         (int line, int column) = _module.Errors.Source.Locate(span.Start);
         (int endLine, int endColumn) = _module.Errors.Source.Locate(span.End);
@@ -93,14 +98,14 @@ internal sealed partial class FunctionCompiler
 
     private void Move(int target, int source)
     {
-        if (target != source) Emit(Opcode.Move, target, source);
+        if (target != source)
+            Emit(Opcode.Move, target, source);
     }
 
     private bool IsVariable(int register) => register < _firstTemporary;
 
     /// <summary>The register of a name that is an ordinary local variable, or -1.</summary>
-    private int LocalOf(string name) =>
-        _scope.Find(name) is { IsCell: false } variable ? _registers[variable] : -1;
+    private int LocalOf(string name) => _scope.Find(name) is { IsCell: false } variable ? _registers[variable] : -1;
 
     private void Load(string id, int target)
     {
@@ -108,11 +113,16 @@ internal sealed partial class FunctionCompiler
         Variable? variable = _scope.IsBoundInClass(id) ? null : _scope.Find(id);
         if (variable is null)
         {
-            if (id == NamespaceParameter) Move(target, 0);
-            else if (_scope.IsClassName(id) || _scope.IsBoundInClass(id)) Emit(Opcode.Getname, target, NoRegister, d: StringConstant(name));
-            else if (_module.IsPrelude) Emit(Opcode.Prelude, target, d: StringConstant(name));
-            else Emit(Opcode.Getglobal, target, d: Image.Global(_module.GlobalsNumber, name));
-            if (IsAccumulator(id)) Emit(Opcode.Check, target, d: StringConstant(name));
+            if (id == NamespaceParameter)
+                Move(target, 0);
+            else if (_scope.IsClassName(id) || _scope.IsBoundInClass(id))
+                Emit(Opcode.Getname, target, NoRegister, d: StringConstant(name));
+            else if (_module.IsPrelude)
+                Emit(Opcode.Prelude, target, d: StringConstant(name));
+            else
+                Emit(Opcode.Getglobal, target, d: Image.Global(_module.GlobalsNumber, name));
+            if (IsAccumulator(id))
+                Emit(Opcode.Check, target, d: StringConstant(name));
             return;
         }
         int register = _registers[variable];
@@ -122,8 +132,10 @@ internal sealed partial class FunctionCompiler
             PrepareRead(register, id);
             Move(target, register);
         }
-        else if (_scope.Kind == ScopeKind.Class && !own) Emit(Opcode.Getname, target, register, d: StringConstant(name));
-        else Emit(Opcode.Getcell, target, register, own ? 1 : 0, StringConstant(name));
+        else if (_scope.Kind == ScopeKind.Class && !own)
+            Emit(Opcode.Getname, target, register, d: StringConstant(name));
+        else
+            Emit(Opcode.Getcell, target, register, own ? 1 : 0, StringConstant(name));
     }
 
     /// <summary>Calls a prelude function, or a built-in that programs cannot override.</summary>
@@ -140,7 +152,8 @@ internal sealed partial class FunctionCompiler
     /// <summary>Emits a check that a variable is bound, unless it is definitely assigned.</summary>
     private void Check(int register, string name)
     {
-        if (_bound.Has(register)) return;
+        if (_bound.Has(register))
+            return;
         Emit(Opcode.Check, register, d: StringConstant(name));
         Bind(register, name);
     }
@@ -151,7 +164,8 @@ internal sealed partial class FunctionCompiler
     /// </summary>
     private void Bind(int register, string name)
     {
-        if ((_frame.UseOf(name) & NameUse.Deleted) == 0) _bound = _bound.With(register);
+        if ((_frame.UseOf(name) & NameUse.Deleted) == 0)
+            _bound = _bound.With(register);
     }
 
     private void Store(string id, int value)
@@ -160,12 +174,15 @@ internal sealed partial class FunctionCompiler
         Variable? variable = _scope.Find(id);
         if (variable is null)
         {
-            if (_scope.IsClassName(id)) Emit(Opcode.Setname, value, d: StringConstant(name));
-            else Emit(Opcode.Setglobal, value, d: Image.Global(_module.GlobalsNumber, name));
+            if (_scope.IsClassName(id))
+                Emit(Opcode.Setname, value, d: StringConstant(name));
+            else
+                Emit(Opcode.Setglobal, value, d: Image.Global(_module.GlobalsNumber, name));
             return;
         }
         int register = _registers[variable];
-        if (variable.IsCell) Emit(Opcode.Setcell, register, value);
+        if (variable.IsCell)
+            Emit(Opcode.Setcell, register, value);
         else
         {
             Move(register, value);
@@ -179,12 +196,15 @@ internal sealed partial class FunctionCompiler
         Variable? variable = _scope.Find(id);
         if (variable is null)
         {
-            if (_scope.IsClassName(id)) Emit(Opcode.Delname, d: StringConstant(name));
-            else Emit(Opcode.Delglobal, d: Image.Global(_module.GlobalsNumber, name));
+            if (_scope.IsClassName(id))
+                Emit(Opcode.Delname, d: StringConstant(name));
+            else
+                Emit(Opcode.Delglobal, d: Image.Global(_module.GlobalsNumber, name));
             return;
         }
         int register = _registers[variable];
-        if (variable.IsCell) Emit(Opcode.Delcell, register, d: StringConstant(name));
+        if (variable.IsCell)
+            Emit(Opcode.Delcell, register, d: StringConstant(name));
         else
         {
             Check(register, name);
@@ -204,7 +224,8 @@ internal sealed partial class FunctionCompiler
             _registers[variable] = register;
             _bound = _bound.Without(register);
             Emit(Opcode.Unbind, register);
-            if (variable.IsCell) Emit(Opcode.Cell, register);
+            if (variable.IsCell)
+                Emit(Opcode.Cell, register);
         }
         return outer;
     }

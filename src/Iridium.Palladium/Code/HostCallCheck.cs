@@ -26,9 +26,12 @@ internal sealed class HostCallCheck(SourceModule module, Func<string, SourceModu
     {
         var path = new Stack<string>();
         Expression callee = found.Call.Function;
-        for (; callee is Expression.Attribute attribute; callee = attribute.Value) path.Push(attribute.Id);
-        if (callee is not Expression.Name name || found.Scope.Find(name.Id) is not null) return null;
-        if (!_fullNames.TryGetValue(name.Id, out string? start)) _fullNames[name.Id] = start = FullNameOf(module, name.Id, MaxStarImports);
+        for (; callee is Expression.Attribute attribute; callee = attribute.Value)
+            path.Push(attribute.Id);
+        if (callee is not Expression.Name name || found.Scope.Find(name.Id) is not null)
+            return null;
+        if (!_fullNames.TryGetValue(name.Id, out string? start))
+            _fullNames[name.Id] = start = FullNameOf(module, name.Id, MaxStarImports);
         return start is null ? null : Find(string.Join('.', path.Prepend(start)));
     }
 
@@ -36,7 +39,9 @@ internal sealed class HostCallCheck(SourceModule module, Func<string, SourceModu
     {
         int dot = fullName.LastIndexOf('.');
         return dot >= 0 && find(fullName[..dot]) is { IsHostProvided: true } host
-            ? host.Tree.Body.OfType<Statement.Function>().FirstOrDefault(function => function.Name == fullName[(dot + 1)..])
+            ? host
+                .Tree.Body.OfType<Statement.Function>()
+                .FirstOrDefault(function => function.Name == fullName[(dot + 1)..])
             : null;
     }
 
@@ -48,9 +53,11 @@ internal sealed class HostCallCheck(SourceModule module, Func<string, SourceModu
         {
             // The name might come from a star import.
             return starImports > 0 && inModule.StarSources is [var all, ..] && find(all) is { } from && from != inModule
-                ? FullNameOf(from, name, starImports - 1) : null;
+                ? FullNameOf(from, name, starImports - 1)
+                : null;
         }
-        if (binding is not [var import]) return null;
+        if (binding is not [var import])
+            return null;
         return import.Statement switch
         {
             Statement.Import => import.ImportedModules[name].FirstOrDefault() switch
@@ -59,8 +66,12 @@ internal sealed class HostCallCheck(SourceModule module, Func<string, SourceModu
                 { } one => one.Module.Split('.')[0],
                 null => null,
             },
-            Statement.ImportFrom from when inModule.Resolve(from) is { } package =>
-                import.ImportedNames[name].FirstOrDefault() is { } one ? $"{package}.{one.Name}" : null,
+            Statement.ImportFrom from when inModule.Resolve(from) is { } package => import
+                .ImportedNames[name]
+                .FirstOrDefault()
+                is { } one
+                ? $"{package}.{one.Name}"
+                : null,
             _ => null,
         };
     }
@@ -68,7 +79,8 @@ internal sealed class HostCallCheck(SourceModule module, Func<string, SourceModu
     /// <summary>Returns the message that Python would raise at run time, or null.</summary>
     private string? ErrorOf(Statement.Function function, ImmutableArray<Argument> arguments)
     {
-        if (arguments.Any(argument => argument.Kind is ArgumentKind.Star or ArgumentKind.DoubleStar)) return null;
+        if (arguments.Any(argument => argument.Kind is ArgumentKind.Star or ArgumentKind.DoubleStar))
+            return null;
         ImmutableArray<Parameter> parameters = function.Signature.Parameters;
         Parameter[] named = [.. parameters.Where(parameter => parameter.Kind != ParameterKind.Star)];
         int positional = arguments.Count(argument => argument.Kind == ArgumentKind.Positional);
@@ -77,23 +89,27 @@ internal sealed class HostCallCheck(SourceModule module, Func<string, SourceModu
         foreach (Argument argument in arguments.Where(argument => argument.Kind == ArgumentKind.Keyword))
         {
             int index = Array.FindIndex(named, parameter => parameter.Name == argument.Name);
-            if (index >= 0 && index < positional) return $"{function.Name}() got multiple values for argument '{argument.Name}'";
-            if (index >= 0) continue;
+            if (index >= 0 && index < positional)
+                return $"{function.Name}() got multiple values for argument '{argument.Name}'";
+            if (index >= 0)
+                continue;
             string? near = module.Errors.Source.Suggest(argument.Name!, named.Select(parameter => parameter.Name));
-            return $"{function.Name}() got an unexpected keyword argument '{argument.Name}'" + (near is null ? "" : $". Did you mean '{near}'?");
+            return $"{function.Name}() got an unexpected keyword argument '{argument.Name}'"
+                + (near is null ? "" : $". Did you mean '{near}'?");
         }
         string[] missing =
         [
             .. from parameter in named.Skip(positional)
-               where parameter.Default is null && arguments.All(argument => argument.Name != parameter.Name)
-               select $"'{parameter.Name}'",
+            where parameter.Default is null && arguments.All(argument => argument.Name != parameter.Name)
+            select $"'{parameter.Name}'",
         ];
-        return missing.Length == 0 ? null
+        return missing.Length == 0
+            ? null
             : $"{function.Name}() missing {Count(missing.Length, "required positional argument")}: {Join(missing)}";
     }
 
     private static string Count(int count, string what) => count == 1 ? $"1 {what}" : $"{count} {what}s";
 
-    private static string Join(string[] names) => names.Length < 3
-        ? string.Join(" and ", names) : $"{string.Join(", ", names[..^1])}, and {names[^1]}";
+    private static string Join(string[] names) =>
+        names.Length < 3 ? string.Join(" and ", names) : $"{string.Join(", ", names[..^1])}, and {names[^1]}";
 }

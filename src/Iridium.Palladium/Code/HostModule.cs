@@ -14,7 +14,10 @@ internal static class HostModule
     /// <summary>The result type of a function that is awaited inside <c>async def</c> and blocks elsewhere.</summary>
     public const string MaybeAwaitable = "AwaitedInAsyncDef";
 
-    /// <summary>The functions of <see cref="HostCallModule"/>. Their aliases cannot collide with a host function's name or parameters.</summary>
+    /// <summary>
+    /// The functions of <see cref="HostCallModule"/>. Their aliases cannot collide with a host function's name or
+    /// parameters.
+    /// </summary>
     private static readonly string[] Natives = ["ask", "ask_async", "in_coroutine"];
 
     /// <param name="stub">The parsed stub.</param>
@@ -22,8 +25,18 @@ internal static class HostModule
     public static Module Of(Module stub, string name)
     {
         var start = new Span(0, 0);
-        var import = new Statement.ImportFrom(HostCallModule.Name, 0, [.. Natives.Select(native => new ImportedName(native, AliasOf(native), start))], start);
-        return new Module([import, .. stub.Body.Select(statement => statement is Statement.Function function ? Fill(function, name) : statement)]);
+        var import = new Statement.ImportFrom(
+            HostCallModule.Name,
+            0,
+            [.. Natives.Select(native => new ImportedName(native, AliasOf(native), start))],
+            start
+        );
+        return new Module([
+            import,
+            .. stub.Body.Select(statement =>
+                statement is Statement.Function function ? Fill(function, name) : statement
+            ),
+        ]);
     }
 
     private static string AliasOf(string native) => $"_{native}_host";
@@ -33,26 +46,58 @@ internal static class HostModule
         Span span = function.Header;
         Expression result = Request(function, module, function.IsAsync);
         if (function.Signature.Returns is Expression.Name { Id: MaybeAwaitable })
-            result = new Expression.Conditional(Call("in_coroutine", [], span), Request(function, module, isAsync: true), result, span);
+            result = new Expression.Conditional(
+                Call("in_coroutine", [], span),
+                Request(function, module, isAsync: true),
+                result,
+                span
+            );
         // The annotations are only for editors.
-        var signature = new Signature([.. function.Signature.Parameters.Select(parameter => parameter with { Annotation = null })], null);
-        return function with { Signature = signature, Body = [new Statement.Return(function.IsAsync ? new Expression.Await(result, span) : result, span)] };
+        var signature = new Signature(
+            [.. function.Signature.Parameters.Select(parameter => parameter with { Annotation = null })],
+            null
+        );
+        return function with
+        {
+            Signature = signature,
+            Body = [new Statement.Return(function.IsAsync ? new Expression.Await(result, span) : result, span)],
+        };
     }
 
     private static Expression.Call Request(Statement.Function function, string module, bool isAsync)
     {
         Span span = function.Header;
         var arguments = ImmutableArray.CreateBuilder<Argument>();
-        arguments.Add(new Argument(ArgumentKind.Positional, null, new Expression.Constant($"{module}.{function.Name}", span), span));
-        // The arguments of an async call are stored, which an ellipsis cannot be. As keywords, omitted ones can be left out.
-        bool usesKeywords = isAsync && function.Signature.Parameters.All(parameter => parameter.Kind != ParameterKind.Star);
+        arguments.Add(
+            new Argument(
+                ArgumentKind.Positional,
+                null,
+                new Expression.Constant($"{module}.{function.Name}", span),
+                span
+            )
+        );
+        // The arguments of an async call are stored, which an ellipsis cannot be. As keywords, omitted ones can be left
+        // out.
+        bool usesKeywords =
+            isAsync && function.Signature.Parameters.All(parameter => parameter.Kind != ParameterKind.Star);
         foreach (Parameter parameter in function.Signature.Parameters)
         {
-            ArgumentKind kind = parameter.Kind == ParameterKind.Star ? ArgumentKind.Star : usesKeywords ? ArgumentKind.Keyword : ArgumentKind.Positional;
-            arguments.Add(new Argument(kind, usesKeywords ? parameter.Name : null, new Expression.Name(parameter.Name, span), span));
+            ArgumentKind kind =
+                parameter.Kind == ParameterKind.Star ? ArgumentKind.Star
+                : usesKeywords ? ArgumentKind.Keyword
+                : ArgumentKind.Positional;
+            arguments.Add(
+                new Argument(
+                    kind,
+                    usesKeywords ? parameter.Name : null,
+                    new Expression.Name(parameter.Name, span),
+                    span
+                )
+            );
         }
         return Call(isAsync ? "ask_async" : "ask", arguments.ToImmutable(), span);
     }
 
-    private static Expression.Call Call(string native, ImmutableArray<Argument> arguments, Span span) => new(new Expression.Name(AliasOf(native), span), arguments, span);
+    private static Expression.Call Call(string native, ImmutableArray<Argument> arguments, Span span) =>
+        new(new Expression.Name(AliasOf(native), span), arguments, span);
 }

@@ -17,7 +17,16 @@ internal sealed class LibraryCheck
 
     /// <summary>The attributes that every module has.</summary>
     private static readonly HashSet<string> ModuleMembers =
-        ["__name__", "__doc__", "__file__", "__dict__", "__all__", "__package__", "__path__", "__spec__"];
+    [
+        "__name__",
+        "__doc__",
+        "__file__",
+        "__dict__",
+        "__all__",
+        "__package__",
+        "__path__",
+        "__spec__",
+    ];
 
     private readonly SourceModule _module;
     private readonly Findings _findings;
@@ -37,7 +46,13 @@ internal sealed class LibraryCheck
     private int _missing;
     private bool _hasTests;
 
-    private LibraryCheck(SourceModule module, Findings findings, Func<string, SourceModule?> find, UserDefinedNames own, bool allowsPrograms)
+    private LibraryCheck(
+        SourceModule module,
+        Findings findings,
+        Func<string, SourceModule?> find,
+        UserDefinedNames own,
+        bool allowsPrograms
+    )
     {
         _module = module;
         _findings = findings;
@@ -45,15 +60,21 @@ internal sealed class LibraryCheck
         _own = own;
         _allowsPrograms = allowsPrograms;
         _usesPath = module.Names.GlobalUses.Exists(use => use is { Name: "sys", Member: "path" });
-        foreach (TopLevelStatement statement in module.Names.TopLevel) _read.UnionWith(statement.Reads);
+        foreach (TopLevelStatement statement in module.Names.TopLevel)
+            _read.UnionWith(statement.Reads);
     }
 
     /// <returns>The imports to omit because their targets are missing and unused.</returns>
     /// <param name="allowsPrograms">Whether the <c>iridium</c> module is available.</param>
     /// <param name="hasTests">Whether the module has tests, which are called without being referenced.</param>
     public static IReadOnlySet<object> Run(
-        SourceModule module, Findings findings, Func<string, SourceModule?> find, UserDefinedNames own, bool allowsPrograms,
-        bool hasTests = false)
+        SourceModule module,
+        Findings findings,
+        Func<string, SourceModule?> find,
+        UserDefinedNames own,
+        bool allowsPrograms,
+        bool hasTests = false
+    )
     {
         var unused = new HashSet<object>(ReferenceEqualityComparer.Instance);
         var check = new LibraryCheck(module, findings, find, own, allowsPrograms) { _hasTests = hasTests };
@@ -66,13 +87,17 @@ internal sealed class LibraryCheck
         }
         foreach (UnsupportedUse use in module.Names.Unsupported.Where(use => check.IsCalled(use.Scope)))
             findings.Add(SourceErrorKind.TypeError, use.Span, ErrorMessages.NotSupported(use.What), use.Instead);
-        foreach (NameRead inside in module.Names.InternalsUses) check.Check(inside);
-        foreach (NameRead read in module.Names.Reads.Where(read => read.Name == "__builtins__")) check.Check(read);
-        foreach (GlobalUse use in module.Names.GlobalUses) check.Check(use);
+        foreach (NameRead inside in module.Names.InternalsUses)
+            check.Check(inside);
+        foreach (NameRead read in module.Names.Reads.Where(read => read.Name == "__builtins__"))
+            check.Check(read);
+        foreach (GlobalUse use in module.Names.GlobalUses)
+            check.Check(use);
         check.CheckStarImport();
         var calls = new HostCallCheck(module, find);
         // Check all functions, because those that the program never calls can be called by the host.
-        foreach (FoundCall call in module.Names.Calls) calls.Check(call);
+        foreach (FoundCall call in module.Names.Calls)
+            calls.Check(call);
         var unsupported = new UnsupportedApiCheck(module, findings, own, check.IsPythonName, check.IsCalled);
         unsupported.Run(check._reported);
         own.UsedMembers.UnionWith(module.Names.Members);
@@ -85,18 +110,32 @@ internal sealed class LibraryCheck
         HashSet<string>? used = null;
         foreach (FoundImport import in _module.Names.Imports)
         {
-            if (import.Statement is not Statement.ImportFrom from || _module.Names.IsOptional(import)
-                || _module.Resolve(from) is not { } source || _find(source) is not { IsLibrary: false }) continue;
-            if (IsCalled(import.Scope)) _own.Imported.UnionWith(from.Names.Select(part => (source, part.Name)));
-            used ??= [.. _own.NamesUsedFrom(_module.Name),
-                .. _module.Names.Reads.Where(read => IsCalled(read.Scope)).Select(read => read.Name)];
-            _own.NamesUsedFrom(source).UnionWith(
-                from.Names.Where(part => used.Contains(part.Alias ?? part.Name)).Select(part => part.Name));
+            if (
+                import.Statement is not Statement.ImportFrom from
+                || _module.Names.IsOptional(import)
+                || _module.Resolve(from) is not { } source
+                || _find(source) is not { IsLibrary: false }
+            )
+                continue;
+            if (IsCalled(import.Scope))
+                _own.Imported.UnionWith(from.Names.Select(part => (source, part.Name)));
+            used ??=
+            [
+                .. _own.NamesUsedFrom(_module.Name),
+                .. _module.Names.Reads.Where(read => IsCalled(read.Scope)).Select(read => read.Name),
+            ];
+            _own.NamesUsedFrom(source)
+                .UnionWith(from.Names.Where(part => used.Contains(part.Alias ?? part.Name)).Select(part => part.Name));
         }
         foreach (GlobalUse use in _module.Names.GlobalUses)
         {
-            if (use is { Member: { } member, Part: null } && use.Scope.Find(use.Name) is null && IsCalled(use.Scope)
-                && ModuleOf(use.Name) is { } source) _own.NamesUsedFrom(source).Add(member);
+            if (
+                use is { Member: { } member, Part: null }
+                && use.Scope.Find(use.Name) is null
+                && IsCalled(use.Scope)
+                && ModuleOf(use.Name) is { } source
+            )
+                _own.NamesUsedFrom(source).Add(member);
         }
     }
 
@@ -105,15 +144,28 @@ internal sealed class LibraryCheck
     /// </summary>
     private void CheckStarImport()
     {
-        if (_module.Names.Imports.FindAll(import => import.Statement is Statement.ImportFrom { Names.IsEmpty: true })
-            is not [{ Statement: Statement.ImportFrom { Level: 0, Module: var source } }] || !IsPythonName(source)) return;
+        if (
+            _module.Names.Imports.FindAll(import => import.Statement is Statement.ImportFrom { Names.IsEmpty: true })
+                is not [{ Statement: Statement.ImportFrom { Level: 0, Module: var source } }]
+            || !IsPythonName(source)
+        )
+            return;
         foreach (NameRead read in _module.Names.Reads)
         {
-            if (UnsupportedApis.Has(source, read.Name) && IsCalled(read.Scope) && read.Scope.Find(read.Name) is null
+            if (
+                UnsupportedApis.Has(source, read.Name)
+                && IsCalled(read.Scope)
+                && read.Scope.Find(read.Name) is null
                 && ((_module.Names.Module.UseOf(read.Name) | read.Scope.UseOf(read.Name)) & NameUse.Bound) == 0
-                && !_module.Names.Globals.Contains(read.Name) && !StandardLibrary.Instance.BuiltIns.ContainsKey(read.Name))
+                && !_module.Names.Globals.Contains(read.Name)
+                && !StandardLibrary.Instance.BuiltIns.ContainsKey(read.Name)
+            )
                 _findings.Add(
-                    SourceErrorKind.NameError, read.Span, ErrorMessages.UnsupportedApi(source, read.Name), HintForMember(source, read.Name));
+                    SourceErrorKind.NameError,
+                    read.Span,
+                    ErrorMessages.UnsupportedApi(source, read.Name),
+                    HintForMember(source, read.Name)
+                );
         }
     }
 
@@ -123,77 +175,148 @@ internal sealed class LibraryCheck
         {
             foreach (ImportedModule imported in modules.Modules)
             {
-                if (IsAvailable(imported.Module) || MayComeFromHook(imported.Module)) continue;
+                if (IsAvailable(imported.Module) || MayComeFromHook(imported.Module))
+                    continue;
                 _missingModules.Add(imported.Module);
                 string bound = imported.Alias ?? imported.Module.Split('.')[0];
-                Report(import, imported, bound, imported.Span, unused, SourceErrorKind.ModuleNotFoundError,
-                    ErrorMessages.NoModule(imported.Module), HintFor(imported.Module));
+                Report(
+                    import,
+                    imported,
+                    bound,
+                    imported.Span,
+                    unused,
+                    SourceErrorKind.ModuleNotFoundError,
+                    ErrorMessages.NoModule(imported.Module),
+                    HintFor(imported.Module)
+                );
             }
         }
-        else if (import.Statement is Statement.ImportFrom { Module: not "__future__", IsImplied: false } from &&
-            _module.Resolve(from) is { } name) Check(import, from, name, unused);
+        else if (
+            import.Statement is Statement.ImportFrom { Module: not "__future__", IsImplied: false } from
+            && _module.Resolve(from) is { } name
+        )
+            Check(import, from, name, unused);
     }
 
     private void Check(FoundImport import, Statement.ImportFrom from, string name, HashSet<object> unused)
     {
         bool isThere = IsAvailable(name);
-        if (!isThere && MayComeFromHook(name)) return;
+        if (!isThere && MayComeFromHook(name))
+            return;
         if (!isThere && from.Names.IsEmpty)
-            Report(import, from, null, from.Span, unused, SourceErrorKind.ModuleNotFoundError,
-                ErrorMessages.NoModule(name), HintFor(name));
+            Report(
+                import,
+                from,
+                null,
+                from.Span,
+                unused,
+                SourceErrorKind.ModuleNotFoundError,
+                ErrorMessages.NoModule(name),
+                HintFor(name)
+            );
         foreach (ImportedName part in from.Names)
         {
-            if (isThere && HasMember(name, part.Name)) continue;
-            Report(import, part, part.Alias ?? part.Name, isThere ? part.Span : from.Span, unused,
+            if (isThere && HasMember(name, part.Name))
+                continue;
+            Report(
+                import,
+                part,
+                part.Alias ?? part.Name,
+                isThere ? part.Span : from.Span,
+                unused,
                 isThere ? SourceErrorKind.ImportError : SourceErrorKind.ModuleNotFoundError,
                 isThere ? ErrorMessages.NoImportedName(part.Name, name) : ErrorMessages.NoModule(name),
-                isThere ? HintForMember(name, part.Name) : HintFor(name));
+                isThere ? HintForMember(name, part.Name) : HintFor(name)
+            );
         }
     }
 
     private void Report(
-        FoundImport import, object part, string? bound, Span span, HashSet<object> unused, SourceErrorKind kind,
-        string message, string? hint)
+        FoundImport import,
+        object part,
+        string? bound,
+        Span span,
+        HashSet<object> unused,
+        SourceErrorKind kind,
+        string message,
+        string? hint
+    )
     {
         _missing++;
         Guards guards = _module.Names.Guards;
         // A fallback never runs if the imports before it succeed, and always runs if they do not.
-        if (guards.IsUnreachable(span) || import.Replaces is { } tried && _missingBefore[tried.Start] == _missingBefore[tried.End]) return;
-        bool isOptional = guards.Handles(kind, span) || _module.Names.Members.Contains("modules") && _module.Names.Binding.Contains("sys");
-        if (!isOptional && bound is not null && !_read.Contains(bound) && !_own.Imported.Contains((_module.Name, bound))) unused.Add(part);
-        else if (!isOptional && bound is not null && _findings.IsImported && import.Scope.Kind == ScopeKind.Module && IsStandard(import, part))
+        if (
+            guards.IsUnreachable(span)
+            || import.Replaces is { } tried && _missingBefore[tried.Start] == _missingBefore[tried.End]
+        )
+            return;
+        bool isOptional =
+            guards.Handles(kind, span)
+            || _module.Names.Members.Contains("modules") && _module.Names.Binding.Contains("sys");
+        if (
+            !isOptional
+            && bound is not null
+            && !_read.Contains(bound)
+            && !_own.Imported.Contains((_module.Name, bound))
+        )
+            unused.Add(part);
+        else if (
+            !isOptional
+            && bound is not null
+            && _findings.IsImported
+            && import.Scope.Kind == ScopeKind.Module
+            && IsStandard(import, part)
+        )
         {
             _findings.Placeholders.Add(part);
             _findings.AddWarning(span, message, hint);
         }
-        else if (!IsCalled(import.Scope)) return;
-        else if (isOptional && !import.IsLastResort) _findings.AddWarning(span, message, hint);
-        else _findings.AddUnguarded(kind, span, message, hint);
+        else if (!IsCalled(import.Scope))
+            return;
+        else if (isOptional && !import.IsLastResort)
+            _findings.AddWarning(span, message, hint);
+        else
+            _findings.AddUnguarded(kind, span, message, hint);
     }
 
     /// <summary>Checks for calls of forbidden functions and for members that a library module lacks.</summary>
     private void Check(GlobalUse use)
     {
-        if (use.Scope.Find(use.Name) is not null || !IsCalled(use.Scope)) return;
+        if (use.Scope.Find(use.Name) is not null || !IsCalled(use.Scope))
+            return;
         NameUse inModule = _module.Names.Module.UseOf(use.Name);
         if (use.Member is null)
         {
             if ((inModule & NameUse.Bound) == 0 && ForbiddenFunctions.MessageFor(use.Name) is { } message)
                 _findings.Add(SourceErrorKind.PermissionError, use.Span, message);
         }
-        else if (ModuleOf(use.Name) is { } named && IsLibrary(named)
-            && (use.Part is null ? named : $"{named}.{use.Part}") is var module && IsLibrary(module)
-            && !HasMember(module, use.Member) && !_module.Names.OptionalMembers.Contains(use.Member)
-            && !_missingModules.Contains($"{module}.{use.Member}") && _reported.Add(use.Span.End))
-            _findings.Add(SourceErrorKind.AttributeError, use.Span,
-                ErrorMessages.NoModuleMember(module, use.Member), HintForMember(module, use.Member));
+        else if (
+            ModuleOf(use.Name) is { } named
+            && IsLibrary(named)
+            && (use.Part is null ? named : $"{named}.{use.Part}") is var module
+            && IsLibrary(module)
+            && !HasMember(module, use.Member)
+            && !_module.Names.OptionalMembers.Contains(use.Member)
+            && !_missingModules.Contains($"{module}.{use.Member}")
+            && _reported.Add(use.Span.End)
+        )
+            _findings.Add(
+                SourceErrorKind.AttributeError,
+                use.Span,
+                ErrorMessages.NoModuleMember(module, use.Member),
+                HintForMember(module, use.Member)
+            );
     }
 
     private void Check(NameRead inside)
     {
         if (IsCalled(inside.Scope) && !_module.Names.OptionalMembers.Contains(inside.Name))
             _findings.Add(
-                SourceErrorKind.AttributeError, inside.Span, ErrorMessages.InternalsUnavailable(inside.Name), MissingModules.Internals);
+                SourceErrorKind.AttributeError,
+                inside.Span,
+                ErrorMessages.InternalsUnavailable(inside.Name),
+                MissingModules.Internals
+            );
     }
 
     private string HintFor(string module) => MissingModules.HintFor(module, _usesPath);
@@ -204,76 +327,113 @@ internal sealed class LibraryCheck
             return MissingModules.HintForMemberOf(module, member)
                 ?? (UnsupportedApis.Has(module, member) ? ErrorMessages.OnlyInPython : Misspelling(module, member));
         string[] known = [.. host.Tree.Body.OfType<Statement.Function>().Select(function => function.Name)];
-        return _module.Errors.Source.Suggest(member, known) is { } near ? $"did you mean '{near}'?" : $"the host has {string.Join(", ", known)}";
+        return _module.Errors.Source.Suggest(member, known) is { } near
+            ? $"did you mean '{near}'?"
+            : $"the host has {string.Join(", ", known)}";
     }
 
     private string? Misspelling(string module, string member)
     {
         IEnumerable<string> known = _find(module)?.PublicNames() ?? StandardLibrary.Instance.Modules[module].Keys;
-        return _findings.Count < MaxSuggestions && _module.Errors.Source.Suggest(member, known) is { } near ? $"did you mean '{near}'?" : null;
+        return _findings.Count < MaxSuggestions && _module.Errors.Source.Suggest(member, known) is { } near
+            ? $"did you mean '{near}'?"
+            : null;
     }
 
     /// <summary>Returns the module that a name always refers to, or null.</summary>
     private string? ModuleOf(string name)
     {
-        if (_modulesOfNames.TryGetValue(name, out string? known)) return known;
+        if (_modulesOfNames.TryGetValue(name, out string? known))
+            return known;
         // `import os` and `import os.path` bind the same name.
         var meanings = new HashSet<string?>();
         foreach (TopLevelStatement binding in _module.Names.Binding[name])
         {
-            if (binding.Statement is not Statement.Import) meanings.Add(null);
-            else meanings.UnionWith(binding.ImportedModules[name].Select(module => module.Alias is null ? name : module.Module));
+            if (binding.Statement is not Statement.Import)
+                meanings.Add(null);
+            else
+                meanings.UnionWith(
+                    binding.ImportedModules[name].Select(module => module.Alias is null ? name : module.Module)
+                );
         }
         return _modulesOfNames[name] = meanings.Count == 1 ? meanings.First() : null;
     }
 
     private bool IsPythonName(string module) => _find(module) is not { IsHostProvided: true } && IsLibrary(module);
 
-    private bool IsLibrary(string module) => _find(module) is { } found ? found.IsLibrary : module != ProgramCompiler.MainModule && IsAvailable(module);
+    private bool IsLibrary(string module) =>
+        _find(module) is { } found ? found.IsLibrary : module != ProgramCompiler.MainModule && IsAvailable(module);
 
     private bool IsAvailable(string module) => Exists(module) && !LibrarySources.IsInternal(module, _find);
 
     /// <summary>Whether CPython would find a missing module or name.</summary>
-    private bool IsStandard(FoundImport import, object part) => (import.Statement, part) switch
-    {
-        (_, ImportedModule imported) => MissingModules.IsStandard(imported.Module),
-        (Statement.ImportFrom { Level: 0, Module: var module }, ImportedName { Name: var name }) => IsAvailable(module)
-            ? IsLibrary(module) && (UnsupportedApis.Has(module, name) || MissingModules.IsStandard($"{module}.{name}"))
-            : MissingModules.IsStandard(module),
-        _ => false,
-    };
+    private bool IsStandard(FoundImport import, object part) =>
+        (import.Statement, part) switch
+        {
+            (_, ImportedModule imported) => MissingModules.IsStandard(imported.Module),
+            (Statement.ImportFrom { Level: 0, Module: var module }, ImportedName { Name: var name }) => IsAvailable(
+                module
+            )
+                ? IsLibrary(module)
+                    && (UnsupportedApis.Has(module, name) || MissingModules.IsStandard($"{module}.{name}"))
+                : MissingModules.IsStandard(module),
+            _ => false,
+        };
 
     /// <summary>Whether a parent package installs an import hook, as <c>six</c> does for <c>six.moves</c>.</summary>
-    private bool MayComeFromHook(string module) => ReachableCode.PackagesAround(module)
-        .Any(package => _find(package) is { IsLibrary: false } parent && parent.Names.Members.Contains("meta_path"));
+    private bool MayComeFromHook(string module) =>
+        ReachableCode
+            .PackagesAround(module)
+            .Any(package =>
+                _find(package) is { IsLibrary: false } parent && parent.Names.Members.Contains("meta_path")
+            );
 
     private bool Exists(string module) =>
-        _find(module) is not null || module is "builtins" or ProgramCompiler.MainModule
-        || (StandardLibrary.Instance.Modules.ContainsKey(module)
-            && (_allowsPrograms || module != ProgramsModule.Module.Name));
+        _find(module) is not null
+        || module is "builtins" or ProgramCompiler.MainModule
+        || (
+            StandardLibrary.Instance.Modules.ContainsKey(module)
+            && (_allowsPrograms || module != ProgramsModule.Module.Name)
+        );
 
     private bool HasMember(string module, string name)
     {
-        if (name == "__all__" && IsLibrary(module)) return _find(module)?.Names.Binding.Contains(name) ?? false;
-        if (module is "builtins" or ProgramCompiler.MainModule || ModuleMembers.Contains(name) || IsAvailable($"{module}.{name}")) return true;
-        if (_find(module) is not { } source) return StandardLibrary.Instance.Modules[module].ContainsKey(name);
+        if (name == "__all__" && IsLibrary(module))
+            return _find(module)?.Names.Binding.Contains(name) ?? false;
+        if (
+            module is "builtins" or ProgramCompiler.MainModule
+            || ModuleMembers.Contains(name)
+            || IsAvailable($"{module}.{name}")
+        )
+            return true;
+        if (_find(module) is not { } source)
+            return StandardLibrary.Instance.Modules[module].ContainsKey(name);
         // The module's __getattr__ provides only this one name.
-        if (source is { IsLibrary: true, Name: "sys" }) return name == "argv" || source.Names.Binding.Contains(name);
+        if (source is { IsLibrary: true, Name: "sys" })
+            return name == "argv" || source.Names.Binding.Contains(name);
         // A module with errors already reports enough, and one with __getattr__ can have any attribute.
-        if (source.Errors.Count > 0 || source.Names.Module.UseOf("__getattr__") != NameUse.None) return true;
-        return (source.Names.Module.UseOf(name) & NameUse.Bound) != 0 || source.Names.HasStarImport
-            || !source.IsLibrary && (source.Names.WholeNames.Contains("globals") || source.Names.Globals.Contains(name));
+        if (source.Errors.Count > 0 || source.Names.Module.UseOf("__getattr__") != NameUse.None)
+            return true;
+        return (source.Names.Module.UseOf(name) & NameUse.Bound) != 0
+            || source.Names.HasStarImport
+            || !source.IsLibrary
+                && (source.Names.WholeNames.Contains("globals") || source.Names.Globals.Contains(name));
     }
 
     /// <summary>Whether a scope's code can run, because its enclosing functions are referenced somewhere.</summary>
     private bool IsCalled(Scope? scope)
     {
-        if (scope is null || _hasTests) return true;
-        if (_called.TryGetValue(scope, out bool known)) return known;
+        if (scope is null || _hasTests)
+            return true;
+        if (_called.TryGetValue(scope, out bool known))
+            return known;
         bool implicitly = scope.Kind != ScopeKind.Function || scope.Name is ['<', ..] or ['_', '_', ..];
-        bool byOthers = scope.Parent is { Kind: ScopeKind.Class } owner && _read.Contains(owner.Name)
+        bool byOthers =
+            scope.Parent is { Kind: ScopeKind.Class } owner
+            && _read.Contains(owner.Name)
             && _own.UsedMembers.Contains(scope.Name);
-        return _called[scope] = (implicitly || byOthers || _read.Contains(scope.Name) || _module.Names.Members.Contains(scope.Name))
+        return _called[scope] =
+            (implicitly || byOthers || _read.Contains(scope.Name) || _module.Names.Members.Contains(scope.Name))
             && IsCalled(scope.Parent);
     }
 }

@@ -15,7 +15,11 @@ internal static class LibrarySources
 
     private static readonly Assembly Assembly = typeof(LibrarySources).Assembly;
     private static readonly string[] Resources = Assembly.GetManifestResourceNames();
-    private static readonly HashSet<string> ModulesAndPackages = [.. Resources, .. Resources.SelectMany(ReachableCode.PackagesAround)];
+    private static readonly HashSet<string> ModulesAndPackages =
+    [
+        .. Resources,
+        .. Resources.SelectMany(ReachableCode.PackagesAround),
+    ];
     private static readonly ConcurrentDictionary<string, SourceModule?> Known = new();
 
     public static IEnumerable<SourceModule> Prelude =>
@@ -48,7 +52,8 @@ internal static class LibrarySources
         using Stream? stream = Assembly.GetManifestResourceStream(resource);
         bool isPackage = Resources.Any(other => other.StartsWith(resource + "."));
         // A package need not have a file of its own.
-        if (stream is null && !isPackage) return null;
+        if (stream is null && !isPackage)
+            return null;
         string text = stream is null ? "" : new StreamReader(stream).ReadToEnd();
         string name = resource[(resource.IndexOf('/') + 1)..];
         var source = new SourceText(text, $"<{name}>");

@@ -11,7 +11,11 @@ namespace Iridium.Palladium.Code;
 /// <param name="Module">The module's source.</param>
 /// <param name="StarNames">Returns the names that <c>from … import *</c> imports from a module.</param>
 internal sealed record ModuleContext(
-    ImageBuilder Image, int Number, SourceModule Module, Func<string, ImmutableArray<string>> StarNames)
+    ImageBuilder Image,
+    int Number,
+    SourceModule Module,
+    Func<string, ImmutableArray<string>> StarNames
+)
 {
     /// <summary>The module that holds this one's variables. Only a query uses those of another.</summary>
     public int GlobalsNumber { get; init; } = Number;
@@ -31,7 +35,9 @@ internal sealed record ModuleContext(
     /// <summary>The missing but unused imported modules and names, compared by reference.</summary>
     public IReadOnlySet<object> UnusedImports { get; init; } = new HashSet<object>();
 
-    /// <summary>The imported modules and names that are bound to a placeholder: see <see cref="Findings.Placeholders"/>.</summary>
+    /// <summary>
+    /// The imported modules and names that are bound to a placeholder: see <see cref="Findings.Placeholders"/>.
+    /// </summary>
     public IReadOnlySet<object> Placeholders { get; init; } = new HashSet<object>();
 
     /// <summary>Whether a name in a package is a submodule, which runs when it is imported from the package.</summary>
@@ -40,7 +46,10 @@ internal sealed record ModuleContext(
     /// <summary>Whether a module is internal to the library.</summary>
     public Func<string, bool> IsInternal { get; init; } = _ => false;
 
-    /// <summary>Whether module variables may hold growing strings. In a REPL they may not, because later entries would not expect them.</summary>
+    /// <summary>
+    /// Whether module variables may hold growing strings. In a REPL they may not, because later entries would not
+    /// expect them.
+    /// </summary>
     public bool AccumulatesGlobals { get; init; }
 
     /// <summary>In a REPL, whether expression statements print their values.</summary>

@@ -14,7 +14,8 @@ internal static class NoEffectCheck
     public static SourceError[] Run(SourceModule module)
     {
         var found = new ErrorList(module.Errors.Source);
-        if (module.Errors.Count == 0) CheckStatements(module, found);
+        if (module.Errors.Count == 0)
+            CheckStatements(module, found);
         return found.Sorted();
     }
 
@@ -24,9 +25,15 @@ internal static class NoEffectCheck
         CheckTests(module, module.Tree.Body, isInFunction: false);
         foreach (TopLevelStatement top in module.Names.TopLevel)
         {
-            if (top.Statement is not (Statement.Function or Statement.Assignment)) continue;
+            if (top.Statement is not (Statement.Function or Statement.Assignment))
+                continue;
             if (top.Binds.FirstOrDefault(name => name.StartsWith("pytest_", StringComparison.Ordinal)) is { } hook)
-                module.Errors.Add(SourceErrorKind.SyntaxWarning, top.Statement.Span, ErrorMessages.NoHook(hook), "use a fixture");
+                module.Errors.Add(
+                    SourceErrorKind.SyntaxWarning,
+                    top.Statement.Span,
+                    ErrorMessages.NoHook(hook),
+                    "use a fixture"
+                );
         }
     }
 
@@ -37,28 +44,38 @@ internal static class NoEffectCheck
         HashSet<(Scope, string)> methods =
         [
             .. from type in module.Tree.Body.OfType<Statement.Class>()
-               from method in type.Body.OfType<Statement.Function>()
-               where MakesCoroutine(module, method)
-               select (module.Names[type], method.Name),
+            from method in type.Body.OfType<Statement.Function>()
+            where MakesCoroutine(module, method)
+            select (module.Names[type], method.Name),
         ];
         foreach ((Expression.Call call, Scope scope) in module.Names.DroppedCalls)
         {
             string? name = call.Function switch
             {
-                Expression.Name { Id: var id } when scope.Find(id) is null && module.Names.Binding[id].Count() == 1
-                    && MakesCoroutine(module, module.Names.Binding[id].First().Statement) => id,
-                Expression.Attribute(Expression.Name { Id: "self" }, var id, _) when methods.Contains((scope.Parent!, id)) => id,
+                Expression.Name { Id: var id }
+                    when scope.Find(id) is null
+                        && module.Names.Binding[id].Count() == 1
+                        && MakesCoroutine(module, module.Names.Binding[id].First().Statement) => id,
+                Expression.Attribute(Expression.Name { Id: "self" }, var id, _)
+                    when methods.Contains((scope.Parent!, id)) => id,
                 _ => null,
             };
             if (name is not null)
-                found.Add(SourceErrorKind.RuntimeWarning, call.Span, ErrorMessages.NeverAwaited(name),
-                    scope.IsAsync ? "write `await` before it" : "pass it to asyncio.run(), or await it in an async function");
+                found.Add(
+                    SourceErrorKind.RuntimeWarning,
+                    call.Span,
+                    ErrorMessages.NeverAwaited(name),
+                    scope.IsAsync
+                        ? "write `await` before it"
+                        : "pass it to asyncio.run(), or await it in an async function"
+                );
         }
     }
 
     // A decorator can turn a function into anything.
     private static bool MakesCoroutine(SourceModule module, Statement statement) =>
-        statement is Statement.Function { IsAsync: true, Decorators.IsEmpty: true } && !module.Names[statement].IsGenerator;
+        statement is Statement.Function { IsAsync: true, Decorators.IsEmpty: true }
+        && !module.Names[statement].IsGenerator;
 
     private static void CheckTests(SourceModule module, ImmutableArray<Statement> body, bool isInFunction)
     {
@@ -67,20 +84,25 @@ internal static class NoEffectCheck
         {
             if (statement is Statement.Class type && !isInFunction)
             {
-                if (type.Body.Any(IsTest)) Note(type.Name, type.Header);
+                if (type.Body.Any(IsTest))
+                    Note(type.Name, type.Header);
                 CheckTests(module, type.Body, isInFunction: false);
             }
-            if (statement is not Statement.Function function) continue;
+            if (statement is not Statement.Function function)
+                continue;
             CheckTests(module, function.Body, isInFunction: true);
-            if (!IsTest(function)) continue;
-            if (!isInFunction) Note(function.Name, function.Header);
+            if (!IsTest(function))
+                continue;
+            if (!isInFunction)
+                Note(function.Name, function.Header);
             else if (function.Decorators.IsEmpty && module.Names.MembersOf(function.Name) is { Count: 0 })
                 Report(function.Name, function.Header, "it is nested in another function; reduce its indentation");
         }
 
         void Note(string name, Span header)
         {
-            if (!earlier.TryAdd(name, header)) Report(name, earlier[name], "a later definition has the same name");
+            if (!earlier.TryAdd(name, header))
+                Report(name, earlier[name], "a later definition has the same name");
         }
 
         void Report(string name, Span header, string hint) =>

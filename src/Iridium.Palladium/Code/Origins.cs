@@ -15,7 +15,8 @@ internal sealed class Origins(SourceModule module, Func<string, bool> isOfLibrar
     public const char Derived = '+';
 
     /// <summary>Bounds the analysis, because assignment chains can be arbitrarily long.</summary>
-    private const int MaxSteps = 12, MaxOriginLength = 200;
+    private const int MaxSteps = 12,
+        MaxOriginLength = 200;
 
     private readonly Dictionary<string, List<FoundBinding>> _bindings = ByName(module.Names.Bindings);
     private readonly Dictionary<string, ILookup<object, FoundBinding>> _variables = [];
@@ -27,51 +28,64 @@ internal sealed class Origins(SourceModule module, Func<string, bool> isOfLibrar
         origin.Split('.') is ["typing" or "numbers" or "io", ..] or ["collections", "abc", ..];
 
     /// <returns>Null if the origin is unknown.</returns>
-    public string? Of(Expression expression, Scope scope, int steps = 0) => steps++ > MaxSteps ? null : expression switch
-    {
-        Expression.Name name => OfName(name.Id, scope, steps),
-        Expression.Attribute member when _bindings.ContainsKey("." + member.Id) =>
-            member.Value is Expression.Name { Id: "self" } && !_bindings.ContainsKey(member.Id)
-                ? OfName("." + member.Id, scope, steps) : null,
-        Expression.Attribute member =>
-            Of(member.Value, scope, steps) is { Length: < MaxOriginLength } owner && member.Id.Length < MaxOriginLength
-                ? $"{owner}.{member.Id}" : null,
-        Expression.Call { Function: Expression.Name { Id: "super" } } => ResultOf(OfClass(scope.Parent, steps)),
-        Expression.Call call => ResultOf(Of(call.Function, scope, steps)),
-        _ => null,
-    };
+    public string? Of(Expression expression, Scope scope, int steps = 0) =>
+        steps++ > MaxSteps
+            ? null
+            : expression switch
+            {
+                Expression.Name name => OfName(name.Id, scope, steps),
+                Expression.Attribute member when _bindings.ContainsKey("." + member.Id) => member.Value
+                    is Expression.Name { Id: "self" }
+                && !_bindings.ContainsKey(member.Id)
+                    ? OfName("." + member.Id, scope, steps)
+                    : null,
+                Expression.Attribute member => Of(member.Value, scope, steps) is { Length: < MaxOriginLength } owner
+                && member.Id.Length < MaxOriginLength
+                    ? $"{owner}.{member.Id}"
+                    : null,
+                Expression.Call { Function: Expression.Name { Id: "super" } } => ResultOf(OfClass(scope.Parent, steps)),
+                Expression.Call call => ResultOf(Of(call.Function, scope, steps)),
+                _ => null,
+            };
 
     /// <summary>The origin of the class whose body a scope is.</summary>
     public string? OfClass(Scope? body, int steps = 0) =>
         body is { Kind: ScopeKind.Class, Parent: { } around, Name.Length: < MaxOriginLength }
-            && OfName(body.Name, around, steps) is [.., Derived] origin ? origin : null;
+        && OfName(body.Name, around, steps) is [.., Derived] origin
+            ? origin
+            : null;
 
     /// <summary>Returns a string that is a literal or the only value of a name.</summary>
     public string? StringOf(Expression expression)
     {
-        object? source = expression is Expression.Name name && _bindings.GetValueOrDefault(name.Id) is [var only]
-            ? only.Source : expression;
+        object? source =
+            expression is Expression.Name name && _bindings.GetValueOrDefault(name.Id) is [var only]
+                ? only.Source
+                : expression;
         return (source as Expression.Constant)?.Value as string;
     }
 
-    private static string? ResultOf(string? function) => function switch
-    {
-        null or { Length: >= MaxOriginLength } => null,
-        "argparse.ArgumentParser().add_argument" => "argparse.Action()",
-        "argparse.ArgumentParser().add_argument_group" => "argparse._ArgumentGroup()",
-        "argparse.ArgumentParser().add_mutually_exclusive_group" => "argparse._MutuallyExclusiveGroup()",
-        "argparse.ArgumentParser().add_subparsers" => "argparse._SubParsersAction()",
-        "argparse._SubParsersAction().add_parser" => "argparse.ArgumentParser()",
-        "asyncio.get_event_loop" or "asyncio.get_running_loop" or "asyncio.new_event_loop" or "asyncio.AbstractEventLoop" =>
-            "asyncio.EventLoop()",
-        "asyncio.create_task" or "asyncio.current_task" or "asyncio.EventLoop().create_task" => "asyncio.Task()",
-        "decimal.getcontext" => "decimal.Context()",
-        "hmac.new" => "hmac.HMAC()",
-        "inspect.signature" => "inspect.Signature()",
-        "logging.getLogger" => "logging.Logger()",
-        "re.compile" => "re.Pattern()",
-        _ => function.TrimEnd(Derived) + "()",
-    };
+    private static string? ResultOf(string? function) =>
+        function switch
+        {
+            null or { Length: >= MaxOriginLength } => null,
+            "argparse.ArgumentParser().add_argument" => "argparse.Action()",
+            "argparse.ArgumentParser().add_argument_group" => "argparse._ArgumentGroup()",
+            "argparse.ArgumentParser().add_mutually_exclusive_group" => "argparse._MutuallyExclusiveGroup()",
+            "argparse.ArgumentParser().add_subparsers" => "argparse._SubParsersAction()",
+            "argparse._SubParsersAction().add_parser" => "argparse.ArgumentParser()",
+            "asyncio.get_event_loop"
+            or "asyncio.get_running_loop"
+            or "asyncio.new_event_loop"
+            or "asyncio.AbstractEventLoop" => "asyncio.EventLoop()",
+            "asyncio.create_task" or "asyncio.current_task" or "asyncio.EventLoop().create_task" => "asyncio.Task()",
+            "decimal.getcontext" => "decimal.Context()",
+            "hmac.new" => "hmac.HMAC()",
+            "inspect.signature" => "inspect.Signature()",
+            "logging.getLogger" => "logging.Logger()",
+            "re.compile" => "re.Pattern()",
+            _ => function.TrimEnd(Derived) + "()",
+        };
 
     private string? OfName(string name, Scope scope, int steps)
     {
@@ -79,28 +93,44 @@ internal sealed class Origins(SourceModule module, Func<string, bool> isOfLibrar
             return _hasStarImport || name.Length >= MaxOriginLength ? null : $"builtins.{name}";
         object variable = VariableOf(name, scope);
         // Record the origin as unknown while computing it, which breaks cycles.
-        if (!_known.TryAdd(variable, null)) return _known[variable];
+        if (!_known.TryAdd(variable, null))
+            return _known[variable];
         if (!_variables.TryGetValue(name, out ILookup<object, FoundBinding>? places))
             _variables[name] = places = all.ToLookup(binding => VariableOf(name, binding.Scope));
         string? agreed = null;
         foreach (FoundBinding binding in places[variable])
         {
-            if (Of(binding, steps) is not { } origin || origin != (agreed ??= origin)) return null;
+            if (Of(binding, steps) is not { } origin || origin != (agreed ??= origin))
+                return null;
         }
         return _known[variable] = agreed;
     }
 
-    private string? Of(FoundBinding binding, int steps) => binding.Source switch
-    {
-        string { Length: < MaxOriginLength } imported => isOfLibrary(imported.Split('.')[0]) ? imported : null,
-        Expression value => Of(value, binding.Scope, steps),
-        Statement.Class { Arguments: [{ Kind: ArgumentKind.Positional } only], Decorators: [] } =>
-            Of(only.Value, binding.Scope, steps) is { } inherited ? inherited + Derived : null,
-        Parameter { Name: "self" } => ResultOf(OfClass(binding.Scope.Parent, steps)),
-        Parameter { Annotation: { } hint, Kind: not (ParameterKind.Star or ParameterKind.DoubleStar) } =>
-            Of(hint, binding.Scope.Parent!, steps) is { } type && !IsAbstract(type) ? ResultOf(type) : null,
-        _ => null,
-    };
+    private string? Of(FoundBinding binding, int steps) =>
+        binding.Source switch
+        {
+            string { Length: < MaxOriginLength } imported => isOfLibrary(imported.Split('.')[0]) ? imported : null,
+            Expression value => Of(value, binding.Scope, steps),
+            Statement.Class { Arguments: [{ Kind: ArgumentKind.Positional } only], Decorators: [] } => Of(
+                only.Value,
+                binding.Scope,
+                steps
+            )
+                is { } inherited
+                ? inherited + Derived
+                : null,
+            Parameter { Name: "self" } => ResultOf(OfClass(binding.Scope.Parent, steps)),
+            Parameter { Annotation: { } hint, Kind: not (ParameterKind.Star or ParameterKind.DoubleStar) } => Of(
+                hint,
+                binding.Scope.Parent!,
+                steps
+            )
+                is { } type
+            && !IsAbstract(type)
+                ? ResultOf(type)
+                : null,
+            _ => null,
+        };
 
     private static object VariableOf(string name, Scope scope) => scope.Find(name) ?? (object)name;
 
@@ -109,7 +139,8 @@ internal sealed class Origins(SourceModule module, Func<string, bool> isOfLibrar
         var all = new Dictionary<string, List<FoundBinding>>();
         foreach (FoundBinding binding in bindings)
         {
-            if (!all.TryGetValue(binding.Name, out List<FoundBinding>? same)) all[binding.Name] = same = [];
+            if (!all.TryGetValue(binding.Name, out List<FoundBinding>? same))
+                all[binding.Name] = same = [];
             same.Add(binding);
         }
         return all;

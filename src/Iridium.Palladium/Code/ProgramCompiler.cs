@@ -14,7 +14,9 @@ internal sealed class ProgramCompiler
 {
     public const string MainModule = "__main__";
 
-    /// <summary>The most errors, and the most warnings, of all modules together. Hosts format and store each of them.</summary>
+    /// <summary>
+    /// The most errors, and the most warnings, of all modules together. Hosts format and store each of them.
+    /// </summary>
     private const int MaxErrors = 1000;
 
     private static readonly Lazy<ImageBuilder> Prelude = new(MakePrelude);
@@ -50,13 +52,21 @@ internal sealed class ProgramCompiler
     /// </param>
     /// <param name="allowsPrograms">Whether the <c>iridium</c> module can be imported.</param>
     public static Compilation Compile(
-        SourceText source, Func<string, PythonModule?> find, ProgramShape? shape = null, string[]? tests = null,
-        bool allowsPrograms = true)
+        SourceText source,
+        Func<string, PythonModule?> find,
+        ProgramShape? shape = null,
+        string[]? tests = null,
+        bool allowsPrograms = true
+    )
     {
         WarmUp();
         // The other core is busy with the library, which the checks below wait for.
         GC.KeepAlive(Prelude.Value);
-        var compiler = new ProgramCompiler(find) { _tests = tests ?? [], _budget = source.Budget ?? new CompileBudget(CancellationToken.None) };
+        var compiler = new ProgramCompiler(find)
+        {
+            _tests = tests ?? [],
+            _budget = source.Budget ?? new CompileBudget(CancellationToken.None),
+        };
         SourceModule main = SourceModule.Read(MainModule, source, isOfLibrary: tests is not null, shape: shape);
         compiler._found.Add(main);
         if (shape is { Prelude.Length: > 0 })
@@ -67,41 +77,59 @@ internal sealed class ProgramCompiler
         compiler._reachable.AddIfUsed(ValueMachine.ImportModule, "load");
         compiler._reachable.AddIfUsed(Codecs.PythonModule, "convert");
         compiler.AddEventLoopIfNeeded();
-        foreach (string name in tests is null ? [] : new[] { "run", "sleep", "ensure_future" }) compiler._reachable.AddIfUsed("asyncio", name);
+        foreach (string name in tests is null ? [] : new[] { "run", "sleep", "ensure_future" })
+            compiler._reachable.AddIfUsed("asyncio", name);
         compiler._reachable.AddClassesOfHints();
         var own = new UserDefinedNames(compiler._found, () => find("host"));
         foreach (SourceModule module in compiler._found.ToArray())
         {
-            if (module is not { IsLibrary: false, Errors.Count: 0 }) continue;
+            if (module is not { IsLibrary: false, Errors.Count: 0 })
+                continue;
             bool hasTests = compiler._tests.Contains(module.Name);
             bool isImported = module != main && !hasTests && module.Name != ShapedModule.Prelude;
             Findings findings = compiler._findings[module] = new Findings(module, isImported);
-            compiler._unused.UnionWith(LibraryCheck.Run(module, findings, compiler.Find, own, allowsPrograms, hasTests));
-            if (hasTests) NoEffectCheck.RunOnTests(module);
+            compiler._unused.UnionWith(
+                LibraryCheck.Run(module, findings, compiler.Find, own, allowsPrograms, hasTests)
+            );
+            if (hasTests)
+                NoEffectCheck.RunOnTests(module);
         }
         if (compiler._findings.Values.Any(findings => findings.Placeholders.Count > 0))
             compiler._reachable.AddAll(compiler.Find(Findings.PlaceholderModule)!);
         ImmutableArray<SourceError> warnings = compiler.Warnings();
         ImmutableArray<SourceError> errors = compiler.Errors();
-        if (!errors.IsEmpty) return new Compilation(null, errors, warnings);
+        if (!errors.IsEmpty)
+            return new Compilation(null, errors, warnings);
         byte[] image = compiler.Write();
         if (image.Length > Vm.Isa.Limits.MaxImageBytes)
-            throw new ProgramTooLargeException(source.Name, $"its image has more than {Vm.Isa.Limits.MaxImageBytes} bytes");
+            throw new ProgramTooLargeException(
+                source.Name,
+                $"its image has more than {Vm.Isa.Limits.MaxImageBytes} bytes"
+            );
         // Some limits are detected only during code generation.
         errors = compiler.Errors();
         return new Compilation(errors.IsEmpty ? image : null, errors, warnings);
     }
 
-    /// <summary>Starts to build the library and the prelude on another core, once per process, so that the first program waits less.</summary>
+    /// <summary>
+    /// Starts to build the library and the prelude on another core, once per process, so that the first program waits
+    /// less.
+    /// </summary>
     public static void WarmUp()
     {
-        if (Interlocked.Exchange(ref _isWarmingUp, true)) return;
+        if (Interlocked.Exchange(ref _isWarmingUp, true))
+            return;
         // A failure is reported to the thread that needs the result.
-        Task.Factory.StartNew(static () =>
-        {
-            GC.KeepAlive(StandardLibrary.Instance);
-            BeginImage().ToBytes();
-        }, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        Task.Factory.StartNew(
+            static () =>
+            {
+                GC.KeepAlive(StandardLibrary.Instance);
+                BeginImage().ToBytes();
+            },
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
     }
 
     /// <summary>Starts an image that contains the prelude and no modules yet.</summary>
@@ -110,18 +138,33 @@ internal sealed class ProgramCompiler
     /// <summary>Module 1 of every image. It has no top-level code.</summary>
     public static ModuleCode PreludeModule(int main) => new("<prelude>", "<prelude>", main, null) { IsLibrary = true };
 
-    /// <summary>The host runs async functions and background tasks through these modules, so their use cannot be traced.</summary>
+    /// <summary>
+    /// The host runs async functions and background tasks through these modules, so their use cannot be traced.
+    /// </summary>
     private void AddEventLoopIfNeeded()
     {
-        if (!_reachable.Has(TasksModule.LoopModule) && !_found.Exists(module => !module.IsLibrary && module.Names.Scopes.Any(scope => scope.IsAsync))) return;
+        if (
+            !_reachable.Has(TasksModule.LoopModule)
+            && !_found.Exists(module => !module.IsLibrary && module.Names.Scopes.Any(scope => scope.IsAsync))
+        )
+            return;
         _reachable.AddAll(Find(TasksModule.StepsModule)!);
         _reachable.AddAll(Find(TasksModule.LoopModule)!);
     }
 
     private ImmutableArray<SourceError> Warnings() =>
-        [.. _found.Where(module => !module.IsLibrary).SelectMany(module => NameCheck.Run(module.AsWritten)
-            .Concat(NoEffectCheck.Run(module.AsWritten)).Concat(_findings.GetValueOrDefault(module)?.Warnings.Sorted() ?? [])
-            .OrderBy(warning => warning.Line)).Take(MaxErrors)];
+        [
+            .. _found
+                .Where(module => !module.IsLibrary)
+                .SelectMany(module =>
+                    NameCheck
+                        .Run(module.AsWritten)
+                        .Concat(NoEffectCheck.Run(module.AsWritten))
+                        .Concat(_findings.GetValueOrDefault(module)?.Warnings.Sorted() ?? [])
+                        .OrderBy(warning => warning.Line)
+                )
+                .Take(MaxErrors),
+        ];
 
     private ImmutableArray<SourceError> Errors() =>
         [.. _found.Where(module => !module.IsLibrary).SelectMany(module => module.Errors.Sorted()).Take(MaxErrors)];
@@ -129,7 +172,8 @@ internal sealed class ProgramCompiler
     private SourceModule? Find(string name)
     {
         _found[0].Errors.Source.Spend(1 + name.Length / 16);
-        if (_modules.TryGetValue(name, out SourceModule? known)) return known;
+        if (_modules.TryGetValue(name, out SourceModule? known))
+            return known;
         // Ignore a program's own stand-ins for these modules, which are meant for CPython.
         SourceModule? module = (name.Split('.')[0] is "iridium" or HostCallModule.Name ? null : _find(name)) switch
         {
@@ -138,7 +182,8 @@ internal sealed class ProgramCompiler
             null => LibrarySources.Find(name),
         };
         _modules[name] = module;
-        if (module is null) return null;
+        if (module is null)
+            return null;
         _found.Add(module);
         AddPackagesAround(name);
         return module;
@@ -161,25 +206,32 @@ internal sealed class ProgramCompiler
         {
             SourceModule module = _found[i];
             int main = 0;
-            Write(new ModuleContext(image, i == 0 ? 0 : i + 1, module, StarNames)
-            {
-                AccumulatesGlobals = true,
-                UnusedImports = _unused,
-                Placeholders = _findings.GetValueOrDefault(module)?.Placeholders ?? [],
-                IsSubmodule = IsSubmodule,
-                IsInternal = name => LibrarySources.IsInternal(name, _modules.GetValueOrDefault),
-                ExplainsAsserts = _tests.Length > 0 && !module.IsLibrary,
-                AnnotationsAreStrings = module.Names.Imports.Any(
-                    import => import.Statement is Statement.ImportFrom { Module: "__future__" } future &&
-                        future.Names.Any(name => name.Name == "annotations")),
-            }, context => main = FunctionCompiler.WriteModule(context, _reachable.StatementsOf(module)));
+            Write(
+                new ModuleContext(image, i == 0 ? 0 : i + 1, module, StarNames)
+                {
+                    AccumulatesGlobals = true,
+                    UnusedImports = _unused,
+                    Placeholders = _findings.GetValueOrDefault(module)?.Placeholders ?? [],
+                    IsSubmodule = IsSubmodule,
+                    IsInternal = name => LibrarySources.IsInternal(name, _modules.GetValueOrDefault),
+                    ExplainsAsserts = _tests.Length > 0 && !module.IsLibrary,
+                    AnnotationsAreStrings = module.Names.Imports.Any(import =>
+                        import.Statement is Statement.ImportFrom { Module: "__future__" } future
+                        && future.Names.Any(name => name.Name == "annotations")
+                    ),
+                },
+                context => main = FunctionCompiler.WriteModule(context, _reachable.StatementsOf(module))
+            );
             SourceText source = module.Errors.Source;
-            image.AddModule(new ModuleCode(module.Name, source.Name, main, module.IsLibrary ? null : source.Text)
-            {
-                IsPackage = module.IsPackage,
-                IsLibrary = module.IsLibrary,
-            });
-            if (i == 0) image.AddModule(PreludeModule(main));
+            image.AddModule(
+                new ModuleCode(module.Name, source.Name, main, module.IsLibrary ? null : source.Text)
+                {
+                    IsPackage = module.IsPackage,
+                    IsLibrary = module.IsLibrary,
+                }
+            );
+            if (i == 0)
+                image.AddModule(PreludeModule(main));
         }
         return image.ToBytes();
     }
@@ -200,13 +252,18 @@ internal sealed class ProgramCompiler
     public static void Write(ModuleContext context, Action<ModuleContext> write)
     {
         write(context);
-        while (context.Pending.TryDequeue(out Action? next)) next();
+        while (context.Pending.TryDequeue(out Action? next))
+            next();
     }
 
     /// <summary>Whether a name in a package refers only to a submodule.</summary>
     private bool IsSubmodule(string package, string name)
     {
-        if (_modules.GetValueOrDefault($"{package}.{name}") is null || _modules.GetValueOrDefault(package) is not { } around) return false;
+        if (
+            _modules.GetValueOrDefault($"{package}.{name}") is null
+            || _modules.GetValueOrDefault(package) is not { } around
+        )
+            return false;
         IEnumerable<TopLevelStatement> binding = around.Names.Binding[name];
         around.Errors.Source.Spend(binding.Count() / 64);
         return binding.All(statement => statement.Imports.Count > 0);
@@ -214,7 +271,8 @@ internal sealed class ProgramCompiler
 
     private ImmutableArray<string> StarNames(string module)
     {
-        if (_modules.GetValueOrDefault(module) is { } found) return found.PublicNames();
+        if (_modules.GetValueOrDefault(module) is { } found)
+            return found.PublicNames();
         return StandardLibrary.Instance.Modules.TryGetValue(module, out var members)
             ? [.. members.Keys.Where(name => !name.StartsWith('_')).Order()]
             : [];

@@ -11,7 +11,10 @@ namespace Iridium.Palladium.Code;
 /// <param name="find">Looks up a module by name, and returns null if it has no source.</param>
 internal sealed class ReachableCode(Func<string, SourceModule?> find)
 {
-    /// <summary>A program's modules that are imported at a greater depth wait, so that a chain of imports cannot exhaust the stack.</summary>
+    /// <summary>
+    /// A program's modules that are imported at a greater depth wait, so that a chain of imports cannot exhaust the
+    /// stack.
+    /// </summary>
     private const int MaxDepth = 50;
 
     private static readonly IReadOnlySet<string> Nothing = new HashSet<string>();
@@ -38,17 +41,22 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
     public void AddAll(SourceModule module)
     {
         Reached reached = Of(module);
-        if (reached.IsFullyReachable) return;
+        if (reached.IsFullyReachable)
+            return;
         reached.IsFullyReachable = true;
-        if (_depth >= MaxDepth && !module.IsLibrary) _waiting.Enqueue(module);
-        else FollowAll(module);
-        while (_depth == 0 && _waiting.TryDequeue(out SourceModule? next)) FollowAll(next);
+        if (_depth >= MaxDepth && !module.IsLibrary)
+            _waiting.Enqueue(module);
+        else
+            FollowAll(module);
+        while (_depth == 0 && _waiting.TryDequeue(out SourceModule? next))
+            FollowAll(next);
     }
 
     private void FollowAll(SourceModule module)
     {
         _depth++;
-        foreach (TopLevelStatement statement in module.Names.TopLevel) Follow(module, statement, _ => true);
+        foreach (TopLevelStatement statement in module.Names.TopLevel)
+            Follow(module, statement, _ => true);
         _depth--;
     }
 
@@ -58,15 +66,26 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
     /// </summary>
     public void AddReexportedModules()
     {
-        if (_named.Count == 0) return;
+        if (_named.Count == 0)
+            return;
         var named = _named.ToLookup(one => one.Name);
         foreach (SourceModule user in _reached.Keys.Where(one => !one.IsLibrary).ToArray())
         {
-            Statement.ImportFrom[] imports = [.. user.Names.Imports.Select(import => import.Statement)
-                .OfType<Statement.ImportFrom>().Where(import => import.Level > 0 || !LibrarySources.Has(import.Module))];
-            foreach (string name in user.Names.Members.Union(imports.SelectMany(import => import.Names, (_, part) => part.Name)))
+            Statement.ImportFrom[] imports =
+            [
+                .. user
+                    .Names.Imports.Select(import => import.Statement)
+                    .OfType<Statement.ImportFrom>()
+                    .Where(import => import.Level > 0 || !LibrarySources.Has(import.Module)),
+            ];
+            foreach (
+                string name in user.Names.Members.Union(
+                    imports.SelectMany(import => import.Names, (_, part) => part.Name)
+                )
+            )
                 AddOf(name, members: null);
-            if (!imports.Any(import => import.Names.IsEmpty)) continue;
+            if (!imports.Any(import => import.Names.IsEmpty))
+                continue;
             foreach (string name in user.Names.Reads.Select(read => read.Name).Distinct())
                 AddOf(name, user.Names.MembersOf(name));
 
@@ -74,7 +93,8 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
             {
                 var passed = named[name].Where(one => one.Importer != user).Select(one => one.Imported);
                 user.Errors.Source.Spend(named[name].Count() / 16);
-                foreach (SourceModule found in passed.Distinct()) Add(user, found, members);
+                foreach (SourceModule found in passed.Distinct())
+                    Add(user, found, members);
             }
         }
     }
@@ -85,37 +105,54 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
     public void AddImportsByName(SourceModule main)
     {
         var done = new HashSet<SourceModule>();
-        var mentioned = new Lazy<HashSet<string>>(() => [.. main.Names.Members, .. main.Names.Reads.Select(read => read.Name)]);
+        var mentioned = new Lazy<HashSet<string>>(() =>
+            [.. main.Names.Members, .. main.Names.Reads.Select(read => read.Name)]
+        );
         while (_reached.Keys.Where(one => !one.IsLibrary && done.Add(one)).ToArray() is { Length: > 0 } users)
         {
             foreach (SourceModule user in users)
             {
                 ImportsByName names = user.Names.ImportsByName;
-                foreach (string name in names.Literals) AddByName(user, name);
-                if (names.Importers.Count == 0) continue;
-                // Libraries such as six and PyYAML import computed names, but a string in the script must not pull in a file for that alone.
+                foreach (string name in names.Literals)
+                    AddByName(user, name);
+                if (names.Importers.Count == 0)
+                    continue;
+                // Libraries such as six and PyYAML import computed names, but a string in the script must not pull in a
+                // file for that alone.
                 bool getsNamesFromMain = names.Importers.Any(mentioned.Value.Contains);
                 foreach (string name in names.Guesses.Union(getsNamesFromMain ? main.Names.ImportsByName.Guesses : []))
                     AddByName(user, name, except: main);
                 foreach (SourceModule importer in new[] { user, main })
                 {
                     importer.Errors.Source.Spend(importer.Names.Imports.Count / 16);
-                    foreach (Statement.Import import in importer.Names.Imports.Select(found => found.Statement).OfType<Statement.Import>())
-                        foreach (ImportedModule imported in import.Modules) AddByName(importer, imported.Module);
+                    foreach (
+                        Statement.Import import in importer
+                            .Names.Imports.Select(found => found.Statement)
+                            .OfType<Statement.Import>()
+                    )
+                    foreach (ImportedModule imported in import.Modules)
+                        AddByName(importer, imported.Module);
                 }
             }
         }
     }
 
-    /// <param name="except">A module that must not be included again. A script often has its own name as a string, such as for its logger.</param>
+    /// <param name="except">
+    /// A module that must not be included again. A script often has its own name as a string, such as for its logger.
+    /// </param>
     private void AddByName(SourceModule user, string name, SourceModule? except = null)
     {
         string rest = name.TrimStart('.');
-        if (user.Resolve(new Statement.ImportFrom(rest, name.Length - rest.Length, [], default)) is not { } whole
-            || find(whole) is not { } found || found.Errors.Source.Text == except?.Errors.Source.Text) return;
+        if (
+            user.Resolve(new Statement.ImportFrom(rest, name.Length - rest.Length, [], default)) is not { } whole
+            || find(whole) is not { } found
+            || found.Errors.Source.Text == except?.Errors.Source.Text
+        )
+            return;
         foreach (string package in PackagesAround(whole))
         {
-            if (find(package) is { } parent) AddAll(parent);
+            if (find(package) is { } parent)
+                AddAll(parent);
         }
         AddAll(found);
     }
@@ -126,7 +163,8 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
     /// <summary>Includes a definition that the host calls directly, if the program imports the module.</summary>
     public void AddIfUsed(string module, string name)
     {
-        if (_reached.Keys.FirstOrDefault(one => one.IsLibrary && one.Name == module) is { } found) Add(found, name);
+        if (_reached.Keys.FirstOrDefault(one => one.IsLibrary && one.Name == module) is { } found)
+            Add(found, name);
     }
 
     /// <summary>
@@ -135,26 +173,34 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
     /// </summary>
     public void AddClassesOfHints()
     {
-        if (_reached.Keys.FirstOrDefault(one => one is { IsLibrary: true, Name: "typing" }) is not { } typing) return;
+        if (_reached.Keys.FirstOrDefault(one => one is { IsLibrary: true, Name: "typing" }) is not { } typing)
+            return;
         IEnumerable<NameTable> own = _reached.Keys.Where(one => !one.IsLibrary).Select(one => one.Names);
-        if (own.Any(names => names.Members.Contains("__origin__") || names.UsedAsClasses.Any(IsHint))) Add(typing, "_class_of");
+        if (own.Any(names => names.Members.Contains("__origin__") || names.UsedAsClasses.Any(IsHint)))
+            Add(typing, "_class_of");
 
-        bool IsHint(string name) => _reached[typing].Names.Contains(name)
+        bool IsHint(string name) =>
+            _reached[typing].Names.Contains(name)
             && typing.Names.Binding[name].Any(statement => statement.Reads.Contains("_Abstract"));
     }
 
     /// <summary>Returns the statements of a module that must be compiled.</summary>
     public ImmutableArray<Statement> StatementsOf(SourceModule module)
     {
-        if (!_reached.TryGetValue(module, out Reached? reached)) return [];
-        if (reached.IsFullyReachable) return module.Tree.Body;
+        if (!_reached.TryGetValue(module, out Reached? reached))
+            return [];
+        if (reached.IsFullyReachable)
+            return module.Tree.Body;
         return
         [
             .. from statement in module.Names.TopLevel
-               where reached.Statements.Contains(statement)
-               select statement.Statement is Statement.ImportFrom import
-                   ? import with { Names = [.. import.Names.Where(IsNeeded)] }
-                   : statement.Statement,
+            where reached.Statements.Contains(statement)
+            select statement.Statement is Statement.ImportFrom import
+                ? import with
+                {
+                    Names = [.. import.Names.Where(IsNeeded)],
+                }
+                : statement.Statement,
         ];
 
         bool IsNeeded(ImportedName name) => reached.Names.Contains(name.Alias ?? name.Name);
@@ -162,7 +208,8 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
 
     private Reached Of(SourceModule module)
     {
-        if (!_reached.TryGetValue(module, out Reached? reached)) _reached[module] = reached = new Reached();
+        if (!_reached.TryGetValue(module, out Reached? reached))
+            _reached[module] = reached = new Reached();
         return reached;
     }
 
@@ -170,17 +217,20 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
     /// <param name="members">The members to include, or null for all.</param>
     private void Add(SourceModule module, IReadOnlySet<string>? members)
     {
-        if (members is null || !module.IsLibrary) AddAll(module);
+        if (members is null || !module.IsLibrary)
+            AddAll(module);
         else
         {
             // Always include statements that change nothing named, such as printing a message.
             Reached reached = Of(module);
             foreach (TopLevelStatement statement in reached.HasUnnamedStatements ? [] : module.Names.TopLevel)
             {
-                if (statement is { Binds.Count: 0, Changes.Count: 0 }) Include(module, reached, statement);
+                if (statement is { Binds.Count: 0, Changes.Count: 0 })
+                    Include(module, reached, statement);
             }
             reached.HasUnnamedStatements = true;
-            foreach (string member in members) Add(module, member);
+            foreach (string member in members)
+                Add(module, member);
         }
     }
 
@@ -188,10 +238,13 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
     {
         Reached reached = Of(module);
         // A program can ask for any number of names that the module does not have, so they are not recorded.
-        if (!module.Names.Affecting.Contains(name)) name = "__getattr__";
-        if (reached.IsFullyReachable || !reached.Names.Add(name)) return;
+        if (!module.Names.Affecting.Contains(name))
+            name = "__getattr__";
+        if (reached.IsFullyReachable || !reached.Names.Add(name))
+            return;
         // The module might create the name on first access.
-        if (!module.Names.Binding.Contains(name)) Add(module, "__getattr__");
+        if (!module.Names.Binding.Contains(name))
+            Add(module, "__getattr__");
         foreach (TopLevelStatement statement in module.Names.Affecting[name])
         {
             if (statement.Statement is Statement.Import or Statement.ImportFrom)
@@ -199,15 +252,19 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
                 reached.Statements.Add(statement);
                 Follow(module, statement, bound => bound == name);
             }
-            else Include(module, reached, statement);
+            else
+                Include(module, reached, statement);
         }
     }
 
     private void Include(SourceModule module, Reached reached, TopLevelStatement statement)
     {
-        if (!reached.Statements.Add(statement)) return;
-        foreach (string name in statement.Reads) Add(module, name);
-        foreach (string name in statement.Binds) Add(module, name);
+        if (!reached.Statements.Add(statement))
+            return;
+        foreach (string name in statement.Reads)
+            Add(module, name);
+        foreach (string name in statement.Binds)
+            Add(module, name);
         Follow(module, statement, _ => true);
     }
 
@@ -221,7 +278,8 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
         {
             if (import is Statement.Import modules)
             {
-                foreach (ImportedModule imported in modules.Modules) Follow(module, imported, isWanted);
+                foreach (ImportedModule imported in modules.Modules)
+                    Follow(module, imported, isWanted);
             }
             else if (import is Statement.ImportFrom from && module.Resolve(from) is { } name)
                 Follow(module, name, from, isWanted);
@@ -233,58 +291,77 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
         string first = imported.Module.Split('.')[0];
         bool isPath = imported.Alias is null && first != imported.Module;
         string bound = imported.Alias ?? first;
-        if (!isWanted(bound)) return;
+        if (!isWanted(bound))
+            return;
         foreach (string package in PackagesAround(imported.Module))
         {
-            if (find(package) is not { } around) continue;
-            if (package == first && isPath) AddUsed(module, first, around);
-            else Add(around, Nothing);
+            if (find(package) is not { } around)
+                continue;
+            if (package == first && isPath)
+                AddUsed(module, first, around);
+            else
+                Add(around, Nothing);
         }
         foreach (string part in module.PartsUsedOf(imported))
         {
-            if (find($"{imported.Module}.{part}") is { } within) AddAll(within);
+            if (find($"{imported.Module}.{part}") is { } within)
+                AddAll(within);
         }
         // A submodule that a package exposes, such as os.path, is used from outside the package.
         bool isOffered = module.IsLibrary && imported.Module.StartsWith($"{module.Name}.", StringComparison.Ordinal);
-        if (find(imported.Module) is not { } found) return;
-        if (isPath || isOffered) AddAll(found);
-        else AddUsed(module, bound, found);
+        if (find(imported.Module) is not { } found)
+            return;
+        if (isPath || isOffered)
+            AddAll(found);
+        else
+            AddUsed(module, bound, found);
     }
 
     private void Follow(SourceModule module, string name, Statement.ImportFrom from, Func<string, bool> isWanted)
     {
         foreach (string package in PackagesAround(name))
         {
-            if (find(package) is { } around) Add(around, Nothing);
+            if (find(package) is { } around)
+                Add(around, Nothing);
         }
         SourceModule? found = find(name);
-        if (found is not null && from.Names.IsEmpty) AddAll(found);
+        if (found is not null && from.Names.IsEmpty)
+            AddAll(found);
         foreach (ImportedName part in from.Names)
         {
             string bound = part.Alias ?? part.Name;
-            if (!isWanted(bound)) continue;
-            if (found is not null) Add(found, new HashSet<string> { part.Name });
-            if (find($"{name}.{part.Name}") is { } within) AddUsed(module, bound, within);
+            if (!isWanted(bound))
+                continue;
+            if (found is not null)
+                Add(found, new HashSet<string> { part.Name });
+            if (find($"{name}.{part.Name}") is { } within)
+                AddUsed(module, bound, within);
         }
     }
 
     private void AddUsed(SourceModule importer, string name, SourceModule imported)
     {
-        if (imported.IsLibrary
-            && importer is { IsLibrary: false, Name: not ProgramCompiler.MainModule } or { Name: ShapedModule.Prelude })
+        if (
+            imported.IsLibrary
+            && importer is { IsLibrary: false, Name: not ProgramCompiler.MainModule } or { Name: ShapedModule.Prelude }
+        )
             _named.Add((importer, name, imported));
         Add(importer, imported, importer.Names.MembersOf(name));
     }
 
-    /// <summary>Includes the members that a module uses through one import. It can repeat that import any number of times.</summary>
+    /// <summary>
+    /// Includes the members that a module uses through one import. It can repeat that import any number of times.
+    /// </summary>
     private void Add(SourceModule user, SourceModule module, IReadOnlySet<string>? members)
     {
-        if (module.IsLibrary && members is not null) user.Errors.Source.Spend(members.Sum(member => 32L + member.Length) / 512);
+        if (module.IsLibrary && members is not null)
+            user.Errors.Source.Spend(members.Sum(member => 32L + member.Length) / 512);
         Add(module, members);
     }
 
     public static IEnumerable<string> PackagesAround(string module)
     {
-        for (int dot = module.IndexOf('.'); dot >= 0; dot = module.IndexOf('.', dot + 1)) yield return module[..dot];
+        for (int dot = module.IndexOf('.'); dot >= 0; dot = module.IndexOf('.', dot + 1))
+            yield return module[..dot];
     }
 }

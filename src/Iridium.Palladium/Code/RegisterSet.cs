@@ -40,5 +40,12 @@ internal readonly record struct RegisterSet(ulong A, ulong B, ulong C, ulong D)
         };
     }
 
-    private ulong Word(int register) => (register >> 6) switch { 0 => A, 1 => B, 2 => C, _ => D };
+    private ulong Word(int register) =>
+        (register >> 6) switch
+        {
+            0 => A,
+            1 => B,
+            2 => C,
+            _ => D,
+        };
 }

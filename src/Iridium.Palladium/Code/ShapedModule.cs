@@ -8,6 +8,7 @@ namespace Iridium.Palladium.Code;
 internal static class ShapedModule
 {
     private const string ShapeParameter = "shape";
+
     /// <summary>The module of <see cref="ProgramShape.Prelude"/>.</summary>
     public const string Prelude = "_platform";
 
@@ -17,43 +18,68 @@ internal static class ShapedModule
     public static Module Of(Module script, ProgramShape shape)
     {
         ImmutableArray<Statement> body = script.Body;
-        if (shape.Entry.Length > 0 && body.Any(Returns)) body = [Wrap(body, shape.Entry)];
-        if (shape.Prelude.Length > 0) body = [new Statement.ImportFrom(Prelude, 0, [], NoSpan), .. body];
+        if (shape.Entry.Length > 0 && body.Any(Returns))
+            body = [Wrap(body, shape.Entry)];
+        if (shape.Prelude.Length > 0)
+            body = [new Statement.ImportFrom(Prelude, 0, [], NoSpan), .. body];
         return new Module(body);
     }
 
     /// <exception cref="ArgumentException">The prelude has errors.</exception>
     public static SourceModule ReadPrelude(ProgramShape shape)
     {
-        SourceModule module = SourceModule.Read(Prelude, new SourceText(shape.Prelude, "<platform>"), isOfLibrary: true);
-        return module.Errors.Count == 0 ? module : throw InvalidShape($"ProgramShape.Prelude has an error: {module.Errors.Sorted()[0]}");
+        SourceModule module = SourceModule.Read(
+            Prelude,
+            new SourceText(shape.Prelude, "<platform>"),
+            isOfLibrary: true
+        );
+        return module.Errors.Count == 0
+            ? module
+            : throw InvalidShape($"ProgramShape.Prelude has an error: {module.Errors.Sorted()[0]}");
     }
 
     /// <summary>Whether an exception reports the host's own mistake in a <see cref="ProgramShape"/>.</summary>
-        public static bool IsInvalidShape(Exception exception) => exception is ArgumentException { ParamName: ShapeParameter };
+    public static bool IsInvalidShape(Exception exception) =>
+        exception is ArgumentException { ParamName: ShapeParameter };
 
-        private static ArgumentException InvalidShape(string message, string parameter = ShapeParameter) => new(message, parameter);
+    private static ArgumentException InvalidShape(string message, string parameter = ShapeParameter) =>
+        new(message, parameter);
 
-        private static Statement.Function Wrap(ImmutableArray<Statement> body, string entry)
+    private static Statement.Function Wrap(ImmutableArray<Statement> body, string entry)
     {
         var errors = new ErrorList(new SourceText($"def {entry}: pass", "<platform>"));
         if (Parser.Parse(errors).Body is not [Statement.Function function] || errors.Count > 0)
-            throw InvalidShape($"ProgramShape.Entry is '{entry}', but must be a function signature, such as 'rule(event)'.");
-        ImmutableArray<Parameter> parameters = [.. function.Signature.Parameters.Select(parameter => parameter with { Span = NoSpan, Annotation = null })];
-        return function with { Signature = new Signature(parameters, null), Body = body, Header = NoSpan, Span = NoSpan };
+            throw InvalidShape(
+                $"ProgramShape.Entry is '{entry}', but must be a function signature, such as 'rule(event)'."
+            );
+        ImmutableArray<Parameter> parameters =
+        [
+            .. function.Signature.Parameters.Select(parameter => parameter with { Span = NoSpan, Annotation = null }),
+        ];
+        return function with
+        {
+            Signature = new Signature(parameters, null),
+            Body = body,
+            Header = NoSpan,
+            Span = NoSpan,
+        };
     }
 
     /// <summary>Whether a statement contains a <c>return</c> outside any function.</summary>
-    private static bool Returns(Statement statement) => statement switch
-    {
-        Statement.Return => true,
-        Statement.If branches => branches.Branches.Any(branch => branch.Body.Any(Returns)) || branches.Else.Any(Returns),
-        Statement.While loop => loop.Body.Any(Returns) || loop.Else.Any(Returns),
-        Statement.For loop => loop.Body.Any(Returns) || loop.Else.Any(Returns),
-        Statement.With with => with.Body.Any(Returns),
-        Statement.Match match => match.Cases.Any(one => one.Body.Any(Returns)),
-        Statement.Try attempt => attempt.Body.Any(Returns) || attempt.Handlers.Any(handler => handler.Body.Any(Returns))
-            || attempt.Else.Any(Returns) || attempt.Finally.Any(Returns),
-        _ => false,
-    };
+    private static bool Returns(Statement statement) =>
+        statement switch
+        {
+            Statement.Return => true,
+            Statement.If branches => branches.Branches.Any(branch => branch.Body.Any(Returns))
+                || branches.Else.Any(Returns),
+            Statement.While loop => loop.Body.Any(Returns) || loop.Else.Any(Returns),
+            Statement.For loop => loop.Body.Any(Returns) || loop.Else.Any(Returns),
+            Statement.With with => with.Body.Any(Returns),
+            Statement.Match match => match.Cases.Any(one => one.Body.Any(Returns)),
+            Statement.Try attempt => attempt.Body.Any(Returns)
+                || attempt.Handlers.Any(handler => handler.Body.Any(Returns))
+                || attempt.Else.Any(Returns)
+                || attempt.Finally.Any(Returns),
+            _ => false,
+        };
 }

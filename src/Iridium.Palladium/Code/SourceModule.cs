@@ -35,7 +35,11 @@ internal sealed class SourceModule
     public ErrorList Errors { get; }
 
     /// <summary>The module including the code that <see cref="AsImported"/> removed.</summary>
-    public SourceModule AsWritten { get => field ?? this; private init; }
+    public SourceModule AsWritten
+    {
+        get => field ?? this;
+        private init;
+    }
 
     public bool IsPackage { get; init; }
 
@@ -45,22 +49,38 @@ internal sealed class SourceModule
     public bool IsHostProvided { get; init; }
 
     /// <summary>The modules from which this one imports all names.</summary>
-    public string[] StarSources => field ??=
-    [
-        .. Names.Imports.Select(import => import.Statement).OfType<Statement.ImportFrom>()
-            .Where(import => import.Names.IsEmpty).Select(Resolve).OfType<string>(),
-    ];
+    public string[] StarSources =>
+        field ??= [
+            .. Names
+                .Imports.Select(import => import.Statement)
+                .OfType<Statement.ImportFrom>()
+                .Where(import => import.Names.IsEmpty)
+                .Select(Resolve)
+                .OfType<string>(),
+        ];
 
     public static SourceModule Read(
-        string name, SourceText source, bool isPackage = false, bool isOfLibrary = false, ProgramShape? shape = null, bool sharesGlobals = false)
+        string name,
+        SourceText source,
+        bool isPackage = false,
+        bool isOfLibrary = false,
+        ProgramShape? shape = null,
+        bool sharesGlobals = false
+    )
     {
         var errors = new ErrorList(source);
         Module tree = Parser.Parse(errors);
         if (name != GroupModule && source.Text.Contains("ExceptionGroup", StringComparison.Ordinal))
             tree = WithBuiltIns(tree, GroupModule, "BaseExceptionGroup", "ExceptionGroup");
-        if (shape is not null) tree = ShapedModule.Of(tree, shape);
+        if (shape is not null)
+            tree = ShapedModule.Of(tree, shape);
         // After syntax errors, only the module's imports can be determined reliably.
-        NameTable names = NameTable.Build(tree, errors.Count == 0 ? errors : new ErrorList(source), isOfLibrary, sharesGlobals);
+        NameTable names = NameTable.Build(
+            tree,
+            errors.Count == 0 ? errors : new ErrorList(source),
+            isOfLibrary,
+            sharesGlobals
+        );
         return new SourceModule(name, tree, names, errors) { IsPackage = isPackage, IsLibrary = isOfLibrary };
     }
 
@@ -70,18 +90,39 @@ internal sealed class SourceModule
     /// </summary>
     public SourceModule AsImported()
     {
-        if (Errors.Count > 0) return this;
+        if (Errors.Count > 0)
+            return this;
         var literals = new LiteralExec(Errors.Source);
         ImmutableArray<Statement> body = literals.Inline(Tree.Body);
         bool readsZoneFiles = Errors.Source.Text.Contains("/usr/share/zoneinfo", StringComparison.Ordinal);
-        if (readsZoneFiles) body = WithBuiltIns(new Module(body), ZoneFileModule, "open").Body;
-        else if (literals.Count == 0 && !body.Any(IsForMain)) return this;
-        var tree = new Module([.. body.Select(statement => statement is Statement.If guard && IsForMain(guard)
-            ? guard with { Branches = guard.Branches.SetItem(0, guard.Branches[0] with { Body = [] }) } : statement)]);
-        return new SourceModule(Name, tree, NameTable.Build(tree, Errors), Errors) { IsPackage = IsPackage, AsWritten = this };
+        if (readsZoneFiles)
+            body = WithBuiltIns(new Module(body), ZoneFileModule, "open").Body;
+        else if (literals.Count == 0 && !body.Any(IsForMain))
+            return this;
+        var tree = new Module([
+            .. body.Select(statement =>
+                statement is Statement.If guard && IsForMain(guard)
+                    ? guard with
+                    {
+                        Branches = guard.Branches.SetItem(0, guard.Branches[0] with { Body = [] }),
+                    }
+                    : statement
+            ),
+        ]);
+        return new SourceModule(Name, tree, NameTable.Build(tree, Errors), Errors)
+        {
+            IsPackage = IsPackage,
+            AsWritten = this,
+        };
 
-        static bool IsForMain(Statement statement) => statement is Statement.If guard && guard.Branches[0].Test is
-            Expression.Comparison(Expression.Name { Id: "__name__" }, [("==", Expression.Constant { Value: "__main__" })], _);
+        static bool IsForMain(Statement statement) =>
+            statement is Statement.If guard
+            && guard.Branches[0].Test
+                is Expression.Comparison(
+                    Expression.Name { Id: "__name__" },
+                    [("==", Expression.Constant { Value: "__main__" })],
+                    _
+                );
     }
 
     /// <summary>Returns the module with other statements before its own.</summary>
@@ -101,7 +142,9 @@ internal sealed class SourceModule
         NameTable names = NameTable.Build(tree, errors);
         return new SourceModule(name, tree, names, errors)
         {
-            IsPackage = stub.IsPackage, IsHostProvided = true, IsLibrary = errors.Count == 0,
+            IsPackage = stub.IsPackage,
+            IsHostProvided = true,
+            IsLibrary = errors.Count == 0,
         };
     }
 
@@ -110,12 +153,20 @@ internal sealed class SourceModule
     /// </summary>
     private static Module WithBuiltIns(Module tree, string module, params string[] builtIns)
     {
-        int place = tree.Body.TakeWhile(
-            statement => statement is Statement.Evaluation(Expression.Constant, _)
-                or Statement.ImportFrom { Module: "__future__" }).Count();
-        Span span = place < tree.Body.Length ? new Span(tree.Body[place].Span.Start, tree.Body[place].Span.Start) : default;
+        int place = tree
+            .Body.TakeWhile(statement =>
+                statement
+                    is Statement.Evaluation
+                        (Expression.Constant, _)
+                        or Statement.ImportFrom { Module: "__future__" }
+            )
+            .Count();
+        Span span =
+            place < tree.Body.Length ? new Span(tree.Body[place].Span.Start, tree.Body[place].Span.Start) : default;
         ImmutableArray<ImportedName> names = [.. builtIns.Select(name => new ImportedName(name, null, span))];
-        return new Module(tree.Body.Insert(place, new Statement.ImportFrom(module, 0, names, span) { IsImplied = true }));
+        return new Module(
+            tree.Body.Insert(place, new Statement.ImportFrom(module, 0, names, span) { IsImplied = true })
+        );
     }
 
     /// <summary>Returns the absolute module name of a <c>from</c> import, resolving leading dots.</summary>
@@ -125,10 +176,12 @@ internal sealed class SourceModule
     /// <inheritdoc cref="Resolve(Statement.ImportFrom)"/>
     public static string? Resolve(Statement.ImportFrom import, string importer, bool isPackage)
     {
-        if (import.Level == 0) return import.Module;
+        if (import.Level == 0)
+            return import.Module;
         string[] around = importer.Split('.');
         int kept = around.Length - import.Level + (isPackage ? 1 : 0);
-        if (kept <= 0) return null;
+        if (kept <= 0)
+            return null;
         string package = string.Join('.', around.Take(kept));
         return import.Module.Length == 0 ? package : $"{package}.{import.Module}";
     }
@@ -139,23 +192,28 @@ internal sealed class SourceModule
     /// </summary>
     public string[] PartsUsedOf(ImportedModule package)
     {
-        if (IsLibrary || LibrarySources.Find(package.Module) is not { IsPackage: true }) return [];
-        if (_parts.TryGetValue(package.Module, out string[]? known)) return known;
-        return _parts[package.Module] =
-            [.. Names.Members.Where(member => LibrarySources.Find($"{package.Module}.{member}") is not null)];
+        if (IsLibrary || LibrarySources.Find(package.Module) is not { IsPackage: true })
+            return [];
+        if (_parts.TryGetValue(package.Module, out string[]? known))
+            return known;
+        return _parts[package.Module] = [
+            .. Names.Members.Where(member => LibrarySources.Find($"{package.Module}.{member}") is not null),
+        ];
     }
 
     /// <summary>
     /// Returns the names that <c>import *</c> imports: those in <c>__all__</c>, or else all without a leading
     /// underscore.
     /// </summary>
-    public ImmutableArray<string> PublicNames() => _publicNames.IsDefault ? _publicNames = FindPublicNames() : _publicNames;
+    public ImmutableArray<string> PublicNames() =>
+        _publicNames.IsDefault ? _publicNames = FindPublicNames() : _publicNames;
 
     private ImmutableArray<string> FindPublicNames()
     {
         foreach (Statement.Assignment assignment in Tree.Body.OfType<Statement.Assignment>())
         {
-            if (assignment.Targets is not [Expression.Name { Id: "__all__" }]) continue;
+            if (assignment.Targets is not [Expression.Name { Id: "__all__" }])
+                continue;
             ImmutableArray<Expression> items = assignment.Value switch
             {
                 Expression.List list => list.Items,
@@ -167,8 +225,8 @@ internal sealed class SourceModule
         return
         [
             .. from pair in Names.Module.Uses
-               where (pair.Value & NameUse.Bound) != 0 && !pair.Key.StartsWith('_')
-               select pair.Key,
+            where (pair.Value & NameUse.Bound) != 0 && !pair.Key.StartsWith('_')
+            select pair.Key,
         ];
     }
 }

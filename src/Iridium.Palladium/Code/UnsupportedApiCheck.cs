@@ -11,17 +11,27 @@ namespace Iridium.Palladium.Code;
 /// </summary>
 /// <param name="isCalled">Whether a scope's code can run.</param>
 internal sealed class UnsupportedApiCheck(
-    SourceModule module, Findings findings, UserDefinedNames own, Func<string, bool> isOfLibrary, Func<Scope, bool> isCalled)
+    SourceModule module,
+    Findings findings,
+    UserDefinedNames own,
+    Func<string, bool> isOfLibrary,
+    Func<Scope, bool> isCalled
+)
 {
     private bool? _usesExternalObjects;
 
     private Origins Origins => field ??= new Origins(module, isOfLibrary);
 
-    private HashSet<string> Imported => field ??=
-        [.. module.Names.Bindings.Select(binding => binding.Source).OfType<string>().Select(name => name.Split('.')[0])];
+    private HashSet<string> Imported =>
+        field ??= [
+            .. module
+                .Names.Bindings.Select(binding => binding.Source)
+                .OfType<string>()
+                .Select(name => name.Split('.')[0]),
+        ];
 
-    private HashSet<string?> Bases => field ??=
-        [.. module.Names.Scopes.Select(scope => Origins.OfClass(scope)?.TrimEnd(Origins.Derived))];
+    private HashSet<string?> Bases =>
+        field ??= [.. module.Names.Scopes.Select(scope => Origins.OfClass(scope)?.TrimEnd(Origins.Derived))];
 
     /// <param name="reported">The end positions of the module members that were already reported.</param>
     public void Run(IReadOnlySet<int> reported)
@@ -29,16 +39,22 @@ internal sealed class UnsupportedApiCheck(
         var called = new HashSet<object>(ReferenceEqualityComparer.Instance);
         foreach ((Expression.Call call, Scope scope) in module.Names.Calls)
         {
-            if (!isCalled(scope)) continue;
+            if (!isCalled(scope))
+                continue;
             called.Add(call.Function);
             CheckKeywords(call, scope);
             CheckEncoding(call);
         }
         foreach ((Expression.Attribute attribute, Scope scope) in module.Names.Attributes)
         {
-            if (UnsupportedApis.OwnersOf(attribute.Id).Count > 0 && isCalled(scope) && !reported.Contains(attribute.Span.End))
+            if (
+                UnsupportedApis.OwnersOf(attribute.Id).Count > 0
+                && isCalled(scope)
+                && !reported.Contains(attribute.Span.End)
+            )
                 Check(attribute, scope, called.Contains(attribute));
-            else if (attribute.Id == "__doc__" && isCalled(scope)) CheckDocstring(attribute, scope);
+            else if (attribute.Id == "__doc__" && isCalled(scope))
+                CheckDocstring(attribute, scope);
         }
         foreach (FoundBinding binding in module.Names.Bindings)
         {
@@ -53,17 +69,28 @@ internal sealed class UnsupportedApiCheck(
         string? owner = Origins.Of(attribute.Value, scope)?.TrimEnd('(', ')');
         if (owner is not null && UnsupportedApis.Has(owner, name))
         {
-            bool isOfBase = attribute.Value is Expression.Call { Function: Expression.Name { Id: "super" } }
+            bool isOfBase =
+                attribute.Value is Expression.Call { Function: Expression.Name { Id: "super" } }
                 && Origins.OfClass(scope.Parent) == owner + Origins.Derived;
             bool mayBeMade = own.HasDynamicAttributes && Bases.Contains(owner);
-            bool mayBeReplaced = owner is "sys.stdin" or "sys.stdout" or "sys.stderr" && (own.Uses("StringIO") || own.HasDynamicAttributes);
+            bool mayBeReplaced =
+                owner is "sys.stdin" or "sys.stdout" or "sys.stderr"
+                && (own.Uses("StringIO") || own.HasDynamicAttributes);
             if (isOfBase || !own.HasAttribute(name) && !mayBeMade && !mayBeReplaced)
                 Reject(SourceErrorKind.AttributeError, attribute.Span, owner, name);
         }
-        else if (isCall && UnsupportedApis.OwnersOf(name).FirstOrDefault(row => row[^1] == '*' && Imported.Contains(row[..^2])) is { } row
-            && !own.Has(name) && !own.HasDynamicAttributes && !UsesExternalObjects)
+        else if (
+            isCall
+            && UnsupportedApis.OwnersOf(name).FirstOrDefault(row => row[^1] == '*' && Imported.Contains(row[..^2]))
+                is { } row
+            && !own.Has(name)
+            && !own.HasDynamicAttributes
+            && !UsesExternalObjects
+        )
         {
-            owner = UnsupportedApis.OwnersOf(name).Last(type => type != row && type.StartsWith(row[..^1], StringComparison.Ordinal));
+            owner = UnsupportedApis
+                .OwnersOf(name)
+                .Last(type => type != row && type.StartsWith(row[..^1], StringComparison.Ordinal));
             Reject(SourceErrorKind.AttributeError, attribute.Span, owner, name);
         }
     }
@@ -71,9 +98,15 @@ internal sealed class UnsupportedApiCheck(
     /// <summary>The library has no docstrings. Code that only copies them between functions is unaffected.</summary>
     private void CheckDocstring(Expression.Attribute attribute, Scope scope)
     {
-        if (Origins.Of(attribute.Value, scope) is { } owner && !owner.AsSpan().ContainsAny('(', Origins.Derived)
-            && (owner.Split('.') is not ["builtins", var name, ..] || StandardLibrary.Instance.BuiltIns.ContainsKey(name))
-            && !own.HasAttribute(attribute.Id))
+        if (
+            Origins.Of(attribute.Value, scope) is { } owner
+            && !owner.AsSpan().ContainsAny('(', Origins.Derived)
+            && (
+                owner.Split('.') is not ["builtins", var name, ..]
+                || StandardLibrary.Instance.BuiltIns.ContainsKey(name)
+            )
+            && !own.HasAttribute(attribute.Id)
+        )
             Reject(SourceErrorKind.AttributeError, attribute.Span, owner, attribute.Id, ErrorMessages.NoDocstrings);
     }
 
@@ -84,14 +117,24 @@ internal sealed class UnsupportedApiCheck(
     /// <summary>CPython's base class would call this override, but ours would silently ignore it.</summary>
     private void CheckOverride(Statement.Function method, Scope body)
     {
-        if (UnsupportedApis.OwnersOf(method.Name).Count > 0 && Origins.OfClass(body)?.TrimEnd(Origins.Derived) is { } owner
-            && UnsupportedApis.Has(owner, method.Name) && !Origins.IsAbstract(owner) && !own.Uses(method.Name) && isCalled(body))
+        if (
+            UnsupportedApis.OwnersOf(method.Name).Count > 0
+            && Origins.OfClass(body)?.TrimEnd(Origins.Derived) is { } owner
+            && UnsupportedApis.Has(owner, method.Name)
+            && !Origins.IsAbstract(owner)
+            && !own.Uses(method.Name)
+            && isCalled(body)
+        )
             Reject(SourceErrorKind.AttributeError, method.Header, owner, method.Name, ErrorMessages.NoOverride);
     }
 
     private void CheckKeywords(Expression.Call call, Scope scope)
     {
-        if (call.Arguments.All(argument => argument.Name is null) || Origins.Of(call.Function, scope) is not { } function) return;
+        if (
+            call.Arguments.All(argument => argument.Name is null)
+            || Origins.Of(call.Function, scope) is not { } function
+        )
+            return;
         int dot = function.LastIndexOf('.');
         (string owner, string name) = (function[..Math.Max(dot, 0)].TrimEnd('(', ')'), function[(dot + 1)..]);
         foreach (Argument argument in call.Arguments)
@@ -103,18 +146,29 @@ internal sealed class UnsupportedApiCheck(
     }
 
     /// <summary>Detects keywords that are accepted only with a value that has no effect.</summary>
-    private static bool IsMissingValue(string function, Argument argument) => (function, argument.Name, argument.Value) is
-        ("logging.basicConfig", "filename", Expression.Format or Expression.Constant { Value: string and not "" })
-        or ("random.seed" or "random.Random().seed", "version", Expression.Constant { Value: 1L })
-        or ("decimal.Context" or "decimal.localcontext", "capitals", Expression.Constant { Value: 0L })
-        or ("decimal.Context" or "decimal.localcontext", "clamp", Expression.Constant { Value: 1L });
+    private static bool IsMissingValue(string function, Argument argument) =>
+        (function, argument.Name, argument.Value)
+            is
+                (
+                    "logging.basicConfig",
+                    "filename",
+                    Expression.Format
+                        or Expression.Constant { Value: string and not "" }
+                )
+                or
+                ("random.seed" or "random.Random().seed", "version", Expression.Constant { Value: 1L })
+                or
+                ("decimal.Context" or "decimal.localcontext", "capitals", Expression.Constant { Value: 0L })
+                or
+                ("decimal.Context" or "decimal.localcontext", "clamp", Expression.Constant { Value: 1L });
 
     private void CheckEncoding(Expression.Call call)
     {
         string function = (call.Function as Expression.Attribute)?.Id ?? ((Expression.Name)call.Function).Id;
         int place = function switch
         {
-            "encode" or "decode" when call.Function is Expression.Attribute { Value: Expression.Name { Id: "codecs" } } => 1,
+            "encode"
+            or "decode" when call.Function is Expression.Attribute { Value: Expression.Name { Id: "codecs" } } => 1,
             "encode" or "decode" when call.Function is Expression.Attribute => 0,
             "str" or "bytes" or "bytearray" or "TextIOWrapper" or "quote" or "unquote" or "urlencode" => 1,
             _ => -1,
@@ -122,17 +176,40 @@ internal sealed class UnsupportedApiCheck(
         for (int index = 0; place >= 0 && index < call.Arguments.Length; index++)
         {
             Argument argument = call.Arguments[index];
-            if ((argument.Name is null ? index == place : argument.Name == "encoding")
-                && Origins.StringOf(argument.Value) is { } name && (Codecs.IsMissing(name) || place > 0 && IsBinaryCodec(name))
-                && (place > 0 || !own.Has(function)) && !own.Uses(nameof(SourceErrorKind.LookupError)))
-                findings.Add(SourceErrorKind.LookupError, argument.Span, ErrorMessages.NoEncoding(name), ErrorMessages.Encodings);
+            if (
+                (argument.Name is null ? index == place : argument.Name == "encoding")
+                && Origins.StringOf(argument.Value) is { } name
+                && (Codecs.IsMissing(name) || place > 0 && IsBinaryCodec(name))
+                && (place > 0 || !own.Has(function))
+                && !own.Uses(nameof(SourceErrorKind.LookupError))
+            )
+                findings.Add(
+                    SourceErrorKind.LookupError,
+                    argument.Span,
+                    ErrorMessages.NoEncoding(name),
+                    ErrorMessages.Encodings
+                );
         }
     }
 
     /// <summary>Whether this is one of the bytes-to-bytes codecs in CPython's <c>codecs</c> module.</summary>
     private static bool IsBinaryCodec(string name) =>
-        name is "zlib" or "zlib_codec" or "zip" or "bz2" or "bz2_codec" or "uu" or "uu_codec" or "quopri" or "quopri_codec";
+        name
+            is "zlib"
+                or "zlib_codec"
+                or "zip"
+                or "bz2"
+                or "bz2_codec"
+                or "uu"
+                or "uu_codec"
+                or "quopri"
+                or "quopri_codec";
 
     private void Reject(SourceErrorKind kind, Span span, string owner, string member, string? hint = null) =>
-        findings.Add(kind, span, ErrorMessages.UnsupportedApi(owner, member), hint ?? MissingModules.HintForUnsupportedApi(owner, member));
+        findings.Add(
+            kind,
+            span,
+            ErrorMessages.UnsupportedApi(owner, member),
+            hint ?? MissingModules.HintForUnsupportedApi(owner, member)
+        );
 }

@@ -10,7 +10,9 @@ namespace Iridium.Palladium.Code;
 /// <param name="findHost">Returns the stub with the host's classes, which a program need not import.</param>
 internal sealed class UserDefinedNames(IReadOnlyList<SourceModule> modules, Func<PythonModule?> findHost)
 {
-    private readonly HashSet<string> _attributes = [], _others = [], _used = [];
+    private readonly HashSet<string> _attributes = [],
+        _others = [],
+        _used = [];
     private readonly Dictionary<string, HashSet<string>> _wanted = [];
     private bool _isGathered;
 
@@ -33,17 +35,21 @@ internal sealed class UserDefinedNames(IReadOnlyList<SourceModule> modules, Func
     public bool Uses(string member) => Gathered()._used.Contains(member);
 
     /// <summary>Whether the program can create attributes with computed names.</summary>
-    public bool HasDynamicAttributes => Has("__getattr__") || Has("__getattribute__") || Uses("setattr") || Uses("__dict__");
+    public bool HasDynamicAttributes =>
+        Has("__getattr__") || Has("__getattribute__") || Uses("setattr") || Uses("__dict__");
 
     private UserDefinedNames Gathered()
     {
-        if (_isGathered) return this;
+        if (_isGathered)
+            return this;
         _isGathered = true;
         foreach (SourceModule module in modules)
         {
-            if (LibrarySources.Find(module.Name) != module) Add(module.Names);
+            if (LibrarySources.Find(module.Name) != module)
+                Add(module.Names);
         }
-        if (findHost() is { IsStub: true } host) Add(SourceModule.Read("", new Errors.SourceText(host.Text, host.File)).Names);
+        if (findHost() is { IsStub: true } host)
+            Add(SourceModule.Read("", new Errors.SourceText(host.Text, host.File)).Names);
         return this;
     }
 
@@ -58,8 +64,11 @@ internal sealed class UserDefinedNames(IReadOnlyList<SourceModule> modules, Func
         {
             // As in SimpleNamespace(name=…).
             _others.UnionWith(found.Call.Arguments.Select(argument => argument.Name).OfType<string>());
-            if (found.Call is { Function: Expression.Name { Id: "setattr" }, Arguments: [_, var second, _] }
-                && second.Value is Expression.Constant { Value: string name }) _attributes.Add(name);
+            if (
+                found.Call is { Function: Expression.Name { Id: "setattr" }, Arguments: [_, var second, _] }
+                && second.Value is Expression.Constant { Value: string name }
+            )
+                _attributes.Add(name);
         }
     }
 }

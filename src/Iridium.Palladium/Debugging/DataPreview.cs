@@ -12,24 +12,36 @@ internal sealed class DataPreview(Machine machine)
     private const int MaxArguments = 8;
 
     /// <summary>Formats what <see cref="ProgramCalls.Arguments"/> serialized, without parentheses.</summary>
-    public string Arguments(ReadOnlyMemory<byte> data) => Read(data).Ref switch
-    {
-        TupleObject { Count: 2 } given => Arguments(given),
-        TupleObject { Count: 1 } plan when Parts(plan[0]) is [var positional, var named] =>
-            Join([.. PartsOf(positional), .. PartsOf(named).Chunk(2).Select(pair => $"{pair[0].Trim('\'')}={pair[^1]}")]),
-        _ => "…",
-    };
+    public string Arguments(ReadOnlyMemory<byte> data) =>
+        Read(data).Ref switch
+        {
+            TupleObject { Count: 2 } given => Arguments(given),
+            TupleObject { Count: 1 } plan when Parts(plan[0]) is [var positional, var named] => Join([
+                .. PartsOf(positional),
+                .. PartsOf(named).Chunk(2).Select(pair => $"{pair[0].Trim('\'')}={pair[^1]}"),
+            ]),
+            _ => "…",
+        };
 
-    public string Value(ReadOnlyMemory<byte> data) => Read(data) is { IsBound: true } value ? ValuePreview.Of(machine.Values!, value) : "…";
+    public string Value(ReadOnlyMemory<byte> data) =>
+        Read(data) is { IsBound: true } value ? ValuePreview.Of(machine.Values!, value) : "…";
 
-    /// <summary>Describes the host call that a machine has requested. A call to another program is shown as that call.</summary>
+    /// <summary>
+    /// Describes the host call that a machine has requested. A call to another program is shown as that call.
+    /// </summary>
     public (string Function, string Arguments) HostCall(TupleObject call)
     {
         (string function, TupleObject given) = (call[0].String ?? "", call[1].Ref as TupleObject ?? TupleObject.Empty);
         return function switch
         {
-            "iridium.call" when given.Count > 2 && given[2].Ref is TupleObject { Count: 2 } passed => ($"{given[0].String}.{given[1].String}", Arguments(passed)),
-            "iridium.send" when given.Count > 3 && given[3].Ref is TupleObject { Count: 2 } passed => ($"send {given[1].String}.{given[2].String}", Arguments(passed)),
+            "iridium.call" when given.Count > 2 && given[2].Ref is TupleObject { Count: 2 } passed => (
+                $"{given[0].String}.{given[1].String}",
+                Arguments(passed)
+            ),
+            "iridium.send" when given.Count > 3 && given[3].Ref is TupleObject { Count: 2 } passed => (
+                $"send {given[1].String}.{given[2].String}",
+                Arguments(passed)
+            ),
             _ => (function, Join(given.Items.ToArray().Select(Of))),
         };
     }
@@ -37,17 +49,26 @@ internal sealed class DataPreview(Machine machine)
     private string Arguments(TupleObject given)
     {
         IEnumerable<string> named = given[1].Ref is DictObject keywords
-            ? Enumerable.Range(0, keywords.End).Where(keywords.IsAt).Select(index => $"{keywords.KeyAt(index).String}={Of(keywords.ItemAt(index))}") : [];
+            ? Enumerable
+                .Range(0, keywords.End)
+                .Where(keywords.IsAt)
+                .Select(index => $"{keywords.KeyAt(index).String}={Of(keywords.ItemAt(index))}")
+            : [];
         return Join((given[0].Ref as TupleObject ?? TupleObject.Empty).Items.ToArray().Select(Of).Concat(named));
     }
 
-    /// <summary>Formats a plan, by which the program constructs an argument from its own classes. See <c>build_argument</c> in the prelude.</summary>
+    /// <summary>
+    /// Formats a plan, by which the program constructs an argument from its own classes. See <c>build_argument</c> in
+    /// the prelude.
+    /// </summary>
     private string Planned(Value plan)
     {
         var step = (TupleObject)plan.Ref!;
-        if (step.Count == 1) return Of(step[0]);
+        if (step.Count == 1)
+            return Of(step[0]);
         IEnumerable<string> parts = PartsOf(plan);
-        if (step[2].Ref is TupleObject keys) parts = parts.Select((part, index) => $"{keys[index].String}={part}");
+        if (step[2].Ref is TupleObject keys)
+            parts = parts.Select((part, index) => $"{keys[index].String}={part}");
         return step[1].String switch
         {
             "list" => $"[{Join(parts)}]",
@@ -56,14 +77,19 @@ internal sealed class DataPreview(Machine machine)
         };
     }
 
-    private IEnumerable<string> PartsOf(Value plan) => ((TupleObject)plan.Ref!) switch
-    {
-        { Count: > 1 } => Parts(plan).Select(Planned),
-        var plain when plain[0].Ref is DictObject dict => Enumerable.Range(0, dict.End).Where(dict.IsAt).SelectMany(index => new[] { Of(dict.KeyAt(index)), Of(dict.ItemAt(index)) }),
-        var plain => (plain[0].Ref as TupleObject ?? TupleObject.Empty).Items.ToArray().Select(Of),
-    };
+    private IEnumerable<string> PartsOf(Value plan) =>
+        ((TupleObject)plan.Ref!) switch
+        {
+            { Count: > 1 } => Parts(plan).Select(Planned),
+            var plain when plain[0].Ref is DictObject dict => Enumerable
+                .Range(0, dict.End)
+                .Where(dict.IsAt)
+                .SelectMany(index => new[] { Of(dict.KeyAt(index)), Of(dict.ItemAt(index)) }),
+            var plain => (plain[0].Ref as TupleObject ?? TupleObject.Empty).Items.ToArray().Select(Of),
+        };
 
-    private static Value[] Parts(Value plan) => plan.Ref is TupleObject { Count: > 3 } step ? step.Items[3..].ToArray() : [];
+    private static Value[] Parts(Value plan) =>
+        plan.Ref is TupleObject { Count: > 3 } step ? step.Items[3..].ToArray() : [];
 
     private string Of(Value value) => ValuePreview.Of(machine.Values!, value);
 

@@ -4,7 +4,10 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Debugging;
 
 /// <summary>A hash of everything that a value contains, by which a debugger notices that it has changed.</summary>
-/// <remarks>Definitions and generators count by their type alone: they reach most of the program, so every line would change them.</remarks>
+/// <remarks>
+/// Definitions and generators count by their type alone: they reach most of the program, so every line would change
+/// them.
+/// </remarks>
 internal sealed class ValueFingerprint : IFieldVisitor
 {
     /// <summary>A longer string is hashed once, however many references to it there are.</summary>
@@ -18,7 +21,8 @@ internal sealed class ValueFingerprint : IFieldVisitor
     public ValueFingerprint(Value value)
     {
         Add(value);
-        while (_pending.TryDequeue(out HeapObject? item)) AddContents(item);
+        while (_pending.TryDequeue(out HeapObject? item))
+            AddContents(item);
         Hash = _hash.ToHashCode();
     }
 
@@ -53,12 +57,14 @@ internal sealed class ValueFingerprint : IFieldVisitor
 
     public void Visit([NotNullIfNotNull(nameof(field))] ref Value[]? field)
     {
-        foreach (Value item in field ?? []) Add(item);
+        foreach (Value item in field ?? [])
+            Add(item);
     }
 
     public void Visit(ref Value[] field, int used)
     {
-        foreach (Value item in field.AsSpan(0, used)) Add(item);
+        foreach (Value item in field.AsSpan(0, used))
+            Add(item);
     }
 
     public void Visit<T>([NotNullIfNotNull(nameof(field))] ref T? field)
@@ -67,16 +73,21 @@ internal sealed class ValueFingerprint : IFieldVisitor
     private void Add(Value value)
     {
         Cost++;
-        if (value.Ref is string text) AddString(text);
+        if (value.Ref is string text)
+            AddString(text);
         else if (value.Ref is not HeapObject item)
         {
             _hash.Add(value.Ref);
-            if (value.Ref is not null) _hash.Add(value.Bits);
+            if (value.Ref is not null)
+                _hash.Add(value.Bits);
         }
         else
         {
-            AddString(item is FunctionObject function ? function.QualifiedName : (item as ClassObject ?? item.Class).Name);
-            if (_seen.Add(item)) _pending.Enqueue(item);
+            AddString(
+                item is FunctionObject function ? function.QualifiedName : (item as ClassObject ?? item.Class).Name
+            );
+            if (_seen.Add(item))
+                _pending.Enqueue(item);
         }
     }
 
@@ -86,7 +97,8 @@ internal sealed class ValueFingerprint : IFieldVisitor
         {
             Cost += text.Length / 16;
             hash = text.GetHashCode(StringComparison.Ordinal);
-            if (text.Length > ShortString) _longStrings[text] = hash;
+            if (text.Length > ShortString)
+                _longStrings[text] = hash;
         }
         _hash.Add(hash);
     }
@@ -97,17 +109,21 @@ internal sealed class ValueFingerprint : IFieldVisitor
         switch (item)
         {
             case ListObject list:
-                for (int index = 0; index < list.Count; index++) Add(list[index]);
+                for (int index = 0; index < list.Count; index++)
+                    Add(list[index]);
                 break;
             case TupleObject tuple:
-                foreach (Value part in tuple.Items) Add(part);
+                foreach (Value part in tuple.Items)
+                    Add(part);
                 break;
             case HashTable table:
                 for (int index = 0; index < table.End; index++)
                 {
-                    if (!table.IsAt(index)) continue;
+                    if (!table.IsAt(index))
+                        continue;
                     Add(table.KeyAt(index));
-                    if (table is DictObject dict) Add(dict.ItemAt(index));
+                    if (table is DictObject dict)
+                        Add(dict.ItemAt(index));
                 }
                 break;
             case InstanceObject instance:
@@ -119,7 +135,12 @@ internal sealed class ValueFingerprint : IFieldVisitor
                 }
                 break;
             // A code object never changes, and only a snapshot can visit it.
-            case (LibraryObject and not CodeObject) or BigIntegerObject or BytesObject or ByteArrayObject or ComplexObject or RangeObject:
+            case (LibraryObject and not CodeObject)
+            or BigIntegerObject
+            or BytesObject
+            or ByteArrayObject
+            or ComplexObject
+            or RangeObject:
                 item.Visit(this);
                 break;
         }

@@ -13,8 +13,13 @@ namespace Iridium.Palladium.Debugging;
 /// <param name="Count">The number of its children.</param>
 internal sealed record VariableNode(string Name, string Path, string Type, string Preview, int Count);
 
-/// <summary>Shows the variables of one scope of a paused machine as a tree. It runs no user code, and the program cannot observe it.</summary>
-/// <remarks>In a path, <c>{n}</c> is the entry at that position of a set or dict, or the nth piece of a long string.</remarks>
+/// <summary>
+/// Shows the variables of one scope of a paused machine as a tree. It runs no user code, and the program cannot observe
+/// it.
+/// </summary>
+/// <remarks>
+/// In a path, <c>{n}</c> is the entry at that position of a set or dict, or the nth piece of a long string.
+/// </remarks>
 /// <param name="depth">The depth of the frame whose variables are the roots; 0 for the main module's.</param>
 internal sealed partial class VariableTree(ValueMachine machine, int depth)
 {
@@ -30,10 +35,15 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
     /// <summary>More than fit into a preview.</summary>
     private const int MaxPreviewedAttributes = 100;
 
-    /// <summary>The prelude's <c>datetime_query_zone</c> puts this on a user's <c>tzinfo</c> while it calls its methods. It is not the program's data.</summary>
+    /// <summary>
+    /// The prelude's <c>datetime_query_zone</c> puts this on a user's <c>tzinfo</c> while it calls its methods. It is
+    /// not the program's data.
+    /// </summary>
     private const string ZoneMarker = "_is_asked";
 
-    /// <summary>No fuel pays for a page, and many of its values can refer to one large object, so all share this allowance.</summary>
+    /// <summary>
+    /// No fuel pays for a page, and many of its values can refer to one large object, so all share this allowance.
+    /// </summary>
     private long _workLeft = 5_000_000;
 
     private delegate (string Name, string Step, Value Value) Child();
@@ -52,84 +62,143 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
     /// <param name="path">Empty for the scope's own variables.</param>
     public (List<VariableNode> Nodes, int Total)? List(string path, int offset, int count)
     {
-        if (Parse(path) is not { } steps) return null;
+        if (Parse(path) is not { } steps)
+            return null;
         Value parent = steps.Length == 0 ? default : Find(steps, out _);
-        if (steps.Length > 0 && !parent.IsBound) return null;
+        if (steps.Length > 0 && !parent.IsBound)
+            return null;
         IEnumerable<Child> children = steps.Length == 0 ? Roots() : ChildrenOf(parent);
-        List<VariableNode> nodes = [.. children.Skip(offset).Take(count).Select(child => child()).Select(child => new VariableNode(
-            child.Name, path + child.Step, child.Value.Ref is GrowingString ? "str" : Classes.Of(child.Value).Name, parent.String is null ? Preview(child.Value) : child.Value.String!,
-            parent.String is null ? EstimateCount(child.Value) : 0))];
+        List<VariableNode> nodes =
+        [
+            .. children
+                .Skip(offset)
+                .Take(count)
+                .Select(child => child())
+                .Select(child => new VariableNode(
+                    child.Name,
+                    path + child.Step,
+                    child.Value.Ref is GrowingString ? "str" : Classes.Of(child.Value).Name,
+                    parent.String is null ? Preview(child.Value) : child.Value.String!,
+                    parent.String is null ? EstimateCount(child.Value) : 0
+                )),
+        ];
         return (nodes, steps.Length == 0 ? children.Count() : CountOf(parent));
     }
 
     /// <summary>Formats the value at a path; null if there is none.</summary>
     public string? Preview(string[] steps) => Find(steps, out _) is { IsBound: true } value ? Preview(value) : null;
 
-    /// <summary>Hashes the contents of the value at a path. The hash is the same in a copy of the machine, and 0 if there is no value.</summary>
+    /// <summary>
+    /// Hashes the contents of the value at a path. The hash is the same in a copy of the machine, and 0 if there is no
+    /// value.
+    /// </summary>
     /// <param name="cost">About how many values were visited.</param>
     public int Fingerprint(string[] steps, out long cost)
     {
-        if (Find(steps, out cost) is not { IsBound: true } value) return 0;
+        if (Find(steps, out cost) is not { IsBound: true } value)
+            return 0;
         var fingerprint = new ValueFingerprint(value);
         cost += fingerprint.Cost;
         return fingerprint.Hash | 1;
     }
 
-    /// <summary>Finds the nearest part of the value at a path that is different in a later copy of the machine.</summary>
-    /// <returns>The steps from the value to the part, and its previews, which are null where it does not exist; null if none was found.</returns>
+    /// <summary>
+    /// Finds the nearest part of the value at a path that is different in a later copy of the machine.
+    /// </summary>
+    /// <returns>
+    /// The steps from the value to the part, and its previews, which are null where it does not exist; null if none was
+    /// found.
+    /// </returns>
     public (string Steps, string? Before, string? After)? FindChangedPart(string[] steps, VariableTree later)
     {
-        Queue<(string Steps, Value Was, Value Now)> pending = new([("", Find(steps, out long cost), later.Find(steps, out _))]);
-        HashSet<(object?, object?)> seen = new(EqualityComparer<(object?, object?)>.Create(
-            (one, other) => ReferenceEquals(one.Item1, other.Item1) && ReferenceEquals(one.Item2, other.Item2), pair => RuntimeHelpers.GetHashCode(pair.Item1)));
+        Queue<(string Steps, Value Was, Value Now)> pending = new([
+            ("", Find(steps, out long cost), later.Find(steps, out _)),
+        ]);
+        HashSet<(object?, object?)> seen = new(
+            EqualityComparer<(object?, object?)>.Create(
+                (one, other) => ReferenceEquals(one.Item1, other.Item1) && ReferenceEquals(one.Item2, other.Item2),
+                pair => RuntimeHelpers.GetHashCode(pair.Item1)
+            )
+        );
         while (cost < MaxComparisonCost && pending.TryDequeue(out (string Steps, Value Was, Value Now) part))
         {
             (string path, Value was, Value now) = part;
-            if (was.Ref is HeapObject && !seen.Add((was.Ref, now.Ref))) continue;
-            if (!was.IsBound || !now.IsBound) return (path, was.IsBound ? Preview(was) : null, now.IsBound ? later.Preview(now) : null);
-            int count = was.Ref is string or ModuleObject || Classes.Of(was).Name != Classes.Of(now).Name ? 0 : Math.Max(CountOf(was), later.CountOf(now));
+            if (was.Ref is HeapObject && !seen.Add((was.Ref, now.Ref)))
+                continue;
+            if (!was.IsBound || !now.IsBound)
+                return (path, was.IsBound ? Preview(was) : null, now.IsBound ? later.Preview(now) : null);
+            int count =
+                was.Ref is string or ModuleObject || Classes.Of(was).Name != Classes.Of(now).Name
+                    ? 0
+                    : Math.Max(CountOf(was), later.CountOf(now));
             if (count == 0)
             {
                 (var before, var after) = (new ValueFingerprint(was), new ValueFingerprint(now));
-                if (before.Hash != after.Hash) return (path, Preview(was), later.Preview(now));
+                if (before.Hash != after.Hash)
+                    return (path, Preview(was), later.Preview(now));
                 cost += ChildCost + before.Cost + after.Cost;
             }
             else if ((cost += count * (long)(ChildCost + path.Length)) < MaxComparisonCost)
             {
                 OrderedDictionary<string, (Value Was, Value Now)> children = [];
-                foreach ((_, string step, Value value) in ChildrenOf(was).Select(child => child())) children[step] = (value, default);
-                foreach ((_, string step, Value value) in later.ChildrenOf(now).Select(child => child())) children[step] = (children.GetValueOrDefault(step).Was, value);
-                foreach ((string step, (Value Was, Value Now) child) in children) pending.Enqueue((path + step, child.Was, child.Now));
+                foreach ((_, string step, Value value) in ChildrenOf(was).Select(child => child()))
+                    children[step] = (value, default);
+                foreach ((_, string step, Value value) in later.ChildrenOf(now).Select(child => child()))
+                    children[step] = (children.GetValueOrDefault(step).Was, value);
+                foreach ((string step, (Value Was, Value Now) child) in children)
+                    pending.Enqueue((path + step, child.Was, child.Now));
             }
         }
         return null;
     }
 
-    /// <remarks>After <c>vars()</c> or <c>del</c>, an instance keeps its attributes in a dict, which a preview would not show by itself.</remarks>
-    private string Preview(Value value) => ValuePreview.Of(machine, value, ref _workLeft, instance => !CanScan(instance) ? null : LibraryState.Of(machine, instance)
-        ?? (instance.Shape.IsOpen && instance.Class.Module != "builtins" ? [.. AttributesOf(instance).Take(MaxPreviewedAttributes)] : null));
+    /// <remarks>
+    /// After <c>vars()</c> or <c>del</c>, an instance keeps its attributes in a dict, which a preview would not show by
+    /// itself.
+    /// </remarks>
+    private string Preview(Value value) =>
+        ValuePreview.Of(machine, value, ref _workLeft, instance =>
+            !CanScan(instance)
+                ? null
+                : LibraryState.Of(machine, instance)
+                    ?? (
+                        instance.Shape.IsOpen && instance.Class.Module != "builtins"
+                            ? [.. AttributesOf(instance).Take(MaxPreviewedAttributes)]
+                            : null
+                    )
+        );
 
     private bool CanScan(InstanceObject instance) =>
-        (_workLeft -= (instance.Attributes?.End ?? 0) + (instance.Class.Attributes?.End ?? 0) + instance.Class.Mro.Length) > 0;
+        (
+            _workLeft -=
+                (instance.Attributes?.End ?? 0) + (instance.Class.Attributes?.End ?? 0) + instance.Class.Mro.Length
+        ) > 0;
 
     /// <summary>Like <see cref="CountOf"/>, but it also counts hidden members once the allowance is used up.</summary>
-    private int EstimateCount(Value value) => value.Ref switch
-    {
-        InstanceObject instance when !CanScan(instance) => instance.Attributes?.Count ?? instance.Shape.Count,
-        ModuleObject { IsLibrary: false, Number: >= 0 } module when machine.Program.Modules[module.Number].Globals.Length is var count && (_workLeft -= count) < 0 => count,
-        _ => CountOf(value),
-    };
+    private int EstimateCount(Value value) =>
+        value.Ref switch
+        {
+            InstanceObject instance when !CanScan(instance) => instance.Attributes?.Count ?? instance.Shape.Count,
+            ModuleObject { IsLibrary: false, Number: >= 0 } module
+                when machine.Program.Modules[module.Number].Globals.Length is var count && (_workLeft -= count) < 0 =>
+                count,
+            _ => CountOf(value),
+        };
 
     private Value Find(string[] steps, out long cost)
     {
         cost = steps.Length;
-        Value value = TaskLocals is not null ? TaskLocals.FirstOrDefault(one => StepOf(one.Level, one.Name) == steps[0]).Value
-            : depth == 0 ? GlobalOf(machine.MainModuleNumber, steps[0]) : machine.LocalsOf(depth, HostMeter.Create()).Get(steps[0]);
-        foreach (string step in steps.AsSpan(1)) value = ChildOf(value, step, ref cost);
+        Value value =
+            TaskLocals is not null ? TaskLocals.FirstOrDefault(one => StepOf(one.Level, one.Name) == steps[0]).Value
+            : depth == 0 ? GlobalOf(machine.MainModuleNumber, steps[0])
+            : machine.LocalsOf(depth, HostMeter.Create()).Get(steps[0]);
+        foreach (string step in steps.AsSpan(1))
+            value = ChildOf(value, step, ref cost);
         return GrowingString.Peek(value, HostMeter.Create());
     }
 
-    private Value GlobalOf(int module, string name) => machine.Program.SlotOf(module, name) is >= 0 and var slot ? machine.Globals[slot] : default;
+    private Value GlobalOf(int module, string name) =>
+        machine.Program.SlotOf(module, name) is >= 0 and var slot ? machine.Globals[slot] : default;
 
     private Value ChildOf(Value parent, string step, ref long cost)
     {
@@ -137,17 +206,33 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
         {
             return parent.Ref switch
             {
-                InstanceObject instance when LibraryState.Of(machine, instance) is { } state => Array.Find(state, one => one.Name == step[1..]).Value,
+                InstanceObject instance when LibraryState.Of(machine, instance) is { } state => Array
+                    .Find(state, one => one.Name == step[1..])
+                    .Value,
                 InstanceObject instance => instance.GetAttribute(step[1..]),
                 ModuleObject { IsLibrary: false } module => GlobalOf(module.Number, step[1..]),
                 _ => default,
             };
         }
-        if (step[1] is '\'' or '"') return parent.Ref is DictObject named ? named.Get(Escaped().Replace(step[2..^2], "$1")) : default;
-        if (!long.TryParse(step.AsSpan(1..^1), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long index)) return default;
-        if (step[0] == '[' && parent.Ref is DictObject numbered) return numbered.TryFind(Meter.Unlimited(), index, out int found) && found >= 0 ? numbered.ItemAt(found) : default;
-        if (index < 0 || index >= CountOf(parent)) return default;
-        if (parent.Ref is ListObject list) return list[(int)index];
+        if (step[1] is '\'' or '"')
+            return parent.Ref is DictObject named ? named.Get(Escaped().Replace(step[2..^2], "$1")) : default;
+        if (
+            !long.TryParse(
+                step.AsSpan(1..^1),
+                NumberStyles.AllowLeadingSign,
+                CultureInfo.InvariantCulture,
+                out long index
+            )
+        )
+            return default;
+        if (step[0] == '[' && parent.Ref is DictObject numbered)
+            return numbered.TryFind(Meter.Unlimited(), index, out int found) && found >= 0
+                ? numbered.ItemAt(found)
+                : default;
+        if (index < 0 || index >= CountOf(parent))
+            return default;
+        if (parent.Ref is ListObject list)
+            return list[(int)index];
         cost += index;
         return ChildrenOf(parent).ElementAt((int)index)().Value;
     }
@@ -158,12 +243,23 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
     private IEnumerable<Child> Roots()
     {
         if (TaskLocals is not null)
-            return TaskLocals.Select(Child (one) => () => (one.Level == 0 ? one.Name : $"{one.Name} in {one.Function}()", StepOf(one.Level, one.Name), one.Value));
-        IEnumerable<(string Name, Value Value)> variables = depth == 0 ? DataOf(machine.MainModuleNumber) : Named(machine.LocalsOf(depth, HostMeter.Create()));
+            return TaskLocals.Select(
+                Child (one) =>
+                    () =>
+                        (
+                            one.Level == 0 ? one.Name : $"{one.Name} in {one.Function}()",
+                            StepOf(one.Level, one.Name),
+                            one.Value
+                        )
+            );
+        IEnumerable<(string Name, Value Value)> variables =
+            depth == 0 ? DataOf(machine.MainModuleNumber) : Named(machine.LocalsOf(depth, HostMeter.Create()));
         return variables.Select(Child (one) => () => (one.Name, one.Name, one.Value));
     }
 
-    /// <summary>A module's variables, followed by the user's modules that it imports, and without its other definitions.</summary>
+    /// <summary>
+    /// A module's variables, followed by the user's modules that it imports, and without its other definitions.
+    /// </summary>
     private IEnumerable<(string Name, Value Value)> DataOf(int module) =>
         from global in machine.Program.Modules[module].Globals
         let value = machine.Globals[global.Slot]
@@ -173,52 +269,87 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
         orderby value.Ref is ModuleObject
         select (global.Name, value);
 
-    private int CountOf(Value value) => value.Ref switch
-    {
-        string text => text.Length > MaxInlineString ? (text.Length + StringPiece - 1) / StringPiece : 0,
-        GrowingString growing => (growing.Units + StringPiece - 1) / StringPiece,
-        ListObject list => list.Count,
-        TupleObject tuple => tuple.Count,
-        HashTable table => table.Count,
-        DequeObject deque => deque.Count,
-        _ => ChildrenOf(value).Count(),
-    };
+    private int CountOf(Value value) =>
+        value.Ref switch
+        {
+            string text => text.Length > MaxInlineString ? (text.Length + StringPiece - 1) / StringPiece : 0,
+            GrowingString growing => (growing.Units + StringPiece - 1) / StringPiece,
+            ListObject list => list.Count,
+            TupleObject tuple => tuple.Count,
+            HashTable table => table.Count,
+            DequeObject deque => deque.Count,
+            _ => ChildrenOf(value).Count(),
+        };
 
     /// <remarks>Children are formatted only on demand, because most are skipped.</remarks>
-    private IEnumerable<Child> ChildrenOf(Value value) => value.Ref switch
-    {
-        string text => Range(CountOf(value), index => ($"[{index * StringPiece}:]", $"{{{index}}}", text.Substring(index * StringPiece, Math.Min(StringPiece, text.Length - index * StringPiece)))),
-        ListObject list => Range(list.Count, index => ($"{index}", $"[{index}]", list[index])),
-        TupleObject tuple => Range(tuple.Count, index => ($"{index}", $"[{index}]", tuple[index])),
-        HashTable table => Enumerable.Range(0, table.End).Where(table.IsAt).Select(Child (entry, place) => () => EntryOf(table, entry, place)),
-        InstanceObject instance => Attributes(LibraryState.Of(machine, instance) ?? AttributesOf(instance)),
-        ModuleObject { IsLibrary: false } module => Attributes(DataOf(module.Number)),
-        LibraryObject library when library.CopiedItems(Meter.Unlimited()).ToArray() is var items => Range(items.Length, index => ($"{index}", $"[{index}]", items[index])),
-        _ => [],
-    };
+    private IEnumerable<Child> ChildrenOf(Value value) =>
+        value.Ref switch
+        {
+            string text => Range(CountOf(value), index =>
+                (
+                    $"[{index * StringPiece}:]",
+                    $"{{{index}}}",
+                    text.Substring(index * StringPiece, Math.Min(StringPiece, text.Length - index * StringPiece))
+                )
+            ),
+            ListObject list => Range(list.Count, index => ($"{index}", $"[{index}]", list[index])),
+            TupleObject tuple => Range(tuple.Count, index => ($"{index}", $"[{index}]", tuple[index])),
+            HashTable table => Enumerable
+                .Range(0, table.End)
+                .Where(table.IsAt)
+                .Select(Child (entry, place) => () => EntryOf(table, entry, place)),
+            InstanceObject instance => Attributes(LibraryState.Of(machine, instance) ?? AttributesOf(instance)),
+            ModuleObject { IsLibrary: false } module => Attributes(DataOf(module.Number)),
+            LibraryObject library when library.CopiedItems(Meter.Unlimited()).ToArray() is var items => Range(
+                items.Length,
+                index => ($"{index}", $"[{index}]", items[index])
+            ),
+            _ => [],
+        };
 
     private (string, string, Value) EntryOf(HashTable table, int entry, int place)
     {
         Value key = table.KeyAt(entry);
-        if (table is not DictObject dict) return ($"{place}", $"{{{place}}}", key);
-        string step = key.String is { Length: <= MaxKeyInPath } text && !text.Any(letter => char.IsControl(letter) || char.IsSurrogate(letter))
-            ? $"['{text.Replace(@"\", @"\\").Replace("'", @"\'")}']" : key.IsInteger ? $"[{key}]" : $"{{{place}}}";
+        if (table is not DictObject dict)
+            return ($"{place}", $"{{{place}}}", key);
+        string step =
+            key.String is { Length: <= MaxKeyInPath } text
+            && !text.Any(letter => char.IsControl(letter) || char.IsSurrogate(letter))
+                ? $"['{text.Replace(@"\", @"\\").Replace("'", @"\'")}']"
+            : key.IsInteger ? $"[{key}]"
+            : $"{{{place}}}";
         return (Preview(key), step, dict.ItemAt(entry));
     }
 
     /// <summary>An instance's attributes, whichever way it stores them.</summary>
-    public static IEnumerable<(string Name, Value Value)> AttributesOf(InstanceObject instance) => (instance.Attributes is { } open
-        ? Named(open) : instance.Shape.Names.Select((name, slot) => (Name: name, Value: instance.Slots[slot]))).Where(one => one.Value.IsBound && one.Name != ZoneMarker);
+    public static IEnumerable<(string Name, Value Value)> AttributesOf(InstanceObject instance) =>
+        (
+            instance.Attributes is { } open
+                ? Named(open)
+                : instance.Shape.Names.Select((name, slot) => (Name: name, Value: instance.Slots[slot]))
+        ).Where(one => one.Value.IsBound && one.Name != ZoneMarker);
 
-    private static IEnumerable<Child> Attributes(IEnumerable<(string Name, Value Value)> attributes) => attributes.Select(
-        Child (one, place) => () => (WaitingTasks.Shorten(one.Name),
-            one.Name.Length is > 0 and <= MemberObject.MaxNameLength && one.Name.All(letter => char.IsLetterOrDigit(letter) || letter == '_') ? $".{one.Name}" : $"{{{place}}}", one.Value));
+    private static IEnumerable<Child> Attributes(IEnumerable<(string Name, Value Value)> attributes) =>
+        attributes.Select(
+            Child (one, place) =>
+                () =>
+                    (
+                        WaitingTasks.Shorten(one.Name),
+                        one.Name.Length is > 0 and <= MemberObject.MaxNameLength
+                        && one.Name.All(letter => char.IsLetterOrDigit(letter) || letter == '_')
+                            ? $".{one.Name}"
+                            : $"{{{place}}}",
+                        one.Value
+                    )
+        );
 
-    private static IEnumerable<Child> Range(int count, Func<int, (string, string, Value)> at) => Enumerable.Range(0, count).Select(Child (index) => () => at(index));
+    private static IEnumerable<Child> Range(int count, Func<int, (string, string, Value)> at) =>
+        Enumerable.Range(0, count).Select(Child (index) => () => at(index));
 
     private static IEnumerable<(string Name, Value Value)> Named(DictObject variables) =>
         from index in Enumerable.Range(0, variables.End)
-        where variables.IsAt(index) && variables.KeyAt(index).String?.StartsWith("__", StringComparison.Ordinal) == false
+        where
+            variables.IsAt(index) && variables.KeyAt(index).String?.StartsWith("__", StringComparison.Ordinal) == false
         select (variables.KeyAt(index).String!, variables.ItemAt(index));
 
     [GeneratedRegex("""^\w+|\G(?!^)(\.\w+|\[-?\d+\]|\{\d+\}|\['(\\.|[^'\\])*'\]|\["(\\.|[^"\\])*"\])""")]

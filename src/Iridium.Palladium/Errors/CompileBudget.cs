@@ -3,8 +3,8 @@ using System.Runtime.CompilerServices;
 namespace Iridium.Palladium.Errors;
 
 /// <summary>
-/// Bounds one compilation, over all of its modules. The stages report their steps through <see cref="SourceText.Spend"/>; the
-/// library's own modules are free.
+/// Bounds one compilation, over all of its modules. The stages report their steps through
+/// <see cref="SourceText.Spend"/>; the library's own modules are free.
 /// </summary>
 internal sealed class CompileBudget(CancellationToken cancellationToken)
 {
@@ -12,14 +12,16 @@ internal sealed class CompileBudget(CancellationToken cancellationToken)
     public const int MaxModules = 1000;
 
     /// <summary>
-    /// A step is a token, a visit of a node, an instruction, or other work of up to about a microsecond and 100 bytes. Ordinary code has
-    /// about one for each character.
+    /// A step is a token, a visit of a node, an instruction, or other work of up to about a microsecond and 100 bytes.
+    /// Ordinary code has about one for each character.
     /// </summary>
     private const long MaxSteps = 800_000;
 
     private const int CheckInterval = 1024;
 
-    /// <summary>A backstop for work that reports no steps. Unlike the other limits it depends on the machine, so it is generous.</summary>
+    /// <summary>
+    /// A backstop for work that reports no steps. Unlike the other limits it depends on the machine, so it is generous.
+    /// </summary>
     private static readonly TimeSpan MaxTime = TimeSpan.FromSeconds(8);
 
     private readonly TimeSpan _started = ThreadBackstop.ThreadTime;
@@ -33,8 +35,10 @@ internal sealed class CompileBudget(CancellationToken cancellationToken)
     public SourceText Admit(string text, string file)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        if ((_characters += text.Length) > MaxCharacters) throw new ProgramTooLargeException(file, $"its sources have more than {MaxCharacters} characters");
-        if (++_modules > MaxModules) throw new ProgramTooLargeException(file, $"it has more than {MaxModules} modules");
+        if ((_characters += text.Length) > MaxCharacters)
+            throw new ProgramTooLargeException(file, $"its sources have more than {MaxCharacters} characters");
+        if (++_modules > MaxModules)
+            throw new ProgramTooLargeException(file, $"it has more than {MaxModules} modules");
         return new SourceText(text, file) { Budget = this };
     }
 
@@ -42,20 +46,33 @@ internal sealed class CompileBudget(CancellationToken cancellationToken)
     public void Spend(SourceText source, long steps)
     {
         // The limits on nesting suit the usual stacks of a megabyte or more. The size of a frame depends on the JIT.
-        if (!RuntimeHelpers.TryEnsureSufficientExecutionStack()) throw new ProgramTooLargeException(source.Name, "it is too deeply nested");
-        if ((_steps += steps) < _nextCheck) return;
+        if (!RuntimeHelpers.TryEnsureSufficientExecutionStack())
+            throw new ProgramTooLargeException(source.Name, "it is too deeply nested");
+        if ((_steps += steps) < _nextCheck)
+            return;
         _nextCheck = _steps + CheckInterval;
         cancellationToken.ThrowIfCancellationRequested();
-        if (_steps > MaxSteps) throw new ProgramTooLargeException(source.Name, $"compiling it takes more than {MaxSteps} steps");
+        if (_steps > MaxSteps)
+            throw new ProgramTooLargeException(source.Name, $"compiling it takes more than {MaxSteps} steps");
         if (ThreadBackstop.ThreadTime - _started > MaxTime)
             throw new ProgramTooLargeException(source.Name, $"compiling it takes more than {MaxTime.TotalSeconds} s");
     }
 }
 
-/// <summary>Ends a compilation that exceeds its <see cref="CompileBudget"/>. It becomes the compilation's only error.</summary>
+/// <summary>
+/// Ends a compilation that exceeds its <see cref="CompileBudget"/>. It becomes the compilation's only error.
+/// </summary>
 internal sealed class ProgramTooLargeException(string file, string reason) : Exception(reason)
 {
-    public SourceError ToError() => new(
-        SourceErrorKind.SyntaxError, file, 1, 1, 1, "", $"the program is too large: {Message}",
-        "split it into several programs, or pass large data as an argument");
+    public SourceError ToError() =>
+        new(
+            SourceErrorKind.SyntaxError,
+            file,
+            1,
+            1,
+            1,
+            "",
+            $"the program is too large: {Message}",
+            "split it into several programs, or pass large data as an argument"
+        );
 }

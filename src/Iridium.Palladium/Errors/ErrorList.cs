@@ -17,7 +17,8 @@ internal sealed class ErrorList(SourceText source)
 
     public void Add(SourceErrorKind kind, Span span, string message, string? hint = null)
     {
-        if (_errors.Count >= MaxErrors || !_places.Add(span.Start)) return;
+        if (_errors.Count >= MaxErrors || !_places.Add(span.Start))
+            return;
         (int line, int column) = source.Locate(span.Start);
         string text = source.Line(line);
         int length = Math.Clamp(span.End - span.Start, 1, Math.Max(1, text.Length - column + 1));
@@ -34,7 +35,8 @@ internal sealed class ErrorList(SourceText source)
         SourceError? before = null;
         foreach (SourceError error in _errors.OrderBy(error => error.Line).ThenBy(error => error.Column))
         {
-            if (before is null || !IsConsequence(error, before)) sorted.Add(error);
+            if (before is null || !IsConsequence(error, before))
+                sorted.Add(error);
             before = error;
         }
         return [.. sorted];
@@ -45,12 +47,17 @@ internal sealed class ErrorList(SourceText source)
     /// </summary>
     private bool IsConsequence(SourceError error, SourceError before)
     {
-        if (!ErrorMessages.MayFollow(error.Message)) return false;
-        if (error.Message == ErrorMessages.InvalidSyntax
-            && !Words.ContinuesBlock(error.LineText.Trim().Split(' ', ':')[0]) && !(error.Line == before.Line && ErrorMessages.MayFollow(before.Message)))
+        if (!ErrorMessages.MayFollow(error.Message))
+            return false;
+        if (
+            error.Message == ErrorMessages.InvalidSyntax
+            && !Words.ContinuesBlock(error.LineText.Trim().Split(' ', ':')[0])
+            && !(error.Line == before.Line && ErrorMessages.MayFollow(before.Message))
+        )
             return false;
         for (int line = before.Line + 1; line < error.Line; line++)
-            if (source.Line(line) is [not (' ' or '\t' or '#' or ')' or ']' or '}'), ..]) return false;
+            if (source.Line(line) is [not (' ' or '\t' or '#' or ')' or ']' or '}'), ..])
+                return false;
         return true;
     }
 }

@@ -40,7 +40,8 @@ internal static class ErrorMessages
         || message.StartsWith("unmatched", StringComparison.Ordinal);
 
     /// <summary>Whether a source with this error might become valid with more lines.</summary>
-    public static bool IndicatesIncompleteInput(string message) => message is EndAfterContinuation or ExpectedExcept
+    public static bool IndicatesIncompleteInput(string message) =>
+        message is EndAfterContinuation or ExpectedExcept
         || message.EndsWith("was never closed", StringComparison.Ordinal)
         || message.StartsWith("expected an indented block", StringComparison.Ordinal)
         || message.StartsWith("unterminated triple-quoted", StringComparison.Ordinal);
@@ -48,12 +49,12 @@ internal static class ErrorMessages
     public static string Unmatched(char bracket) => $"unmatched '{bracket}'";
 
     public static string Mismatched(char closing, char opening, int? line) =>
-        $"closing parenthesis '{closing}' does not match opening parenthesis '{opening}'" +
-        (line is null ? "" : $" on line {line}");
+        $"closing parenthesis '{closing}' does not match opening parenthesis '{opening}'"
+        + (line is null ? "" : $" on line {line}");
 
     // Numbers.
-    public const string LeadingZeros = "leading zeros in decimal integer literals are not permitted; " +
-        "use an 0o prefix for octal integers";
+    public const string LeadingZeros =
+        "leading zeros in decimal integer literals are not permitted; " + "use an 0o prefix for octal integers";
 
     public static string InvalidLiteral(string kind) => $"invalid {kind} literal";
 
@@ -91,15 +92,13 @@ internal static class ErrorMessages
     public const string FormatExpectsSpecification = "f-string: expecting '}', or format specs";
     public const string FormatNoConversion = "f-string: missing conversion character";
     public const string FormatBadConversion = "f-string: invalid conversion character";
-    public const string FormatSpacedConversion =
-        "f-string: conversion type must come right after the exclamation mark";
+    public const string FormatSpacedConversion = "f-string: conversion type must come right after the exclamation mark";
     public const string FormatLambda = "f-string: lambda expressions are not allowed without parentheses";
     public const string FormatTooDeep = "f-string: expressions nested too deeply";
 
     public static string FormatUnmatched(char bracket) => $"f-string: unmatched '{bracket}'";
 
-    public static string FormatNoExpression(string before) =>
-        $"f-string: valid expression required before '{before}'";
+    public static string FormatNoExpression(string before) => $"f-string: valid expression required before '{before}'";
 
     public static string FormatUnknownConversion(string name) =>
         $"f-string: invalid conversion character '{name}': expected 's', 'r', or 'a'";
@@ -197,8 +196,7 @@ internal static class ErrorMessages
     public const string ReturnInAsyncGenerator = "'return' with value in async generator";
     public const string AsyncComprehension = "asynchronous comprehension outside of an asynchronous function";
     public const string NonlocalInModule = "nonlocal declaration not allowed at module level";
-    public const string WalrusInClass =
-        "assignment expression within a comprehension cannot be used in a class body";
+    public const string WalrusInClass = "assignment expression within a comprehension cannot be used in a class body";
     public const string WalrusInIterable =
         "assignment expression cannot be used in a comprehension iterable expression";
 
@@ -211,14 +209,16 @@ internal static class ErrorMessages
 
     public static string NeverRun(string test) => $"'{test}' would never run";
 
-    public static string NoHook(string name) => $"'{name}' would be ignored: pytest hooks and plugins are not available";
+    public static string NoHook(string name) =>
+        $"'{name}' would be ignored: pytest hooks and plugins are not available";
 
     public static string NoModule(string name) => $"No module named '{name}'";
 
     public const string OnlyInPython =
         "Python has it, but it is not available in Iridium; implement it yourself, or use a host function";
 
-    public const string NoOverride = "this override would never be called; move its code to a method that the program calls";
+    public const string NoOverride =
+        "this override would never be called; move its code to a method that the program calls";
 
     public const string NoDocstrings = "only your own code has docstrings; the library's are at docs.python.org";
 
@@ -232,7 +232,8 @@ internal static class ErrorMessages
 
     public static string NoImportedName(string name, string module) => $"cannot import name '{name}' from '{module}'";
 
-    public static string NotWithinTypes(string kind, string place) => $"{kind} expression cannot be used within {place}";
+    public static string NotWithinTypes(string kind, string place) =>
+        $"{kind} expression cannot be used within {place}";
 
     public static string NotSupported(string what) => $"{what} is not supported";
 
@@ -269,21 +270,22 @@ internal static class ErrorMessages
 
     public static string CaptureNotLast(string name) => $"name capture '{name}' makes remaining patterns unreachable";
 
-    public static string MultiplePatternNames(string name) =>
-        $"multiple assignments to name '{name}' in pattern";
+    public static string MultiplePatternNames(string name) => $"multiple assignments to name '{name}' in pattern";
 
-    public static string RepeatedPatternKeyword(string name) =>
-        $"attribute name repeated in class pattern: {name}";
+    public static string RepeatedPatternKeyword(string name) => $"attribute name repeated in class pattern: {name}";
 
     private static bool IsVisible(int character) =>
-        character > 32 && !char.IsControl((char)Math.Min(character, char.MaxValue)) &&
-        System.Globalization.CharUnicodeInfo.GetUnicodeCategory(character) is not (
-            System.Globalization.UnicodeCategory.Format or
-            System.Globalization.UnicodeCategory.Control or
-            System.Globalization.UnicodeCategory.SpaceSeparator or
-            System.Globalization.UnicodeCategory.LineSeparator or
-            System.Globalization.UnicodeCategory.ParagraphSeparator or
-            System.Globalization.UnicodeCategory.Surrogate or
-            System.Globalization.UnicodeCategory.PrivateUse or
-            System.Globalization.UnicodeCategory.OtherNotAssigned);
+        character > 32
+        && !char.IsControl((char)Math.Min(character, char.MaxValue))
+        && System.Globalization.CharUnicodeInfo.GetUnicodeCategory(character)
+            is not (
+                System.Globalization.UnicodeCategory.Format
+                or System.Globalization.UnicodeCategory.Control
+                or System.Globalization.UnicodeCategory.SpaceSeparator
+                or System.Globalization.UnicodeCategory.LineSeparator
+                or System.Globalization.UnicodeCategory.ParagraphSeparator
+                or System.Globalization.UnicodeCategory.Surrogate
+                or System.Globalization.UnicodeCategory.PrivateUse
+                or System.Globalization.UnicodeCategory.OtherNotAssigned
+            );
 }

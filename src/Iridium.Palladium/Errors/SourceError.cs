@@ -12,7 +12,15 @@ namespace Iridium.Palladium.Errors;
 /// <param name="Message">The problem, in CPython's wording where it has one.</param>
 /// <param name="Hint">A suggested fix, or null.</param>
 public sealed record SourceError(
-    SourceErrorKind Kind, string File, int Line, int Column, int Length, string LineText, string Message, string? Hint)
+    SourceErrorKind Kind,
+    string File,
+    int Line,
+    int Column,
+    int Length,
+    string LineText,
+    string Message,
+    string? Hint
+)
 {
     private const int MaxWidth = 200;
 
@@ -37,9 +45,11 @@ public sealed record SourceError(
         text.Append("  ").Append(number).Append(" | ").Append(shown).Append('\n');
         text.Append(' ', number.Length + 2).Append(" | ");
         // Keep tabs so that the caret lines up.
-        for (int i = 0; i < before && i < shown.Length; i++) text.Append(shown[i] == '\t' ? '\t' : ' ');
+        for (int i = 0; i < before && i < shown.Length; i++)
+            text.Append(shown[i] == '\t' ? '\t' : ' ');
         text.Append('^', Math.Clamp(Length, 1, Math.Max(1, shown.Length - before)));
-        if (Hint is not null) text.Append(' ').Append(Hint);
+        if (Hint is not null)
+            text.Append(' ').Append(Hint);
         return text.ToString();
     }
 

@@ -39,6 +39,8 @@ public enum SourceErrorKind
     /// <summary>A Python encoding is not supported.</summary>
     LookupError,
 
-    /// <summary>Something unsupported in an imported module or on a guarded line. It raises an exception if it runs.</summary>
+    /// <summary>
+    /// Something unsupported in an imported module or on a guarded line. It raises an exception if it runs.
+    /// </summary>
     UnsupportedWarning,
 }

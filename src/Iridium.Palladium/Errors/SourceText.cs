@@ -15,12 +15,15 @@ internal sealed class SourceText
 
     public SourceText(string text, string name)
     {
-        if (text.StartsWith('\uFEFF')) text = text[1..];
-        if (text.Contains('\r')) text = text.Replace("\r\n", "\n").Replace('\r', '\n');
+        if (text.StartsWith('\uFEFF'))
+            text = text[1..];
+        if (text.Contains('\r'))
+            text = text.Replace("\r\n", "\n").Replace('\r', '\n');
         Text = text;
         Name = name;
         var starts = new List<int> { 0 };
-        for (int at = text.IndexOf('\n'); at >= 0; at = text.IndexOf('\n', at + 1)) starts.Add(at + 1);
+        for (int at = text.IndexOf('\n'); at >= 0; at = text.IndexOf('\n', at + 1))
+            starts.Add(at + 1);
         _lineStarts = [.. starts];
     }
 
@@ -62,7 +65,9 @@ internal sealed class SourceText
         static string Slice(int line, (string Text, int Start, int End) of) => of.Text[of.Start..of.End];
     }
 
-    /// <summary>Returns the known name that is closest to a misspelled one, or null, and spends the steps of the search.</summary>
+    /// <summary>
+    /// Returns the known name that is closest to a misspelled one, or null, and spends the steps of the search.
+    /// </summary>
     public string? Suggest(string name, IEnumerable<string> known)
     {
         string[] candidates = [.. known.Take(Suggestion.MaxCandidates)];

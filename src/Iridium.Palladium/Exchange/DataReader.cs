@@ -9,11 +9,15 @@ namespace Iridium.Palladium.Exchange;
 /// <summary>Deserializes the output of <see cref="DataWriter"/> into values.</summary>
 internal sealed class DataReader : IFieldVisitor
 {
-    /// <summary>Two bytes of data can stand for an object of a hundred, and colliding keys take quadratic time.</summary>
-    private const long MaxHostBytes = 96 << 20, MaxHostWork = 10_000_000;
+    /// <summary>
+    /// Two bytes of data can stand for an object of a hundred, and colliding keys take quadratic time.
+    /// </summary>
+    private const long MaxHostBytes = 96 << 20,
+        MaxHostWork = 10_000_000;
 
     /// <summary>A class that is not in the main module is looked for in every other.</summary>
-    private const int FreeClasses = 8, ClassFuel = 256;
+    private const int FreeClasses = 8,
+        ClassFuel = 256;
 
     private readonly Meter _meter;
     private readonly ByteReader _from;
@@ -45,8 +49,12 @@ internal sealed class DataReader : IFieldVisitor
     /// </param>
     /// <param name="image">The receiving program's image.</param>
     /// <exception cref="InvalidDataException">The data is corrupt.</exception>
-    public static Value ToValue(Meter meter, ReadOnlyMemory<byte> bytes, Func<string, ClassObject?>? find = null, ProgramCode? image = null) =>
-        new DataReader(meter, bytes, find ?? (_ => null), image).ReadAll();
+    public static Value ToValue(
+        Meter meter,
+        ReadOnlyMemory<byte> bytes,
+        Func<string, ClassObject?>? find = null,
+        ProgramCode? image = null
+    ) => new DataReader(meter, bytes, find ?? (_ => null), image).ReadAll();
 
     private Value ReadAll()
     {
@@ -54,8 +62,14 @@ internal sealed class DataReader : IFieldVisitor
         {
             return Read();
         }
-        catch (Exception wrong) when (wrong is ImageException or InvalidCastException or OverflowException or ArgumentException
-            or ProgramError { Raised.IsMemoryLimit: false })
+        catch (Exception wrong)
+            when (wrong
+                    is ImageException
+                        or InvalidCastException
+                        or OverflowException
+                        or ArgumentException
+                        or ProgramError { Raised.IsMemoryLimit: false }
+            )
         {
             throw new InvalidDataException($"The call data is corrupt: {wrong.Message}", wrong);
         }
@@ -63,9 +77,13 @@ internal sealed class DataReader : IFieldVisitor
 
     /// <summary>Deserializes a program's data for the host, which no program pays for.</summary>
     /// <param name="bytes">The serialized data.</param>
-    /// <param name="isPublic">Whether instances are read in their <see cref="PublicForm"/>, for a caller or a host function.</param>
+    /// <param name="isPublic">
+    /// Whether instances are read in their <see cref="PublicForm"/>, for a caller or a host function.
+    /// </param>
     /// <exception cref="InvalidDataException">The data is corrupt.</exception>
-    /// <exception cref="InvalidCastException">The values would take too much memory or time, or have no public form.</exception>
+    /// <exception cref="InvalidCastException">
+    /// The values would take too much memory or time, or have no public form.
+    /// </exception>
     public static Value ToHostValue(ReadOnlyMemory<byte> bytes, bool isPublic = false)
     {
         var meter = new Meter(MaxHostBytes + 2L * bytes.Length, seed: 0, MaxHostWork + bytes.Length / 8);
@@ -77,14 +95,20 @@ internal sealed class DataReader : IFieldVisitor
         }
         catch (Exception exceeded) when (Meter.FaultOf(exceeded) is not null)
         {
-            throw new InvalidCastException($"The data has too many values to be copied: the limits are {meter.Limit:N0} bytes and {meter.MaxWork:N0} fuel.", exceeded);
+            throw new InvalidCastException(
+                $"The data has too many values to be copied: the limits are {meter.Limit:N0} bytes and "
+                    + $"{meter.MaxWork:N0} fuel.",
+                exceeded
+            );
         }
     }
 
     private ClassObject? FindClass(string name)
     {
-        if ((_classes ??= []).TryGetValue(name, out ClassObject? known)) return known;
-        if (_classes.Count >= FreeClasses) _meter.Work(ClassFuel);
+        if ((_classes ??= []).TryGetValue(name, out ClassObject? known))
+            return known;
+        if (_classes.Count >= FreeClasses)
+            _meter.Work(ClassFuel);
         return _classes[name] = _find(name);
     }
 
@@ -96,14 +120,22 @@ internal sealed class DataReader : IFieldVisitor
         var tag = (DataTag)_from.Byte();
         switch (tag)
         {
-            case DataTag.Unbound: return default;
-            case DataTag.None: return Value.None;
-            case DataTag.False: return false;
-            case DataTag.True: return true;
-            case DataTag.Integer: return _from.Signed();
-            case DataTag.BigInteger: return Value.Of(new BigInteger(_meter.Copy(_from.Bytes())));
-            case DataTag.Float: return _from.Float();
-            case DataTag.Complex: return _meter.TakeObject(new ComplexObject(new Complex(_from.Float(), _from.Float())));
+            case DataTag.Unbound:
+                return default;
+            case DataTag.None:
+                return Value.None;
+            case DataTag.False:
+                return false;
+            case DataTag.True:
+                return true;
+            case DataTag.Integer:
+                return _from.Signed();
+            case DataTag.BigInteger:
+                return Value.Of(new BigInteger(_meter.Copy(_from.Bytes())));
+            case DataTag.Float:
+                return _from.Float();
+            case DataTag.Complex:
+                return _meter.TakeObject(new ComplexObject(new Complex(_from.Float(), _from.Float())));
             case DataTag.String:
                 string text = _from.Text();
                 _meter.Take(32 + 2L * text.Length);
@@ -117,21 +149,31 @@ internal sealed class DataReader : IFieldVisitor
             case DataTag.List:
                 int count = _from.Count();
                 var list = new ListObject(_meter, count);
-                for (; count > 0; count--) list.Add(_meter, Read());
+                for (; count > 0; count--)
+                    list.Add(_meter, Read());
                 return list;
-            case DataTag.Tuple: return ReadTuple();
-            case DataTag.Dict or DataTag.Record: return ReadDict(tag == DataTag.Record ? Classes.Record : Classes.Dict);
-            case DataTag.Set or DataTag.FrozenSet: return ReadSet(tag == DataTag.FrozenSet);
-            case DataTag.Library: return ReadLibraryObject();
-            case DataTag.Instance: return ReadInstance();
-            case DataTag.Zone: return ReadZone() is { } zone ? _meter.TakeObject(zone) : default(Value);
+            case DataTag.Tuple:
+                return ReadTuple();
+            case DataTag.Dict or DataTag.Record:
+                return ReadDict(tag == DataTag.Record ? Classes.Record : Classes.Dict);
+            case DataTag.Set or DataTag.FrozenSet:
+                return ReadSet(tag == DataTag.FrozenSet);
+            case DataTag.Library:
+                return ReadLibraryObject();
+            case DataTag.Instance:
+                return ReadInstance();
+            case DataTag.Zone:
+                return ReadZone() is { } zone ? _meter.TakeObject(zone) : default(Value);
             case DataTag.Member:
                 ClassObject? type = FindClass(_from.Text());
                 string name = _from.Text();
                 Value value = Read();
                 // The sender chooses the name, and must not get at the other attributes of the class.
-                return type?.Attributes?.Get(name) is { IsBound: true } member && Classes.Of(member) == type ? member : value;
-            default: throw _from.Invalid($"a value of unknown kind {(byte)tag}");
+                return type?.Attributes?.Get(name) is { IsBound: true } member && Classes.Of(member) == type
+                    ? member
+                    : value;
+            default:
+                throw _from.Invalid($"a value of unknown kind {(byte)tag}");
         }
     }
 
@@ -140,7 +182,8 @@ internal sealed class DataReader : IFieldVisitor
         int count = _from.Count();
         _meter.Take(TupleObject.BytesFor(count));
         var items = new Value[count];
-        foreach (ref Value item in items.AsSpan()) item = Read();
+        foreach (ref Value item in items.AsSpan())
+            item = Read();
         return new TupleObject(items);
     }
 
@@ -149,8 +192,10 @@ internal sealed class DataReader : IFieldVisitor
         var dict = new DictObject(_meter, type);
         int count = _from.Count();
         for (int index = 0; index < count; index++)
-            if (!dict.TrySet(_meter, Read(), Read())) throw _from.Invalid("a key with user-defined equality");
-        if (_isPublic && dict.Count < count) _rejection ??= PublicForm.EqualKeys();
+            if (!dict.TrySet(_meter, Read(), Read()))
+                throw _from.Invalid("a key with user-defined equality");
+        if (_isPublic && dict.Count < count)
+            _rejection ??= PublicForm.EqualKeys();
         return dict;
     }
 
@@ -158,18 +203,21 @@ internal sealed class DataReader : IFieldVisitor
     {
         var set = new SetObject(_meter, isFrozen);
         for (int count = _from.Count(); count > 0; count--)
-            if (!set.TryAdd(_meter, Read())) throw _from.Invalid("a key with user-defined equality");
+            if (!set.TryAdd(_meter, Read()))
+                throw _from.Invalid("a key with user-defined equality");
         return set;
     }
 
     private LibraryObject ReadLibraryObject()
     {
         string name = _from.Text();
-        LibraryObject item = DataTypes.Find(name)?.Create!() ?? throw _from.Invalid($"a {name}, which this library does not have");
+        LibraryObject item = DataTypes.Find(name)?.Create!()
+            ?? throw _from.Invalid($"a {name}, which this library does not have");
         long emptyBytes = item.Bytes;
         _meter.Take(emptyBytes);
         item.VisitFields(this);
-        if (item.Bytes > emptyBytes) _meter.Take(item.Bytes - emptyBytes);
+        if (item.Bytes > emptyBytes)
+            _meter.Take(item.Bytes - emptyBytes);
         return item;
     }
 
@@ -177,9 +225,13 @@ internal sealed class DataReader : IFieldVisitor
     {
         _zoneOwners ??= new ListObject(_meter);
         int number = _from.Number(_zoneOwners.Count, "the number of a zone");
-        if (number == _zoneOwners.Count) _zoneOwners.Add(_meter, ReadHidden());
+        if (number == _zoneOwners.Count)
+            _zoneOwners.Add(_meter, ReadHidden());
         _meter.Loop(Classes.Of(_zoneOwners[number]).Mro.Length);
-        return ZoneData.Rebuild(_zoneOwners[number], Read().Ref as ListObject ?? throw _from.Invalid("a zone without results"));
+        return ZoneData.Rebuild(
+            _zoneOwners[number],
+            Read().Ref as ListObject ?? throw _from.Invalid("a zone without results")
+        );
     }
 
     /// <summary>Reads a value that the host will not see, and that therefore needs no public form.</summary>
@@ -197,8 +249,13 @@ internal sealed class DataReader : IFieldVisitor
         ClassObject? type = FindClass(name);
         int count = _from.Count();
         _meter.Loop(type?.Mro.Length ?? 0);
-        // The sender chooses the name, which here may stand for a type whose objects have another representation, such as list.
-        if (type is not { IsBuiltIn: false } || type.Layout is var layout && layout != Classes.Object && layout != ZoneObject.BaseType) return ReadRecord(name, count);
+        // The sender chooses the name, which here may stand for a type whose objects have another representation, such
+        // as list.
+        if (
+            type is not { IsBuiltIn: false }
+            || type.Layout is var layout && layout != Classes.Object && layout != ZoneObject.BaseType
+        )
+            return ReadRecord(name, count);
         _meter.Take(InstanceObject.BytesFor(type));
         var instance = new InstanceObject(type);
         for (; count > 0; count--)
@@ -206,7 +263,8 @@ internal sealed class DataReader : IFieldVisitor
             string attribute = ReadName();
             // Names in shapes are not metered, so only the image's own strings may be stored there.
             string? own = _image?.FindString(attribute);
-            if (own is null) instance.ToDictionary(_meter);
+            if (own is null)
+                instance.ToDictionary(_meter);
             instance.SetAttribute(_meter, own ?? attribute, Read());
         }
         return instance;
@@ -219,17 +277,22 @@ internal sealed class DataReader : IFieldVisitor
         for (; count > 0; count--)
         {
             string name = ReadName();
-            if (!_isPublic || PublicForm.IsPublic(name)) record.Set(_meter, name, Read());
-            else (hidden ??= new DictObject(_meter)).Set(_meter, name, ReadHidden());
+            if (!_isPublic || PublicForm.IsPublic(name))
+                record.Set(_meter, name, Read());
+            else
+                (hidden ??= new DictObject(_meter)).Set(_meter, name, ReadHidden());
         }
-        if (className == "UUID" && PublicForm.UuidText(record.Get("int")) is { } uuid) return uuid;
-        if (hidden is null) return record;
+        if (className == "UUID" && PublicForm.UuidText(record.Get("int")) is { } uuid)
+            return uuid;
+        if (hidden is null)
+            return record;
         if (PublicForm.FractionText(className, hidden.Get) is { } fraction)
         {
             _meter.Work((long)fraction.Length * fraction.Length / 256);
             return fraction;
         }
-        if (record.Count > 0) return record;
+        if (record.Count > 0)
+            return record;
         _rejection ??= PublicForm.Opaque(className);
         return Value.None;
     }
@@ -243,7 +306,9 @@ internal sealed class DataReader : IFieldVisitor
     }
 
     public int ValidateLength(int length, int used) =>
-        length >= used && used >= 0 && length <= 64 + 4L * used ? length : throw _from.Invalid($"a length of {length} for {used} items");
+        length >= used && used >= 0 && length <= 64 + 4L * used
+            ? length
+            : throw _from.Invalid($"a length of {length} for {used} items");
 
     public void Visit(ref Value field) => field = Read();
 
@@ -257,19 +322,22 @@ internal sealed class DataReader : IFieldVisitor
 
     public void Visit([NotNullIfNotNull(nameof(field))] ref string? field) => field = (string?)Read().Ref;
 
-    public void Visit([NotNullIfNotNull(nameof(field))] ref byte[]? field) => field = _from.Byte() == 0 ? null : _from.Bytes().ToArray();
+    public void Visit([NotNullIfNotNull(nameof(field))] ref byte[]? field) =>
+        field = _from.Byte() == 0 ? null : _from.Bytes().ToArray();
 
     public void Visit([NotNullIfNotNull(nameof(field))] ref Value[]? field)
     {
         int count = _from.Count() - 1;
         field = count < 0 ? null : _meter.Scratch<Value>(count);
-        foreach (ref Value item in field.AsSpan()) item = Read();
+        foreach (ref Value item in field.AsSpan())
+            item = Read();
     }
 
     public void Visit(ref Value[] field, int used)
     {
         field = new Value[ValidateLength(_from.Number(int.MaxValue, "a length") - 1, used)];
-        foreach (ref Value item in field.AsSpan(0, used)) item = Read();
+        foreach (ref Value item in field.AsSpan(0, used))
+            item = Read();
     }
 
     public void Visit<T>([NotNullIfNotNull(nameof(field))] ref T? field)

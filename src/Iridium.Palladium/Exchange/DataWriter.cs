@@ -17,10 +17,15 @@ internal sealed class DataWriter : IFieldVisitor
     private readonly int _maxBytes;
     private int _depth;
 
-    /// <summary>Times in one zone must still share it on arrival, because they are then compared and subtracted by local time.</summary>
+    /// <summary>
+    /// Times in one zone must still share it on arrival, because they are then compared and subtracted by local time.
+    /// </summary>
     private Dictionary<object, int>? _zoneNumbers;
 
-    /// <summary>Deleted entries and attributes that were passed over. They write nothing, but take time, so they count as length.</summary>
+    /// <summary>
+    /// Deleted entries and attributes that were passed over. They write nothing, but take time, so they count as
+    /// length.
+    /// </summary>
     private long _skipped;
 
     private DataWriter(int maxBytes) => _maxBytes = maxBytes;
@@ -56,14 +61,18 @@ internal sealed class DataWriter : IFieldVisitor
     }
 
     /// <summary>Returns why a value was rejected, without the name of the exception's type.</summary>
-    public static string ReasonOf(ProgramError rejected) => rejected.Raised.Arguments.Items is [{ String: { } reason }] ? reason : rejected.Message;
+    public static string ReasonOf(ProgramError rejected) =>
+        rejected.Raised.Arguments.Items is [{ String: { } reason }] ? reason : rejected.Message;
 
     public int ValidateLength(int length, int used) => length;
 
     public void Visit(ref Value field)
     {
         if (_depth == MaxDepth)
-            throw new ProgramError(ErrorKind.ValueError, $"data is more than {MaxDepth} objects deep, or contains itself");
+            throw new ProgramError(
+                ErrorKind.ValueError,
+                $"data is more than {MaxDepth} objects deep, or contains itself"
+            );
         CheckLength(field.String?.Length ?? 0);
         _depth++;
         Write(field);
@@ -81,7 +90,9 @@ internal sealed class DataWriter : IFieldVisitor
     {
         switch (value.Ref)
         {
-            case null: Tag(DataTag.Unbound); break;
+            case null:
+                Tag(DataTag.Unbound);
+                break;
             case string text:
                 Tag(DataTag.String);
                 _to.Text(text);
@@ -104,16 +115,37 @@ internal sealed class DataWriter : IFieldVisitor
                 Tag(DataTag.ByteArray);
                 _to.Bytes(bytes.Bytes);
                 break;
-            case ListObject list: WriteItems(DataTag.List, list.Items); break;
-            case TupleObject tuple: WriteItems(DataTag.Tuple, tuple.Items); break;
-            case SetObject set: WriteKeys(set); break;
-            case DictObject dict: WriteDict(dict); break;
-            case ProgramZone zone: WriteZone(zone); break;
-            case LibraryObject item when DataTypes.NameOf(item.Class.IsBuiltIn ? item.Class : item.Class.Layout) is { } name: WriteLibraryObject(item, name); break;
-            case InstanceObject instance: WriteInstance(instance); break;
+            case ListObject list:
+                WriteItems(DataTag.List, list.Items);
+                break;
+            case TupleObject tuple:
+                WriteItems(DataTag.Tuple, tuple.Items);
+                break;
+            case SetObject set:
+                WriteKeys(set);
+                break;
+            case DictObject dict:
+                WriteDict(dict);
+                break;
+            case ProgramZone zone:
+                WriteZone(zone);
+                break;
+            case LibraryObject item
+                when DataTypes.NameOf(item.Class.IsBuiltIn ? item.Class : item.Class.Layout) is { } name:
+                WriteLibraryObject(item, name);
+                break;
+            case InstanceObject instance:
+                WriteInstance(instance);
+                break;
             case HeapObject item:
-                throw new ProgramError(ErrorKind.TypeError, $"'{item.Class.Name}' objects are not plain data; send numbers, strings, lists, dicts or dataclasses");
-            default: WriteNumber(value); break;
+                throw new ProgramError(
+                    ErrorKind.TypeError,
+                    $"'{item.Class.Name}' objects are not plain data; send numbers, strings, lists, dicts or "
+                        + $"dataclasses"
+                );
+            default:
+                WriteNumber(value);
+                break;
         }
     }
 
@@ -129,7 +161,12 @@ internal sealed class DataWriter : IFieldVisitor
             Tag(DataTag.Float);
             _to.Float(value.Float);
         }
-        else Tag(value.IsNone ? DataTag.None : value.Bits != 0 ? DataTag.True : DataTag.False);
+        else
+            Tag(
+                value.IsNone ? DataTag.None
+                : value.Bits != 0 ? DataTag.True
+                : DataTag.False
+            );
     }
 
     private void WriteItems(DataTag tag, ReadOnlySpan<Value> items)
@@ -150,7 +187,8 @@ internal sealed class DataWriter : IFieldVisitor
         _skipped += set.End - set.Count;
         for (int index = 0; index < set.End; index++)
         {
-            if (!set.IsAt(index)) continue;
+            if (!set.IsAt(index))
+                continue;
             Value key = set.KeyAt(index);
             Visit(ref key);
         }
@@ -163,17 +201,25 @@ internal sealed class DataWriter : IFieldVisitor
         _skipped += dict.End - dict.Count;
         for (int index = 0; index < dict.End; index++)
         {
-            if (!dict.IsAt(index)) continue;
+            if (!dict.IsAt(index))
+                continue;
             Value key = dict.KeyAt(index);
             Visit(ref key);
             Visit(ref dict.ItemAt(index));
         }
     }
 
-    /// <summary>Writes an instance of a subclass as its base value, unless it is a member of an enum that the receiver might define too.</summary>
+    /// <summary>
+    /// Writes an instance of a subclass as its base value, unless it is a member of an enum that the receiver might
+    /// define too.
+    /// </summary>
     private void WriteLibraryObject(LibraryObject item, string typeName)
     {
-        if (item.Attributes is { } attributes && attributes.Get("_value_").IsBound && attributes.Get("_name_").String is { Length: <= MemberObject.MaxNameLength } member)
+        if (
+            item.Attributes is { } attributes
+            && attributes.Get("_value_").IsBound
+            && attributes.Get("_name_").String is { Length: <= MemberObject.MaxNameLength } member
+        )
             StartMember(item.Class, member);
         Tag(DataTag.Library);
         _to.Text(typeName);
@@ -186,7 +232,8 @@ internal sealed class DataWriter : IFieldVisitor
         _zoneNumbers ??= new Dictionary<object, int>(ReferenceEqualityComparer.Instance);
         bool isNew = _zoneNumbers.TryAdd(zone.Visible.Ref!, _zoneNumbers.Count);
         _to.Number(_zoneNumbers[zone.Visible.Ref!]);
-        if (isNew) Write(ZoneData.OwnerOf(zone));
+        if (isNew)
+            Write(ZoneData.OwnerOf(zone));
         WriteItems(DataTag.List, ZoneData.ResultsOf(zone));
     }
 
@@ -232,10 +279,11 @@ internal sealed class DataWriter : IFieldVisitor
 
     public static IEnumerable<(string Name, Value Value)> AttributesOf(InstanceObject instance)
     {
-        if (instance.Attributes is not { } attributes) return instance.Shape.Names.Select(name => (name, instance.GetAttribute(name)));
+        if (instance.Attributes is not { } attributes)
+            return instance.Shape.Names.Select(name => (name, instance.GetAttribute(name)));
         return from index in Enumerable.Range(0, attributes.End)
-               where attributes.IsAt(index) && attributes.KeyAt(index).String is not null
-               select (attributes.KeyAt(index).String!, attributes.ItemAt(index));
+            where attributes.IsAt(index) && attributes.KeyAt(index).String is not null
+            select (attributes.KeyAt(index).String!, attributes.ItemAt(index));
     }
 
     private void Tag(DataTag tag) => _to.Byte((byte)tag);
@@ -257,7 +305,8 @@ internal sealed class DataWriter : IFieldVisitor
     public void Visit([NotNullIfNotNull(nameof(field))] ref byte[]? field)
     {
         _to.Byte(field is null ? (byte)0 : (byte)1);
-        if (field is not null) _to.Bytes(field);
+        if (field is not null)
+            _to.Bytes(field);
     }
 
     public void Visit([NotNullIfNotNull(nameof(field))] ref Value[]? field) => Visit(ref field!, field?.Length ?? 0);
@@ -265,7 +314,8 @@ internal sealed class DataWriter : IFieldVisitor
     public void Visit(ref Value[] field, int used)
     {
         _to.Number(field is null ? 0 : field.Length + 1);
-        for (int index = 0; index < used; index++) Visit(ref field![index]);
+        for (int index = 0; index < used; index++)
+            Visit(ref field![index]);
     }
 
     public void Visit<T>([NotNullIfNotNull(nameof(field))] ref T? field)

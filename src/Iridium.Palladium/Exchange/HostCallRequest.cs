@@ -4,14 +4,17 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Exchange;
 
 /// <summary>
-/// What a blocked program wants from the runtime that hosts it among other programs. Arguments of calls are serialized as by
-/// <see cref="ProgramCalls.Arguments"/>.
+/// What a blocked program wants from the runtime that hosts it among other programs. Arguments of calls are serialized
+/// as by <see cref="ProgramCalls.Arguments"/>.
 /// </summary>
 internal abstract record HostCallRequest
 {
     /// <summary>A host function.</summary>
-    /// <param name="Prepare">Copies the arguments, on the program's thread, and returns the call, which may then be made on any thread.</param>
-    public sealed record HostFunction(string Name, Func<Func<CancellationToken, Task<HostResultData>>> Prepare) : HostCallRequest;
+    /// <param name="Prepare">
+    /// Copies the arguments, on the program's thread, and returns the call, which may then be made on any thread.
+    /// </param>
+    public sealed record HostFunction(string Name, Func<Func<CancellationToken, Task<HostResultData>>> Prepare)
+        : HostCallRequest;
 
     /// <summary>A request that fails the same way on every host.</summary>
     public sealed record Invalid(HostResultData Error) : HostCallRequest;
@@ -46,7 +49,9 @@ internal abstract record HostCallRequest
     /// <param name="Program">The program that set the timer.</param>
     public sealed record CancelTimer(string Program, long Number) : HostCallRequest;
 
-    /// <param name="Program">Whose function is called when <paramref name="Watched"/> has ended; null for the program itself.</param>
+    /// <param name="Program">
+    /// Whose function is called when <paramref name="Watched"/> has ended; null for the program itself.
+    /// </param>
     public sealed record Watch(string Watched, string? Program, string Function, byte[] Arguments) : HostCallRequest;
 
     public sealed record End(string Program) : HostCallRequest;
@@ -65,11 +70,21 @@ internal abstract record HostCallRequest
                 "start" => new Start(Text(0), Text(1), Text(2), given.Items[3].Bits != 0),
                 "find" => new Find(Text(0)),
                 "call" => new Call(Text(0), Text(1), Bytes(2)),
-                "send" => new Send(given.Items[1].String, Text(2), Bytes(3), given.Items[4].IsFloat ? HostCalls.TimeOf(given.Items[4]) : TimeSpan.Zero)
+                "send" => new Send(
+                    given.Items[1].String,
+                    Text(2),
+                    Bytes(3),
+                    given.Items[4].IsFloat ? HostCalls.TimeOf(given.Items[4]) : TimeSpan.Zero
+                )
                 {
-                    ReturnsTimer = !given.Items[4].IsNone || !given.Items[5].IsNone, At = given.Items[5].IsInteger ? given.Items[5].Bits : null,
+                    ReturnsTimer = !given.Items[4].IsNone || !given.Items[5].IsNone,
+                    At = given.Items[5].IsInteger ? given.Items[5].Bits : null,
                 },
-                "schedule" => new Send(given.Items[1].String, Text(2), Bytes(3), TimeSpan.Zero) { ReturnsTimer = true, Cron = (Text(4), Text(5)) },
+                "schedule" => new Send(given.Items[1].String, Text(2), Bytes(3), TimeSpan.Zero)
+                {
+                    ReturnsTimer = true,
+                    Cron = (Text(4), Text(5)),
+                },
                 "cancel" => new CancelTimer(Text(0), given.Items[1].Bits),
                 "watch" => new Watch(Text(0), given.Items[1].String, Text(2), Bytes(3)),
                 "end" => new End(Text(0)),
@@ -83,7 +98,12 @@ internal abstract record HostCallRequest
         // A hand-made image can ask in ways that the compiler never does.
         catch (Exception malformed) when (malformed is InvalidCastException or IndexOutOfRangeException)
         {
-            return new Invalid(HostResultData.Error(ProgramsModule.HostError.Name, $"iridium.{function}() was called with invalid arguments"));
+            return new Invalid(
+                HostResultData.Error(
+                    ProgramsModule.HostError.Name,
+                    $"iridium.{function}() was called with invalid arguments"
+                )
+            );
         }
 
         string Text(int index) => given.Items[index].String ?? throw new InvalidCastException();

@@ -10,11 +10,18 @@ namespace Iridium.Palladium.Exchange;
 /// <param name="functions">Null if the host has none.</param>
 /// <param name="findClass">Returns the program's class of a name, or null if it has none.</param>
 /// <param name="program">Identifies the program in idempotency keys.</param>
-internal sealed class HostCalls(Machine machine, HostFunctions? functions, Func<string, ClassObject?> findClass, Guid program)
+internal sealed class HostCalls(
+    Machine machine,
+    HostFunctions? functions,
+    Func<string, ClassObject?> findClass,
+    Guid program
+)
 {
     private const int MaxNameLength = 2000;
 
-    /// <summary>The reference is weak, because the program can attach any amount of uncounted memory to the exception.</summary>
+    /// <summary>
+    /// The reference is weak, because the program can attach any amount of uncounted memory to the exception.
+    /// </summary>
     private (WeakReference Seen, Exception Cause)? _lastFailure;
 
     /// <summary>Identifies the program in idempotency keys.</summary>
@@ -27,37 +34,72 @@ internal sealed class HostCalls(Machine machine, HostFunctions? functions, Func<
     /// <param name="request">A <see cref="HostRequestKind.Function"/>.</param>
     /// <param name="clock">Times a sleep, and the delay before a retry.</param>
     /// <param name="cancellationToken">Signals that the program no longer waits.</param>
-    public Task<object?> Begin(HostRequest request, TimeProvider clock, CancellationToken cancellationToken) => SleepOf(request) is { } time
-        ? Sleep(time, clock, cancellationToken) : Retry(Prepare(request, tenant: "", Count + 1, mayBlock: true), clock, cancellationToken);
+    public Task<object?> Begin(HostRequest request, TimeProvider clock, CancellationToken cancellationToken) =>
+        SleepOf(request) is { } time
+            ? Sleep(time, clock, cancellationToken)
+            : Retry(Prepare(request, tenant: "", Count + 1, mayBlock: true), clock, cancellationToken);
 
     /// <summary>Starts a host function on another thread, for a task of a program that runs alone.</summary>
-    public Task<object?> Begin(LoopRequest.StartFunction start, TimeProvider clock, CancellationToken cancellationToken) =>
-        Retry(Prepare(start.Name, target: null, () => start.Arguments, isArranged: false, new IdempotencyKey(program, Count + 1), mayBlock: false), clock, cancellationToken);
+    public Task<object?> Begin(
+        LoopRequest.StartFunction start,
+        TimeProvider clock,
+        CancellationToken cancellationToken
+    ) =>
+        Retry(
+            Prepare(
+                start.Name,
+                target: null,
+                () => start.Arguments,
+                isArranged: false,
+                new IdempotencyKey(program, Count + 1),
+                mayBlock: false
+            ),
+            clock,
+            cancellationToken
+        );
 
     /// <summary>Describes a call for a runtime that hosts the program among others.</summary>
     public HostCallRequest Read(HostRequest request, string tenant, int maxBytes)
     {
-        if (SleepOf(request) is { } time) return new HostCallRequest.Sleep(time);
-        if (ReadLoopRequest(request, maxBytes) is { } ofLoop) return ofLoop;
+        if (SleepOf(request) is { } time)
+            return new HostCallRequest.Sleep(time);
+        if (ReadLoopRequest(request, maxBytes) is { } ofLoop)
+            return ofLoop;
         string name = request.Call![0].String ?? "";
-        if (name.StartsWith(ProgramsModule.Prefix, StringComparison.Ordinal) && request.Call[1].Ref is TupleObject given)
+        if (
+            name.StartsWith(ProgramsModule.Prefix, StringComparison.Ordinal) && request.Call[1].Ref is TupleObject given
+        )
             return HostCallRequest.Read(name[ProgramsModule.Prefix.Length..], given, maxBytes);
         long number = Count + 1;
         return Describe(name, () => Prepare(request, tenant, number, mayBlock: false));
     }
 
-    /// <param name="maxBytes">The limit for the arguments of a call to another program; null if the host has no others.</param>
+    /// <param name="maxBytes">
+    /// The limit for the arguments of a call to another program; null if the host has no others.
+    /// </param>
     /// <returns>Null if the request is not the event loop's.</returns>
     public HostCallRequest? ReadLoopRequest(HostRequest request, int? maxBytes) =>
-        request.Call![0].String is { } name && name.StartsWith(TasksModule.Prefix, StringComparison.Ordinal) && request.Call[1].Ref is TupleObject given
-            ? LoopRequest.Read(name[TasksModule.Prefix.Length..], given, maxBytes, (error, messages) => PythonTraceback.Describe(machine.Values!, error, messages, CauseOf(error)))
+        request.Call![0].String is { } name
+        && name.StartsWith(TasksModule.Prefix, StringComparison.Ordinal)
+        && request.Call[1].Ref is TupleObject given
+            ? LoopRequest.Read(name[TasksModule.Prefix.Length..], given, maxBytes, (error, messages) =>
+                PythonTraceback.Describe(machine.Values!, error, messages, CauseOf(error))
+            )
             : null;
 
     /// <summary>Describes a host call that a task has started, from its stored form.</summary>
     /// <param name="arguments">The result of <see cref="LoopRequest.StartFunction.TrySerialize"/>.</param>
-    public HostCallRequest.HostFunction Read(string name, ReadOnlyMemory<byte> arguments, string tenant, long number) => Describe(name, () => Prepare(
-        name, target: null, () => (TupleObject)DataReader.ToHostValue(arguments, isPublic: true).Ref!, isArranged: false,
-        new IdempotencyKey(program, number) { Tenant = tenant }, mayBlock: false));
+    public HostCallRequest.HostFunction Read(string name, ReadOnlyMemory<byte> arguments, string tenant, long number) =>
+        Describe(name, () =>
+            Prepare(
+                name,
+                target: null,
+                () => (TupleObject)DataReader.ToHostValue(arguments, isPublic: true).Ref!,
+                isArranged: false,
+                new IdempotencyKey(program, number) { Tenant = tenant },
+                mayBlock: false
+            )
+        );
 
     private HostCallRequest.HostFunction Describe(string name, Func<Func<CancellationToken, Task<object?>>> prepare)
     {
@@ -70,13 +112,21 @@ internal sealed class HostCalls(Machine machine, HostFunctions? functions, Func<
                 Task<object?> call = prepared(cancellationToken);
                 await ((Task)call).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 // The program pays when it receives the result, which a replay does too, and not for this copy.
-                if (call is { IsCompletedSuccessfully: true, Result: CallData data }) return new HostResultData(data.Bytes, "", "");
-                return DataOf(ReplyFrom(call, new Meter(heapBytes, seed: 0))) with { Retry = (call.Exception?.InnerException as HostException)?.Retry };
+                if (call is { IsCompletedSuccessfully: true, Result: CallData data })
+                    return new HostResultData(data.Bytes, "", "");
+                return DataOf(ReplyFrom(call, new Meter(heapBytes, seed: 0))) with
+                {
+                    Retry = (call.Exception?.InnerException as HostException)?.Retry,
+                };
             };
         });
     }
 
-    private static async Task<object?> Retry(Func<CancellationToken, Task<object?>> call, TimeProvider clock, CancellationToken cancellationToken)
+    private static async Task<object?> Retry(
+        Func<CancellationToken, Task<object?>> call,
+        TimeProvider clock,
+        CancellationToken cancellationToken
+    )
     {
         for (int attempt = 1; ; attempt++)
         {
@@ -91,32 +141,63 @@ internal sealed class HostCalls(Machine machine, HostFunctions? functions, Func<
         }
     }
 
-    private Func<CancellationToken, Task<object?>> Prepare(HostRequest request, string tenant, long number, bool mayBlock)
+    private Func<CancellationToken, Task<object?>> Prepare(
+        HostRequest request,
+        string tenant,
+        long number,
+        bool mayBlock
+    )
     {
         (string name, HostObject? target) = (request.Call![0].String ?? "", HostMethod.TargetOf(request));
         // A script without a host cannot start a host call either, and its error names what it tried to call.
         if (name.StartsWith(TasksModule.Prefix, StringComparison.Ordinal))
-            name = request.Call[1].Ref is TupleObject { Items: [{ String: { } function }, _] } ? function : $"{ProgramsModule.Prefix}call";
-        return Prepare(name, target, () => (TupleObject)request.Call[1].Ref!, isArranged: target is null, new IdempotencyKey(program, number) { Tenant = tenant }, mayBlock);
+            name = request.Call[1].Ref is TupleObject { Items: [{ String: { } function }, _] }
+                ? function
+                : $"{ProgramsModule.Prefix}call";
+        return Prepare(
+            name,
+            target,
+            () => (TupleObject)request.Call[1].Ref!,
+            isArranged: target is null,
+            new IdempotencyKey(program, number) { Tenant = tenant },
+            mayBlock
+        );
     }
 
     /// <summary>Copies the arguments, so that the function can run while the program changes.</summary>
-    /// <param name="isArranged">Whether a stub has put all arguments in their positions. Otherwise they are a tuple and a dict.</param>
-    private Func<CancellationToken, Task<object?>> Prepare(string name, HostObject? target, Func<TupleObject> read, bool isArranged, IdempotencyKey key, bool mayBlock)
+    /// <param name="isArranged">
+    /// Whether a stub has put all arguments in their positions. Otherwise they are a tuple and a dict.
+    /// </param>
+    private Func<CancellationToken, Task<object?>> Prepare(
+        string name,
+        HostObject? target,
+        Func<TupleObject> read,
+        bool isArranged,
+        IdempotencyKey key,
+        bool mayBlock
+    )
     {
         // A failure holds the name until the program claims it.
-        if (name.Length > MaxNameLength) name = name[..MaxNameLength];
+        if (name.Length > MaxNameLength)
+            name = name[..MaxNameLength];
         try
         {
             if (name.StartsWith(ProgramsModule.Prefix, StringComparison.Ordinal))
             {
-                throw new HostException($"{name[ProgramsModule.Prefix.Length..]}()" + (functions is { AllowsPrograms: false }
-                    ? ": this host does not allow programs to call each other" : " needs a node that runs programs, and this one runs alone"));
+                throw new HostException(
+                    $"{name[ProgramsModule.Prefix.Length..]}()"
+                        + (
+                            functions is { AllowsPrograms: false }
+                                ? ": this host does not allow programs to call each other"
+                                : " needs a node that runs programs, and this one runs alone"
+                        )
+                );
             }
             ReadOnlySpan<Value> given = read().Items;
             Host.HostFunction function = (target is null ? functions?.Function(name) : functions?.Method(target, name))
                 ?? throw new HostException($"this host has no function {name}()");
-            if (!isArranged) given = function.Arrange((TupleObject)given[0].Ref!, (DictObject)given[1].Ref!);
+            if (!isArranged)
+                given = function.Arrange((TupleObject)given[0].Ref!, (DictObject)given[1].Ref!);
             object?[] arguments = function.Convert(functions!.Writer, given);
             return cancellationToken => functions.Call(function, arguments, key, mayBlock, cancellationToken);
         }
@@ -124,22 +205,28 @@ internal sealed class HostCalls(Machine machine, HostFunctions? functions, Func<
         {
             return _ => Task.FromException<object?>(rejected);
         }
-        // A hand-made image can ask in ways that the compiler never does, and an object may not be constructible from its fields.
+        // A hand-made image can ask in ways that the compiler never does, and an object may not be constructible from
+        // its fields.
         catch (Exception malformed) when (malformed is not (OutOfMemoryException or HostFailureException))
         {
-            return _ => Task.FromException<object?>(new HostException($"{name}() cannot be called with these arguments", malformed));
+            return _ =>
+                Task.FromException<object?>(
+                    new HostException($"{name}() cannot be called with these arguments", malformed)
+                );
         }
     }
 
     /// <summary>Returns the duration of a sleep request; null for any other request.</summary>
     public static TimeSpan? SleepOf(HostRequest request) =>
         request.Call?[0].String == TimeModule.SleepFunction && request.Call[1].Ref is TupleObject { Count: 1 } given
-            ? TimeOf(given[0]) : null;
+            ? TimeOf(given[0])
+            : null;
 
     public static async Task<object?> Sleep(TimeSpan time, TimeProvider clock, CancellationToken cancellationToken)
     {
         (clock as VirtualEnvironment)?.Advance(time);
-        if (clock is VirtualEnvironment) return null;
+        if (clock is VirtualEnvironment)
+            return null;
         // A timer takes 49 days at most, and may be early by a tick of its coarse clock.
         long began = clock.GetTimestamp();
         for (TimeSpan left = time; left > TimeSpan.Zero; left = time - clock.GetElapsedTime(began))
@@ -150,7 +237,9 @@ internal sealed class HostCalls(Machine machine, HostFunctions? functions, Func<
         return null;
     }
 
-    /// <summary>Converts seconds to a duration of at most 300 years, so that adding it to a date cannot overflow.</summary>
+    /// <summary>
+    /// Converts seconds to a duration of at most 300 years, so that adding it to a date cannot overflow.
+    /// </summary>
     public static TimeSpan TimeOf(Value seconds) =>
         seconds.Float > 0 ? TimeSpan.FromSeconds(Math.Min(seconds.Float, 1e10)) : TimeSpan.Zero;
 
@@ -160,16 +249,19 @@ internal sealed class HostCalls(Machine machine, HostFunctions? functions, Func<
 
     private HostReply ReplyFrom(Task<object?> call, Meter meter)
     {
-        // A snapshot does not hold what the requesting instruction left unpaid, so the price of the reply must not depend on it.
+        // A snapshot does not hold what the requesting instruction left unpaid, so the price of the reply must not
+        // depend on it.
         meter.BeginStep();
         try
         {
             object? result = call.GetAwaiter().GetResult();
-            return new HostReply.Result(result switch
-            {
-                CallData data => DataReader.ToValue(meter, data.Bytes, findClass, machine.Values!.Program),
-                _ => (functions?.Reader ?? ValueReader.For(Naming.Default)).Read(meter, result),
-            });
+            return new HostReply.Result(
+                result switch
+                {
+                    CallData data => DataReader.ToValue(meter, data.Bytes, findClass, machine.Values!.Program),
+                    _ => (functions?.Reader ?? ValueReader.For(Naming.Default)).Read(meter, result),
+                }
+            );
         }
         catch (ProgramError wrong)
         {
@@ -181,7 +273,10 @@ internal sealed class HostCalls(Machine machine, HostFunctions? functions, Func<
         }
         catch (Exception failure) when (failure is HostException or ArgumentException or InvalidDataException)
         {
-            var seen = new ExceptionObject((failure as HostException)?.Class ?? ProgramsModule.HostError, failure.Message);
+            var seen = new ExceptionObject(
+                (failure as HostException)?.Class ?? ProgramsModule.HostError,
+                failure.Message
+            );
             _lastFailure = (new WeakReference(seen), failure.InnerException ?? failure);
             return new HostReply.Failure(seen);
         }
@@ -189,7 +284,8 @@ internal sealed class HostCalls(Machine machine, HostFunctions? functions, Func<
 
     public static HostResultData DataOf(HostReply reply)
     {
-        if (reply is HostReply.Failure { Exception: var raised }) return HostResultData.Of(raised);
+        if (reply is HostReply.Failure { Exception: var raised })
+            return HostResultData.Of(raised);
         try
         {
             return HostResultData.Of(((HostReply.Result)reply).Value);
@@ -201,17 +297,26 @@ internal sealed class HostCalls(Machine machine, HostFunctions? functions, Func<
     }
 
     /// <summary>Converts a stored outcome to a reply.</summary>
-    public HostReply ReplyFrom(HostResultData data) => data.Value is { } value
-        ? ReplyFrom(Task.FromResult<object?>(new CallData(value)))
-        : new HostReply.Failure(data.Type == HostResultData.Cancelled.Type ? new ExceptionObject(TasksModule.CancelledError) : new ExceptionObject(ClassOf(data.Type), data.Message));
+    public HostReply ReplyFrom(HostResultData data) =>
+        data.Value is { } value
+            ? ReplyFrom(Task.FromResult<object?>(new CallData(value)))
+            : new HostReply.Failure(
+                data.Type == HostResultData.Cancelled.Type
+                    ? new ExceptionObject(TasksModule.CancelledError)
+                    : new ExceptionObject(ClassOf(data.Type), data.Message)
+            );
 
     /// <summary>Returns the host function's .NET exception that caused an uncaught exception, if any.</summary>
-    public Exception? CauseOf(ExceptionObject uncaught) => _lastFailure is var (seen, cause) && seen.Target == uncaught ? cause : null;
+    public Exception? CauseOf(ExceptionObject uncaught) =>
+        _lastFailure is var (seen, cause) && seen.Target == uncaught ? cause : null;
 
     /// <summary>An exception of another program that has no class here is a HostError.</summary>
     private ClassObject ClassOf(string name)
     {
-        ClassObject? type = ProgramsModule.Module.Members.Members.GetValueOrDefault(name).Ref as ClassObject ?? Classes.ByName.GetValueOrDefault(name) ?? findClass(name);
+        ClassObject? type =
+            ProgramsModule.Module.Members.Members.GetValueOrDefault(name).Ref as ClassObject
+            ?? Classes.ByName.GetValueOrDefault(name)
+            ?? findClass(name);
         return type is not null && type.IsSubclassOf(Classes.Of(ErrorKind.Exception)) ? type : ProgramsModule.HostError;
     }
 }

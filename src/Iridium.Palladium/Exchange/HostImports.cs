@@ -9,17 +9,23 @@ internal static class HostImports
 {
     /// <summary>Returns their qualified names, as in <see cref="HostFunctions.Names"/>, in ordinal order.</summary>
     /// <remarks>The compiler includes only those functions of a stub that the program can reach.</remarks>
-    internal static ImmutableArray<string> Of(VerifiedImage image) => image.Values is not { } program ? [] :
-    [
-        .. program.Functions.Select(function => function.Code)
-            .Where(function => IsHostFunction(program, function))
-            .Select(function => $"{program.Modules[function.Module].Name}.{function.Name}")
-            .Distinct().Order(StringComparer.Ordinal),
-    ];
+    internal static ImmutableArray<string> Of(VerifiedImage image) =>
+        image.Values is not { } program
+            ? []
+            :
+            [
+                .. program
+                    .Functions.Select(function => function.Code)
+                    .Where(function => IsHostFunction(program, function))
+                    .Select(function => $"{program.Modules[function.Module].Name}.{function.Name}")
+                    .Distinct()
+                    .Order(StringComparer.Ordinal),
+            ];
 
     /// <summary>Whether a function is defined at the top level of a stub module.</summary>
     internal static bool IsHostFunction(ProgramCode program, FunctionCode function) =>
         program.Modules[function.Module].File.EndsWith(".pyi", StringComparison.OrdinalIgnoreCase)
         && (function.Kind & (FunctionKind.Module | FunctionKind.ClassBody)) == 0
-        && function.QualifiedName == function.Name && !function.Name.StartsWith('<');
+        && function.QualifiedName == function.Name
+        && !function.Name.StartsWith('<');
 }

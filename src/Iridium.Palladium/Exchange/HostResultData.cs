@@ -10,7 +10,9 @@ internal sealed record HostResultData(byte[]? Value, string Type, string Message
 {
     public static HostResultData None { get; } = Of(Vm.Values.Value.None);
 
-    /// <summary>Raises <c>CancelledError</c>. No class has this name, so another program's exception cannot be mistaken for it.</summary>
+    /// <summary>
+    /// Raises <c>CancelledError</c>. No class has this name, so another program's exception cannot be mistaken for it.
+    /// </summary>
     public static HostResultData Cancelled { get; } = Error("<cancelled>", "");
 
     /// <summary>The host function's policy, if it retries this failure.</summary>
@@ -28,7 +30,8 @@ internal sealed record HostResultData(byte[]? Value, string Type, string Message
     public static HostResultData OfTimer(string program, long number) => Of((Value)new TimerObject(program, number));
 
     /// <summary>Converts a .NET object with the default naming.</summary>
-    public static HostResultData OfObject(object value) => Of(ValueReader.For(Naming.Default).Read(Meter.Unlimited(), value));
+    public static HostResultData OfObject(object value) =>
+        Of(ValueReader.For(Naming.Default).Read(Meter.Unlimited(), value));
 
     public static HostResultData Of(ExceptionObject raised) =>
         Error(raised.Class.Name, raised.Arguments.Count > 0 ? raised.Arguments[0].String ?? "" : "");
@@ -37,5 +40,7 @@ internal sealed record HostResultData(byte[]? Value, string Type, string Message
     public static HostResultData Of(Value value) => new(DataWriter.ToBytes(value), "", "");
 }
 
-/// <summary>A serialized value that a host function passes through, such as the result of a call to another program.</summary>
+/// <summary>
+/// A serialized value that a host function passes through, such as the result of a call to another program.
+/// </summary>
 internal sealed record CallData(byte[] Bytes);

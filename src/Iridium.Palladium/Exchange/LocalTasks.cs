@@ -2,7 +2,10 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Exchange;
 
-/// <summary>The async calls and the awaited host calls of a <see cref="PythonProgram"/>. Only the holder of the program's lock uses it.</summary>
+/// <summary>
+/// The async calls and the awaited host calls of a <see cref="PythonProgram"/>. Only the holder of the program's lock
+/// uses it.
+/// </summary>
 internal sealed class LocalTasks
 {
     private readonly Dictionary<long, Caller> _callers = [];
@@ -16,7 +19,8 @@ internal sealed class LocalTasks
 
     /// <summary>Waits for the result of an async call.</summary>
     /// <param name="convert">Copies the result out of the program.</param>
-    public sealed class Caller(Func<Value, object?> convert) : TaskCompletionSource<object?>(TaskCreationOptions.RunContinuationsAsynchronously)
+    public sealed class Caller(Func<Value, object?> convert)
+        : TaskCompletionSource<object?>(TaskCreationOptions.RunContinuationsAsynchronously)
     {
         public required CallUsage Usage { get; init; }
 
@@ -35,12 +39,15 @@ internal sealed class LocalTasks
 
     public int OperationCount => _operations.Count;
 
-    /// <summary>Completes when a host call next completes, or at the next <see cref="Signal"/>. Read it before looking for work.</summary>
+    /// <summary>
+    /// Completes when a host call next completes, or at the next <see cref="Signal"/>. Read it before looking for work.
+    /// </summary>
     public Task Changed
     {
         get
         {
-            lock (_lock) return _changed.Task;
+            lock (_lock)
+                return _changed.Task;
         }
     }
 
@@ -51,7 +58,8 @@ internal sealed class LocalTasks
         {
             lock (_lock)
             {
-                while (_completed.TryPeek(out long number) && !_operations.ContainsKey(number)) _completed.Dequeue();
+                while (_completed.TryPeek(out long number) && !_operations.ContainsKey(number))
+                    _completed.Dequeue();
                 return _completed.TryPeek(out long first) ? first : 0;
             }
         }
@@ -71,9 +79,11 @@ internal sealed class LocalTasks
 
     public void FailAll(Exception failure)
     {
-        foreach (Caller caller in _callers.Values) caller.SetException(failure);
+        foreach (Caller caller in _callers.Values)
+            caller.SetException(failure);
         _callers.Clear();
-        foreach (long number in _operations.Keys.ToArray()) Abandon(number);
+        foreach (long number in _operations.Keys.ToArray())
+            Abandon(number);
     }
 
     /// <summary>Has the waiting callers look at the event loop again.</summary>
@@ -96,24 +106,31 @@ internal sealed class LocalTasks
             {
                 // Marks the failure of an abandoned call as observed.
                 _ = done.Exception;
-                lock (_lock) _completed.Enqueue(number);
+                lock (_lock)
+                    _completed.Enqueue(number);
                 Signal();
             },
-            CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+            CancellationToken.None,
+            TaskContinuationOptions.ExecuteSynchronously,
+            TaskScheduler.Default
+        );
     }
 
     /// <returns>Null if the host call has not completed.</returns>
     public Task<object?>? Take(long number)
     {
-        if (!_operations.TryGetValue(number, out var operation) || !operation.Outcome.IsCompleted) return null;
+        if (!_operations.TryGetValue(number, out var operation) || !operation.Outcome.IsCompleted)
+            return null;
         _operations.Remove(number);
-        if (number <= _undoneTo) _taken.Add((number, operation.Outcome));
+        if (number <= _undoneTo)
+            _taken.Add((number, operation.Outcome));
         return operation.Outcome;
     }
 
     public void Abandon(long number)
     {
-        if (_operations.Remove(number, out var operation)) _ = operation.Cancellation.CancelAsync();
+        if (_operations.Remove(number, out var operation))
+            _ = operation.Cancellation.CancelAsync();
     }
 
     /// <summary>Marks the point that <see cref="Undo"/> returns to.</summary>
@@ -126,8 +143,10 @@ internal sealed class LocalTasks
     /// <summary>Abandons what an undone step has started, and offers the results that it has taken again.</summary>
     public void Undo()
     {
-        foreach (long number in _operations.Keys.Where(number => number > _undoneTo).ToArray()) Abandon(number);
-        foreach ((long number, Task<object?> outcome) in _taken) Start(number, _ => outcome);
+        foreach (long number in _operations.Keys.Where(number => number > _undoneTo).ToArray())
+            Abandon(number);
+        foreach ((long number, Task<object?> outcome) in _taken)
+            Start(number, _ => outcome);
         _taken.Clear();
     }
 }

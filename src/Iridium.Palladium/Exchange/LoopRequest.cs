@@ -11,7 +11,9 @@ internal abstract record LoopRequest : HostCallRequest
     /// <param name="Arguments">The positional and the keyword arguments.</param>
     public sealed record StartFunction(string Name, TupleObject Arguments) : LoopRequest
     {
-        /// <returns>The error for the program if the arguments are not plain data, or too large; otherwise null.</returns>
+        /// <returns>
+        /// The error for the program if the arguments are not plain data, or too large; otherwise null.
+        /// </returns>
         public HostResultData? TrySerialize(int maxBytes, out byte[] bytes)
         {
             try
@@ -55,20 +57,38 @@ internal abstract record LoopRequest : HostCallRequest
     /// <summary>An async call, or a background task that nothing awaits, has raised an exception.</summary>
     /// <param name="CallNumber">0 for a background task.</param>
     /// <param name="Function">The name of a background task's coroutine.</param>
-    public sealed record Failed(long CallNumber, string Function, ExceptionObject Error, UncaughtException Failure) : LoopRequest;
+    public sealed record Failed(long CallNumber, string Function, ExceptionObject Error, UncaughtException Failure)
+        : LoopRequest;
 
     /// <param name="what">The request's name without <see cref="TasksModule.Prefix"/>.</param>
-    /// <param name="maxBytes">The limit for the arguments of a call to another program; null if the host has no others, and needs no arguments.</param>
+    /// <param name="maxBytes">
+    /// The limit for the arguments of a call to another program; null if the host has no others, and needs no
+    /// arguments.
+    /// </param>
     /// <param name="describe">Formats an exception, given the messages of its chain.</param>
-    public static HostCallRequest Read(string what, TupleObject given, int? maxBytes, Func<ExceptionObject, Value, UncaughtException> describe)
+    public static HostCallRequest Read(
+        string what,
+        TupleObject given,
+        int? maxBytes,
+        Func<ExceptionObject, Value, UncaughtException> describe
+    )
     {
         try
         {
             return (what, given.Items.ToArray()) switch
             {
-                ("start", [{ String: { } name }, { Ref: TupleObject { Items: [{ Ref: TupleObject }, { Ref: DictObject }] } arguments }]) => new StartFunction(name, arguments),
-                ("call", [{ String: { } program }, { String: { } function }, var arguments]) =>
-                    new StartCall(program, function, maxBytes is { } limit ? DataWriter.ToBytes(arguments, limit) : []),
+                (
+                    "start",
+                    [
+                        { String: { } name },
+                        { Ref: TupleObject { Items: [{ Ref: TupleObject }, { Ref: DictObject }] } arguments },
+                    ]
+                ) => new StartFunction(name, arguments),
+                ("call", [{ String: { } program }, { String: { } function }, var arguments]) => new StartCall(
+                    program,
+                    function,
+                    maxBytes is { } limit ? DataWriter.ToBytes(arguments, limit) : []
+                ),
                 ("wait", [var seconds]) => new Wait(seconds.IsFloat ? HostCalls.TimeOf(seconds) : null),
                 ("take", [var number]) => new Take(number.Bits),
                 ("abandon", [var number]) => new Abandon(number.Bits),
@@ -76,9 +96,16 @@ internal abstract record LoopRequest : HostCallRequest
                 ("limit", [var name]) => new ReadLimit(name.String == "tasks"),
                 ("returned", [var call, var result]) => new Returned(call.Bits, result),
                 ("failed", [var call, { String: { } function }, { Ref: ExceptionObject error }, var messages]) =>
-                    new Failed(call.Bits, function.Length > 200 ? function[..200] : function, error, describe(error, messages)),
+                    new Failed(
+                        call.Bits,
+                        function.Length > 200 ? function[..200] : function,
+                        error,
+                        describe(error, messages)
+                    ),
                 // A hand-made image can ask in ways that the library never does.
-                _ => new Invalid(HostResultData.Error(ProgramsModule.HostError.Name, "the event loop made an invalid request")),
+                _ => new Invalid(
+                    HostResultData.Error(ProgramsModule.HostError.Name, "the event loop made an invalid request")
+                ),
             };
         }
         catch (ProgramError unsendable)

@@ -6,8 +6,8 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Exchange;
 
 /// <summary>
-/// Decides what outside callers may call: only what the main module itself defines, by <c>def</c>, <c>class</c> or an assignment.
-/// Otherwise <c>from host import charge</c> would let every caller charge with arguments of its own.
+/// Decides what outside callers may call: only what the main module itself defines, by <c>def</c>, <c>class</c> or an
+/// assignment. Otherwise <c>from host import charge</c> would let every caller charge with arguments of its own.
 /// </summary>
 internal static class OwnFunctions
 {
@@ -24,44 +24,70 @@ internal static class OwnFunctions
     }
 
     /// <summary>Returns the callable of that name, or an unbound value.</summary>
-    /// <param name="isInternal">Whether the program calls itself, which old code can do with a function that was kept for it.</param>
+    /// <param name="isInternal">
+    /// Whether the program calls itself, which old code can do with a function that was kept for it.
+    /// </param>
     public static Value Find(ValueMachine machine, string name, bool isInternal = false)
     {
         int slot = machine.Program.SlotOf(machine.MainModuleNumber, name);
-        return slot >= 0 && (isInternal || !IsHidden(machine, slot)) && IsOwn(machine, slot) ? machine.Globals[slot] : default;
+        return slot >= 0 && (isInternal || !IsHidden(machine, slot)) && IsOwn(machine, slot)
+            ? machine.Globals[slot]
+            : default;
     }
 
-    /// <summary>Whether a slot holds a migration, or a name that an upgrade has removed and kept only for old code.</summary>
+    /// <summary>
+    /// Whether a slot holds a migration, or a name that an upgrade has removed and kept only for old code.
+    /// </summary>
     public static bool IsHidden(ValueMachine machine, int slot) =>
         slot >= machine.Program.Own.Globals || Upgrades.VersionFacts.IsMigration(machine.Program, slot);
 
     /// <summary>Lists the public functions, without classes. Listing costs no fuel.</summary>
     public static IEnumerable<string> List(ValueMachine machine)
     {
-        HashSet<object?> ofOthers = machine.Globals.Where((_, slot) => machine.Program.Globals[slot].Module != machine.MainModuleNumber)
-            .Select(value => value.Ref).ToHashSet(ReferenceEqualityComparer.Instance);
+        HashSet<object?> ofOthers = machine
+            .Globals.Where((_, slot) => machine.Program.Globals[slot].Module != machine.MainModuleNumber)
+            .Select(value => value.Ref)
+            .ToHashSet(ReferenceEqualityComparer.Instance);
         return from variable in machine.Program.Modules[machine.MainModuleNumber].Globals
-               where !variable.Name.StartsWith('_') && machine.Globals[variable.Slot].Ref is not ClassObject && !IsHidden(machine, variable.Slot)
-                   && IsOwn(machine, variable.Slot, ofOthers)
-               orderby variable.Slot
-               select variable.Name;
+            where
+                !variable.Name.StartsWith('_')
+                && machine.Globals[variable.Slot].Ref is not ClassObject
+                && !IsHidden(machine, variable.Slot)
+                && IsOwn(machine, variable.Slot, ofOthers)
+            orderby variable.Slot
+            select variable.Name;
     }
 
-    /// <param name="ofOthers">The values of the other modules' variables, which saves searching them for each of many slots.</param>
+    /// <param name="ofOthers">
+    /// The values of the other modules' variables, which saves searching them for each of many slots.
+    /// </param>
     private static bool IsOwn(ValueMachine machine, int slot, HashSet<object?>? ofOthers = null)
     {
-        (Value value, ProgramCode program, int main) = (machine.Globals[slot], machine.Program, machine.MainModuleNumber);
+        (Value value, ProgramCode program, int main) = (
+            machine.Globals[slot],
+            machine.Program,
+            machine.MainModuleNumber
+        );
         switch (value.Ref)
         {
-            case FunctionObject function when function.Code.Module == main: return true;
-            case FunctionObject function when HostImports.IsHostFunction(program, function.Code): return false;
-            case ClassObject type when type.IsBuiltIn || IsInOtherModule(machine, type): return false;
-            case not HeapObject: return false;
+            case FunctionObject function when function.Code.Module == main:
+                return true;
+            case FunctionObject function when HostImports.IsHostFunction(program, function.Code):
+                return false;
+            case ClassObject type when type.IsBuiltIn || IsInOtherModule(machine, type):
+                return false;
+            case not HeapObject:
+                return false;
         }
         Binding binding = Bindings.GetValue(program, FindBindings)[slot];
-        if (!binding.HasFlag(Binding.Defined)) return false;
+        if (!binding.HasFlag(Binding.Defined))
+            return false;
         // Bound both ways, as in `try: from fast import f` with a fallback: the value shows which statement ran last.
-        if (binding.HasFlag(Binding.Imported) && (value.Ref is NativeFunction || (ofOthers?.Contains(value.Ref) ?? IsInOtherModule(machine, value.Ref)))) return false;
+        if (
+            binding.HasFlag(Binding.Imported)
+            && (value.Ref is NativeFunction || (ofOthers?.Contains(value.Ref) ?? IsInOtherModule(machine, value.Ref)))
+        )
+            return false;
         long debt = machine.Meter.Debt;
         bool isCallable = machine.IsCallable(value);
         machine.Meter.Debt = debt;
@@ -71,7 +97,8 @@ internal static class OwnFunctions
     private static bool IsInOtherModule(ValueMachine machine, object item)
     {
         for (int slot = 0; slot < machine.Globals.Length; slot++)
-            if (machine.Globals[slot].Ref == item && machine.Program.Globals[slot].Module != machine.MainModuleNumber) return true;
+            if (machine.Globals[slot].Ref == item && machine.Program.Globals[slot].Module != machine.MainModuleNumber)
+                return true;
         return false;
     }
 
@@ -84,10 +111,12 @@ internal static class OwnFunctions
             ReadOnlySpan<byte> code = program.BytesOf(function.Code);
             for (int at = InstructionBytes; at < code.Length; at += InstructionBytes)
             {
-                if ((Opcode)code[at] != Opcode.Setglobal) continue;
+                if ((Opcode)code[at] != Opcode.Setglobal)
+                    continue;
                 bool isImport = (Opcode)code[at - InstructionBytes] is Opcode.Import or Opcode.Importfrom;
-                bindings[BinaryPrimitives.ReadInt32BigEndian(code[(at + InstructionSet.WordBytes)..])] |=
-                    isImport ? Binding.Imported : Binding.Defined;
+                bindings[BinaryPrimitives.ReadInt32BigEndian(code[(at + InstructionSet.WordBytes)..])] |= isImport
+                    ? Binding.Imported
+                    : Binding.Defined;
             }
         }
         return bindings;

@@ -7,7 +7,8 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Exchange;
 
 /// <summary>
-/// Calls a program's functions. Begin a call, run the machine until it ends, and then read the result. Variables persist between calls.
+/// Calls a program's functions. Begin a call, run the machine until it ends, and then read the result. Variables
+/// persist between calls.
 /// </summary>
 /// <param name="machine">The program's machine.</param>
 /// <param name="limits">The limits of each call.</param>
@@ -38,8 +39,10 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     public void StartAt(string module, string name)
     {
         _module = module;
-        if (module.Length > 0) Values.StartAt(module);
-        else Set("__name__", name);
+        if (module.Length > 0)
+            Values.StartAt(module);
+        else
+            Set("__name__", name);
         Undo()?.BeginProgram(copy => copy.StartAt(module, name));
     }
 
@@ -72,14 +75,18 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
             return;
         }
         Step = LoopStep.None;
-        Value callee = OwnFunctions.IsHidden(Values, Values.Program.SlotOf(Values.MainModuleNumber, function)) ? default : Identify(Values.MainModule, function);
-        if (!Values.IsCallable(callee)) throw Missing(function, callee);
+        Value callee = OwnFunctions.IsHidden(Values, Values.Program.SlotOf(Values.MainModuleNumber, function))
+            ? default
+            : Identify(Values.MainModule, function);
+        if (!Values.IsCallable(callee))
+            throw Missing(function, callee);
         Undo()?.BeginCall();
         var values = new Value[arguments.Length];
         Values.Meter.BeginInstruction();
         try
         {
-            for (int index = 0; index < values.Length; index++) values[index] = _reader.Read(Values.Meter, arguments[index]);
+            for (int index = 0; index < values.Length; index++)
+                values[index] = _reader.Read(Values.Meter, arguments[index]);
         }
         catch (Exception exceeded) when (Meter.FaultOf(exceeded) is { } fault)
         {
@@ -89,12 +96,17 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
         machine.Begin(callee, values);
     }
 
-    /// <summary>The caller can change its objects after the call, so the undo log records the program's copies.</summary>
+    /// <summary>
+    /// The caller can change its objects after the call, so the undo log records the program's copies.
+    /// </summary>
     private void Note(string function, Value[] values)
     {
-        if (_undo is null || _undo.TryAddCall(function, values)) return;
-        if (DataWriter.TryToBytes(new TupleObject(values)) is { } data) _undo.Add(copy => copy.BeginAgain(function, data), data.Length);
-        else _undo.Close();
+        if (_undo is null || _undo.TryAddCall(function, values))
+            return;
+        if (DataWriter.TryToBytes(new TupleObject(values)) is { } data)
+            _undo.Add(copy => copy.BeginAgain(function, data), data.Length);
+        else
+            _undo.Close();
     }
 
     /// <summary>Repeats a call that an undo log has recorded on its tape.</summary>
@@ -110,7 +122,8 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     /// <summary>Creates the log when it is first needed.</summary>
     private UndoLog? Undo()
     {
-        if (_undo is not null || IsCopy) return _undo;
+        if (_undo is not null || IsCopy)
+            return _undo;
         machine.Replying = reply =>
         {
             if (reply is not (HostReply.Result or HostReply.Failure))
@@ -121,11 +134,14 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
 
     private void Reply(HostReply reply)
     {
-        if (reply is HostReply.Failure) Values.Meter.Debt += FailureFuel;
+        if (reply is HostReply.Failure)
+            Values.Meter.Debt += FailureFuel;
         machine.Reply(HostObject.Settle(machine.PendingRequest ?? default, reply));
     }
 
-    /// <summary>Returns a snapshot from before the current call, to store with one taken during it; null during top-level code.</summary>
+    /// <summary>
+    /// Returns a snapshot from before the current call, to store with one taken during it; null during top-level code.
+    /// </summary>
     public byte[]? BeforeCall() => _undo?.BeforeCall(CallsOfCopy);
 
     private ProgramCalls CallsOfCopy(Machine copy)
@@ -142,14 +158,18 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     /// <summary>Begins a call from a client or another program.</summary>
     /// <param name="function">A function that the main module itself defines; see <see cref="OwnFunctions"/>.</param>
     /// <param name="arguments">The result of <see cref="Arguments"/>.</param>
-    /// <param name="isInternal">Whether the program sent the call to itself. Only then may the name start with an underscore.</param>
+    /// <param name="isInternal">
+    /// Whether the program sent the call to itself. Only then may the name start with an underscore.
+    /// </param>
     /// <exception cref="MissingFunctionException">The program has no such function.</exception>
     /// <exception cref="InvalidDataException">The data is not a serialized argument list.</exception>
     public void Begin(string function, ReadOnlyMemory<byte> arguments, bool isInternal = false)
     {
         Step = LoopStep.None;
-        Value callee = function.StartsWith('_') && !isInternal ? default : OwnFunctions.Find(Values, function, isInternal);
-        if (!callee.IsBound) throw Missing(function, default);
+        Value callee =
+            function.StartsWith('_') && !isInternal ? default : OwnFunctions.Find(Values, function, isInternal);
+        if (!callee.IsBound)
+            throw Missing(function, default);
         Undo()?.BeginCall();
         object? data = Read(arguments).Ref;
         if (data is TupleObject { Count: 1 } plan)
@@ -159,8 +179,11 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
             machine.Begin(Values.PreludeFunction("call_with_plan"), [callee, plan[0]]);
             return;
         }
-        if (data is not TupleObject { Count: 2 } given
-            || given[0].Ref is not TupleObject positional || given[1].Ref is not DictObject named)
+        if (
+            data is not TupleObject { Count: 2 } given
+            || given[0].Ref is not TupleObject positional
+            || given[1].Ref is not DictObject named
+        )
             throw new InvalidDataException("The call data is corrupt: it is not an argument list.");
         _undo?.AddCall(function, arguments.Span);
         machine.Begin(callee, positional.Items, named.Count > 0 ? named : null);
@@ -196,15 +219,20 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     /// <summary>Describes the host call that the program is blocked on.</summary>
     /// <param name="tenant">For the call's idempotency key.</param>
     /// <param name="maxBytes">The limit for the arguments of a call to another program.</param>
-    public HostCallRequest ReadHostCall(string tenant, int maxBytes) => Host.Read(machine.PendingRequest!.Value, tenant, maxBytes);
+    public HostCallRequest ReadHostCall(string tenant, int maxBytes) =>
+        Host.Read(machine.PendingRequest!.Value, tenant, maxBytes);
 
-    /// <summary>Returns a checksum of the name and arguments of that host call, by which a replay recognizes it.</summary>
+    /// <summary>
+    /// Returns a checksum of the name and arguments of that host call, by which a replay recognizes it.
+    /// </summary>
     public uint HashHostCall()
     {
         TupleObject call = machine.PendingRequest!.Value.Call!;
         uint hash = 0;
-        foreach (char character in call[0].String ?? "") hash = BitOperations.Crc32C(hash, character);
-        foreach (byte part in DataWriter.TryToBytes(call[1], MaxHashedBytes) ?? []) hash = BitOperations.Crc32C(hash, part);
+        foreach (char character in call[0].String ?? "")
+            hash = BitOperations.Crc32C(hash, character);
+        foreach (byte part in DataWriter.TryToBytes(call[1], MaxHashedBytes) ?? [])
+            hash = BitOperations.Crc32C(hash, part);
         return hash;
     }
 
@@ -221,13 +249,16 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
 
     /// <summary>Completes the pending host call with the outcome of <see cref="CallHost"/>.</summary>
     /// <param name="call">A completed host call.</param>
-    /// <exception cref="OperationCanceledException">The host call was canceled, and the program's call is aborted.</exception>
+    /// <exception cref="OperationCanceledException">
+    /// The host call was canceled, and the program's call is aborted.
+    /// </exception>
     public void CompleteHostCall(Task<object?> call)
     {
         try
         {
             HostReply reply = Host.ReplyFrom(call);
-            if (_undo is { IsOpen: true }) Note(HostCalls.DataOf(reply));
+            if (_undo is { IsOpen: true })
+                Note(HostCalls.DataOf(reply));
             Reply(reply);
             Host.Count++;
         }
@@ -238,15 +269,24 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
         }
     }
 
-    /// <summary>Serializes the arguments of a call for <see cref="Begin(string, ReadOnlyMemory{byte}, bool)"/> on any node.</summary>
-    public static byte[] Arguments(ValueReader reader, object?[] positional, IEnumerable<KeyValuePair<string, object?>>? named = null)
+    /// <summary>
+    /// Serializes the arguments of a call for <see cref="Begin(string, ReadOnlyMemory{byte}, bool)"/> on any node.
+    /// </summary>
+    public static byte[] Arguments(
+        ValueReader reader,
+        object?[] positional,
+        IEnumerable<KeyValuePair<string, object?>>? named = null
+    )
     {
-        if (positional is [PythonArguments bound]) return bound.Data;
+        if (positional is [PythonArguments bound])
+            return bound.Data;
         Meter meter = HostMeter.Create();
         var keywords = new DictObject(meter);
-        foreach ((string name, object? value) in named ?? []) keywords.Set(meter, name, reader.Read(meter, value));
+        foreach ((string name, object? value) in named ?? [])
+            keywords.Set(meter, name, reader.Read(meter, value));
         var values = new Value[positional.Length];
-        for (int index = 0; index < values.Length; index++) values[index] = reader.Read(meter, positional[index]);
+        for (int index = 0; index < values.Length; index++)
+            values[index] = reader.Read(meter, positional[index]);
         return DataWriter.ToBytes(new TupleObject(new TupleObject(values), keywords));
     }
 
@@ -267,18 +307,25 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
         }
     }
 
-    /// <summary>Returns the failure of a call that has halted because of <c>sys.exit</c>; null if it returned.</summary>
+    /// <summary>
+    /// Returns the failure of a call that has halted because of <c>sys.exit</c>; null if it returned.
+    /// </summary>
     public UncaughtException? Exit() => Values.Result.IsBound ? null : ExitOf(machine.State.Code);
 
-    public static UncaughtException ExitOf(int code) => new("SystemExit", $"SystemExit: {code}", $"SystemExit: {code}\n");
+    public static UncaughtException ExitOf(int code) =>
+        new("SystemExit", $"SystemExit: {code}", $"SystemExit: {code}\n");
 
     /// <summary>The functions that others can call.</summary>
     public IEnumerable<string> Functions => OwnFunctions.List(Values);
 
-    /// <summary>The bytes of all reachable objects. Measuring costs no fuel, and the program cannot observe it.</summary>
+    /// <summary>
+    /// The bytes of all reachable objects. Measuring costs no fuel, and the program cannot observe it.
+    /// </summary>
     internal long MeasureLiveBytes() => MemoryCounter.Measure(Values);
 
-    /// <summary>The size of the snapshot by which a call is undone. It can be of a much larger state than the current one.</summary>
+    /// <summary>
+    /// The size of the snapshot by which a call is undone. It can be of a much larger state than the current one.
+    /// </summary>
     internal int UndoBytes => _undo?.SnapshotBytes ?? 0;
 
     /// <inheritdoc cref="Meter.TotalBytes"/>
@@ -292,21 +339,31 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
 
     private ClassObject? FindClass(string name) =>
         Identify(Values.MainModule, name).Ref as ClassObject
-        ?? Values.Modules.Where(module => module is not null).Select(module => Identify(module!, name).Ref as ClassObject)
+        ?? Values
+            .Modules.Where(module => module is not null)
+            .Select(module => Identify(module!, name).Ref as ClassObject)
             .FirstOrDefault(type => type is not null);
 
     /// <summary>Reads a variable to find out what kind of value it has.</summary>
-    private Value Identify(ModuleObject module, string name) => GrowingStringIn(module, name)?.Head ?? Values.FindInModule(module, name);
+    private Value Identify(ModuleObject module, string name) =>
+        GrowingStringIn(module, name)?.Head ?? Values.FindInModule(module, name);
 
-    /// <summary>Reading such a variable as the program does would charge it, and could exceed a limit outside the engine.</summary>
+    /// <summary>
+    /// Reading such a variable as the program does would charge it, and could exceed a limit outside the engine.
+    /// </summary>
     private GrowingString? GrowingStringIn(ModuleObject module, string name) =>
-        Values.Program.SlotOf(module.Number, name) is >= 0 and var slot ? Values.Globals[slot].Ref as GrowingString : null;
+        Values.Program.SlotOf(module.Number, name) is >= 0 and var slot
+            ? Values.Globals[slot].Ref as GrowingString
+            : null;
 
-    /// <summary>Runs a generator or iterator that the call has returned to its end, so that its items become the result.</summary>
+    /// <summary>
+    /// Runs a generator or iterator that the call has returned to its end, so that its items become the result.
+    /// </summary>
     /// <returns>Whether the machine has to run once more.</returns>
     public bool BeginCollecting()
     {
-        if (Values.Result.Ref is not (GeneratorObject { IsCoroutine: false } or NativeIterator or IteratorObject)) return false;
+        if (Values.Result.Ref is not (GeneratorObject { IsCoroutine: false } or NativeIterator or IteratorObject))
+            return false;
         _undo?.Add(static copy => copy.BeginCollecting());
         long printed = Values.Output;
         machine.Begin(Values.PreludeFunction("collect"), [Values.Result]);
@@ -314,8 +371,11 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
         return true;
     }
 
-    /// <summary>Whether the call has returned a coroutine, which must now run as a task; see <see cref="LoopStep.Adopt"/>.</summary>
-    public bool HasReturnedCoroutine => Values.Result.Ref is GeneratorObject { IsCoroutine: true } && Values.HasModule(TasksModule.StepsModule);
+    /// <summary>
+    /// Whether the call has returned a coroutine, which must now run as a task; see <see cref="LoopStep.Adopt"/>.
+    /// </summary>
+    public bool HasReturnedCoroutine =>
+        Values.Result.Ref is GeneratorObject { IsCoroutine: true } && Values.HasModule(TasksModule.StepsModule);
 
     /// <summary>The step of the event loop that is running or ran last. A call resets it.</summary>
     public LoopStep Step { get; set; }
@@ -327,27 +387,35 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     public void BeginStep(LoopStep step, long argument = 0)
     {
         // The first step of a task is undone together with its call.
-        if (step != LoopStep.Adopt) Undo()?.BeginCall();
+        if (step != LoopStep.Adopt)
+            Undo()?.BeginCall();
         _undo?.Add(copy => copy.BeginStep(step, argument));
         Loop.Begin(Step = step, argument);
     }
 
-    /// <summary>Makes an undo return to the <see cref="LoopRequest.Checkpoint"/> that the machine waits at, and drop the call there.</summary>
+    /// <summary>
+    /// Makes an undo return to the <see cref="LoopRequest.Checkpoint"/> that the machine waits at, and drop the call
+    /// there.
+    /// </summary>
     public void Checkpoint()
     {
-        if (_undo is { CanUndo: true }) _undo.BeginCall();
+        if (_undo is { CanUndo: true })
+            _undo.BeginCall();
     }
 
-    /// <summary>Whether <see cref="Park"/> has dropped the program's objects, and nothing has needed them since.</summary>
+    /// <summary>
+    /// Whether <see cref="Park"/> has dropped the program's objects, and nothing has needed them since.
+    /// </summary>
     public bool IsParked => machine.IsParked;
 
     /// <summary>
-    /// Drops the objects of a program that is between calls and whose loop has nothing to do, if its whole run can be replayed.
-    /// Whatever next needs them replays it.
+    /// Drops the objects of a program that is between calls and whose loop has nothing to do, if its whole run can be
+    /// replayed. Whatever next needs them replays it.
     /// </summary>
     public void Park()
     {
-        if (_undo is { IsComplete: true } && Loop.IsEmpty) _undo.Park(CallsOfCopy);
+        if (_undo is { IsComplete: true } && Loop.IsEmpty)
+            _undo.Park(CallsOfCopy);
     }
 
     /// <inheritdoc cref="ProgramLoop.DropAll"/>
@@ -365,8 +433,12 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
 
     public T Get<T>(string variable)
     {
-        Value value = GrowingStringIn(Values.MainModule, variable) is { } growing ? GrowingString.Peek(growing, Meter.Unlimited()) : Values.FindVariable(variable);
-        return value.IsBound ? _writer.Write<T>(value) : throw new KeyNotFoundException($"The program has no variable '{variable}'.");
+        Value value = GrowingStringIn(Values.MainModule, variable) is { } growing
+            ? GrowingString.Peek(growing, Meter.Unlimited())
+            : Values.FindVariable(variable);
+        return value.IsBound
+            ? _writer.Write<T>(value)
+            : throw new KeyNotFoundException($"The program has no variable '{variable}'.");
     }
 
     public void Set(string variable, object? value)
@@ -391,61 +463,92 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     public PythonException Failure()
     {
         // A request for far too much memory raises a MemoryError, which counts as the limit if it is not caught.
-        if (Values.Uncaught!.IsMemoryLimit) return AbortFor(Values.Uncaught);
+        if (Values.Uncaught!.IsMemoryLimit)
+            return AbortFor(Values.Uncaught);
         string text = PythonTraceback.MessageOf(machine);
-        return new UncaughtException(Values.Uncaught.Class.Name, text, PythonTraceback.Of(machine)!, Host.CauseOf(Values.Uncaught));
+        return new UncaughtException(
+            Values.Uncaught.Class.Name,
+            text,
+            PythonTraceback.Of(machine)!,
+            Host.CauseOf(Values.Uncaught)
+        );
     }
 
-    /// <summary>Treats an async call's uncaught MemoryError as <see cref="Failure"/> treats a plain call's: the step is aborted and undone.</summary>
+    /// <summary>
+    /// Treats an async call's uncaught MemoryError as <see cref="Failure"/> treats a plain call's: the step is aborted
+    /// and undone.
+    /// </summary>
     /// <returns>Null if the request reports anything else.</returns>
     public LimitException? AbortIfOutOfMemory(HostCallRequest request) =>
-        Step is LoopStep.Adopt or LoopStep.Run && request is LoopRequest.Failed { CallNumber: not 0, Error: { IsMemoryLimit: true } error } ? AbortFor(error) : null;
+        Step is LoopStep.Adopt or LoopStep.Run
+        && request is LoopRequest.Failed { CallNumber: not 0, Error: { IsMemoryLimit: true } error }
+            ? AbortFor(error)
+            : null;
 
-    private LimitException AbortFor(ExceptionObject memoryError) => AbortAt(Fault.HeapLimit, PythonTraceback.LocationOf(Values, memoryError));
+    private LimitException AbortFor(ExceptionObject memoryError) =>
+        AbortAt(Fault.HeapLimit, PythonTraceback.LocationOf(Values, memoryError));
 
     /// <summary>Drops the current call without running its handlers.</summary>
     public void Abandon()
     {
         // The host may have been called: its next call must not have the same key.
-        if (machine.PendingRequest is { Kind: HostRequestKind.Function }) Host.Count++;
-        if (machine.State.Ended) _undo?.Add(static copy => copy.Abandon());
-        else _undo?.Close();
+        if (machine.PendingRequest is { Kind: HostRequestKind.Function })
+            Host.Count++;
+        if (machine.State.Ended)
+            _undo?.Add(static copy => copy.Abandon());
+        else
+            _undo?.Close();
         machine.Abandon();
         Loop.Unwind();
     }
 
-    /// <summary>Aborts a call that exceeded a limit. A call that filled the memory is undone, so that later calls have room.</summary>
+    /// <summary>
+    /// Aborts a call that exceeded a limit. A call that filled the memory is undone, so that later calls have room.
+    /// </summary>
     /// <param name="fault">The machine's limit that was exceeded; None for fuel.</param>
-    /// <remarks>So is a step of the event loop, and a plain call that was running the loop, which would otherwise be left inconsistent.</remarks>
+    /// <remarks>
+    /// So is a step of the event loop, and a plain call that was running the loop, which would otherwise be left
+    /// inconsistent.
+    /// </remarks>
     public LimitException Abort(Fault fault) => AbortAt(fault, PythonTraceback.LocationOf(machine));
 
     private LimitException AbortAt(Fault fault, string location)
     {
-        WasUndone = (fault == Fault.HeapLimit || Step != LoopStep.None || Loop.IsExecuting) && _undo is { CanUndo: true };
+        WasUndone =
+            (fault == Fault.HeapLimit || Step != LoopStep.None || Loop.IsExecuting) && _undo is { CanUndo: true };
         Abandon();
-        if (WasUndone) RollBack();
+        if (WasUndone)
+            RollBack();
         return LimitFor(fault, location);
     }
 
     /// <summary>Restores the program as it was before its latest call. Top-level code cannot be undone.</summary>
     public void RollBack()
     {
-        if (_undo is not { CanUndo: true }) return;
+        if (_undo is not { CanUndo: true })
+            return;
         long discarded = Values.Meter.Used;
         Values.Discard();
         LargeGarbage.Expect(discarded);
         machine.RollBackTo(_undo.Rebuild(CallsOfCopy));
         ResumeAt(_module);
         _undo.Close();
-        if (!machine.State.Ended) Abandon();
+        if (!machine.State.Ended)
+            Abandon();
     }
 
     public LimitException LimitFor(Fault fault, string location = "")
     {
         (string limit, string message) = fault switch
         {
-            Fault.HeapLimit => (nameof(Limits.Memory), $"The program needs more than {limits.Memory} bytes of memory: see Limits.Memory."),
-            Fault.OutputLimit => (nameof(Limits.Output), $"The program prints more than {limits.Output} bytes: see Limits.Output."),
+            Fault.HeapLimit => (
+                nameof(Limits.Memory),
+                $"The program needs more than {limits.Memory} bytes of memory: see Limits.Memory."
+            ),
+            Fault.OutputLimit => (
+                nameof(Limits.Output),
+                $"The program prints more than {limits.Output} bytes: see Limits.Output."
+            ),
             _ => (nameof(Limits.Fuel), $"The program was ended after {limits.Fuel} instructions: see Limits.Fuel."),
         };
         return new LimitException(limit, message) { Fault = fault, Location = location };
@@ -454,10 +557,22 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     private MissingFunctionException Missing(string function, Value found)
     {
         if (found.IsBound)
-            return new MissingFunctionException(function, $"'{function}' is a {Classes.Of(found).FullName} and cannot be called.");
+            return new MissingFunctionException(
+                function,
+                $"'{function}' is a {Classes.Of(found).FullName} and cannot be called."
+            );
         string[] known = [.. Functions];
         string? near = Suggestion.For(function, known);
-        return new MissingFunctionException(function, $"The program has no function '{function}'." + (
-            near is not null ? $" Did you mean '{near}'?" : known.Length > 0 ? $" It has {string.Join(", ", known.Take(10))}{(known.Length > 10 ? $", and {known.Length - 10} more" : "")}." : ""));
+        return new MissingFunctionException(
+            function,
+            $"The program has no function '{function}'."
+                + (
+                    near is not null ? $" Did you mean '{near}'?"
+                    : known.Length > 0
+                        ? $" It has "
+                            + $"{string.Join(", ", known.Take(10))}{(known.Length > 10 ? $", and {known.Length - 10} more" : "")}."
+                    : ""
+                )
+        );
     }
 }

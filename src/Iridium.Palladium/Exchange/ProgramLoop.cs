@@ -5,14 +5,19 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Exchange;
 
-/// <summary>A step of the event loop that a host can begin between calls. Each is a function of <c>_iridium_steps.py</c>.</summary>
+/// <summary>
+/// A step of the event loop that a host can begin between calls. Each is a function of <c>_iridium_steps.py</c>.
+/// </summary>
 /// <remarks>The numbers are stored.</remarks>
 internal enum LoopStep
 {
     /// <summary>Top-level code or a plain call.</summary>
     None = 0,
 
-    /// <summary>Runs the coroutine that a call has returned to its first suspension. The argument is the host's number for the call.</summary>
+    /// <summary>
+    /// Runs the coroutine that a call has returned to its first suspension. The argument is the host's number for the
+    /// call.
+    /// </summary>
     Adopt = 1,
 
     /// <summary>Runs the first ready task to its next suspension, or the first ready callback.</summary>
@@ -32,12 +37,14 @@ internal enum LoopStep
 }
 
 /// <summary>
-/// A host's view of a program's event loop, which is written in Python and lives in the program's heap. Reading costs no fuel and changes
-/// nothing. The program can reach the loop's attributes, so no shape is taken for granted.
+/// A host's view of a program's event loop, which is written in Python and lives in the program's heap. Reading costs
+/// no fuel and changes nothing. The program can reach the loop's attributes, so no shape is taken for granted.
 /// </summary>
 internal sealed class ProgramLoop
 {
-    /// <summary>A timer beyond this time on the monotonic clock, in seconds, never fires. The year 5000 is still a valid date.</summary>
+    /// <summary>
+    /// A timer beyond this time on the monotonic clock, in seconds, never fires. The year 5000 is still a valid date.
+    /// </summary>
     private const double Never = 1e11;
 
     private readonly Machine _machine;
@@ -52,7 +59,9 @@ internal sealed class ProgramLoop
     /// <summary>Whether the program has a loop that its host runs.</summary>
     public bool Exists => _machine.IsParked || Instance is not null;
 
-    /// <summary>Whether the loop exists and has no task, callback or timer. It stays so while the program is parked.</summary>
+    /// <summary>
+    /// Whether the loop exists and has no task, callback or timer. It stays so while the program is parked.
+    /// </summary>
     public bool IsEmpty => Exists && TaskCount == 0 && !HasReady && Timers is not { Count: > 0 };
 
     /// <summary>Whether <see cref="LoopStep.Run"/> has something to do.</summary>
@@ -67,7 +76,11 @@ internal sealed class ProgramLoop
         Dictionary<GeneratorObject, bool> found = [];
         for (int index = 0; Tasks is { } tasks && index < tasks.End; index++)
         {
-            if (tasks.IsAt(index) && tasks.KeyAt(index).Ref is InstanceObject task && task.GetAttribute("_coro").Ref is GeneratorObject coroutine)
+            if (
+                tasks.IsAt(index)
+                && tasks.KeyAt(index).Ref is InstanceObject task
+                && task.GetAttribute("_coro").Ref is GeneratorObject coroutine
+            )
                 found[coroutine] = task.GetAttribute("_cancelling").Bits > 0;
         }
         return found;
@@ -81,7 +94,10 @@ internal sealed class ProgramLoop
         select (handle.GetAttribute("_callback"), (TupleObject)handle.GetAttribute("_args").Ref!);
 
     /// <summary>When the earliest timer is due, in microseconds on the monotonic clock.</summary>
-    public long? NextTimer => Timers is { Count: > 0 } timers && timers[0].Ref is TupleObject { Count: 3 } first ? DeadlineOf(first[0]) : null;
+    public long? NextTimer =>
+        Timers is { Count: > 0 } timers && timers[0].Ref is TupleObject { Count: 3 } first
+            ? DeadlineOf(first[0])
+            : null;
 
     /// <summary>Whether a callback is executing, or plain code is blocked in <c>asyncio.run</c>.</summary>
     public bool IsExecuting => _programSlot >= 0 && Variable(TasksModule.LoopModule, "_running").Ref is InstanceObject;
@@ -89,19 +105,30 @@ internal sealed class ProgramLoop
     /// <summary>The async call that the executing task belongs to; 0 if there is none.</summary>
     public long CurrentCall => CallOf(Instance?.GetAttribute("_current").Ref as InstanceObject);
 
-    /// <summary>Whether the executing task is that of <see cref="CurrentCall"/> itself, and not one that it has created.</summary>
+    /// <summary>
+    /// Whether the executing task is that of <see cref="CurrentCall"/> itself, and not one that it has created.
+    /// </summary>
     public bool IsInTaskOfCall => Instance?.GetAttribute("_current").Ref is InstanceObject task && IsTaskOfCall(task);
 
     /// <summary>Whether the executing task is the one that a blocked <c>asyncio.run</c> waits for.</summary>
-    public bool IsInMainTask => Instance?.GetAttribute("_current").Ref is InstanceObject task && Instance.GetAttribute("_main").Ref == task;
+    public bool IsInMainTask =>
+        Instance?.GetAttribute("_current").Ref is InstanceObject task && Instance.GetAttribute("_main").Ref == task;
 
-    /// <summary>The call that the first ready task belongs to, or 0, and the name of its coroutine or of the first ready callback.</summary>
-    public (long Call, string Function) FirstReady => (Ready is { Count: > 0 } ready ? (ready[0].Ref as InstanceObject)?.GetAttribute("_callback").Ref : null) switch
-    {
-        BoundMethod { Self.Ref: InstanceObject task } when task.GetAttribute("_coro").Ref is GeneratorObject coroutine => (CallOf(task), coroutine.Body.Code.Name),
-        FunctionObject function => (0, WaitingTasks.Shorten(function.Name)),
-        _ => (0, "callback"),
-    };
+    /// <summary>
+    /// The call that the first ready task belongs to, or 0, and the name of its coroutine or of the first ready
+    /// callback.
+    /// </summary>
+    public (long Call, string Function) FirstReady =>
+        (Ready is { Count: > 0 } ready ? (ready[0].Ref as InstanceObject)?.GetAttribute("_callback").Ref : null) switch
+        {
+            BoundMethod { Self.Ref: InstanceObject task }
+                when task.GetAttribute("_coro").Ref is GeneratorObject coroutine => (
+                CallOf(task),
+                coroutine.Body.Code.Name
+            ),
+            FunctionObject function => (0, WaitingTasks.Shorten(function.Name)),
+            _ => (0, "callback"),
+        };
 
     internal InstanceObject? Instance => _programSlot < 0 ? null : Values.Globals[_programSlot].Ref as InstanceObject;
 
@@ -118,23 +145,40 @@ internal sealed class ProgramLoop
     {
         switch (step)
         {
-            case LoopStep.Adopt: Call("adopt", argument, Values.Result); break;
-            case LoopStep.Run: Call("step"); break;
-            case LoopStep.Fire: Call("fire", argument / 1e6); break;
-            case LoopStep.Deliver: Call("deliver", argument); break;
-            case LoopStep.Cancel: Call("cancel", argument); break;
-            default: Call("abort"); break;
+            case LoopStep.Adopt:
+                Call("adopt", argument, Values.Result);
+                break;
+            case LoopStep.Run:
+                Call("step");
+                break;
+            case LoopStep.Fire:
+                Call("fire", argument / 1e6);
+                break;
+            case LoopStep.Deliver:
+                Call("deliver", argument);
+                break;
+            case LoopStep.Cancel:
+                Call("cancel", argument);
+                break;
+            default:
+                Call("abort");
+                break;
         }
     }
 
-    /// <summary>Leaves the loop usable after the frames that were running it were dropped. The tasks that they were running are dropped too.</summary>
+    /// <summary>
+    /// Leaves the loop usable after the frames that were running it were dropped. The tasks that they were running are
+    /// dropped too.
+    /// </summary>
     public void Unwind()
     {
-        if (!IsExecuting) return;
+        if (!IsExecuting)
+            return;
         var loop = (InstanceObject)Variable(TasksModule.LoopModule, "_running").Ref!;
         foreach (string name in (string[])["_main", "_current"])
         {
-            if (loop.GetAttribute(name).Ref is not InstanceObject task) continue;
+            if (loop.GetAttribute(name).Ref is not InstanceObject task)
+                continue;
             MarkCancelled(task, new ExceptionObject(TasksModule.CancelledError));
             Replace(loop, name, Value.None);
         }
@@ -142,33 +186,49 @@ internal sealed class ProgramLoop
         Clear("_current", "task");
     }
 
-    /// <summary>Drops all tasks and timers without running them, for an upgrade or when not even the loop's own bookkeeping can run.</summary>
+    /// <summary>
+    /// Drops all tasks and timers without running them, for an upgrade or when not even the loop's own bookkeeping can
+    /// run.
+    /// </summary>
     public void DropAll()
     {
         Unwind();
         Ready?.Clear();
         Timers?.Clear();
-        if (Instance is not { } loop) return;
+        if (Instance is not { } loop)
+            return;
         // Code that still holds a task must not wait for it for ever.
         var error = new ExceptionObject(TasksModule.CancelledError);
         for (int index = 0; index < (Tasks?.End ?? 0); index++)
-            if (Tasks!.IsAt(index) && Tasks.KeyAt(index).Ref is InstanceObject task) MarkCancelled(task, error);
+            if (Tasks!.IsAt(index) && Tasks.KeyAt(index).Ref is InstanceObject task)
+                MarkCancelled(task, error);
         Replace(loop, "_dead_timers", 0);
-        foreach (string name in (string[])["_tasks", "_calls", "_unretrieved"]) Replace(loop, name, new DictObject(Meter.Unlimited()));
-        if (SlotOf(TasksModule.LoopModule, "operations") is >= 0 and var slot) Values.Globals[slot] = new DictObject(Meter.Unlimited());
+        foreach (string name in (string[])["_tasks", "_calls", "_unretrieved"])
+            Replace(loop, name, new DictObject(Meter.Unlimited()));
+        if (SlotOf(TasksModule.LoopModule, "operations") is >= 0 and var slot)
+            Values.Globals[slot] = new DictObject(Meter.Unlimited());
     }
 
     /// <summary>Converts a time of the loop's clock to microseconds on the monotonic clock.</summary>
     /// <returns>Null if it is too far away.</returns>
     internal long? DeadlineOf(Value when) =>
-        Seconds(when) - Seconds(Instance!.GetAttribute("_skipped")) is var seconds and < Never ? (long)Math.Ceiling(Math.Max(0, seconds) * 1e6) : null;
+        Seconds(when) - Seconds(Instance!.GetAttribute("_skipped")) is var seconds and < Never
+            ? (long)Math.Ceiling(Math.Max(0, seconds) * 1e6)
+            : null;
 
     internal bool IsTaskOfCall(InstanceObject task) =>
-        Instance?.GetAttribute("_calls").Ref is DictObject calls && calls.TryFind(Meter.Unlimited(), CallOf(task), out int index) && index >= 0 && calls.ItemAt(index).Ref == task;
+        Instance?.GetAttribute("_calls").Ref is DictObject calls
+        && calls.TryFind(Meter.Unlimited(), CallOf(task), out int index)
+        && index >= 0
+        && calls.ItemAt(index).Ref == task;
 
-    internal static long CallOf(InstanceObject? task) => task?.GetAttribute("_call") is { IsInteger: true } number ? number.Bits : 0;
+    internal static long CallOf(InstanceObject? task) =>
+        task?.GetAttribute("_call") is { IsInteger: true } number ? number.Bits : 0;
 
-    private static double Seconds(Value time) => time.IsFloat ? time.Float : time.IsIntegral ? time.Bits : double.NaN;
+    private static double Seconds(Value time) =>
+        time.IsFloat ? time.Float
+        : time.IsIntegral ? time.Bits
+        : double.NaN;
 
     private static void MarkCancelled(InstanceObject task, ExceptionObject error)
     {
@@ -178,7 +238,8 @@ internal sealed class ProgramLoop
 
     private static void Replace(InstanceObject owner, string name, Value value)
     {
-        if (owner.GetAttribute(name).IsBound) owner.SetAttribute(Meter.Unlimited(), name, value);
+        if (owner.GetAttribute(name).IsBound)
+            owner.SetAttribute(Meter.Unlimited(), name, value);
     }
 
     /// <summary>A parked program has none, and asking must not rebuild it.</summary>
@@ -186,17 +247,23 @@ internal sealed class ProgramLoop
 
     private void Call(string function, params ReadOnlySpan<Value> arguments)
     {
-        if (Variable(TasksModule.StepsModule, function) is { IsBound: true } imported) _machine.Begin(imported, arguments);
-        else _machine.Begin(Values.PreludeFunction(TasksModule.Entry), [function, .. arguments]);
+        if (Variable(TasksModule.StepsModule, function) is { IsBound: true } imported)
+            _machine.Begin(imported, arguments);
+        else
+            _machine.Begin(Values.PreludeFunction(TasksModule.Entry), [function, .. arguments]);
     }
 
     private int SlotOf(string module, string name) =>
-        Values.Program.ModulesByName.TryGetValue(module, out int number) && Values.Program.Modules[number].IsLibrary ? Values.Program.SlotOf(number, name) : -1;
+        Values.Program.ModulesByName.TryGetValue(module, out int number) && Values.Program.Modules[number].IsLibrary
+            ? Values.Program.SlotOf(number, name)
+            : -1;
 
-    private Value Variable(string module, string name) => SlotOf(module, name) is >= 0 and var slot ? Values.Globals[slot] : default;
+    private Value Variable(string module, string name) =>
+        SlotOf(module, name) is >= 0 and var slot ? Values.Globals[slot] : default;
 
     private void Clear(string module, string name)
     {
-        if (SlotOf(module, name) is >= 0 and var slot) Values.Globals[slot] = Value.None;
+        if (SlotOf(module, name) is >= 0 and var slot)
+            Values.Globals[slot] = Value.None;
     }
 }

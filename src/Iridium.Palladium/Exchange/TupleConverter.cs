@@ -21,14 +21,20 @@ internal sealed class TupleConverter : JsonConverterFactory
         public override T Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
         {
             JsonElement[]? items = JsonSerializer.Deserialize<JsonElement[]>(ref reader, options);
-            if (items?.Length != Types.Length) throw new JsonException($"{Types.Length} items are required.");
-            return (T)Activator.CreateInstance(typeof(T), [.. items.Select((item, index) => item.Deserialize(Types[index], options))])!;
+            if (items?.Length != Types.Length)
+                throw new JsonException($"{Types.Length} items are required.");
+            return (T)
+                Activator.CreateInstance(
+                    typeof(T),
+                    [.. items.Select((item, index) => item.Deserialize(Types[index], options))]
+                )!;
         }
 
         public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options)
         {
             writer.WriteStartArray();
-            for (int index = 0; index < value.Length; index++) JsonSerializer.Serialize(writer, value[index], Types[index], options);
+            for (int index = 0; index < value.Length; index++)
+                JsonSerializer.Serialize(writer, value[index], Types[index], options);
             writer.WriteEndArray();
         }
     }

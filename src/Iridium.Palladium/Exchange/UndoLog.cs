@@ -18,7 +18,10 @@ internal sealed class UndoLog(Machine machine, long callFuel)
     /// <summary>How many bytes the steps can exceed the snapshot's size by.</summary>
     private const int SpareBytes = 16 << 10;
 
-    /// <summary>The same for a program that is called with .NET objects: there are few of those, and each is called far more often.</summary>
+    /// <summary>
+    /// The same for a program that is called with .NET objects: there are few of those, and each is called far more
+    /// often.
+    /// </summary>
     private const int SpareBytesWithTape = 256 << 10;
 
     /// <summary>The fuel per byte after which a new snapshot is cheaper than replaying.</summary>
@@ -80,14 +83,16 @@ internal sealed class UndoLog(Machine machine, long callFuel)
     public void Add(Action<ProgramCalls> step, int bytes = 0)
     {
         _bytesLeft -= StepBytes + bytes;
-        if (IsOpen) _steps.Add((step, 0));
+        if (IsOpen)
+            _steps.Add((step, 0));
     }
 
     /// <summary>Records a call, which is the most common step.</summary>
     public void AddCall(string function, ReadOnlySpan<byte> arguments)
     {
         _bytesLeft -= StepBytes + arguments.Length;
-        if (!IsOpen) return;
+        if (!IsOpen)
+            return;
         _steps.Add((function, arguments.Length));
         _arguments.AddRange(arguments);
     }
@@ -97,8 +102,10 @@ internal sealed class UndoLog(Machine machine, long callFuel)
     public bool TryAddCall(string function, ReadOnlySpan<Value> arguments)
     {
         ArgumentTape tape = _tape ??= new ArgumentTape();
-        int position = tape.Length, bytes = tape.TryAppend(arguments);
-        if (bytes >= 0) Add(copy => copy.BeginAgain(function, tape, position), bytes);
+        int position = tape.Length,
+            bytes = tape.TryAppend(arguments);
+        if (bytes >= 0)
+            Add(copy => copy.BeginAgain(function, tape, position), bytes);
         return bytes >= 0;
     }
 
@@ -119,7 +126,8 @@ internal sealed class UndoLog(Machine machine, long callFuel)
     /// <param name="callsOf">Creates the object through which steps are applied to a copy.</param>
     public byte[]? BeforeCall(Func<Machine, ProgramCalls> callsOf)
     {
-        if (_stepsBeforeCall > 0) Reset(Snapshot.Take(Rebuild(callsOf)));
+        if (_stepsBeforeCall > 0)
+            Reset(Snapshot.Take(Rebuild(callsOf)));
         return _snapshot;
     }
 
@@ -127,13 +135,21 @@ internal sealed class UndoLog(Machine machine, long callFuel)
     /// <param name="callsOf">Creates the object through which steps are applied to that machine.</param>
     public Machine Rebuild(Func<Machine, ProgramCalls> callsOf) => Replay(_stepsBeforeCall, callsOf);
 
-    /// <summary>Drops the machine's values, which a replay of the steps so far rebuilds when they are next read. The log must be open.</summary>
+    /// <summary>
+    /// Drops the machine's values, which a replay of the steps so far rebuilds when they are next read. The log must be
+    /// open.
+    /// </summary>
     /// <param name="callsOf">Creates the object through which steps are applied to the new values.</param>
     public void Park(Func<Machine, ProgramCalls> callsOf)
     {
         (int steps, long fuel) = (_steps.Count, machine.FuelUsed);
-        machine.Park(() => Replay(steps, callsOf) is var copy && copy.FuelUsed == fuel ? copy.Values!
-            : throw new InvalidDataException($"Rebuilding a parked program took {copy.FuelUsed:N0} fuel instead of {fuel:N0}."));
+        machine.Park(() =>
+            Replay(steps, callsOf) is var copy && copy.FuelUsed == fuel
+                ? copy.Values!
+                : throw new InvalidDataException(
+                    $"Rebuilding a parked program took {copy.FuelUsed:N0} fuel instead of {fuel:N0}."
+                )
+        );
     }
 
     private void Open()
@@ -144,15 +160,20 @@ internal sealed class UndoLog(Machine machine, long callFuel)
 
     private Machine Replay(int steps, Func<Machine, ProgramCalls> callsOf)
     {
-        Machine copy = _snapshot is null ? new Machine(machine.Image, machine.Limits) { Id = machine.Id } : Restore(_snapshot);
-        if (steps == 0) return copy;
+        Machine copy = _snapshot is null
+            ? new Machine(machine.Image, machine.Limits) { Id = machine.Id }
+            : Restore(_snapshot);
+        if (steps == 0)
+            return copy;
         ProgramCalls calls = callsOf(copy);
         List<VmEffect> printed = [];
         ReadOnlyMemory<byte> arguments = _arguments.ToArray();
         foreach ((object what, int bytes) in _steps.Take(steps))
         {
-            if (what is string function) calls.Begin(function, arguments[..bytes], isInternal: true);
-            else ((Action<ProgramCalls>)what)(calls);
+            if (what is string function)
+                calls.Begin(function, arguments[..bytes], isInternal: true);
+            else
+                ((Action<ProgramCalls>)what)(calls);
             arguments = arguments[bytes..];
             while (copy.State.Stop == Stop.OutOfFuel && copy.FuelUsed < _fuelEnd + MaxFuel)
             {

@@ -32,7 +32,10 @@ internal sealed class ValueReader
     private readonly JsonSerializerOptions _options;
     private readonly ConcurrentDictionary<Type, Member[]?> _members = new();
 
-    /// <summary>The types that have turned out to be plain records or lists, so that later objects skip the tests for all other kinds.</summary>
+    /// <summary>
+    /// The types that have turned out to be plain records or lists, so that later objects skip the tests for all other
+    /// kinds.
+    /// </summary>
     private readonly ConcurrentDictionary<Type, Layout> _recordsAndLists = new();
 
     public ValueReader(JsonSerializerOptions options) => _options = options;
@@ -41,7 +44,8 @@ internal sealed class ValueReader
     public Host.HostClass[] HostClasses { get; init; } = [];
 
     /// <summary>Returns the shared reader for a set of options, which caches type metadata.</summary>
-    public static ValueReader For(JsonSerializerOptions options) => Known.GetValue(options, static options => new ValueReader(options));
+    public static ValueReader For(JsonSerializerOptions options) =>
+        Known.GetValue(options, static options => new ValueReader(options));
 
     /// <param name="meter">The meter to charge for the copy.</param>
     /// <param name="item">Anything representable in JSON, or a date, bytes or a set.</param>
@@ -57,64 +61,108 @@ internal sealed class ValueReader
     /// <param name="meter">The meter to charge for the copy.</param>
     /// <param name="item">The object.</param>
     /// <param name="depth">The number of enclosing objects.</param>
-    /// <param name="last">The layout of the previous object in the same member or list, which usually has the same type.</param>
+    /// <param name="last">
+    /// The layout of the previous object in the same member or list, which usually has the same type.
+    /// </param>
     private Value Read(Meter meter, object? item, int depth, ref Layout? last)
     {
         switch (item)
         {
-            case null: return Value.None;
-            case string text: return NewString(meter, text);
-            case bool truth: return truth;
-            case int number: return (long)number;
-            case long number: return number;
-            case double number: return number;
+            case null:
+                return Value.None;
+            case string text:
+                return NewString(meter, text);
+            case bool truth:
+                return truth;
+            case int number:
+                return (long)number;
+            case long number:
+                return number;
+            case double number:
+                return number;
         }
-        if (depth >= MaxDepth) return ReadOther(meter, item, depth);
+        if (depth >= MaxDepth)
+            return ReadOther(meter, item, depth);
         if (last is not { } layout || layout.Type != item.GetType())
         {
-            if (!_recordsAndLists.TryGetValue(item.GetType(), out layout)) return ReadOther(meter, item, depth);
+            if (!_recordsAndLists.TryGetValue(item.GetType(), out layout))
+                return ReadOther(meter, item, depth);
             last = layout;
         }
-        return layout.Members is null ? ReadList(meter, (IEnumerable)item, depth + 1, ref layout.OfItems) : ReadMembers(meter, item, layout.Members, depth + 1);
+        return layout.Members is null
+            ? ReadList(meter, (IEnumerable)item, depth + 1, ref layout.OfItems)
+            : ReadMembers(meter, item, layout.Members, depth + 1);
     }
 
     private Value ReadOther(Meter meter, object item, int depth)
     {
         switch (item)
         {
-            case float number: return (double)number;
-            case decimal number: return NewDecimal(meter, number);
-            case BigInteger number: return NewInteger(meter, number);
-            case ulong or UInt128 or Int128: return ParseInteger(meter, item.ToString()!);
-            case byte or sbyte or short or ushort or uint: return Convert.ToInt64(item, CultureInfo.InvariantCulture);
-            case char or Guid or Uri: return NewString(meter, item.ToString()!);
-            case Enum: return Read(meter, JsonSerializer.SerializeToElement(item, item.GetType(), _options), depth);
-            case byte[] bytes: return NewBytes(meter, bytes);
-            case ReadOnlyMemory<byte> bytes: return NewBytes(meter, bytes.Span);
-            case DateTime time: return new DateTimeObject(time.Ticks / TicksOfMicrosecond, time.Kind == DateTimeKind.Utc ? FixedZone.Utc : null);
+            case float number:
+                return (double)number;
+            case decimal number:
+                return NewDecimal(meter, number);
+            case BigInteger number:
+                return NewInteger(meter, number);
+            case ulong or UInt128 or Int128:
+                return ParseInteger(meter, item.ToString()!);
+            case byte or sbyte or short or ushort or uint:
+                return Convert.ToInt64(item, CultureInfo.InvariantCulture);
+            case char or Guid or Uri:
+                return NewString(meter, item.ToString()!);
+            case Enum:
+                return Read(meter, JsonSerializer.SerializeToElement(item, item.GetType(), _options), depth);
+            case byte[] bytes:
+                return NewBytes(meter, bytes);
+            case ReadOnlyMemory<byte> bytes:
+                return NewBytes(meter, bytes.Span);
+            case DateTime time:
+                return new DateTimeObject(
+                    time.Ticks / TicksOfMicrosecond,
+                    time.Kind == DateTimeKind.Utc ? FixedZone.Utc : null
+                );
             case DateTimeOffset time:
-                return new DateTimeObject(time.Ticks / TicksOfMicrosecond, new FixedZone(time.Offset.Ticks / TicksOfMicrosecond, null));
-            case DateOnly date: return new DateObject(date.DayNumber);
-            case TimeOnly time: return new TimeObject(time.Ticks / TicksOfMicrosecond);
-            case TimeSpan time: return TimeDeltaObject.Of(0, time.Ticks / TicksOfMicrosecond);
-            case JsonElement json: return ReadDocument(meter, json, depth);
-            case JsonDocument json: return ReadDocument(meter, json.RootElement, depth);
-            case JsonNode json: return ReadDocument(meter, JsonSerializer.SerializeToElement(json, _options), depth);
+                return new DateTimeObject(
+                    time.Ticks / TicksOfMicrosecond,
+                    new FixedZone(time.Offset.Ticks / TicksOfMicrosecond, null)
+                );
+            case DateOnly date:
+                return new DateObject(date.DayNumber);
+            case TimeOnly time:
+                return new TimeObject(time.Ticks / TicksOfMicrosecond);
+            case TimeSpan time:
+                return TimeDeltaObject.Of(0, time.Ticks / TicksOfMicrosecond);
+            case JsonElement json:
+                return ReadDocument(meter, json, depth);
+            case JsonDocument json:
+                return ReadDocument(meter, json.RootElement, depth);
+            case JsonNode json:
+                return ReadDocument(meter, JsonSerializer.SerializeToElement(json, _options), depth);
         }
         if (depth == MaxDepth)
-            throw new ArgumentException($"{item.GetType().Name} is more than {MaxDepth} objects deep, or contains itself.");
+            throw new ArgumentException(
+                $"{item.GetType().Name} is more than {MaxDepth} objects deep, or contains itself."
+            );
         foreach (Host.HostClass offered in HostClasses)
         {
-            if (!offered.Type.IsInstanceOfType(item)) continue;
+            if (!offered.Type.IsInstanceOfType(item))
+                continue;
             DictObject fields = ReadMembers(meter, item, MembersOf(offered.Type) ?? [], depth + 1);
-            return new Library.Modules.Programs.HostObject(offered.Name, offered.MethodNames, fields) { Original = item };
+            return new Library.Modules.Programs.HostObject(offered.Name, offered.MethodNames, fields)
+            {
+                Original = item,
+            };
         }
-        if (item is IDictionary table) return ReadTable(meter, table, depth + 1);
-        if (item is ITuple tuple) return ReadTuple(meter, tuple, depth + 1);
+        if (item is IDictionary table)
+            return ReadTable(meter, table, depth + 1);
+        if (item is ITuple tuple)
+            return ReadTuple(meter, tuple, depth + 1);
         Member[]? members = MembersOf(item.GetType());
         // Let the type's JSON converter decide.
-        if (members is null && item is not IEnumerable) return Read(meter, JsonSerializer.SerializeToElement(item, item.GetType(), _options), depth + 1);
-        if (members is null && IsSet(item.GetType())) return ReadSet(meter, (IEnumerable)item, depth + 1);
+        if (members is null && item is not IEnumerable)
+            return Read(meter, JsonSerializer.SerializeToElement(item, item.GetType(), _options), depth + 1);
+        if (members is null && IsSet(item.GetType()))
+            return ReadSet(meter, (IEnumerable)item, depth + 1);
         _recordsAndLists[item.GetType()] = new Layout(item.GetType(), members);
         return Read(meter, item, depth);
     }
@@ -136,10 +184,14 @@ internal sealed class ValueReader
     {
         switch (json.ValueKind)
         {
-            case JsonValueKind.String: return NewString(meter, json.GetString()!);
-            case JsonValueKind.True: return true;
-            case JsonValueKind.False: return false;
-            case JsonValueKind.Number when json.TryGetInt64(out long number): return number;
+            case JsonValueKind.String:
+                return NewString(meter, json.GetString()!);
+            case JsonValueKind.True:
+                return true;
+            case JsonValueKind.False:
+                return false;
+            case JsonValueKind.Number when json.TryGetInt64(out long number):
+                return number;
             case JsonValueKind.Number:
                 string digits = json.GetRawText();
                 return digits.AsSpan().ContainsAny('.', 'e', 'E') ? json.GetDouble() : ParseInteger(meter, digits);
@@ -148,8 +200,10 @@ internal sealed class ValueReader
                 foreach (JsonElement item in json.EnumerateArray())
                     list.Add(meter, Read(meter, item, depth + 1, list.Count > 0 ? list[^1].Ref as DictObject : null));
                 return list;
-            case JsonValueKind.Object: return ReadObject(meter, json, depth, before);
-            default: return Value.None;
+            case JsonValueKind.Object:
+                return ReadObject(meter, json, depth, before);
+            default:
+                return Value.None;
         }
     }
 
@@ -162,11 +216,19 @@ internal sealed class ValueReader
         {
             Value item = Read(meter, member.Value, depth + 1);
             ReadOnlySpan<byte> name = JsonMarshal.GetRawUtf8PropertyName(member);
-            if (before is not null && (!before.IsAt(record.Count) || name.Contains((byte)'\\')
-                || !Ascii.Equals(name, before.KeyAt(record.Count).String)))
+            if (
+                before is not null
+                && (
+                    !before.IsAt(record.Count)
+                    || name.Contains((byte)'\\')
+                    || !Ascii.Equals(name, before.KeyAt(record.Count).String)
+                )
+            )
                 before = null;
-            if (before is null) record.TrySet(meter, NewString(meter, member.Name), item);
-            else record.AddFrom(meter, before, record.Count, item);
+            if (before is null)
+                record.TrySet(meter, NewString(meter, member.Name), item);
+            else
+                record.AddFrom(meter, before, record.Count, item);
         }
         return record;
     }
@@ -175,7 +237,7 @@ internal sealed class ValueReader
     {
         var record = new DictObject(meter, Classes.Record);
         record.Reserve(meter, table.Count);
-        for (IDictionaryEnumerator entry = table.GetEnumerator(); entry.MoveNext();)
+        for (IDictionaryEnumerator entry = table.GetEnumerator(); entry.MoveNext(); )
         {
             if (!record.TrySet(meter, Read(meter, entry.Key, depth), Read(meter, entry.Value, depth)))
                 throw new ArgumentException($"{entry.Key.GetType().Name} cannot be a key.");
@@ -186,12 +248,15 @@ internal sealed class ValueReader
     private TupleObject ReadTuple(Meter meter, ITuple tuple, int depth)
     {
         var items = new Value[tuple.Length];
-        for (int index = 0; index < items.Length; index++) items[index] = Read(meter, tuple[index], depth);
+        for (int index = 0; index < items.Length; index++)
+            items[index] = Read(meter, tuple[index], depth);
         meter.Take(TupleObject.BytesFor(items.Length));
         return new TupleObject(items);
     }
 
-    /// <remarks>Optimized from the first call, because a host passes thousands of objects before .NET would optimize it.</remarks>
+    /// <remarks>
+    /// Optimized from the first call, because a host passes thousands of objects before .NET would optimize it.
+    /// </remarks>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private DictObject ReadMembers(Meter meter, object item, Member[] members, int depth)
     {
@@ -202,7 +267,12 @@ internal sealed class ValueReader
             object? value = member.Get(item);
             // The serializer has checked that the names differ.
             if (member.IsWritten?.Invoke(item, value) != false)
-                record.Add(meter, member.Name, PlainData.HashString(member.Name, meter.Seed), value is string text ? NewString(meter, text) : Read(meter, value, depth, ref member.OfValue));
+                record.Add(
+                    meter,
+                    member.Name,
+                    PlainData.HashString(member.Name, meter.Seed),
+                    value is string text ? NewString(meter, text) : Read(meter, value, depth, ref member.OfValue)
+                );
         }
         return record;
     }
@@ -210,7 +280,8 @@ internal sealed class ValueReader
     private ListObject ReadList(Meter meter, IEnumerable items, int depth, ref Layout? last)
     {
         var list = new ListObject(meter, items is ICollection { Count: var count } ? count : 0);
-        foreach (object? item in items) list.Add(meter, Read(meter, item, depth, ref last));
+        foreach (object? item in items)
+            list.Add(meter, Read(meter, item, depth, ref last));
         return list;
     }
 
@@ -219,7 +290,8 @@ internal sealed class ValueReader
         var set = new SetObject(meter);
         Layout? last = null;
         foreach (Value item in ReadList(meter, items, depth, ref last).Items)
-            if (!set.TryAdd(meter, item)) throw new ArgumentException($"An item of {items.GetType().Name} cannot be in a set.");
+            if (!set.TryAdd(meter, item))
+                throw new ArgumentException($"An item of {items.GetType().Name} cannot be in a set.");
         return set;
     }
 
@@ -227,18 +299,20 @@ internal sealed class ValueReader
     /// Returns the serializer's members for a type, or null if it does not treat the type as an object.
     /// </summary>
     private Member[]? MembersOf(Type type) => _members.GetOrAdd(type, type =>
-    {
-        JsonTypeInfo shape = _options.GetTypeInfo(type);
-        return shape.Kind != JsonTypeInfoKind.Object ? null :
-        [
-            .. from member in shape.Properties
-               where member.Get is not null && !member.IsExtensionData
-               select new Member(string.Intern(member.Name), member.Get!, member.ShouldSerialize),
-        ];
-    });
+        {
+            JsonTypeInfo shape = _options.GetTypeInfo(type);
+            return shape.Kind != JsonTypeInfoKind.Object
+                ? null
+                :
+                [
+                    .. from member in shape.Properties
+                    where member.Get is not null && !member.IsExtensionData
+                    select new Member(string.Intern(member.Name), member.Get!, member.ShouldSerialize),
+                ];
+        });
 
-    private static bool IsSet(Type type) => type.GetInterfaces().Any(
-        one => one.IsGenericType && one.GetGenericTypeDefinition() == typeof(IReadOnlySet<>));
+    private static bool IsSet(Type type) =>
+        type.GetInterfaces().Any(one => one.IsGenericType && one.GetGenericTypeDefinition() == typeof(IReadOnlySet<>));
 
     private static Value NewString(Meter meter, string text)
     {
@@ -246,9 +320,10 @@ internal sealed class ValueReader
         return text;
     }
 
-    private static Value ParseInteger(Meter meter, string digits) => digits.AsSpan().TrimStart('-').Length <= MaxDigits
-        ? NewInteger(meter, BigInteger.Parse(digits, CultureInfo.InvariantCulture))
-        : throw new ArgumentException($"An integer has more than {MaxDigits} digits.");
+    private static Value ParseInteger(Meter meter, string digits) =>
+        digits.AsSpan().TrimStart('-').Length <= MaxDigits
+            ? NewInteger(meter, BigInteger.Parse(digits, CultureInfo.InvariantCulture))
+            : throw new ArgumentException($"An integer has more than {MaxDigits} digits.");
 
     private static Value NewInteger(Meter meter, BigInteger number)
     {

@@ -21,7 +21,9 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
     /// </summary>
     private const long MaxBytes = 64 << 20;
 
-    /// <summary>A box and its reference. With <see cref="MaxBytes"/> it also bounds the number of values, and so the time.</summary>
+    /// <summary>
+    /// A box and its reference. With <see cref="MaxBytes"/> it also bounds the number of values, and so the time.
+    /// </summary>
     private const int ValueBytes = 48;
 
     /// <summary>The buffer doubles, and the serializer makes a second copy of all that is in it.</summary>
@@ -31,7 +33,9 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
 
     private static readonly JsonWriterOptions PlainOptions = new()
     {
-        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true, MaxDepth = 2 * MaxDepth,
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+        SkipValidation = true,
+        MaxDepth = 2 * MaxDepth,
     };
 
     [ThreadStatic]
@@ -46,20 +50,28 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         /// <summary>Charges for a value and returns the content to copy.</summary>
         public Value Enter(Value value)
         {
-            if (Depth == MaxDepth) throw TooDeep();
+            if (Depth == MaxDepth)
+                throw TooDeep();
             value = value.Ref is Library.Modules.Programs.HostObject item ? item.Fields : ContentOf(value);
-            if (value.Ref is InstanceObject instance && PublicText(instance) is { } text) value = text;
+            if (value.Ref is InstanceObject instance && PublicText(instance) is { } text)
+                value = text;
             BytesLeft.Value -= ValueBytes + (value.String?.Length ?? value.Object?.Size ?? 0);
-            if (value.Ref is InstanceObject { Attributes: { } attributes }) BytesLeft.Value -= attributes.Size + KeyLengths(attributes);
-            if (value.Ref is DecimalObject number) ChargeDigits(number);
-            if (value.Ref is DictObject dict) BytesLeft.Value -= KeyLengths(dict);
-            return BytesLeft.Value >= 0 ? value : throw new InvalidCastException($"The copy would be larger than {MaxBytes} bytes.");
+            if (value.Ref is InstanceObject { Attributes: { } attributes })
+                BytesLeft.Value -= attributes.Size + KeyLengths(attributes);
+            if (value.Ref is DecimalObject number)
+                ChargeDigits(number);
+            if (value.Ref is DictObject dict)
+                BytesLeft.Value -= KeyLengths(dict);
+            return BytesLeft.Value >= 0
+                ? value
+                : throw new InvalidCastException($"The copy would be larger than {MaxBytes} bytes.");
         }
 
         public string? PublicText(InstanceObject instance)
         {
             string? text = PublicForm.TextOf(instance);
-            if (text is not null) BytesLeft.Value -= (long)text.Length * text.Length / 256;
+            if (text is not null)
+                BytesLeft.Value -= (long)text.Length * text.Length / 256;
             return text;
         }
 
@@ -81,22 +93,36 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         {
             return Convert(value, type);
         }
-        catch (Exception invalid) when (invalid is ArgumentException or OverflowException or InvalidOperationException or ProgramError)
+        catch (Exception invalid)
+            when (invalid is ArgumentException or OverflowException or InvalidOperationException or ProgramError)
         {
             // Such as two keys that are equal in .NET, or a time zone offset that .NET cannot hold.
-            throw new InvalidCastException($"{Describe(value)} has no counterpart in .NET: {(invalid is ProgramError raised ? DataWriter.ReasonOf(raised) : invalid.Message)}", invalid);
+            throw new InvalidCastException(
+                $"{Describe(value)} has no counterpart in .NET: "
+                    + $"{(invalid is ProgramError raised ? DataWriter.ReasonOf(raised) : invalid.Message)}",
+                invalid
+            );
         }
     }
 
     private object? Convert(Value value, Type type)
     {
-        if (type == typeof(object)) return ToObject(value, new Walk(0, new StrongBox<long>(MaxBytes)));
-        if (value.Ref is Library.Modules.Programs.HostObject { Original: var own } && type.IsInstanceOfType(own)) return own;
-        if (TryWriteDirectly(value, type) is { } fast) return fast;
-        if (value.Ref is DictObject dict && options.IsReadOnly && FlatRecord.Of(type, options)?.TryCreate(dict) is { } record) return record;
+        if (type == typeof(object))
+            return ToObject(value, new Walk(0, new StrongBox<long>(MaxBytes)));
+        if (value.Ref is Library.Modules.Programs.HostObject { Original: var own } && type.IsInstanceOfType(own))
+            return own;
+        if (TryWriteDirectly(value, type) is { } fast)
+            return fast;
+        if (
+            value.Ref is DictObject dict
+            && options.IsReadOnly
+            && FlatRecord.Of(type, options)?.TryCreate(dict) is { } record
+        )
+            return record;
         try
         {
-            if (value.IsNone && (!type.IsValueType || Nullable.GetUnderlyingType(type) is not null)) return null;
+            if (value.IsNone && (!type.IsValueType || Nullable.GetUnderlyingType(type) is not null))
+                return null;
             if (type == typeof(DateTime) && value.Ref is DateTimeObject { Offset: not null } moment)
                 return new DateTime(moment.Utc * TimeSpan.TicksPerMicrosecond, DateTimeKind.Utc);
             return ConvertThroughJson(value, type);
@@ -108,9 +134,13 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         }
     }
 
-    /// <summary>The place of a mismatch inside a list or object. It contains the program's keys, so it is shortened.</summary>
+    /// <summary>
+    /// The place of a mismatch inside a list or object. It contains the program's keys, so it is shortened.
+    /// </summary>
     public static string PathOf(JsonException wrong) =>
-        wrong.Path.AsSpan(1).TrimStart('.') is var path && path.Length <= MaxPathLength ? path.ToString() : $"{path[..MaxPathLength]}...";
+        wrong.Path.AsSpan(1).TrimStart('.') is var path && path.Length <= MaxPathLength
+            ? path.ToString()
+            : $"{path[..MaxPathLength]}...";
 
     private object? ConvertThroughJson(Value value, Type type)
     {
@@ -123,7 +153,8 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         object? result = JsonSerializer.Deserialize(buffer.WrittenSpan, type, Seeded);
         buffer.ResetWrittenCount();
         json.Reset();
-        if (buffer.Capacity <= maxSpareBytes) _spare = (buffer, json);
+        if (buffer.Capacity <= maxSpareBytes)
+            _spare = (buffer, json);
         return result;
 
         static (ArrayBufferWriter<byte>, Utf8JsonWriter) NewBuffer()
@@ -136,16 +167,23 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
     /// <returns>Null if the value needs a conversion.</returns>
     public static object? TryWriteDirectly(Value value, Type type)
     {
-        if (type == typeof(string)) return value.String;
-        if (type == typeof(bool)) return value.IsBoolean ? value.Bits != 0 : null;
-        if (type == typeof(long)) return value.IsInteger ? value.Bits : null;
-        if (type == typeof(int)) return value.IsInteger && value.Bits == (int)value.Bits ? (int)value.Bits : null;
-        if (type == typeof(double)) return value.IsFloat ? value.Float : null;
-        if (type != typeof(List<string>) || value.Ref is not ListObject list) return null;
+        if (type == typeof(string))
+            return value.String;
+        if (type == typeof(bool))
+            return value.IsBoolean ? value.Bits != 0 : null;
+        if (type == typeof(long))
+            return value.IsInteger ? value.Bits : null;
+        if (type == typeof(int))
+            return value.IsInteger && value.Bits == (int)value.Bits ? (int)value.Bits : null;
+        if (type == typeof(double))
+            return value.IsFloat ? value.Float : null;
+        if (type != typeof(List<string>) || value.Ref is not ListObject list)
+            return null;
         var strings = new List<string>(list.Count);
         foreach (Value item in list.Items)
         {
-            if (item.String is not { } text) return null;
+            if (item.String is not { } text)
+                return null;
             strings.Add(text);
         }
         return strings;
@@ -159,54 +197,91 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         value = walk.Enter(value);
         switch (value.Ref)
         {
-            case string text: return text;
-            case BigIntegerObject big: return big.Number;
-            case ListObject list: return ToObjects(list.Items, walk);
-            case TupleObject tuple: return ToObjects(tuple.Items, walk);
-            case DequeObject deque: return ToObjects(deque.ToArray(Meter.Unlimited()), walk);
-            case BytesObject bytes: return bytes.Bytes.ToArray();
+            case string text:
+                return text;
+            case BigIntegerObject big:
+                return big.Number;
+            case ListObject list:
+                return ToObjects(list.Items, walk);
+            case TupleObject tuple:
+                return ToObjects(tuple.Items, walk);
+            case DequeObject deque:
+                return ToObjects(deque.ToArray(Meter.Unlimited()), walk);
+            case BytesObject bytes:
+                return bytes.Bytes.ToArray();
             case DateTimeObject { Offset: { } offset } time:
-                return new DateTimeOffset(time.Microseconds * TimeSpan.TicksPerMicrosecond, new TimeSpan(offset * TimeSpan.TicksPerMicrosecond));
-            case DateTimeObject time: return new DateTime(time.Microseconds * TimeSpan.TicksPerMicrosecond);
-            case DateObject date: return date.Date;
-            case TimeObject time: return new TimeOnly(time.Microseconds * TimeSpan.TicksPerMicrosecond);
-            case TimeDeltaObject duration: return Ticks(duration);
+                return new DateTimeOffset(
+                    time.Microseconds * TimeSpan.TicksPerMicrosecond,
+                    new TimeSpan(offset * TimeSpan.TicksPerMicrosecond)
+                );
+            case DateTimeObject time:
+                return new DateTime(time.Microseconds * TimeSpan.TicksPerMicrosecond);
+            case DateObject date:
+                return date.Date;
+            case TimeObject time:
+                return new TimeOnly(time.Microseconds * TimeSpan.TicksPerMicrosecond);
+            case TimeDeltaObject duration:
+                return Ticks(duration);
             case SetObject set:
                 var items = new HashSet<object?>(set.Count, SeededComparer<object?>.Instance);
                 for (int index = 0; index < set.End; index++)
-                    if (set.IsAt(index)) items.Add(ToObject(set.KeyAt(index), walk.Deeper));
+                    if (set.IsAt(index))
+                        items.Add(ToObject(set.KeyAt(index), walk.Deeper));
                 return items;
             case DictObject dict when HasStringKeys(dict):
                 var table = new Dictionary<string, object?>(dict.Count);
                 for (int index = 0; index < dict.End; index++)
-                    if (dict.IsAt(index)) table.Add(dict.KeyAt(index).String!, ToObject(dict.ItemAt(index), walk.Deeper));
+                    if (dict.IsAt(index))
+                        table.Add(dict.KeyAt(index).String!, ToObject(dict.ItemAt(index), walk.Deeper));
                 return table;
             case DictObject dict:
                 var mixed = new Dictionary<object, object?>(dict.Count, SeededComparer<object>.Instance);
                 for (int index = 0; index < dict.End; index++)
                 {
-                    // The message of Add would contain the key, and writing the digits of a large integer takes minutes.
-                    if (dict.IsAt(index) && !mixed.TryAdd(ToObject(dict.KeyAt(index), walk.Deeper) ?? "None", ToObject(dict.ItemAt(index), walk.Deeper)))
+                    // The message of Add would contain the key, and writing the digits of a large integer takes
+                    // minutes.
+                    if (
+                        dict.IsAt(index)
+                        && !mixed.TryAdd(
+                            ToObject(dict.KeyAt(index), walk.Deeper) ?? "None",
+                            ToObject(dict.ItemAt(index), walk.Deeper)
+                        )
+                    )
                         throw new ArgumentException("Two of its keys are equal there.");
                 }
                 return mixed;
             case DecimalObject number:
-                return decimal.TryParse(TextOf(number), NumberStyles.Float, CultureInfo.InvariantCulture, out decimal exact) ? exact : TextOf(number);
-            case InstanceObject instance when HasContent(instance): return ToObject(value, walk.Deeper);
+                return decimal.TryParse(
+                    TextOf(number),
+                    NumberStyles.Float,
+                    CultureInfo.InvariantCulture,
+                    out decimal exact
+                )
+                    ? exact
+                    : TextOf(number);
+            case InstanceObject instance when HasContent(instance):
+                return ToObject(value, walk.Deeper);
             case InstanceObject instance:
                 var members = new Dictionary<string, object?>();
-                foreach ((string name, Value member) in MembersOf(instance)) members.Add(name, ToObject(member, walk.Deeper));
+                foreach ((string name, Value member) in MembersOf(instance))
+                    members.Add(name, ToObject(member, walk.Deeper));
                 return members;
-            case HeapObject: throw NotPlainData(value);
+            case HeapObject:
+                throw NotPlainData(value);
             // Without the casts an int would become a double.
-            default: return value.IsNone ? null : value.IsBoolean ? value.Bits != 0 : value.IsFloat ? (object)value.Float : value.Bits;
+            default:
+                return value.IsNone ? null
+                    : value.IsBoolean ? value.Bits != 0
+                    : value.IsFloat ? (object)value.Float
+                    : value.Bits;
         }
     }
 
     private static List<object?> ToObjects(ReadOnlySpan<Value> items, Walk walk)
     {
         var list = new List<object?>(items.Length);
-        foreach (Value item in items) list.Add(ToObject(item, walk.Deeper));
+        foreach (Value item in items)
+            list.Add(ToObject(item, walk.Deeper));
         return list;
     }
 
@@ -216,30 +291,61 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         Fitting(json, "");
         switch (value.Ref)
         {
-            case string text: WriteString(json, Fitting(json, text)); break;
-            case BigIntegerObject big: json.WriteRawValue(DigitsOf(big, walk)); break;
-            case ListObject list: WriteItems(json, list.Items, walk); break;
-            case TupleObject tuple: WriteItems(json, tuple.Items, walk); break;
-            case DequeObject deque: WriteItems(json, deque.ToArray(Meter.Unlimited()), walk); break;
-            case BytesObject { Count: > (int)MaxJsonBytes / 2 }: throw new InvalidCastException($"A copy would take more than {MaxJsonBytes} bytes as JSON.");
-            case BytesObject bytes: json.WriteBase64StringValue(bytes.Bytes); break;
-            case DateTimeObject time: json.WriteStringValue(IsoText.Of(time, 'T', "auto")); break;
-            case DayObject day: json.WriteStringValue(day.Text); break;
+            case string text:
+                WriteString(json, Fitting(json, text));
+                break;
+            case BigIntegerObject big:
+                json.WriteRawValue(DigitsOf(big, walk));
+                break;
+            case ListObject list:
+                WriteItems(json, list.Items, walk);
+                break;
+            case TupleObject tuple:
+                WriteItems(json, tuple.Items, walk);
+                break;
+            case DequeObject deque:
+                WriteItems(json, deque.ToArray(Meter.Unlimited()), walk);
+                break;
+            case BytesObject { Count: > (int)MaxJsonBytes / 2 }:
+                throw new InvalidCastException($"A copy would take more than {MaxJsonBytes} bytes as JSON.");
+            case BytesObject bytes:
+                json.WriteBase64StringValue(bytes.Bytes);
+                break;
+            case DateTimeObject time:
+                json.WriteStringValue(IsoText.Of(time, 'T', "auto"));
+                break;
+            case DayObject day:
+                json.WriteStringValue(day.Text);
+                break;
             case TimeObject time:
-                string clock = new TimeOnly(time.Microseconds * TimeSpan.TicksPerMicrosecond).ToString("O", CultureInfo.InvariantCulture);
+                string clock = new TimeOnly(time.Microseconds * TimeSpan.TicksPerMicrosecond).ToString(
+                    "O",
+                    CultureInfo.InvariantCulture
+                );
                 json.WriteStringValue(time.Offset is { } offset ? clock + IsoText.Offset(offset) : clock);
                 break;
-            case TimeDeltaObject duration: json.WriteStringValue(Ticks(duration).ToString("c", CultureInfo.InvariantCulture)); break;
-            case DecimalObject { IsFinite: true } number: json.WriteRawValue(TextOf(number)); break;
-            case DecimalObject number: json.WriteStringValue(TextOf(number)); break;
+            case TimeDeltaObject duration:
+                json.WriteStringValue(Ticks(duration).ToString("c", CultureInfo.InvariantCulture));
+                break;
+            case DecimalObject { IsFinite: true } number:
+                json.WriteRawValue(TextOf(number));
+                break;
+            case DecimalObject number:
+                json.WriteStringValue(TextOf(number));
+                break;
             case SetObject set:
                 json.WriteStartArray();
                 for (int index = 0; index < set.End; index++)
-                    if (set.IsAt(index)) WriteJson(json, set.KeyAt(index), walk.Deeper);
+                    if (set.IsAt(index))
+                        WriteJson(json, set.KeyAt(index), walk.Deeper);
                 json.WriteEndArray();
                 break;
-            case DictObject dict: WriteEntries(json, dict, walk); break;
-            case InstanceObject instance when HasContent(instance): WriteJson(json, value, walk.Deeper); break;
+            case DictObject dict:
+                WriteEntries(json, dict, walk);
+                break;
+            case InstanceObject instance when HasContent(instance):
+                WriteJson(json, value, walk.Deeper);
+                break;
             case InstanceObject instance:
                 json.WriteStartObject();
                 foreach ((string name, Value member) in MembersOf(instance))
@@ -249,12 +355,17 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
                 }
                 json.WriteEndObject();
                 break;
-            case HeapObject: throw NotPlainData(value);
-            default: WritePlain(json, value); break;
+            case HeapObject:
+                throw NotPlainData(value);
+            default:
+                WritePlain(json, value);
+                break;
         }
     }
 
-    /// <summary>In segments, because the writer reserves room for the worst case of whatever it is given at once.</summary>
+    /// <summary>
+    /// In segments, because the writer reserves room for the worst case of whatever it is given at once.
+    /// </summary>
     private static void WriteString(Utf8JsonWriter json, ReadOnlySpan<char> text)
     {
         const int segment = 1 << 14;
@@ -263,23 +374,30 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
             json.WriteStringValue(text);
             return;
         }
-        for (; text.Length > segment; text = text[segment..]) json.WriteStringValueSegment(text[..segment], isFinalSegment: false);
+        for (; text.Length > segment; text = text[segment..])
+            json.WriteStringValueSegment(text[..segment], isFinalSegment: false);
         json.WriteStringValueSegment(text, isFinalSegment: true);
     }
 
     private static void WritePlain(Utf8JsonWriter json, Value value)
     {
-        if (value.IsNone) json.WriteNullValue();
-        else if (value.IsBoolean) json.WriteBooleanValue(value.Bits != 0);
-        else if (value.IsInteger) json.WriteNumberValue(value.Bits);
-        else if (double.IsFinite(value.Float)) json.WriteNumberValue(value.Float);
-        else json.WriteStringValue(value.Float.ToString(CultureInfo.InvariantCulture));
+        if (value.IsNone)
+            json.WriteNullValue();
+        else if (value.IsBoolean)
+            json.WriteBooleanValue(value.Bits != 0);
+        else if (value.IsInteger)
+            json.WriteNumberValue(value.Bits);
+        else if (double.IsFinite(value.Float))
+            json.WriteNumberValue(value.Float);
+        else
+            json.WriteStringValue(value.Float.ToString(CultureInfo.InvariantCulture));
     }
 
     private static void WriteItems(Utf8JsonWriter json, ReadOnlySpan<Value> items, Walk walk)
     {
         json.WriteStartArray();
-        foreach (Value item in items) WriteJson(json, item, walk.Deeper);
+        foreach (Value item in items)
+            WriteJson(json, item, walk.Deeper);
         json.WriteEndArray();
     }
 
@@ -289,9 +407,11 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         json.WriteStartObject();
         for (int index = 0; index < dict.End; index++)
         {
-            if (!dict.IsAt(index)) continue;
+            if (!dict.IsAt(index))
+                continue;
             string name = Fitting(json, KeyOf(dict.KeyAt(index), walk));
-            if (names?.Add(name) == false) throw PublicForm.EqualKeys();
+            if (names?.Add(name) == false)
+                throw PublicForm.EqualKeys();
             json.WritePropertyName(name);
             WriteJson(json, dict.ItemAt(index), walk.Deeper);
         }
@@ -308,7 +428,9 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
             DecimalObject number => TextOf(walk.ChargeDigits(number)),
             DayObject day => day is DateTimeObject time ? IsoText.Of(time, 'T', "auto") : day.Text,
             InstanceObject instance when !HasContent(instance) && walk.PublicText(instance) is { } text => text,
-            HeapObject => throw new InvalidCastException($"A key that is a {Classes.Of(key).FullName} has no .NET equivalent: use a str or an int."),
+            HeapObject => throw new InvalidCastException(
+                $"A key that is a {Classes.Of(key).FullName} has no .NET equivalent: use a str or an int."
+            ),
             _ => key.ToString(),
         };
     }
@@ -318,17 +440,23 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
     /// </summary>
     private static Value ContentOf(Value value)
     {
-        if (value.Ref is InstanceObject member && member.GetAttribute("_value_") is { IsBound: true } content) return content;
+        if (value.Ref is InstanceObject member && member.GetAttribute("_value_") is { IsBound: true } content)
+            return content;
         return PlainData.Unwrap(value);
     }
 
-    /// <summary>The content of an object can have content of its own. <see cref="HostCopyPrice"/> does not charge for its attributes.</summary>
-    private static bool HasContent(InstanceObject instance) => instance.Payload.IsBound || instance.GetAttribute("_value_").IsBound;
+    /// <summary>
+    /// The content of an object can have content of its own. <see cref="HostCopyPrice"/> does not charge for its
+    /// attributes.
+    /// </summary>
+    private static bool HasContent(InstanceObject instance) =>
+        instance.Payload.IsBound || instance.GetAttribute("_value_").IsBound;
 
     private static bool HasStringKeys(DictObject dict)
     {
         for (int index = 0; index < dict.End; index++)
-            if (dict.IsAt(index) && dict.KeyAt(index).String is null) return false;
+            if (dict.IsAt(index) && dict.KeyAt(index).String is null)
+                return false;
         return true;
     }
 
@@ -339,23 +467,29 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         foreach ((string name, Value value) in DataWriter.AttributesOf(instance))
         {
             hasAny = true;
-            if (!PublicForm.IsPublic(name)) continue;
+            if (!PublicForm.IsPublic(name))
+                continue;
             hasPublic = true;
             yield return (name, value);
         }
-        if (hasAny && !hasPublic) throw PublicForm.Opaque(instance.Class.Name);
+        if (hasAny && !hasPublic)
+            throw PublicForm.Opaque(instance.Class.Name);
     }
 
     private static long KeyLengths(DictObject dict)
     {
         long total = dict.End - dict.Count;
         for (int index = dict.Start; index < dict.End; index++)
-            if (dict.IsAt(index)) total += dict.KeyAt(index).String?.Length ?? 0;
+            if (dict.IsAt(index))
+                total += dict.KeyAt(index).String?.Length ?? 0;
         return total;
     }
 
-    private static T CheckDigits<T>(T number) where T : HeapObject =>
-        number.Size <= PublicForm.MaxNumberBytes ? number : throw new InvalidCastException("A number has too many digits to be copied.");
+    private static T CheckDigits<T>(T number)
+        where T : HeapObject =>
+        number.Size <= PublicForm.MaxNumberBytes
+            ? number
+            : throw new InvalidCastException("A number has too many digits to be copied.");
 
     private static string DigitsOf(BigIntegerObject big, Walk walk)
     {
@@ -369,22 +503,31 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         const int escapeBytes = 6;
         long length = text.Length;
         if (length > 1 << 16)
-            foreach (char unit in text) length += unit is < ' ' or > '~' or '"' or '\\' ? escapeBytes - 1 : 0;
-        return json.BytesCommitted + json.BytesPending + length <= MaxJsonBytes ? text
+            foreach (char unit in text)
+                length += unit is < ' ' or > '~' or '"' or '\\' ? escapeBytes - 1 : 0;
+        return json.BytesCommitted + json.BytesPending + length <= MaxJsonBytes
+            ? text
             : throw new InvalidCastException($"A copy would take more than {MaxJsonBytes} bytes as JSON.");
     }
 
-    private static TimeSpan Ticks(TimeDeltaObject duration) => new(checked((long)duration.Total * TimeSpan.TicksPerMicrosecond));
+    private static TimeSpan Ticks(TimeDeltaObject duration) =>
+        new(checked((long)duration.Total * TimeSpan.TicksPerMicrosecond));
 
     private static string TextOf(DecimalObject number) => DecimalText.Of(Meter.Unlimited(), number);
 
-    private static string Describe(Value value) => value.Ref is HeapObject ? $"A {Classes.Of(value).FullName}" : value.ToString();
+    private static string Describe(Value value) =>
+        value.Ref is HeapObject ? $"A {Classes.Of(value).FullName}" : value.ToString();
 
-    private static string Name(Type type) => !type.IsGenericType ? type.Name
-        : $"{type.Name[..type.Name.IndexOf('`', StringComparison.Ordinal)]}<{string.Join(", ", type.GenericTypeArguments.Select(Name))}>";
+    private static string Name(Type type) =>
+        !type.IsGenericType
+            ? type.Name
+            : $"{type.Name[..type.Name.IndexOf('`', StringComparison.Ordinal)]}<{string.Join(", ", type.GenericTypeArguments.Select(Name))}>";
 
     private static InvalidCastException NotPlainData(Value value) =>
-        new($"A {Classes.Of(value).FullName} cannot be copied out of the program: return numbers, strings, lists, dicts or dataclasses.");
+        new(
+            $"A {Classes.Of(value).FullName} cannot be copied out of the program: return numbers, strings, "
+                + $"lists, dicts or dataclasses."
+        );
 
     private static InvalidCastException TooDeep() =>
         new($"The result is more than {MaxDepth} objects deep, or contains itself.");

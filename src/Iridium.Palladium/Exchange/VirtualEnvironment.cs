@@ -2,12 +2,20 @@ using Iridium.Vm.Image;
 
 namespace Iridium.Palladium.Exchange;
 
-/// <summary>The clock and the other programs of one test. Time passes only when the test sleeps, waits for a program, or advances it.</summary>
+/// <summary>
+/// The clock and the other programs of one test. Time passes only when the test sleeps, waits for a program, or
+/// advances it.
+/// </summary>
 internal abstract class VirtualEnvironment : TimeProvider
 {
     /// <summary>Creates the environment of one test.</summary>
     /// <param name="output">Receives what other programs print.</param>
-    public delegate VirtualEnvironment Factory(VerifiedImage image, Limits limits, Action<string> output, CancellationToken cancellationToken);
+    public delegate VirtualEnvironment Factory(
+        VerifiedImage image,
+        Limits limits,
+        Action<string> output,
+        CancellationToken cancellationToken
+    );
 
     /// <summary>Moves the clock, and runs the other programs as their timers become due.</summary>
     public abstract void Advance(TimeSpan time);

@@ -7,7 +7,17 @@ namespace Iridium.Palladium.Exchange;
 /// <param name="Id">Its name, and its number among the waiting tasks of that name.</param>
 /// <param name="Call">The number of the async call whose task it is; 0 for a task that the program has created.</param>
 /// <param name="Deadline">When its sleep or timeout ends, in microseconds on the monotonic clock.</param>
-internal sealed record WaitingTask(string Id, string Name, long Call, string Function, string File, int Line, string Source, string WaitsFor, long? Deadline);
+internal sealed record WaitingTask(
+    string Id,
+    string Name,
+    long Call,
+    string Function,
+    string File,
+    int Line,
+    string Source,
+    string WaitsFor,
+    long? Deadline
+);
 
 /// <summary>Describes the suspended tasks of a program without running or changing it.</summary>
 internal sealed class WaitingTasks(Machine machine, ProgramLoop loop)
@@ -19,9 +29,13 @@ internal sealed class WaitingTasks(Machine machine, ProgramLoop loop)
     private ValueMachine Values => machine.Values!;
 
     /// <summary>Returns the oldest tasks that wait for something.</summary>
-    public List<WaitingTask> Read(int maxCount) => [.. List().Take(maxCount).Select(one => Describe(one.Id, one.Task, one.Coroutine, one.Future))];
+    public List<WaitingTask> Read(int maxCount) =>
+        [.. List().Take(maxCount).Select(one => Describe(one.Id, one.Task, one.Coroutine, one.Future))];
 
-    /// <summary>Returns the local variables of a task's calls in the program's own code, innermost first. A task that no longer waits has none.</summary>
+    /// <summary>
+    /// Returns the local variables of a task's calls in the program's own code, innermost first. A task that no longer
+    /// waits has none.
+    /// </summary>
     /// <returns>The level is 0 for the innermost call. A value can be a growing string.</returns>
     public IEnumerable<(int Level, string Function, string Name, Value Value)> LocalsOf(string id) =>
         from task in List().Where(one => one.Id == id).Take(1)
@@ -38,29 +52,43 @@ internal sealed class WaitingTasks(Machine machine, ProgramLoop loop)
     private static Value Local(GeneratorObject frame, string name)
     {
         foreach ((string variable, byte register) in frame.Body.Code.Variables)
-            if (variable == name) return Local(frame, register);
+            if (variable == name)
+                return Local(frame, register);
         return default;
     }
 
-    private static Value Local(GeneratorObject frame, byte register) => frame.Registers[register] is { Ref: CellObject cell } ? cell.Content : frame.Registers[register];
+    private static Value Local(GeneratorObject frame, byte register) =>
+        frame.Registers[register] is { Ref: CellObject cell } ? cell.Content : frame.Registers[register];
 
     /// <summary>Returns a coroutine and those that it awaits, outermost first.</summary>
     private static IEnumerable<GeneratorObject> FramesOf(GeneratorObject coroutine)
     {
         GeneratorObject? frame = coroutine;
-        for (int depth = 0; frame is { IsCompleted: false, IsRunning: false } && depth < MaxDepth; depth++, frame = frame.Awaited.Ref as GeneratorObject) yield return frame;
+        for (
+            int depth = 0;
+            frame is { IsCompleted: false, IsRunning: false } && depth < MaxDepth;
+            depth++, frame = frame.Awaited.Ref as GeneratorObject
+        )
+            yield return frame;
     }
 
     private bool IsOwn(GeneratorObject frame) => !Values.Program.Modules[frame.Body.Code.Module].IsLibrary;
 
     private IEnumerable<(string Id, InstanceObject Task, GeneratorObject Coroutine, InstanceObject Future)> List()
     {
-        if (loop.Instance?.GetAttribute("_tasks").Ref is not DictObject tasks) yield break;
+        if (loop.Instance?.GetAttribute("_tasks").Ref is not DictObject tasks)
+            yield break;
         Dictionary<string, int> namesakes = [];
         for (int index = tasks.Start; index < tasks.End; index++)
         {
-            if (!tasks.IsAt(index) || tasks.KeyAt(index).Ref is not InstanceObject task || task.GetAttribute("_waits_for").Ref is not InstanceObject future
-                || task.GetAttribute("_coro").Ref is not GeneratorObject { IsCompleted: false, IsRunning: false } coroutine) continue;
+            if (
+                !tasks.IsAt(index)
+                || tasks.KeyAt(index).Ref is not InstanceObject task
+                || task.GetAttribute("_waits_for").Ref is not InstanceObject future
+                || task.GetAttribute("_coro").Ref
+                    is not GeneratorObject { IsCompleted: false, IsRunning: false } coroutine
+            )
+                continue;
             string name = NameOf(task);
             int count = namesakes[name] = namesakes.GetValueOrDefault(name) + 1;
             yield return ($"{name}#{count}", task, coroutine, future);
@@ -73,52 +101,84 @@ internal sealed class WaitingTasks(Machine machine, ProgramLoop loop)
         foreach (GeneratorObject frame in FramesOf(coroutine))
         {
             bool isOwn = IsOwn(frame);
-            if (isOwn) (own, waitsFor) = (frame, null);
-            else waitsFor ??= WaitOf(frame);
-            if ((isOwn ? TimeoutOf(frame, task) : DeadlineOf(frame)) is { } due && !(deadline < due)) deadline = due;
+            if (isOwn)
+                (own, waitsFor) = (frame, null);
+            else
+                waitsFor ??= WaitOf(frame);
+            if ((isOwn ? TimeoutOf(frame, task) : DeadlineOf(frame)) is { } due && !(deadline < due))
+                deadline = due;
         }
-        waitsFor ??= future.GetAttribute("_children").Ref is ListObject children ? $"gather() of {children.Count:N0} awaitables"
-            : future.GetAttribute("_coro").IsBound ? $"task {NameOf(future)}" : Named("future", future);
+        waitsFor ??=
+            future.GetAttribute("_children").Ref is ListObject children ? $"gather() of {children.Count:N0} awaitables"
+            : future.GetAttribute("_coro").IsBound ? $"task {NameOf(future)}"
+            : Named("future", future);
         ModuleCode? module = own is null ? null : Values.Program.SourceOf(own.Body.Code);
         int line = own?.Body.PositionOf(own.Instruction).Line ?? 0;
         return new WaitingTask(
-            id, NameOf(task), loop.IsTaskOfCall(task) ? ProgramLoop.CallOf(task) : 0, Shorten((own ?? coroutine).Body.Code.Name), module?.File ?? "", line,
-            Shorten(module?.LineOf(line).Trim() ?? ""), Shorten(waitsFor), deadline);
+            id,
+            NameOf(task),
+            loop.IsTaskOfCall(task) ? ProgramLoop.CallOf(task) : 0,
+            Shorten((own ?? coroutine).Body.Code.Name),
+            module?.File ?? "",
+            line,
+            Shorten(module?.LineOf(line).Trim() ?? ""),
+            Shorten(waitsFor),
+            deadline
+        );
     }
 
-    private string? WaitOf(GeneratorObject frame) => (Local(frame, "self").Ref as InstanceObject, frame.Body.Code.Name) switch
-    {
-        (null, "sleep") => "sleep",
-        (null, "wait") => "asyncio.wait()",
-        (null, "call_host") => $"host function {Shorten(Local(frame, "name").String ?? "")}()",
-        (null, "to_thread") => Local(frame, "func").Ref switch
+    private string? WaitOf(GeneratorObject frame) =>
+        (Local(frame, "self").Ref as InstanceObject, frame.Body.Code.Name) switch
         {
-            FunctionObject function => $"host function {Values.Program.Modules[function.Code.Module].Name}.{function.Code.Name}()",
-            Library.Modules.Programs.ProgramFunction other => $"{Shorten(other.Name)}() of program {Shorten(other.Program)}",
+            (null, "sleep") => "sleep",
+            (null, "wait") => "asyncio.wait()",
+            (null, "call_host") => $"host function {Shorten(Local(frame, "name").String ?? "")}()",
+            (null, "to_thread") => Local(frame, "func").Ref switch
+            {
+                FunctionObject function =>
+                    $"host function {Values.Program.Modules[function.Code.Module].Name}.{function.Code.Name}()",
+                Library.Modules.Programs.ProgramFunction other =>
+                    $"{Shorten(other.Name)}() of program {Shorten(other.Program)}",
+                _ => null,
+            },
+            ({ } queue, "get" or "put" or "join") => $"{Named(queue.Class.Name, queue)} ({frame.Body.Code.Name})",
+            ({ } primitive, _) when !primitive.GetAttribute("_callbacks").IsBound => Named(
+                primitive.Class.Name,
+                primitive
+            ),
             _ => null,
-        },
-        ({ } queue, "get" or "put" or "join") => $"{Named(queue.Class.Name, queue)} ({frame.Body.Code.Name})",
-        ({ } primitive, _) when !primitive.GetAttribute("_callbacks").IsBound => Named(primitive.Class.Name, primitive),
-        _ => null,
-    };
+        };
 
-    private long? DeadlineOf(GeneratorObject frame) => frame.Body.Code.Name switch
-    {
-        "sleep" or "wait" => Local(frame, "timer").Ref as InstanceObject,
-        "wait_for" => Local(frame, "deadline").Ref as InstanceObject,
-        _ => null,
-    } is { } timer ? loop.DeadlineOf(timer.GetAttribute("_when")) : null;
+    private long? DeadlineOf(GeneratorObject frame) =>
+        frame.Body.Code.Name switch
+        {
+            "sleep" or "wait" => Local(frame, "timer").Ref as InstanceObject,
+            "wait_for" => Local(frame, "deadline").Ref as InstanceObject,
+            _ => null,
+        }
+            is { } timer
+            ? loop.DeadlineOf(timer.GetAttribute("_when"))
+            : null;
 
-    /// <summary>The earliest deadline of the frame's <c>async with asyncio.timeout()</c> blocks, each of which keeps its context manager in a register.</summary>
-    private long? TimeoutOf(GeneratorObject frame, InstanceObject task) => frame.Registers.Min(register =>
-        register.Ref is InstanceObject { Class.Name: "Timeout" } timeout && timeout.GetAttribute("_task").Ref == task && timeout.GetAttribute("_state").String == "active"
-            ? loop.DeadlineOf(timeout.GetAttribute("_when")) : null);
+    /// <summary>
+    /// The earliest deadline of the frame's <c>async with asyncio.timeout()</c> blocks, each of which keeps its context
+    /// manager in a register.
+    /// </summary>
+    private long? TimeoutOf(GeneratorObject frame, InstanceObject task) =>
+        frame.Registers.Min(register =>
+            register.Ref is InstanceObject { Class.Name: "Timeout" } timeout
+            && timeout.GetAttribute("_task").Ref == task
+            && timeout.GetAttribute("_state").String == "active"
+                ? loop.DeadlineOf(timeout.GetAttribute("_when"))
+                : null
+        );
 
     /// <summary>Adds the name of the main module's variable that holds the object, if there is one.</summary>
     private string Named(string kind, InstanceObject item)
     {
         foreach ((string name, int slot) in Values.Program.Modules[Values.MainModuleNumber].Globals)
-            if (Values.Globals[slot].Ref == item) return $"{kind} {name}";
+            if (Values.Globals[slot].Ref == item)
+                return $"{kind} {name}";
         return kind;
     }
 }

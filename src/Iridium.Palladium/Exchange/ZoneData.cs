@@ -4,34 +4,49 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Exchange;
 
 /// <summary>
-/// How a time in a user-defined <c>tzinfo</c> leaves its program. The zone arrives as a <c>ZoneInfo</c> if it was read from a region's file,
-/// as an instance of its class if it is small and the receiver has that class, and otherwise as a fixed offset.
+/// How a time in a user-defined <c>tzinfo</c> leaves its program. The zone arrives as a <c>ZoneInfo</c> if it was read
+/// from a region's file, as an instance of its class if it is small and the receiver has that class, and otherwise as a
+/// fixed offset.
 /// </summary>
 internal static class ZoneData
 {
     private const string ZoneFolder = "/usr/share/zoneinfo/";
-    private const int MaxValues = 16, MaxTextLength = 100;
+    private const int MaxValues = 16,
+        MaxTextLength = 100;
 
-    /// <summary>Replaces a zone that <c>dateutil</c> has read from a file, so that arithmetic still follows daylight saving time.</summary>
+    /// <summary>
+    /// Replaces a zone that <c>dateutil</c> has read from a file, so that arithmetic still follows daylight saving
+    /// time.
+    /// </summary>
     public static DateTimeObject WithRegion(DateTimeObject moment) =>
         moment.Zone is ProgramZone { Visible.Ref: InstanceObject owner } zone
-        && owner.GetAttribute("_filename").String is { Length: <= MaxTextLength } path && path.StartsWith(ZoneFolder, StringComparison.Ordinal)
-        && RegionZone.Find(path[ZoneFolder.Length..]) is { } region && region.OffsetAt(moment.Microseconds, moment.IsSecond) == zone.KnownDuration(0)
-            ? new DateTimeObject(moment.Microseconds, region, moment.IsSecond) : moment;
+        && owner.GetAttribute("_filename").String is { Length: <= MaxTextLength } path
+        && path.StartsWith(ZoneFolder, StringComparison.Ordinal)
+        && RegionZone.Find(path[ZoneFolder.Length..]) is { } region
+        && region.OffsetAt(moment.Microseconds, moment.IsSecond) == zone.KnownDuration(0)
+            ? new DateTimeObject(moment.Microseconds, region, moment.IsSecond)
+            : moment;
 
     /// <summary>Returns the <c>tzinfo</c> if its attributes are a few simple values; otherwise None.</summary>
     public static Value OwnerOf(ProgramZone zone)
     {
-        if (zone.Visible.Ref is not InstanceObject { Payload.IsBound: false } owner || owner.GetAttribute("_value_").IsBound
-            || (owner.Attributes?.End ?? owner.Shape.Count) > 4 * MaxValues)
+        if (
+            zone.Visible.Ref is not InstanceObject { Payload.IsBound: false } owner
+            || owner.GetAttribute("_value_").IsBound
+            || (owner.Attributes?.End ?? owner.Shape.Count) > 4 * MaxValues
+        )
             return Value.None;
         int left = MaxValues;
         foreach ((string name, Value value) in DataWriter.AttributesOf(owner))
         {
-            ReadOnlySpan<Value> items = value.Ref is TupleObject { Class.IsBuiltIn: true, Count: > 0 } tuple ? tuple.Items : [value];
-            if ((left -= items.Length) < 0 || name.Length > MaxTextLength) return Value.None;
+            ReadOnlySpan<Value> items = value.Ref is TupleObject { Class.IsBuiltIn: true, Count: > 0 } tuple
+                ? tuple.Items
+                : [value];
+            if ((left -= items.Length) < 0 || name.Length > MaxTextLength)
+                return Value.None;
             foreach (Value item in items)
-                if (!IsSimple(item)) return Value.None;
+                if (!IsSimple(item))
+                    return Value.None;
         }
         return owner;
     }
@@ -43,8 +58,10 @@ internal static class ZoneData
         long? offset = zone.OffsetAt(0, false);
         return
         [
-            DateTimeModule.Duration(offset), DateTimeModule.Duration(zone.KnownDuration(1)),
-            zone.KnownName is { Length: <= MaxTextLength } name ? name : Value.None, DateTimeModule.Duration(zone.KnownDuration(3) ?? offset),
+            DateTimeModule.Duration(offset),
+            DateTimeModule.Duration(zone.KnownDuration(1)),
+            zone.KnownName is { Length: <= MaxTextLength } name ? name : Value.None,
+            DateTimeModule.Duration(zone.KnownDuration(3) ?? offset),
         ];
     }
 
@@ -52,14 +69,17 @@ internal static class ZoneData
     public static ZoneObject? Rebuild(Value owner, ListObject results)
     {
         var zone = ProgramZone.WithResults(owner, results);
-        if (owner.Ref is InstanceObject instance && instance.Class.IsSubclassOf(ZoneObject.BaseType)) return zone;
+        if (owner.Ref is InstanceObject instance && instance.Class.IsSubclassOf(ZoneObject.BaseType))
+            return zone;
         return zone.KnownDuration(0) is { } offset ? new FixedZone(offset, zone.KnownName) : null;
     }
 
-    private static bool IsSimple(Value value) => value.Ref switch
-    {
-        string text => text.Length <= MaxTextLength,
-        HeapObject item => item.Class.IsBuiltIn && item is TimeDeltaObject or DateObject or DateTimeObject { Zone: null },
-        _ => true,
-    };
+    private static bool IsSimple(Value value) =>
+        value.Ref switch
+        {
+            string text => text.Length <= MaxTextLength,
+            HeapObject item => item.Class.IsBuiltIn
+                && item is TimeDeltaObject or DateObject or DateTimeObject { Zone: null },
+            _ => true,
+        };
 }

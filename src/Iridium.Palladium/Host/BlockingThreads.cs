@@ -3,8 +3,9 @@ using System.Collections.Concurrent;
 namespace Iridium.Palladium.Host;
 
 /// <summary>
-/// Runs synchronous host functions on dedicated, reused threads. A hundred blocked calls on the thread pool would stall the whole
-/// application, because the pool adds only a few threads per second. Callers limit the number of concurrent calls.
+/// Runs synchronous host functions on dedicated, reused threads. A hundred blocked calls on the thread pool would stall
+/// the whole application, because the pool adds only a few threads per second. Callers limit the number of concurrent
+/// calls.
 /// </summary>
 internal static class BlockingThreads
 {
@@ -18,8 +19,10 @@ internal static class BlockingThreads
     public static Task<object?> Run(Func<Task<object?>> call)
     {
         var item = new WorkItem(call, ExecutionContext.Capture());
-        if (TryClaimIdleThread()) Queue.Add(item);
-        else new Thread(() => Work(item)) { IsBackground = true, Name = "Iridium host call" }.UnsafeStart();
+        if (TryClaimIdleThread())
+            Queue.Add(item);
+        else
+            new Thread(() => Work(item)) { IsBackground = true, Name = "Iridium host call" }.UnsafeStart();
         return item.Task;
     }
 
@@ -33,14 +36,16 @@ internal static class BlockingThreads
             Interlocked.Increment(ref _idle);
             item.Complete(result);
             while (!Queue.TryTake(out item, IdleTimeout))
-                if (TryClaimIdleThread()) return;
+                if (TryClaimIdleThread())
+                    return;
         }
     }
 
     private static bool TryClaimIdleThread()
     {
-        for (int idle; (idle = Volatile.Read(ref _idle)) > 0;)
-            if (Interlocked.CompareExchange(ref _idle, idle - 1, idle) == idle) return true;
+        for (int idle; (idle = Volatile.Read(ref _idle)) > 0; )
+            if (Interlocked.CompareExchange(ref _idle, idle - 1, idle) == idle)
+                return true;
         return false;
     }
 
@@ -61,7 +66,12 @@ internal static class BlockingThreads
             }
         }
 
-        public void Complete(Task<object?> result) => result.ContinueWith(
-            SetFromTask, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        public void Complete(Task<object?> result) =>
+            result.ContinueWith(
+                SetFromTask,
+                CancellationToken.None,
+                TaskContinuationOptions.ExecuteSynchronously,
+                TaskScheduler.Default
+            );
     }
 }

@@ -17,15 +17,22 @@ internal sealed class HostClass
     public HostClass(string name, Type type, Func<object, object> find, JsonNamingPolicy? naming)
     {
         (Name, Type, _find, _naming) = (name, type, find, naming);
-        foreach (MethodInfo method in type.GetMethods(
-            BindingFlags.Public | BindingFlags.Instance | BindingFlags.DeclaredOnly))
+        foreach (
+            MethodInfo method in type.GetMethods(
+                BindingFlags.Public | BindingFlags.Instance | BindingFlags.DeclaredOnly
+            )
+        )
         {
-            bool isOffered = !method.IsSpecialName && !method.IsGenericMethod
+            bool isOffered =
+                !method.IsSpecialName
+                && !method.IsGenericMethod
                 && method.GetBaseDefinition().DeclaringType != typeof(object)
                 && !method.IsDefined(typeof(System.Runtime.CompilerServices.CompilerGeneratedAttribute));
             if (isOffered && !_methods.TryAdd(naming?.ConvertName(method.Name) ?? method.Name, method))
                 throw new ArgumentException(
-                    $"{type.Name} has several methods named {method.Name}. Python does not support overloads; rename one.");
+                    $"{type.Name} has several methods named {method.Name}. "
+                        + $"Python does not support overloads; rename one."
+                );
         }
         MethodNames = $" {string.Join(' ', _methods.Keys)} ";
     }
@@ -47,14 +54,27 @@ internal sealed class HostClass
     /// </summary>
     public HostFunction? Bind(HostObject target, string name, ValueWriter writer)
     {
-        if (!_methods.TryGetValue(name, out MethodInfo? method)) return null;
-        object? original = target.Original, copy = original is null ? writer.Write(target.Fields, Type) : null;
+        if (!_methods.TryGetValue(name, out MethodInfo? method))
+            return null;
+        object? original = target.Original,
+            copy = original is null ? writer.Write(target.Fields, Type) : null;
         var unbound = HostFunction.Of(Name, name, method, null, _naming);
-        return new HostFunction(Name, name, unbound.Parameters, unbound.Result, async (arguments, key, cancellationToken) =>
-        {
-            object self = original ?? _find(copy!);
-            return (await HostFunction.Of(Name, name, method, self, _naming).Call(arguments, key, cancellationToken)
-                .ConfigureAwait(false), self);
-        });
+        return new HostFunction(
+            Name,
+            name,
+            unbound.Parameters,
+            unbound.Result,
+            async (arguments, key, cancellationToken) =>
+            {
+                object self = original ?? _find(copy!);
+                return (
+                    await HostFunction
+                        .Of(Name, name, method, self, _naming)
+                        .Call(arguments, key, cancellationToken)
+                        .ConfigureAwait(false),
+                    self
+                );
+            }
+        );
     }
 }

@@ -18,7 +18,13 @@ internal delegate Task<object?> HostCallScope(Func<object?, Task<object?>> call)
 /// <param name="parameters">The parameters that the program supplies.</param>
 /// <param name="result">The result type after awaiting any task, or <c>void</c>.</param>
 /// <param name="call">The implementation.</param>
-internal sealed class HostFunction(string module, string name, IReadOnlyList<HostParameter> parameters, Type result, HostCall call)
+internal sealed class HostFunction(
+    string module,
+    string name,
+    IReadOnlyList<HostParameter> parameters,
+    Type result,
+    HostCall call
+)
 {
     public string Module => module;
 
@@ -33,7 +39,10 @@ internal sealed class HostFunction(string module, string name, IReadOnlyList<Hos
 
     public HostFunctionOptions? Options { get; init; }
 
-    /// <summary>Whether the function is awaited inside <c>async def</c> and blocks elsewhere, because language models write both.</summary>
+    /// <summary>
+    /// Whether the function is awaited inside <c>async def</c> and blocks elsewhere, because language models write
+    /// both.
+    /// </summary>
     public bool IsAwaitedInCoroutines { get; init; }
 
     /// <summary>A description for people and language models. Can be empty.</summary>
@@ -42,32 +51,54 @@ internal sealed class HostFunction(string module, string name, IReadOnlyList<Hos
     /// <summary>Creates a host function from a .NET method's signature.</summary>
     /// <param name="naming">Converts parameter names to Python names.</param>
     public static HostFunction Of(
-        string module, string name, MethodInfo method, object? target, JsonNamingPolicy? naming, HostCallScope? scope = null, HostFunctionOptions? options = null)
+        string module,
+        string name,
+        MethodInfo method,
+        object? target,
+        JsonNamingPolicy? naming,
+        HostCallScope? scope = null,
+        HostFunctionOptions? options = null
+    )
     {
         var invoker = MethodInvoker.Create(method);
         // A static lambda still gets a target object, which is not a parameter for the caller.
         ParameterInfo[] all = method.GetParameters();
-        if (method.IsStatic && target is not null) all = all[1..];
+        if (method.IsStatic && target is not null)
+            all = all[1..];
         Func<object, Task<object?>>? wait = TaskResult.For(method.ReturnType, out Type result);
         HostParameter[] given =
         [
             .. from parameter in all
-               where !IsHostProvided(parameter.ParameterType)
-               select new HostParameter(naming?.ConvertName(parameter.Name!) ?? parameter.Name!, parameter),
+            where !IsHostProvided(parameter.ParameterType)
+            select new HostParameter(naming?.ConvertName(parameter.Name!) ?? parameter.Name!, parameter),
         ];
-        HostCall call = scope is null ? (arguments, key, token) => Call(target, arguments, key, token)
+        HostCall call = scope is null
+            ? (arguments, key, token) => Call(target, arguments, key, token)
             : (arguments, key, token) => scope(scoped => Call(scoped, arguments, key, token));
         string description = method.GetCustomAttribute<DescriptionAttribute>()?.Description ?? "";
-        return new HostFunction(module, name, given, result, call) { IsAsynchronous = wait is not null, Description = description, Options = options };
+        return new HostFunction(module, name, given, result, call)
+        {
+            IsAsynchronous = wait is not null,
+            Description = description,
+            Options = options,
+        };
 
-        async Task<object?> Call(object? self, object?[] arguments, IdempotencyKey key, CancellationToken cancellationToken)
+        async Task<object?> Call(
+            object? self,
+            object?[] arguments,
+            IdempotencyKey key,
+            CancellationToken cancellationToken
+        )
         {
             var values = new object?[all.Length];
             int next = 0;
             for (int index = 0; index < values.Length; index++)
             {
                 Type type = all[index].ParameterType;
-                values[index] = type == typeof(IdempotencyKey) ? key : type == typeof(CancellationToken) ? cancellationToken : arguments[next++];
+                values[index] =
+                    type == typeof(IdempotencyKey) ? key
+                    : type == typeof(CancellationToken) ? cancellationToken
+                    : arguments[next++];
             }
             object? returned = invoker.Invoke(self, values.AsSpan());
             return wait is null || returned is null ? returned : await wait(returned).ConfigureAwait(false);
@@ -83,14 +114,19 @@ internal sealed class HostFunction(string module, string name, IReadOnlyList<Hos
         foreach (HostParameter parameter in parameters.Skip(all.Count).Where(parameter => !parameter.IsRest))
         {
             Value given = named.Get(parameter.Name);
-            if (given.IsBound) used++;
+            if (given.IsBound)
+                used++;
             else if (!parameter.HasDefault)
                 throw new ProgramError(ErrorKind.TypeError, $"{name}() missing required argument: '{parameter.Name}'");
             all.Add(given.IsBound ? given : SingletonObject.Ellipsis);
         }
-        if (used == named.Count && (all.Count <= parameters.Count || parameters is [.., { IsRest: true }])) return [.. all];
+        if (used == named.Count && (all.Count <= parameters.Count || parameters is [.., { IsRest: true }]))
+            return [.. all];
         throw new ProgramError(
-            ErrorKind.TypeError, $"{name}({string.Join(", ", parameters.Select(one => one.Name))}) got arguments that do not match its parameters");
+            ErrorKind.TypeError,
+            $"{name}({string.Join(", ", parameters.Select(one => one.Name))}) got arguments that do not match "
+                + $"its parameters"
+        );
     }
 
     /// <summary>Copies the arguments, because the program can continue while the function runs.</summary>
@@ -101,10 +137,13 @@ internal sealed class HostFunction(string module, string name, IReadOnlyList<Hos
         for (int index = 0; index < arguments.Length; index++)
         {
             HostParameter parameter = parameters[index];
-            if (parameter.IsRest) arguments[index] = ConvertAll(writer, parameter, index < given.Length ? given[index..] : []);
+            if (parameter.IsRest)
+                arguments[index] = ConvertAll(writer, parameter, index < given.Length ? given[index..] : []);
             // The stub passes an ellipsis for an omitted argument.
-            else if (index >= given.Length || given[index].Ref == SingletonObject.Ellipsis) arguments[index] = parameter.Default;
-            else arguments[index] = Convert(writer, parameter, given[index]);
+            else if (index >= given.Length || given[index].Ref == SingletonObject.Ellipsis)
+                arguments[index] = parameter.Default;
+            else
+                arguments[index] = Convert(writer, parameter, given[index]);
         }
         return arguments;
     }
@@ -112,18 +151,21 @@ internal sealed class HostFunction(string module, string name, IReadOnlyList<Hos
     /// <param name="arguments">The result of <see cref="Convert(ValueWriter, ReadOnlySpan{Value})"/>.</param>
     /// <param name="key">The call's idempotency key.</param>
     /// <param name="cancellationToken">Canceled when the program stops waiting.</param>
-    public Task<object?> Call(object?[] arguments, IdempotencyKey key, CancellationToken cancellationToken) => call(arguments, key, cancellationToken);
+    public Task<object?> Call(object?[] arguments, IdempotencyKey key, CancellationToken cancellationToken) =>
+        call(arguments, key, cancellationToken);
 
     private Array ConvertAll(ValueWriter writer, HostParameter parameter, ReadOnlySpan<Value> given)
     {
         var items = Array.CreateInstance(parameter.Type, given.Length);
-        for (int index = 0; index < given.Length; index++) items.SetValue(Convert(writer, parameter, given[index]), index);
+        for (int index = 0; index < given.Length; index++)
+            items.SetValue(Convert(writer, parameter, given[index]), index);
         return items;
     }
 
     private object? Convert(ValueWriter writer, HostParameter parameter, Value value)
     {
-        if (value.IsNone && !parameter.MayBeNone) throw Invalid(parameter, "None");
+        if (value.IsNone && !parameter.MayBeNone)
+            throw Invalid(parameter, "None");
         try
         {
             return writer.Write(value, parameter.Type);
@@ -132,14 +174,19 @@ internal sealed class HostFunction(string module, string name, IReadOnlyList<Hos
         {
             // Report the path of a mismatch inside a list or object.
             string type = wrong.InnerException is JsonException { Path.Length: > 1 } mismatch
-                ? $"{Classes.Of(value).FullName} (at {ValueWriter.PathOf(mismatch)})" : Classes.Of(value).Name;
+                ? $"{Classes.Of(value).FullName} (at {ValueWriter.PathOf(mismatch)})"
+                : Classes.Of(value).Name;
             throw Invalid(parameter, type);
         }
     }
 
-    private ProgramError Invalid(HostParameter parameter, string given) => new(
-        ErrorKind.TypeError, $"{name}() argument '{parameter.Name}' must be {PythonTypes.Of(parameter.Type)}, not {given}");
+    private ProgramError Invalid(HostParameter parameter, string given) =>
+        new(
+            ErrorKind.TypeError,
+            $"{name}() argument '{parameter.Name}' must be {PythonTypes.Of(parameter.Type)}, not {given}"
+        );
 
     /// <summary>Whether the host, rather than the program, supplies a parameter of this type.</summary>
-    private static bool IsHostProvided(Type type) => type == typeof(IdempotencyKey) || type == typeof(CancellationToken);
+    private static bool IsHostProvided(Type type) =>
+        type == typeof(IdempotencyKey) || type == typeof(CancellationToken);
 }

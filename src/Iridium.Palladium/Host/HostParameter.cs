@@ -17,10 +17,16 @@ internal sealed class HostParameter
         Type = IsRest ? parameter.ParameterType.GetElementType()! : parameter.ParameterType;
         HasDefault = parameter.HasDefaultValue;
         // Reflection reports a struct's `default` as null.
-        Default = !HasDefault ? null : parameter.DefaultValue
-            ?? (Type.IsValueType && Nullable.GetUnderlyingType(Type) is null ? Activator.CreateInstance(Type) : null);
-        MayBeNone = Nullable.GetUnderlyingType(Type) is not null
-            || !Type.IsValueType && new NullabilityInfoContext().Create(parameter).WriteState != NullabilityState.NotNull;
+        Default = !HasDefault
+            ? null
+            : parameter.DefaultValue
+                ?? (
+                    Type.IsValueType && Nullable.GetUnderlyingType(Type) is null ? Activator.CreateInstance(Type) : null
+                );
+        MayBeNone =
+            Nullable.GetUnderlyingType(Type) is not null
+            || !Type.IsValueType
+                && new NullabilityInfoContext().Create(parameter).WriteState != NullabilityState.NotNull;
     }
 
     public string Name { get; }

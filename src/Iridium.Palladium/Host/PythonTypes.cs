@@ -15,13 +15,28 @@ internal sealed class PythonTypes(JsonSerializerOptions options)
     {
         [typeof(void)] = "None",
         [typeof(bool)] = "bool",
-        [typeof(string)] = "str", [typeof(char)] = "str", [typeof(Guid)] = "str", [typeof(Uri)] = "str",
-        [typeof(double)] = "float", [typeof(float)] = "float", [typeof(Half)] = "float", [typeof(decimal)] = "Decimal",
-        [typeof(BigInteger)] = "int", [typeof(Int128)] = "int", [typeof(UInt128)] = "int",
-        [typeof(byte[])] = "bytes", [typeof(ReadOnlyMemory<byte>)] = "bytes",
-        [typeof(DateTime)] = "datetime", [typeof(DateTimeOffset)] = "datetime",
-        [typeof(DateOnly)] = "date", [typeof(TimeOnly)] = "time", [typeof(TimeSpan)] = "timedelta",
-        [typeof(object)] = "Any", [typeof(JsonElement)] = "Any", [typeof(JsonDocument)] = "Any", [typeof(JsonNode)] = "Any",
+        [typeof(string)] = "str",
+        [typeof(char)] = "str",
+        [typeof(Guid)] = "str",
+        [typeof(Uri)] = "str",
+        [typeof(double)] = "float",
+        [typeof(float)] = "float",
+        [typeof(Half)] = "float",
+        [typeof(decimal)] = "Decimal",
+        [typeof(BigInteger)] = "int",
+        [typeof(Int128)] = "int",
+        [typeof(UInt128)] = "int",
+        [typeof(byte[])] = "bytes",
+        [typeof(ReadOnlyMemory<byte>)] = "bytes",
+        [typeof(DateTime)] = "datetime",
+        [typeof(DateTimeOffset)] = "datetime",
+        [typeof(DateOnly)] = "date",
+        [typeof(TimeOnly)] = "time",
+        [typeof(TimeSpan)] = "timedelta",
+        [typeof(object)] = "Any",
+        [typeof(JsonElement)] = "Any",
+        [typeof(JsonDocument)] = "Any",
+        [typeof(JsonNode)] = "Any",
     };
 
     private readonly Dictionary<Type, string> _objects = [];
@@ -33,50 +48,68 @@ internal sealed class PythonTypes(JsonSerializerOptions options)
     /// <summary>Returns the type name for a stub, which declares a class for each object type.</summary>
     /// <param name="type">The type of a parameter or result.</param>
     /// <param name="isTaken">Whether the program supplies the value, in which case a dict is also accepted.</param>
-    public string ForStub(Type type, bool isTaken) => Of(type, one => isTaken ? $"{NameOf(one)} | dict[str, Any]" : NameOf(one));
+    public string ForStub(Type type, bool isTaken) =>
+        Of(type, one => isTaken ? $"{NameOf(one)} | dict[str, Any]" : NameOf(one));
 
     /// <summary>Returns the object types seen so far, with their members.</summary>
     public IEnumerable<(string Name, IReadOnlyList<(string Name, string Type)> Members)> Objects()
     {
         while (_toWrite.TryDequeue(out Type? type))
         {
-            yield return (_objects[type],
-            [
-                .. from member in options.GetTypeInfo(type).Properties
-                   where member.Get is not null && !member.IsExtensionData
-                   select (member.Name, ForStub(member.PropertyType, isTaken: false) + (member.IsGetNullable && !member.PropertyType.IsValueType ? " | None" : "")),
-            ]);
+            yield return (
+                _objects[type],
+                [
+                    .. from member in options.GetTypeInfo(type).Properties
+                    where member.Get is not null && !member.IsExtensionData
+                    select (
+                        member.Name,
+                        ForStub(member.PropertyType, isTaken: false)
+                            + (member.IsGetNullable && !member.PropertyType.IsValueType ? " | None" : "")
+                    ),
+                ]
+            );
         }
     }
 
     private string NameOf(Type type)
     {
-        if (_objects.TryGetValue(type, out string? name)) return name;
+        if (_objects.TryGetValue(type, out string? name))
+            return name;
         // Anonymous types have no usable name.
-        if (options.GetTypeInfo(type).Kind != JsonTypeInfoKind.Object || type.Name.Contains('<')) return "Any";
+        if (options.GetTypeInfo(type).Kind != JsonTypeInfoKind.Object || type.Name.Contains('<'))
+            return "Any";
         string plain = type.Name.Split('`')[0];
         name = plain;
-        for (int number = 2; _objects.ContainsValue(name); number++) name = $"{plain}{number}";
+        for (int number = 2; _objects.ContainsValue(name); number++)
+            name = $"{plain}{number}";
         _toWrite.Enqueue(type);
         return _objects[type] = name;
     }
 
     private static string Of(Type type, Func<Type, string> ofObject)
     {
-        if (Simple.TryGetValue(type, out string? name)) return name;
-        if (Nullable.GetUnderlyingType(type) is { } content) return $"{Of(content, ofObject)} | None";
-        if (type.IsEnum) return "str";
-        if (type.IsPrimitive) return "int";
+        if (Simple.TryGetValue(type, out string? name))
+            return name;
+        if (Nullable.GetUnderlyingType(type) is { } content)
+            return $"{Of(content, ofObject)} | None";
+        if (type.IsEnum)
+            return "str";
+        if (type.IsPrimitive)
+            return "int";
         if (type.IsAssignableTo(typeof(ITuple)))
             return $"tuple[{string.Join(", ", type.GenericTypeArguments.Select(item => Of(item, ofObject)))}]";
         Type[] faces = [type, .. type.GetInterfaces()];
         if (Find(typeof(IDictionary<,>)) is { } table || (table = Find(typeof(IReadOnlyDictionary<,>))) is not null)
             return $"dict[{Of(table[0], ofObject)}, {Of(table[1], ofObject)}]";
-        if (Find(typeof(ISet<>)) is { } set || (set = Find(typeof(IReadOnlySet<>))) is not null) return $"set[{Of(set[0], ofObject)}]";
-        if (Find(typeof(IEnumerable<>)) is { } items) return $"list[{Of(items[0], ofObject)}]";
+        if (Find(typeof(ISet<>)) is { } set || (set = Find(typeof(IReadOnlySet<>))) is not null)
+            return $"set[{Of(set[0], ofObject)}]";
+        if (Find(typeof(IEnumerable<>)) is { } items)
+            return $"list[{Of(items[0], ofObject)}]";
         return type.IsAssignableTo(typeof(IEnumerable)) ? "list[Any]" : ofObject(type);
 
-        Type[]? Find(Type definition) => faces.FirstOrDefault(
-            face => face.IsGenericType && face.GetGenericTypeDefinition() == definition)?.GenericTypeArguments;
+        Type[]? Find(Type definition) =>
+            faces
+                .FirstOrDefault(face => face.IsGenericType && face.GetGenericTypeDefinition() == definition)
+                ?.GenericTypeArguments;
     }
 }

@@ -16,13 +16,17 @@ internal static class TaskResult
             result = typeof(void);
             return returned == typeof(Task) ? OfTask : OfValueTask;
         }
-        if (!returned.IsGenericType) return null;
+        if (!returned.IsGenericType)
+            return null;
         Type kind = returned.GetGenericTypeDefinition();
-        if (kind != typeof(Task<>) && kind != typeof(ValueTask<>)) return null;
+        if (kind != typeof(Task<>) && kind != typeof(ValueTask<>))
+            return null;
         result = returned.GenericTypeArguments[0];
         string method = kind == typeof(Task<>) ? nameof(OfTaskOf) : nameof(OfValueTaskOf);
-        return typeof(TaskResult).GetMethod(method, BindingFlags.Static | BindingFlags.NonPublic)!
-            .MakeGenericMethod(result).CreateDelegate<Func<object, Task<object?>>>();
+        return typeof(TaskResult)
+            .GetMethod(method, BindingFlags.Static | BindingFlags.NonPublic)!
+            .MakeGenericMethod(result)
+            .CreateDelegate<Func<object, Task<object?>>>();
     }
 
     private static async Task<object?> OfTask(object task)
@@ -39,5 +43,6 @@ internal static class TaskResult
 
     private static async Task<object?> OfTaskOf<T>(object task) => await ((Task<T>)task).ConfigureAwait(false);
 
-    private static async Task<object?> OfValueTaskOf<T>(object task) => await ((ValueTask<T>)task).ConfigureAwait(false);
+    private static async Task<object?> OfValueTaskOf<T>(object task) =>
+        await ((ValueTask<T>)task).ConfigureAwait(false);
 }

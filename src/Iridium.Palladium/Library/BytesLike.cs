@@ -6,7 +6,8 @@ namespace Iridium.Palladium.Library;
 internal static class BytesLike
 {
     /// <exception cref="ProgramError">The value is not bytes-like.</exception>
-    public static ReadOnlySpan<byte> Read(Value value) => Is(value) ? PlainData.Bytes(PlainData.Unwrap(value))
+    public static ReadOnlySpan<byte> Read(Value value) =>
+        Is(value) ? PlainData.Bytes(PlainData.Unwrap(value))
         : value.Ref is MemoryView view ? view.Content
         : value.Ref is ArrayObject array ? array.Data.Bytes
         : throw ProgramErrors.Type($"a bytes-like object is required, not '{Classes.Of(value).FullName}'");
@@ -16,13 +17,16 @@ internal static class BytesLike
     public static bool CanRead(Value value) => Is(value) || value.Ref is MemoryView or ArrayObject;
 
     /// <exception cref="ProgramError">The value is not a buffer that can be changed.</exception>
-    public static Span<byte> Writable(Value value) => value.Ref switch
-    {
-        ByteArrayObject bytes => bytes.Bytes,
-        ArrayObject array => array.Data.Bytes,
-        MemoryView view => view.WritableContent,
-        _ => throw ProgramErrors.Type($"argument must be read-write bytes-like object, not {Classes.Of(value).FullName}"),
-    };
+    public static Span<byte> Writable(Value value) =>
+        value.Ref switch
+        {
+            ByteArrayObject bytes => bytes.Bytes,
+            ArrayObject array => array.Data.Bytes,
+            MemoryView view => view.WritableContent,
+            _ => throw ProgramErrors.Type(
+                $"argument must be read-write bytes-like object, not {Classes.Of(value).FullName}"
+            ),
+        };
 
     /// <summary>The plain value, or a copy of the bytes of a <c>memoryview</c> or an <c>array</c>.</summary>
     public static Value Unwrap(Meter meter, Value value) =>
@@ -40,10 +44,12 @@ internal static class BytesLike
             bytes = Read(plain);
             return true;
         }
-        if (!Iterables.TryTake(ref call, value, out ReadOnlySpan<Value> items)) return false;
+        if (!Iterables.TryTake(ref call, value, out ReadOnlySpan<Value> items))
+            return false;
         call.Work(items.Length);
         byte[] made = call.Meter.NewArray<byte>(items.Length);
-        for (int index = 0; index < made.Length; index++) made[index] = OneOf(items[index], "bytes");
+        for (int index = 0; index < made.Length; index++)
+            made[index] = OneOf(items[index], "bytes");
         bytes = made;
         return true;
     }
@@ -57,6 +63,7 @@ internal static class BytesLike
         if (!plain.IsIntegral && plain.Ref is not BigIntegerObject)
             throw ProgramErrors.NotAnInteger(value);
         return plain.IsIntegral && plain.Bits is >= 0 and <= 255
-            ? (byte)plain.Bits : throw ProgramErrors.Value($"{what} must be in range(0, 256)");
+            ? (byte)plain.Bits
+            : throw ProgramErrors.Value($"{what} must be in range(0, 256)");
     }
 }

@@ -5,11 +5,14 @@ namespace Iridium.Palladium.Library;
 /// <summary>The usual default factories of <c>defaultdict</c> and of dataclass fields.</summary>
 internal static class EmptyValues
 {
-    /// <summary>Returns what the factory returns when it is called without arguments, or an unbound value for any other factory.</summary>
+    /// <summary>
+    /// Returns what the factory returns when it is called without arguments, or an unbound value for any other factory.
+    /// </summary>
     public static Value Create(Meter meter, Value factory) =>
         factory.Ref == Classes.List ? new ListObject(meter)
         : factory.Ref == Classes.Int ? 0L
         : factory.Ref == Classes.Dict ? new DictObject(meter)
         : factory.Ref == Classes.Set ? new SetObject(meter)
-        : factory.Ref == Classes.Float ? (Value)0.0 : default(Value);
+        : factory.Ref == Classes.Float ? (Value)0.0
+        : default(Value);
 }

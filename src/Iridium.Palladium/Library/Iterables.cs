@@ -25,7 +25,8 @@ internal static class Iterables
     public static bool TryTake(ref NativeCall call, Value source, out ReadOnlySpan<Value> items)
     {
         items = default;
-        if (source.Ref is GeneratorObject) return false;
+        if (source.Ref is GeneratorObject)
+            return false;
         if (source.Object is { Class.IsBuiltIn: true })
         {
             switch (source.Ref)
@@ -41,12 +42,15 @@ internal static class Iterables
                     return true;
             }
         }
-        if (call.Machine.TryCollect(source) is not { } collected) return false;
+        if (call.Machine.TryCollect(source) is not { } collected)
+            return false;
         items = collected;
         return true;
     }
 
-    /// <summary>Like <see cref="TryTake"/>, for a caller that wants a new list. Returns null where that returns false.</summary>
+    /// <summary>
+    /// Like <see cref="TryTake"/>, for a caller that wants a new list. Returns null where that returns false.
+    /// </summary>
     public static ListObject? TryMakeList(ref NativeCall call, Value source)
     {
         if (source.Ref is not (IteratorObject or NativeIterator { IsPlain: true, Class.IsBuiltIn: true } or string))
@@ -65,7 +69,8 @@ internal static class Iterables
     public static bool TryOpen(ref NativeCall call, Value source, out Value iterator)
     {
         iterator = source.Ref is DequeObject { Class.IsBuiltIn: true } deque
-            ? call.Meter.TakeObject(new DequeIterator(deque, isReversed: false)) : call.Machine.TryIterate(source);
+            ? call.Meter.TakeObject(new DequeIterator(deque, isReversed: false))
+            : call.Machine.TryIterate(source);
         return iterator.Ref is IteratorObject or NativeIterator { IsPlain: true };
     }
 
@@ -78,13 +83,17 @@ internal static class Iterables
     public static Value Leave(ref NativeCall call, int place) =>
         call.Machine.Outcome != NativeOutcome.Nothing ? default
         // Such as str.join, which is often given a generator.
-        : place == 1 && call.Count == 2 && call.Machine.HasPrelude("with_second_items") ? call.Defer("with_second_items", call.Function!, call[0], call[1])
+        : place == 1 && call.Count == 2 && call.Machine.HasPrelude("with_second_items")
+            ? call.Defer("with_second_items", call.Function!, call[0], call[1])
         : RetriedCalls.After(ref call, "with_items", place);
 
     /// <summary>Whether <c>iter(value)</c> would succeed.</summary>
     public static bool IsIterable(ValueMachine machine, Value value) =>
         value.Ref is string or IteratorObject or NativeIterator or GeneratorObject
-        || value.Ref is HeapObject item && (IteratorObject.Over(value) is not null
-            || machine.FindMember(item, "__iter__") is { IsBound: true, IsNone: false }
-            || machine.FindMember(item, "__getitem__").IsBound);
+        || value.Ref is HeapObject item
+            && (
+                IteratorObject.Over(value) is not null
+                || machine.FindMember(item, "__iter__") is { IsBound: true, IsNone: false }
+                || machine.FindMember(item, "__getitem__").IsBound
+            );
 }

@@ -13,7 +13,8 @@ internal static class Literals
     private const int MaxQuotedLength = 1000;
 
     private static readonly SearchValues<char> Plain = SearchValues.Create(
-        " !#$%&()*+,-./0123456789:;<=>?@ABCDEFGHIJKLMNOPQRSTUVWXYZ[]^_`abcdefghijklmnopqrstuvwxyz{|}~");
+        " !#$%&()*+,-./0123456789:;<=>?@ABCDEFGHIJKLMNOPQRSTUVWXYZ[]^_`abcdefghijklmnopqrstuvwxyz{|}~"
+    );
 
     /// <summary>Returns the shortest form that round-trips, such as <c>1e+16</c>, <c>0.1</c> or <c>inf</c>.</summary>
     [Bounded("A float has at most 24 characters.")]
@@ -52,7 +53,8 @@ internal static class Literals
             buffer.Append(".0");
             return;
         }
-        if (number < 0 || double.IsNegative(number) && number == 0) buffer.Append('-');
+        if (number < 0 || double.IsNegative(number) && number == 0)
+            buffer.Append('-');
         FloatText.AppendShortest(ref buffer, number);
     }
 
@@ -62,16 +64,17 @@ internal static class Literals
         char quote = text.Contains('\'') && !text.Contains('"') ? '"' : '\'';
         buffer.Append(quote);
         ReadOnlySpan<char> rest = text;
-        for (int special = 0; rest.IndexOfAnyExcept(Plain) is >= 0 and var index;)
+        for (int special = 0; rest.IndexOfAnyExcept(Plain) is >= 0 and var index; )
         {
             buffer.Append(rest[..index]);
-            // In most scripts, one such character follows another, and a search for each would take longer than writing it.
+            // In most scripts, one such character follows another, and a search for each would take longer than writing
+            // it.
             do
             {
-                if (++special % 8 == 0) buffer.Meter.Work(8);
+                if (++special % 8 == 0)
+                    buffer.Meter.Work(8);
                 index += AppendSpecial(ref buffer, rest[index..], quote);
-            }
-            while (index < rest.Length && !Plain.Contains(rest[index]));
+            } while (index < rest.Length && !Plain.Contains(rest[index]));
             rest = rest[index..];
         }
         buffer.Append(rest);
@@ -86,18 +89,30 @@ internal static class Literals
         buffer.Append(quote);
         foreach (byte one in bytes)
         {
-            if (one == quote || one == '\\') buffer.Append('\\');
-            if (one is >= 0x20 and < 0x7F) buffer.Append((char)one);
-            else AppendEscape(ref buffer, one);
+            if (one == quote || one == '\\')
+                buffer.Append('\\');
+            if (one is >= 0x20 and < 0x7F)
+                buffer.Append((char)one);
+            else
+                AppendEscape(ref buffer, one);
         }
         buffer.Append(quote);
     }
 
     /// <summary>Whether <c>repr</c> shows a character as it is.</summary>
-    public static bool IsPrintable(int code) => code == ' ' || UnicodeVersion.CategoryOf(code) is not (
-        UnicodeCategory.Control or UnicodeCategory.Format or UnicodeCategory.Surrogate or UnicodeCategory.PrivateUse
-        or UnicodeCategory.OtherNotAssigned or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator
-        or UnicodeCategory.SpaceSeparator);
+    public static bool IsPrintable(int code) =>
+        code == ' '
+        || UnicodeVersion.CategoryOf(code)
+            is not (
+                UnicodeCategory.Control
+                or UnicodeCategory.Format
+                or UnicodeCategory.Surrogate
+                or UnicodeCategory.PrivateUse
+                or UnicodeCategory.OtherNotAssigned
+                or UnicodeCategory.LineSeparator
+                or UnicodeCategory.ParagraphSeparator
+                or UnicodeCategory.SpaceSeparator
+            );
 
     /// <returns>The number of code units consumed.</returns>
     private static int AppendSpecial(ref TextBuffer buffer, ReadOnlySpan<char> text, char quote)
@@ -105,14 +120,17 @@ internal static class Literals
         char unit = text[0];
         if (unit is >= ' ' and < '\x7F')
         {
-            if (unit == quote || unit == '\\') buffer.Append('\\');
+            if (unit == quote || unit == '\\')
+                buffer.Append('\\');
             buffer.Append(unit);
             return 1;
         }
         bool isPair = CodePoints.IsPair(text, 0);
         int code = isPair ? char.ConvertToUtf32(unit, text[1]) : unit;
-        if (code >= 0x80 && IsPrintable(code)) buffer.AppendCode(code);
-        else AppendEscape(ref buffer, code);
+        if (code >= 0x80 && IsPrintable(code))
+            buffer.AppendCode(code);
+        else
+            AppendEscape(ref buffer, code);
         return isPair ? 2 : 1;
     }
 
@@ -120,14 +138,18 @@ internal static class Literals
     public static string ToAscii(Meter meter, string text)
     {
         meter.Scan<byte>(text.Length);
-        if (Ascii.IsValid(text)) return text;
+        if (Ascii.IsValid(text))
+            return text;
         meter.WorkInBulk(text.Length / 2);
         var buffer = new TextBuffer(meter);
         for (int offset = 0; offset < text.Length; offset++)
         {
-            if (text[offset] < 0x80) buffer.Append(text[offset]);
-            else if (CodePoints.IsPair(text, offset)) AppendEscape(ref buffer, char.ConvertToUtf32(text, offset++));
-            else AppendEscape(ref buffer, text[offset]);
+            if (text[offset] < 0x80)
+                buffer.Append(text[offset]);
+            else if (CodePoints.IsPair(text, offset))
+                AppendEscape(ref buffer, char.ConvertToUtf32(text, offset++));
+            else
+                AppendEscape(ref buffer, text[offset]);
         }
         return buffer.Finish();
     }
@@ -135,8 +157,27 @@ internal static class Literals
     private static void AppendEscape(ref TextBuffer buffer, int code)
     {
         buffer.Append('\\');
-        buffer.Append(code switch { '\n' => 'n', '\r' => 'r', '\t' => 't', < 0x100 => 'x', < 0x10000 => 'u', _ => 'U' });
-        if (code is '\n' or '\r' or '\t') return;
-        for (int shift = code < 0x100 ? 4 : code < 0x10000 ? 12 : 28; shift >= 0; shift -= 4) buffer.Append("0123456789abcdef"[code >> shift & 15]);
+        buffer.Append(
+            code switch
+            {
+                '\n' => 'n',
+                '\r' => 'r',
+                '\t' => 't',
+                < 0x100 => 'x',
+                < 0x10000 => 'u',
+                _ => 'U',
+            }
+        );
+        if (code is '\n' or '\r' or '\t')
+            return;
+        for (
+            int shift =
+                code < 0x100 ? 4
+                : code < 0x10000 ? 12
+                : 28;
+            shift >= 0;
+            shift -= 4
+        )
+            buffer.Append("0123456789abcdef"[code >> shift & 15]);
     }
 }

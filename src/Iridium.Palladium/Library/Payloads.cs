@@ -2,13 +2,13 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>Instances of classes that derive from an immutable built-in type, such as <c>class Celsius(float)</c>.</summary>
+/// <summary>
+/// Instances of classes that derive from an immutable built-in type, such as <c>class Celsius(float)</c>.
+/// </summary>
 internal static class Payloads
 {
-    public static MemberTable Table { get; } = new()
-    {
-        { "__getnewargs__", "self, /", static (ref call) => new TupleObject(PlainData.Unwrap(call[0])) },
-    };
+    public static MemberTable Table { get; } =
+        new() { { "__getnewargs__", "self, /", static (ref call) => new TupleObject(PlainData.Unwrap(call[0])) } };
 
     /// <summary>Completes a call of <c>__new__</c>.</summary>
     /// <param name="call">The call to complete.</param>
@@ -16,15 +16,19 @@ internal static class Payloads
     /// <param name="value">The built-in value. Unbound if user code must produce it or an exception was raised.</param>
     public static Value Give(ref NativeCall call, ClassObject type, Value value)
     {
-        if (type.IsBuiltIn) return value;
+        if (type.IsBuiltIn)
+            return value;
         if (value.IsBound)
         {
             call.Meter.Take(InstanceObject.BytesFor(type));
             return new InstanceObject(type, value);
         }
-        return call.Machine.Outcome == NativeOutcome.Deferred ? call.Machine.TryDeferred("make_instance", type) : default;
+        return call.Machine.Outcome == NativeOutcome.Deferred
+            ? call.Machine.TryDeferred("make_instance", type)
+            : default;
     }
 
     /// <summary>For the prelude: like <see cref="Give"/>, once the value is available.</summary>
-    public static Value Wrap(ref NativeCall call) => Give(ref call, call.Object<ClassObject>(0), PlainData.Unwrap(call[1]));
+    public static Value Wrap(ref NativeCall call) =>
+        Give(ref call, call.Object<ClassObject>(0), PlainData.Unwrap(call[1]));
 }

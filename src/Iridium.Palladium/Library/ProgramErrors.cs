@@ -9,9 +9,17 @@ internal static class ProgramErrors
 
     public static ProgramError Type(ErrorText message) => new(ErrorKind.TypeError, message);
 
-    /// <summary>A TypeError, unless the value is an argument with <c>__index__</c>: then the call is repeated with its result.</summary>
+    /// <summary>
+    /// A TypeError, unless the value is an argument with <c>__index__</c>: then the call is repeated with its result.
+    /// </summary>
     public static ProgramError NotAnInteger(Value value, string? message = null) =>
-        new(ErrorKind.TypeError, message ?? $"'{Classes.Of(value).FullName}' object cannot be interpreted as an integer") { NonInteger = value };
+        new(
+            ErrorKind.TypeError,
+            message ?? $"'{Classes.Of(value).FullName}' object cannot be interpreted as an integer"
+        )
+        {
+            NonInteger = value,
+        };
 
     public static ProgramError Value(ErrorText message) => new(ErrorKind.ValueError, message);
 

@@ -10,7 +10,8 @@ internal static class Repetition
     {
         Value plain = PlainData.Unwrap(value);
         count = plain.Bits;
-        if (plain.Ref is BigIntegerObject) throw ProgramErrors.Overflow("cannot fit 'int' into an index-sized integer");
+        if (plain.Ref is BigIntegerObject)
+            throw ProgramErrors.Overflow("cannot fit 'int' into an index-sized integer");
         return plain.IsIntegral;
     }
 
@@ -18,9 +19,10 @@ internal static class Repetition
     [ChargedByCaller("The room.")]
     public static void Fill<T>(Span<T> room, ReadOnlySpan<T> pattern)
     {
-        if (room.IsEmpty) return;
+        if (room.IsEmpty)
+            return;
         pattern.CopyTo(room);
-        for (int done = pattern.Length; done < room.Length;)
+        for (int done = pattern.Length; done < room.Length; )
         {
             int next = Math.Min(done, room.Length - done);
             room[..next].CopyTo(room[done..]);

@@ -14,16 +14,19 @@ internal static class RetriedCalls
     public static Value After(ref NativeCall call, string prelude, int place)
     {
         int count = call.Count;
-        while (!call[count - 1].IsBound) count--;
+        while (!call[count - 1].IsBound)
+            count--;
         Value[] arguments = call.Meter.Scratch<Value>(count);
-        for (int index = 0; index < count; index++) arguments[index] = call[index];
+        for (int index = 0; index < count; index++)
+            arguments[index] = call[index];
         return call.Defer(prelude, call.Function!, place, new TupleObject(arguments));
     }
 
     /// <summary>Whether a key, or part of a slice, must be converted by <c>__index__</c>.</summary>
-    public static bool NeedsIndex(ValueMachine machine, Value key) => key.Ref is SliceObject slice
-        ? HasIndex(machine, slice.Start) || HasIndex(machine, slice.Stop) || HasIndex(machine, slice.Step)
-        : HasIndex(machine, key);
+    public static bool NeedsIndex(ValueMachine machine, Value key) =>
+        key.Ref is SliceObject slice
+            ? HasIndex(machine, slice.Start) || HasIndex(machine, slice.Stop) || HasIndex(machine, slice.Step)
+            : HasIndex(machine, key);
 
     private static bool HasIndex(ValueMachine machine, Value value) =>
         value.Ref is InstanceObject { Payload.IsBound: false } && machine.FindMember(value, "__index__").IsBound;

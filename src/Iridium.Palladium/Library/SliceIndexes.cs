@@ -14,24 +14,35 @@ internal readonly record struct SliceIndexes(int Start, int Step, int Count)
     {
         (long start, long stop, long step) = Resolve(slice, length);
         long count = step > 0 ? (stop - start + step - 1) / step : (start - stop - step - 1) / -step;
-        if (step > 0 ? stop <= start : stop >= start) count = 0;
+        if (step > 0 ? stop <= start : stop >= start)
+            count = 0;
         return new SliceIndexes((int)start, (int)Math.Clamp(step, -int.MaxValue, int.MaxValue), (int)count);
     }
 
     /// <summary>Implements <c>slice.indices</c> with arbitrary precision, because ranges can have any size.</summary>
-    public static (BigInteger Start, BigInteger Stop, BigInteger Step) Exactly(Meter meter, SliceObject slice, BigInteger length)
+    public static (BigInteger Start, BigInteger Stop, BigInteger Step) Exactly(
+        Meter meter,
+        SliceObject slice,
+        BigInteger length
+    )
     {
         // This also rejects non-integers.
         bool isBackward = Resolve(slice, 0).Step < 0;
-        if (length.GetBitLength() > 64) IntegerArithmetic.Charge(meter, length.GetBitLength());
-        BigInteger lowest = isBackward ? -1 : 0, highest = length + lowest;
-        return (Within(slice.Start, isBackward ? highest : lowest), Within(slice.Stop, isBackward ? lowest : highest),
-            slice.Step.IsNone ? 1 : PlainData.Integer(PlainData.Unwrap(slice.Step)));
+        if (length.GetBitLength() > 64)
+            IntegerArithmetic.Charge(meter, length.GetBitLength());
+        BigInteger lowest = isBackward ? -1 : 0,
+            highest = length + lowest;
+        return (
+            Within(slice.Start, isBackward ? highest : lowest),
+            Within(slice.Stop, isBackward ? lowest : highest),
+            slice.Step.IsNone ? 1 : PlainData.Integer(PlainData.Unwrap(slice.Step))
+        );
 
         BigInteger Within(Value bound, BigInteger none)
         {
             BigInteger place = bound.IsNone ? none : PlainData.Integer(PlainData.Unwrap(bound));
-            if (Math.Max(place.GetBitLength(), length.GetBitLength()) is > 64 and var bits) IntegerArithmetic.Charge(meter, bits);
+            if (Math.Max(place.GetBitLength(), length.GetBitLength()) is > 64 and var bits)
+                IntegerArithmetic.Charge(meter, bits);
             return bound.IsNone ? none : BigInteger.Clamp(place.Sign < 0 ? place + length : place, lowest, highest);
         }
     }
@@ -40,12 +51,21 @@ internal readonly record struct SliceIndexes(int Start, int Step, int Count)
     private static (long Start, long Stop, long Step) Resolve(SliceObject slice, long length)
     {
         long step = slice.Step.IsNone ? 1 : Clamp(slice.Step);
-        if (step == 0) throw ProgramErrors.Value("slice step cannot be zero");
+        if (step == 0)
+            throw ProgramErrors.Value("slice step cannot be zero");
         // With a negative step, the lower limit is the position before the first item.
         long lowest = step < 0 ? -1 : 0;
         long highest = step < 0 ? length - 1 : length;
-        long start = slice.Start.IsNone ? step < 0 ? highest : lowest : ResolveIndex(slice.Start, length, lowest, highest);
-        long stop = slice.Stop.IsNone ? step < 0 ? lowest : highest : ResolveIndex(slice.Stop, length, lowest, highest);
+        long start = slice.Start.IsNone
+            ? step < 0
+                ? highest
+                : lowest
+            : ResolveIndex(slice.Start, length, lowest, highest);
+        long stop = slice.Stop.IsNone
+            ? step < 0
+                ? lowest
+                : highest
+            : ResolveIndex(slice.Stop, length, lowest, highest);
         return (start, stop, step);
     }
 
@@ -71,9 +91,15 @@ internal readonly record struct SliceIndexes(int Start, int Step, int Count)
     private static long Clamp(Value bound, bool takesNone = true)
     {
         Value plain = PlainData.Unwrap(bound);
-        if (plain.IsIntegral) return Math.Clamp(plain.Bits, long.MinValue / 2, long.MaxValue / 2);
+        if (plain.IsIntegral)
+            return Math.Clamp(plain.Bits, long.MinValue / 2, long.MaxValue / 2);
         return plain.Ref is BigIntegerObject big
-            ? big.Number.Sign > 0 ? long.MaxValue / 2 : long.MinValue / 2
-            : throw ProgramErrors.NotAnInteger(plain, $"slice indices must be integers {(takesNone ? "or None " : "")}or have an __index__ method");
+            ? big.Number.Sign > 0
+                ? long.MaxValue / 2
+                : long.MinValue / 2
+            : throw ProgramErrors.NotAnInteger(
+                plain,
+                $"slice indices must be integers {(takesNone ? "or None " : "")}or have an __index__ method"
+            );
     }
 }

@@ -5,8 +5,8 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library;
 
 /// <summary>
-/// Summarizes a sort key as an integer, such that a lower rank means a lower key. Most comparisons of a sort then need not look at
-/// the keys. A tuple has the rank of its first item.
+/// Summarizes a sort key as an integer, such that a lower rank means a lower key. Most comparisons of a sort then need
+/// not look at the keys. A tuple has the rank of its first item.
 /// </summary>
 internal static class SortRank
 {
@@ -37,47 +37,66 @@ internal static class SortRank
         bool areTuples = keys[0].Ref is TupleObject;
         foreach (Value key in keys)
         {
-            Value first = !areTuples ? key : key.Ref is TupleObject { Count: > 0, Class.HasUserOrdering: false } tuple ? tuple[0] : default;
-            kinds |= first.IsIntegral ? Kind.Integer : first.IsFloat && !double.IsNaN(first.Float) ? Kind.Float : first.Ref is string ? Kind.String : KindOf(first.Object);
+            Value first =
+                !areTuples ? key
+                : key.Ref is TupleObject { Count: > 0, Class.HasUserOrdering: false } tuple ? tuple[0]
+                : default;
+            kinds |=
+                first.IsIntegral ? Kind.Integer
+                : first.IsFloat && !double.IsNaN(first.Float) ? Kind.Float
+                : first.Ref is string ? Kind.String
+                : KindOf(first.Object);
         }
         isExact = !areTuples && kinds is Kind.Integer or Kind.Float or Kind.Date or Kind.DateTime or Kind.Decimal;
-        return kinds == (Kind.Integer | Kind.Float) ? Kind.Float : int.IsPow2((int)kinds) ? kinds : Kind.Other;
+        return kinds == (Kind.Integer | Kind.Float) ? Kind.Float
+            : int.IsPow2((int)kinds) ? kinds
+            : Kind.Other;
     }
 
     public static long Of(Value key, Kind kind)
     {
-        if (kind == Kind.Other) return 0;
-        if (key.Ref is TupleObject tuple) key = tuple[0];
-        if (kind == Kind.Integer) return PlainData.Unwrap(key).Bits;
-        if (kind == Kind.Date) return ((DateObject)key.Ref!).DayNumber;
-        if (kind == Kind.DateTime) return ((DateTimeObject)key.Ref!).Microseconds;
-        if (kind == Kind.String) return OfString((string)key.Ref!);
+        if (kind == Kind.Other)
+            return 0;
+        if (key.Ref is TupleObject tuple)
+            key = tuple[0];
+        if (kind == Kind.Integer)
+            return PlainData.Unwrap(key).Bits;
+        if (kind == Kind.Date)
+            return ((DateObject)key.Ref!).DayNumber;
+        if (kind == Kind.DateTime)
+            return ((DateTimeObject)key.Ref!).Microseconds;
+        if (kind == Kind.String)
+            return OfString((string)key.Ref!);
         key = key.Ref is DecimalObject number ? SmallDecimals.ToFloat(number) : PlainData.Unwrap(key);
         // Adding zero turns -0.0 into 0.0. Negative floats ascend as their bits descend.
         long bits = BitConverter.DoubleToInt64Bits((key.IsFloat ? key.Float : key.Bits) + 0.0);
         return bits < 0 ? bits ^ long.MaxValue : bits;
     }
 
-    private static Kind KindOf(HeapObject? key) => key switch
-    {
-        null or { Class.HasUserOrdering: true } or { Class.HasUserEquality: true } => Kind.Other,
-        InstanceObject { Payload.IsIntegral: true } => Kind.Integer,
-        DateObject => Kind.Date,
-        DateTimeObject { Zone: null } => Kind.DateTime,
-        DecimalObject number when SmallDecimals.HasExactDigits(number) => Kind.Decimal,
-        _ => Kind.Other,
-    };
+    private static Kind KindOf(HeapObject? key) =>
+        key switch
+        {
+            null or { Class.HasUserOrdering: true } or { Class.HasUserEquality: true } => Kind.Other,
+            InstanceObject { Payload.IsIntegral: true } => Kind.Integer,
+            DateObject => Kind.Date,
+            DateTimeObject { Zone: null } => Kind.DateTime,
+            DecimalObject number when SmallDecimals.HasExactDigits(number) => Kind.Decimal,
+            _ => Kind.Other,
+        };
 
     /// <summary>Packs the first nine characters. One that is not ASCII ends the rank.</summary>
     [Bounded("It reads at most nine characters.")]
     private static long OfString(string text)
     {
-        const int Characters = 9, Bits = 7, Highest = (1 << Bits) - 1;
+        const int Characters = 9,
+            Bits = 7,
+            Highest = (1 << Bits) - 1;
         long rank = 0;
         for (int index = 0; index < Math.Min(text.Length, Characters); index++)
         {
             rank |= (long)Math.Min((int)text[index], Highest) << Bits * (Characters - 1 - index);
-            if (text[index] >= Highest) break;
+            if (text[index] >= Highest)
+                break;
         }
         return rank;
     }

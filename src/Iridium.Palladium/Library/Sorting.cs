@@ -18,15 +18,24 @@ internal static class Sorting
     /// <param name="raises">Whether unorderable keys raise a TypeError instead of returning false.</param>
     /// <returns>False, with no change, if comparing the keys needs user code.</returns>
     public static bool TrySort(
-        Meter meter, ReadOnlySpan<Value> keys, Span<Value> items, bool isReversed, bool raises = false)
+        Meter meter,
+        ReadOnlySpan<Value> keys,
+        Span<Value> items,
+        bool isReversed,
+        bool raises = false
+    )
     {
-        if (items.Length < 2) return true;
+        if (items.Length < 2)
+            return true;
         meter.Work((long)items.Length * BitOperations.Log2((uint)items.Length) / 2);
         // Where a NaN ends up depends on the order of the comparisons, and the prelude has CPython's.
-        if (!raises && HasNaN(keys)) return false;
+        if (!raises && HasNaN(keys))
+            return false;
         // Finding this out by an exception would take longer than a short sort.
-        if (keys[0].Object is { Class: { HasUserOrdering: true, GeneratedMethods.Less: null } }) return false;
-        Span<Entry> entries = items.Length <= ShortRun ? stackalloc Entry[ShortRun] : meter.Scratch<Entry>(items.Length);
+        if (keys[0].Object is { Class: { HasUserOrdering: true, GeneratedMethods.Less: null } })
+            return false;
+        Span<Entry> entries =
+            items.Length <= ShortRun ? stackalloc Entry[ShortRun] : meter.Scratch<Entry>(items.Length);
         entries = entries[..items.Length];
         SortRank.Kind kind = SortRank.KindOf(keys, out bool isExact);
         for (int index = 0; index < entries.Length; index++)
@@ -37,8 +46,10 @@ internal static class Sorting
         try
         {
             var order = new Order(meter, isExact ? default : keys, isReversed);
-            if (entries.Length <= ShortRun) ExtendRun(entries, 0, order);
-            else Merge(meter, entries, order);
+            if (entries.Length <= ShortRun)
+                ExtendRun(entries, 0, order);
+            else
+                Merge(meter, entries, order);
             Permute(items, entries);
             return true;
         }
@@ -54,7 +65,8 @@ internal static class Sorting
     private static bool HasNaN(ReadOnlySpan<Value> keys)
     {
         foreach (Value key in keys)
-            if (key.IsFloat && double.IsNaN(key.Float)) return true;
+            if (key.IsFloat && double.IsNaN(key.Float))
+                return true;
         return false;
     }
 
@@ -78,7 +90,7 @@ internal static class Sorting
     private static void Merge(Meter meter, Span<Entry> entries, in Order order)
     {
         var ends = new MeteredList<int>(meter);
-        for (int start = 0; start < entries.Length;)
+        for (int start = 0; start < entries.Length; )
         {
             start = ExtendRun(entries, start, order);
             ends.Add(start);
@@ -101,7 +113,8 @@ internal static class Sorting
             to = from;
             from = merged;
         }
-        if (from != entries) from.CopyTo(entries);
+        if (from != entries)
+            from.CopyTo(entries);
     }
 
     /// <returns>The end of the sorted run that starts at an index. A short run is extended.</returns>
@@ -109,7 +122,8 @@ internal static class Sorting
     private static int ExtendRun(Span<Entry> entries, int start, in Order order)
     {
         int end = start + 1;
-        if (end == entries.Length) return end;
+        if (end == entries.Length)
+            return end;
         if (order.IsLess(entries[end], entries[start]))
         {
             do end++;
@@ -125,10 +139,13 @@ internal static class Sorting
         {
             Entry entry = entries[end];
             int place = end;
-            // Ranks are compared so quickly that a linear search beats a binary one, whose branches cannot be predicted.
-            for (; place > start && entry.Rank < entries[place - 1].Rank; place--) entries[place] = entries[place - 1];
+            // Ranks are compared so quickly that a linear search beats a binary one, whose branches cannot be
+            // predicted.
+            for (; place > start && entry.Rank < entries[place - 1].Rank; place--)
+                entries[place] = entries[place - 1];
             if (place > start && entry.Rank == entries[place - 1].Rank && !order.IsByRank)
-                for (int low = FindAmongEqualRanks(entries[..place], start, entry, order); place > low; place--) entries[place] = entries[place - 1];
+                for (int low = FindAmongEqualRanks(entries[..place], start, entry, order); place > low; place--)
+                    entries[place] = entries[place - 1];
             entries[place] = entry;
         }
         return end;
@@ -137,18 +154,19 @@ internal static class Sorting
     [Bounded("It searches at most ShortRun entries, and each comparison of keys charges.")]
     private static int FindAmongEqualRanks(ReadOnlySpan<Entry> sorted, int low, Entry entry, in Order order)
     {
-        for (int high = sorted.Length; low < high;)
+        for (int high = sorted.Length; low < high; )
         {
             int middle = (low + high) / 2;
-            if (order.IsLess(entry, sorted[middle])) high = middle;
-            else low = middle + 1;
+            if (order.IsLess(entry, sorted[middle]))
+                high = middle;
+            else
+                low = middle + 1;
         }
         return low;
     }
 
     [ChargedByCaller("The entries of both runs.")]
-    private static void Merge(
-        ReadOnlySpan<Entry> left, ReadOnlySpan<Entry> right, Span<Entry> to, in Order order)
+    private static void Merge(ReadOnlySpan<Entry> left, ReadOnlySpan<Entry> right, Span<Entry> to, in Order order)
     {
         if (!right.IsEmpty && order.IsLess(right[0], left[^1]))
         {
@@ -175,7 +193,9 @@ internal static class Sorting
     /// <remarks>It holds no reference, so moving it needs no write barrier.</remarks>
     private readonly record struct Entry(long Rank, int Place);
 
-    /// <summary>Compares ranks, and the keys themselves only if their ranks are equal. There are no keys if ranks decide alone.</summary>
+    /// <summary>
+    /// Compares ranks, and the keys themselves only if their ranks are equal. There are no keys if ranks decide alone.
+    /// </summary>
     private readonly ref struct Order(Meter meter, ReadOnlySpan<Value> keys, bool isReversed)
     {
         private readonly ReadOnlySpan<Value> _keys = keys;
@@ -189,9 +209,12 @@ internal static class Sorting
 
         private bool IsKeyLess(int left, int right)
         {
-            if (isReversed) (left, right) = (right, left);
+            if (isReversed)
+                (left, right) = (right, left);
             meter.Work(1);
-            return PlainData.TryLess(meter, _keys[left], _keys[right], out bool less) ? less : throw new ProgramNeededException();
+            return PlainData.TryLess(meter, _keys[left], _keys[right], out bool less)
+                ? less
+                : throw new ProgramNeededException();
         }
     }
 

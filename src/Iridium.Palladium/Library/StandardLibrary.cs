@@ -17,26 +17,40 @@ public sealed class StandardLibrary : ILibrary
     private static readonly FrozenSet<ClassObject> Unnamed = new[] { Classes.Iterator, Classes.Cell }.ToFrozenSet();
 
     /// <summary>Mutable types. Programs recognize them by a <c>__hash__</c> of None.</summary>
-    private static readonly ClassObject[] Unhashable = [Classes.List, Classes.Dict, Classes.Set, Classes.ByteArray, DictViewObject.Keys, DictViewObject.Pairs];
+    private static readonly ClassObject[] Unhashable =
+    [
+        Classes.List,
+        Classes.Dict,
+        Classes.Set,
+        Classes.ByteArray,
+        DictViewObject.Keys,
+        DictViewObject.Pairs,
+    ];
 
     [Bounded("It builds a static table.")]
     private StandardLibrary()
     {
         var members = new Dictionary<ClassObject, Dictionary<string, Value>>();
-        foreach ((ClassObject type, MemberTable table) in Tables()) Add(members, type, table);
+        foreach ((ClassObject type, MemberTable table) in Tables())
+            Add(members, type, table);
         foreach (NativeModule module in NativeModule.All)
-            foreach ((ClassObject type, MemberTable table) in module.Types) Add(members, type, table);
+        foreach ((ClassObject type, MemberTable table) in module.Types)
+            Add(members, type, table);
         Members = members.ToDictionary(type => type.Key, type => (IReadOnlyDictionary<string, Value>)type.Value);
         foreach (NativeModule module in NativeModule.All.Where(module => module.Price > 0))
         {
             foreach (MemberTable table in module.Types.Values.Append(module.Members))
             {
                 foreach ((_, Value member) in table)
-                    if ((member.Ref is MethodWrapper wrapper ? wrapper.Function : member).Ref is NativeFunction function) function.Price = module.Price;
+                    if (
+                        (member.Ref is MethodWrapper wrapper ? wrapper.Function : member).Ref is NativeFunction function
+                    )
+                        function.Price = module.Price;
             }
         }
         BuiltIns = MakeBuiltIns();
-        Modules = NativeModule.All.Append(new NativeModule("_sys", SysMembers.Table))
+        Modules = NativeModule
+            .All.Append(new NativeModule("_sys", SysMembers.Table))
             .ToDictionary(module => module.Name, module => Own(module.Name, module.Members));
     }
 
@@ -63,81 +77,108 @@ public sealed class StandardLibrary : ILibrary
     internal bool IsInternalModule(string name) =>
         name is ['_', not '_', ..] and not ("_collections" or "_heapq" or "_operator" or "_thread");
 
-    /// <remarks>Of a program's time zone, only a part of bounded size is copied; see <see cref="Exchange.ZoneData"/>.</remarks>
-    bool ILibrary.IsData(ClassObject type) => Exchange.DataTypes.NameOf(type) is not null && type != Library.Modules.Dates.ProgramZone.Type;
+    /// <remarks>
+    /// Of a program's time zone, only a part of bounded size is copied; see <see cref="Exchange.ZoneData"/>.
+    /// </remarks>
+    bool ILibrary.IsData(ClassObject type) =>
+        Exchange.DataTypes.NameOf(type) is not null && type != Library.Modules.Dates.ProgramZone.Type;
 
     string? ILibrary.NoteOnAttribute(Value target, string name) =>
         name.Length < MaxNameLength && UnsupportedApis.HasAttribute(target, name) ? UnsupportedApis.Note : null;
 
     string? ILibrary.NoteOnKeyword(string qualifiedName, string keyword) =>
-        qualifiedName.Length + keyword.Length < MaxNameLength && UnsupportedApis.HasKeyword(qualifiedName, keyword) ? UnsupportedApis.Note : null;
+        qualifiedName.Length + keyword.Length < MaxNameLength && UnsupportedApis.HasKeyword(qualifiedName, keyword)
+            ? UnsupportedApis.Note
+            : null;
 
     /// <summary>The member tables of built-in types. Later entries override earlier ones.</summary>
     [Bounded("It builds a static table.")]
     private static IEnumerable<(ClassObject Type, MemberTable Table)> Tables() =>
-    [
-        .. CoreMembers.Tables.Select(table => (table.Key, table.Value)),
-        (Classes.Object, ObjectFormatting.Table),
-        (Classes.Of(ErrorKind.BaseException), ObjectFormatting.Table),
-        (Classes.Type, TypeMembers.Table),
-        (MappingProxy.Type, MappingProxy.Table),
-        (UnionType.Type, UnionType.Table),
-        (Classes.Str, StringMembers.Table),
-        (Classes.Int, IntegerMembers.Table),
-        (Classes.Bool, BooleanMembers.Table),
-        (Classes.Float, FloatMembers.Table),
-        (Classes.Complex, ComplexMembers.Table),
-        (Classes.List, ListMembers.Table),
-        (Classes.Tuple, TupleMembers.Table),
-        (Classes.Bytes, BytesMembers.Table),
-        (Classes.ByteArray, BytesMembers.ArrayTable),
-        (Classes.Dict, DictMembers.Table),
-        (Classes.Record, []),
-        (Classes.Set, SetMembers.Table),
-        (Classes.FrozenSet, SetMembers.FrozenTable),
-        (Classes.Range, RangeMembers.Table),
-        (LongRange.Type, LongRange.Table),
-        (Classes.Slice, RangeMembers.SliceTable),
-        (DictViewObject.Keys, DictViewMembers.Sets),
-        (DictViewObject.Pairs, DictViewMembers.Sets),
-        (DictViewObject.Values, DictViewMembers.Values),
-        (EnumerateIterator.Type, EnumerateIterator.Table),
-        (ZipIterator.Type, ZipIterator.Table),
-        (MapIterator.Type, MapIterator.Table),
-        (LazyTypes.Filter, LazyTypes.FilterTable),
-        (LazyTypes.Reversed, LazyTypes.ReversedTable),
-        (GenericAlias.Type, GenericAlias.Table),
-        (GenericAlias.Starred, []),
-        (Classes.None, new() { { "__bool__", "self, /", static (ref call) => false } }),
-        (MemoryView.Type, MemoryView.Table),
-        (RunningTotal.Type, RunningTotal.Members),
-        (FirstItemsIterator.Type, []),
-        (LongRange.Type, []),
-        .. IteratorObject.Types.Select(type => (type, new MemberTable())),
-        .. Iterators().Select(type => (type, GeneratorMembers.NativeIteratorTable)),
-        .. Generic().Select(type => (type, GenericAlias.Subscriptable)),
-        .. new[] { Classes.Int, Classes.Float, Classes.Str, Classes.Bytes }.Select(type => (type, Payloads.Table)),
-        .. Unhashable.Select(type => (type, new MemberTable { { "__hash__", Value.None } })),
-    ];
+        [
+            .. CoreMembers.Tables.Select(table => (table.Key, table.Value)),
+            (Classes.Object, ObjectFormatting.Table),
+            (Classes.Of(ErrorKind.BaseException), ObjectFormatting.Table),
+            (Classes.Type, TypeMembers.Table),
+            (MappingProxy.Type, MappingProxy.Table),
+            (UnionType.Type, UnionType.Table),
+            (Classes.Str, StringMembers.Table),
+            (Classes.Int, IntegerMembers.Table),
+            (Classes.Bool, BooleanMembers.Table),
+            (Classes.Float, FloatMembers.Table),
+            (Classes.Complex, ComplexMembers.Table),
+            (Classes.List, ListMembers.Table),
+            (Classes.Tuple, TupleMembers.Table),
+            (Classes.Bytes, BytesMembers.Table),
+            (Classes.ByteArray, BytesMembers.ArrayTable),
+            (Classes.Dict, DictMembers.Table),
+            (Classes.Record, []),
+            (Classes.Set, SetMembers.Table),
+            (Classes.FrozenSet, SetMembers.FrozenTable),
+            (Classes.Range, RangeMembers.Table),
+            (LongRange.Type, LongRange.Table),
+            (Classes.Slice, RangeMembers.SliceTable),
+            (DictViewObject.Keys, DictViewMembers.Sets),
+            (DictViewObject.Pairs, DictViewMembers.Sets),
+            (DictViewObject.Values, DictViewMembers.Values),
+            (EnumerateIterator.Type, EnumerateIterator.Table),
+            (ZipIterator.Type, ZipIterator.Table),
+            (MapIterator.Type, MapIterator.Table),
+            (LazyTypes.Filter, LazyTypes.FilterTable),
+            (LazyTypes.Reversed, LazyTypes.ReversedTable),
+            (GenericAlias.Type, GenericAlias.Table),
+            (GenericAlias.Starred, []),
+            (Classes.None, new() { { "__bool__", "self, /", static (ref call) => false } }),
+            (MemoryView.Type, MemoryView.Table),
+            (RunningTotal.Type, RunningTotal.Members),
+            (FirstItemsIterator.Type, []),
+            (LongRange.Type, []),
+            .. IteratorObject.Types.Select(type => (type, new MemberTable())),
+            .. Iterators().Select(type => (type, GeneratorMembers.NativeIteratorTable)),
+            .. Generic().Select(type => (type, GenericAlias.Subscriptable)),
+            .. new[] { Classes.Int, Classes.Float, Classes.Str, Classes.Bytes }.Select(type => (type, Payloads.Table)),
+            .. Unhashable.Select(type => (type, new MemberTable { { "__hash__", Value.None } })),
+        ];
 
     private static ClassObject[] Generic() =>
-    [
-        Classes.Type, EnumerateIterator.Type, MappingProxy.Type, PatternObject.Type, MatchObject.Type, Classes.Generator,
-        Classes.Coroutine, Classes.AsyncGenerator,
-    ];
+        [
+            Classes.Type,
+            EnumerateIterator.Type,
+            MappingProxy.Type,
+            PatternObject.Type,
+            MatchObject.Type,
+            Classes.Generator,
+            Classes.Coroutine,
+            Classes.AsyncGenerator,
+        ];
 
     private static ClassObject[] Iterators() =>
-    [
-        EnumerateIterator.Type, ZipIterator.Type, MapIterator.Type, LazyTypes.Filter, LazyTypes.Reversed,
-        DequeIterator.Type, RegexTask.Type, ChainIterator.Type, SliceIterator.Type, PairwiseIterator.Type, CountIterator.Type,
-        RepeatIterator.Type, .. ChoiceIterator.Types,
-    ];
+        [
+            EnumerateIterator.Type,
+            ZipIterator.Type,
+            MapIterator.Type,
+            LazyTypes.Filter,
+            LazyTypes.Reversed,
+            DequeIterator.Type,
+            RegexTask.Type,
+            ChainIterator.Type,
+            SliceIterator.Type,
+            PairwiseIterator.Type,
+            CountIterator.Type,
+            RepeatIterator.Type,
+            .. ChoiceIterator.Types,
+        ];
 
     [Bounded("It builds a static table.")]
-    private static void Add(Dictionary<ClassObject, Dictionary<string, Value>> members, ClassObject type, MemberTable table)
+    private static void Add(
+        Dictionary<ClassObject, Dictionary<string, Value>> members,
+        ClassObject type,
+        MemberTable table
+    )
     {
-        if (!members.TryGetValue(type, out Dictionary<string, Value>? own)) members[type] = own = [];
-        foreach ((string name, Value member) in Own(type.Name, table)) own[name] = member;
+        if (!members.TryGetValue(type, out Dictionary<string, Value>? own))
+            members[type] = own = [];
+        foreach ((string name, Value member) in Own(type.Name, table))
+            own[name] = member;
     }
 
     /// <summary>Sets the owner of each function, for messages and snapshots.</summary>
@@ -147,7 +188,8 @@ public sealed class StandardLibrary : ILibrary
         foreach ((_, Value member) in table)
         {
             Value function = member.Ref is MethodWrapper wrapper ? wrapper.Function : member;
-            if (function.Ref is NativeFunction { Owner.Length: 0 } native) native.Owner = owner;
+            if (function.Ref is NativeFunction { Owner.Length: 0 } native)
+                native.Owner = owner;
         }
         return table.Members;
     }
@@ -173,14 +215,22 @@ public sealed class StandardLibrary : ILibrary
             ["zip"] = ZipIterator.Type,
         };
         foreach ((string name, ClassObject type) in Classes.ByName)
-            if (type.Module == "builtins" && !Unnamed.Contains(type)) names[name] = type;
+            if (type.Module == "builtins" && !Unnamed.Contains(type))
+                names[name] = type;
         MemberTable[] tables =
         [
-            CoreFunctions.Table, Intrinsics.Functions, OutputFunctions.Table, IterationFunctions.Table, NumberFunctions.Table,
-            ForbiddenFunctions.Table, PatternFunctions.Table, ImportMembers.Functions,
+            CoreFunctions.Table,
+            Intrinsics.Functions,
+            OutputFunctions.Table,
+            IterationFunctions.Table,
+            NumberFunctions.Table,
+            ForbiddenFunctions.Table,
+            PatternFunctions.Table,
+            ImportMembers.Functions,
         ];
         foreach (MemberTable table in tables)
-            foreach ((string name, Value function) in table) names[name] = function;
+        foreach ((string name, Value function) in table)
+            names[name] = function;
         return names;
     }
 }

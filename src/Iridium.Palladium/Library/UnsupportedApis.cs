@@ -24,8 +24,9 @@ internal static class UnsupportedApis
     /// <summary>
     /// Used at run time, where many classes report a different module from the one that exports them.
     /// </summary>
-    private static readonly Lazy<HashSet<(string Owner, string Member)>> ByLastName =
-        new(() => [.. Owners.SelectMany(gap => gap.Value.Select(owner => (owner.Split('.')[^1], gap.Key)))]);
+    private static readonly Lazy<HashSet<(string Owner, string Member)>> ByLastName = new(() =>
+        [.. Owners.SelectMany(gap => gap.Value.Select(owner => (owner.Split('.')[^1], gap.Key)))]
+    );
 
     /// <summary>The modules and classes that lack a member.</summary>
     public static IReadOnlyList<string> OwnersOf(string member) =>
@@ -37,35 +38,45 @@ internal static class UnsupportedApis
     [Bounded("It looks up short names, for at most MaxAncestors classes.")]
     public static bool HasAttribute(Value target, string name)
     {
-        if (target.Ref is ModuleObject module) return Has(module.Name, name);
-        if (!Owners.ContainsKey(name)) return false;
+        if (target.Ref is ModuleObject module)
+            return Has(module.Name, name);
+        if (!Owners.ContainsKey(name))
+            return false;
         ClassObject[] types = (target.Ref as ClassObject ?? Classes.Of(target)).Mro;
         foreach (ClassObject type in types.AsSpan(Math.Max(0, types.Length - MaxAncestors)))
         {
-            if (type is { Module: not "__main__", Name.Length: <= MaxClassNameLength } && ByLastName.Value.Contains((type.Name, name))) return true;
+            if (
+                type is { Module: not "__main__", Name.Length: <= MaxClassNameLength }
+                && ByLastName.Value.Contains((type.Name, name))
+            )
+                return true;
         }
         return false;
     }
 
     /// <param name="function">Its qualified name.</param>
     [Bounded("StandardLibrary.NoteOnKeyword skips long names.")]
-    public static bool HasKeyword(string function, string keyword) => function.Split('.') switch
-    {
-        [var type, "__init__" or "__new__"] => OwnersOf($"{type}({keyword}=)").Count > 0,
-        [var type, var method] => ByLastName.Value.Contains((type, $"{method}({keyword}=)")),
-        _ => OwnersOf($"{function}({keyword}=)").Count > 0,
-    };
+    public static bool HasKeyword(string function, string keyword) =>
+        function.Split('.') switch
+        {
+            [var type, "__init__" or "__new__"] => OwnersOf($"{type}({keyword}=)").Count > 0,
+            [var type, var method] => ByLastName.Value.Contains((type, $"{method}({keyword}=)")),
+            _ => OwnersOf($"{function}({keyword}=)").Count > 0,
+        };
 
     [Bounded("It builds a static table.")]
     private static Dictionary<string, List<string>> Read()
     {
         var all = new Dictionary<string, List<string>>();
-        using var reader = new StreamReader(typeof(UnsupportedApis).Assembly.GetManifestResourceStream("UnsupportedApis.txt")!);
+        using var reader = new StreamReader(
+            typeof(UnsupportedApis).Assembly.GetManifestResourceStream("UnsupportedApis.txt")!
+        );
         while (reader.ReadLine()?.Split(' ') is [var owner, .. var members])
         {
             foreach (string member in members)
             {
-                if (!all.TryGetValue(member, out List<string>? owners)) all[member] = owners = [];
+                if (!all.TryGetValue(member, out List<string>? owners))
+                    all[member] = owners = [];
                 owners.Add(owner);
             }
         }

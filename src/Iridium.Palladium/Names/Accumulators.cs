@@ -2,7 +2,9 @@ using Iridium.Palladium.Syntax;
 
 namespace Iridium.Palladium.Names;
 
-/// <summary>Recognizes variables that build a string piece by piece. A wrong guess costs time, but never changes a result.</summary>
+/// <summary>
+/// Recognizes variables that build a string piece by piece. A wrong guess costs time, but never changes a result.
+/// </summary>
 internal static class Accumulators
 {
     private const int MaxDepth = 8;
@@ -10,21 +12,33 @@ internal static class Accumulators
     /// <summary>Records an assignment to a target, or an addition to it.</summary>
     public static void Note(Scope scope, Expression target, Expression value, bool isAppended)
     {
-        if (target is not Expression.Name name) return;
-        scope.Use(scope.Mangle(name.Id), (isAppended ? NameUse.Appended : 0) | (IsString(value, MaxDepth) ? NameUse.HoldsString : 0));
+        if (target is not Expression.Name name)
+            return;
+        scope.Use(
+            scope.Mangle(name.Id),
+            (isAppended ? NameUse.Appended : 0) | (IsString(value, MaxDepth) ? NameUse.HoldsString : 0)
+        );
     }
 
     /// <summary>Returns the right operand of <c>name = name + part</c>, or null for any other assignment.</summary>
     public static Expression? PartOf(Statement.Assignment assignment) =>
-        assignment is { Targets: [Expression.Name target], Value: Expression.Binary { Operator: "+", Left: Expression.Name left } sum }
-        && left.Id == target.Id ? sum.Right : null;
+        assignment
+            is {
+                Targets: [Expression.Name target],
+                Value: Expression.Binary { Operator: "+", Left: Expression.Name left } sum
+            }
+        && left.Id == target.Id
+            ? sum.Right
+            : null;
 
-    private static bool IsString(Expression value, int depth) => depth > 0 && value switch
-    {
-        Expression.Constant { Value: string } or Expression.Format => true,
-        Expression.Binary binary => IsString(binary.Left, depth - 1) || IsString(binary.Right, depth - 1),
-        Expression.Call { Function: Expression.Name { Id: "str" or "repr" or "chr" } } => true,
-        Expression.Call { Function: Expression.Attribute { Id: "join" or "format" } } => true,
-        _ => false,
-    };
+    private static bool IsString(Expression value, int depth) =>
+        depth > 0
+        && value switch
+        {
+            Expression.Constant { Value: string } or Expression.Format => true,
+            Expression.Binary binary => IsString(binary.Left, depth - 1) || IsString(binary.Right, depth - 1),
+            Expression.Call { Function: Expression.Name { Id: "str" or "repr" or "chr" } } => true,
+            Expression.Call { Function: Expression.Attribute { Id: "join" or "format" } } => true,
+            _ => false,
+        };
 }

@@ -5,12 +5,14 @@ using Iridium.Palladium.Syntax;
 namespace Iridium.Palladium.Names;
 
 /// <summary>
-/// The parts of a source that are prepared for something unsupported: they catch its error, or run only after a feature test.
+/// The parts of a source that are prepared for something unsupported: they catch its error, or run only after a feature
+/// test.
 /// </summary>
 internal sealed class Guards(SourceText source)
 {
     // The other bits are the kinds of error that a region is prepared for.
-    private const int Unreachable = 1 << 30, AnyError = Unreachable - 1;
+    private const int Unreachable = 1 << 30,
+        AnyError = Unreachable - 1;
 
     /// <summary>Nested conditions are each searched, so long ones would take quadratic time.</summary>
     private const int MaxTestLength = 500;
@@ -18,8 +20,20 @@ internal sealed class Guards(SourceText source)
     /// <summary>A condition that mentions one of these depends on the platform or on what the library offers.</summary>
     private static readonly string[] FeatureTests =
     [
-        "sys.version", "hexversion", "version_info", "PY2", "PY3", "hasattr(", "getattr(", " in dir(", "find_spec(", "sys.modules",
-        "sys.platform", "sys.implementation", "os.name", "platform.",
+        "sys.version",
+        "hexversion",
+        "version_info",
+        "PY2",
+        "PY3",
+        "hasattr(",
+        "getattr(",
+        " in dir(",
+        "find_spec(",
+        "sys.modules",
+        "sys.platform",
+        "sys.implementation",
+        "os.name",
+        "platform.",
     ];
 
     private readonly List<(Span Span, int Mask)> _regions = [];
@@ -34,14 +48,21 @@ internal sealed class Guards(SourceText source)
 
     public bool IsFeatureTest(Expression test)
     {
-        if (test.Span.Start >= test.Span.End || test.Span.End > Math.Min(source.Text.Length, test.Span.Start + MaxTestLength)) return false;
+        if (
+            test.Span.Start >= test.Span.End
+            || test.Span.End > Math.Min(source.Text.Length, test.Span.Start + MaxTestLength)
+        )
+            return false;
         ReadOnlySpan<char> text = source.Text.AsSpan(test.Span.Start..test.Span.End);
         foreach (string word in FeatureTests)
-            if (text.Contains(word, StringComparison.Ordinal)) return true;
+            if (text.Contains(word, StringComparison.Ordinal))
+                return true;
         return Flags.Count > 0 && ReadsFlag(test);
     }
 
-    /// <summary>Whether a handler for these exception types catches an error. Null stands for a bare <c>except</c>.</summary>
+    /// <summary>
+    /// Whether a handler for these exception types catches an error. Null stands for a bare <c>except</c>.
+    /// </summary>
     public static bool Catches(Expression? types, SourceErrorKind kind) => (CaughtBy(types) & Bit(kind)) != 0;
 
     public void AddHandled(ImmutableArray<Statement> body, IEnumerable<Expression?> handledTypes) =>
@@ -54,36 +75,42 @@ internal sealed class Guards(SourceText source)
     public static Span SpanOf(ImmutableArray<Statement> body) =>
         body.IsDefaultOrEmpty ? default : new Span(body[0].Span.Start, body[^1].Span.End);
 
-    private bool ReadsFlag(Expression test) => test switch
-    {
-        Expression.Name name => Flags.Contains(name.Id),
-        Expression.Unary { Operand: Expression.Name name } => Flags.Contains(name.Id),
-        Expression.Comparison(Expression.Name name, [("is" or "is not", _)], _) => Flags.Contains(name.Id),
-        Expression.Boolean all => all.Operands.Any(ReadsFlag),
-        _ => false,
-    };
+    private bool ReadsFlag(Expression test) =>
+        test switch
+        {
+            Expression.Name name => Flags.Contains(name.Id),
+            Expression.Unary { Operand: Expression.Name name } => Flags.Contains(name.Id),
+            Expression.Comparison(Expression.Name name, [("is" or "is not", _)], _) => Flags.Contains(name.Id),
+            Expression.Boolean all => all.Operands.Any(ReadsFlag),
+            _ => false,
+        };
 
-    private static int CaughtBy(Expression? types) => types switch
-    {
-        null or Expression.Name { Id: "Exception" or "BaseException" } => AnyError,
-        Expression.Tuple several => several.Items.Aggregate(0, (mask, type) => mask | CaughtBy(type)),
-        Expression.Name { Id: "ImportError" or "ModuleNotFoundError" } =>
-            Bit(SourceErrorKind.ImportError) | Bit(SourceErrorKind.ModuleNotFoundError),
-        Expression.Name { Id: "OSError" or "IOError" or "EnvironmentError" } => Bit(SourceErrorKind.PermissionError),
-        Expression.Name name when Enum.TryParse(name.Id, out SourceErrorKind kind) => Bit(kind),
-        _ => 0,
-    };
+    private static int CaughtBy(Expression? types) =>
+        types switch
+        {
+            null or Expression.Name { Id: "Exception" or "BaseException" } => AnyError,
+            Expression.Tuple several => several.Items.Aggregate(0, (mask, type) => mask | CaughtBy(type)),
+            Expression.Name { Id: "ImportError" or "ModuleNotFoundError" } => Bit(SourceErrorKind.ImportError)
+                | Bit(SourceErrorKind.ModuleNotFoundError),
+            Expression.Name { Id: "OSError" or "IOError" or "EnvironmentError" } => Bit(
+                SourceErrorKind.PermissionError
+            ),
+            Expression.Name name when Enum.TryParse(name.Id, out SourceErrorKind kind) => Bit(kind),
+            _ => 0,
+        };
 
     private static int Bit(SourceErrorKind kind) => 1 << (int)kind;
 
     private void Add(Span span, int mask)
     {
-        if (mask != 0 && span.Start < span.End) _regions.Add((span, mask));
+        if (mask != 0 && span.Start < span.End)
+            _regions.Add((span, mask));
     }
 
     private int MaskAt(Span place)
     {
-        if (_regions.Count == 0 || place.Start >= source.Text.Length) return 0;
+        if (_regions.Count == 0 || place.Start >= source.Text.Length)
+            return 0;
         return (_masks ??= MasksByPosition())[place.Start];
     }
 
@@ -94,14 +121,17 @@ internal sealed class Guards(SourceText source)
         int[] filled = new int[32];
         foreach ((Span span, int mask) in _regions.OrderBy(region => region.Span.Start))
         {
-            int end = Math.Min(span.End, masks.Length), start = end;
+            int end = Math.Min(span.End, masks.Length),
+                start = end;
             for (int bit = 0; bit < filled.Length; bit++)
             {
-                if ((mask >> bit & 1) == 0) continue;
+                if ((mask >> bit & 1) == 0)
+                    continue;
                 start = Math.Min(start, filled[bit]);
                 filled[bit] = Math.Max(filled[bit], end);
             }
-            for (int index = Math.Max(start, span.Start); index < end; index++) masks[index] |= mask;
+            for (int index = Math.Max(start, span.Start); index < end; index++)
+                masks[index] |= mask;
         }
         return masks;
     }

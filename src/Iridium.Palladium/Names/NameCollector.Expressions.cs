@@ -35,8 +35,12 @@ internal sealed partial class NameCollector
                     VisitArguments(call);
                     expression = call.Function;
                     break;
-                case Expression.Unary unary: expression = unary.Operand; break;
-                case Expression.Starred starred: expression = starred.Value; break;
+                case Expression.Unary unary:
+                    expression = unary.Operand;
+                    break;
+                case Expression.Starred starred:
+                    expression = starred.Value;
+                    break;
                 default:
                     VisitOther(expression);
                     return;
@@ -49,14 +53,16 @@ internal sealed partial class NameCollector
         table.Members.Add(attribute.Id);
         // The instruction will hold the mangled name.
         Mangle(attribute.Id);
-        if (attribute.Id == "__import__") Require(ValueMachine.ImportModule, attribute.Id);
+        if (attribute.Id == "__import__")
+            Require(ValueMachine.ImportModule, attribute.Id);
         table.Attributes.Add(new FoundAttribute(attribute, _scope));
         NoteAttribute(attribute.Value, attribute.Id);
         if (InternalsUses.Contains(attribute.Id))
             table.InternalsUses.Add(new NameRead(attribute.Id, _scope, attribute.Span));
         if (attribute.Value is Expression.Attribute { Value: Expression.Name package } part)
             table.GlobalUses.Add(new GlobalUse(package.Id, attribute.Id, _scope, attribute.Span, part.Id));
-        if (attribute.Value is not Expression.Name owner) return;
+        if (attribute.Value is not Expression.Name owner)
+            return;
         table.UseMember(owner.Id, attribute.Id);
         table.GlobalUses.Add(new GlobalUse(owner.Id, attribute.Id, _scope, attribute.Span));
         table.Reads.Add(new NameRead(owner.Id, _scope, owner.Span));
@@ -70,11 +76,14 @@ internal sealed partial class NameCollector
             table.GlobalUses.Add(new GlobalUse(function.Id, null, _scope, call.Span));
             NoteReflection(function.Id, call);
         }
-        if (call.Function is Expression.Name or Expression.Attribute) table.Calls.Add(new FoundCall(call, _scope));
+        if (call.Function is Expression.Name or Expression.Attribute)
+            table.Calls.Add(new FoundCall(call, _scope));
         NoteClass(call.Function);
         CheckCall(call);
-        if (!isOfLibrary) NoteLookupByName(call);
-        foreach (Argument argument in call.Arguments) Visit(argument.Value);
+        if (!isOfLibrary)
+            NoteLookupByName(call);
+        foreach (Argument argument in call.Arguments)
+            Visit(argument.Value);
     }
 
     private void VisitOther(Expression expression)
@@ -86,15 +95,25 @@ internal sealed partial class NameCollector
                 table.Reads.Add(new NameRead(name.Id, _scope, name.Span));
                 Read(name.Id);
                 break;
-            case Expression.Constant { Value: string text } when !isOfLibrary: NoteString(text); break;
+            case Expression.Constant { Value: string text } when !isOfLibrary:
+                NoteString(text);
+                break;
             case Expression.Boolean boolean:
                 NoteGuards(boolean);
                 Visit(boolean.Operands);
                 break;
-            case Expression.List list: Visit(list.Items); break;
-            case Expression.Tuple tuple: Visit(tuple.Items); break;
-            case Expression.Set set: Visit(set.Items); break;
-            case Expression.Format format: Visit(format); break;
+            case Expression.List list:
+                Visit(list.Items);
+                break;
+            case Expression.Tuple tuple:
+                Visit(tuple.Items);
+                break;
+            case Expression.Set set:
+                Visit(set.Items);
+                break;
+            case Expression.Format format:
+                Visit(format);
+                break;
             case Expression.Slice slice:
                 Visit(slice.Lower);
                 Visit(slice.Upper);
@@ -102,7 +121,8 @@ internal sealed partial class NameCollector
                 break;
             case Expression.Comparison comparison:
                 Visit(comparison.First);
-                foreach (ComparisonStep step in comparison.Steps) Visit(step.Right);
+                foreach (ComparisonStep step in comparison.Steps)
+                    Visit(step.Right);
                 break;
             case Expression.Conditional conditional:
                 NoteGuards(conditional);
@@ -117,9 +137,15 @@ internal sealed partial class NameCollector
                     Visit(item.Value);
                 }
                 break;
-            case Expression.Named named: VisitNamed(named); break;
-            case Expression.Lambda lambda: VisitLambda(lambda); break;
-            case Expression.Comprehension comprehension: VisitComprehension(comprehension); break;
+            case Expression.Named named:
+                VisitNamed(named);
+                break;
+            case Expression.Lambda lambda:
+                VisitLambda(lambda);
+                break;
+            case Expression.Comprehension comprehension:
+                VisitComprehension(comprehension);
+                break;
             case Expression.Await await:
                 CheckAwait(await.Span);
                 Visit(await.Value);
@@ -129,8 +155,10 @@ internal sealed partial class NameCollector
                 Visit(yield.Value);
                 break;
             case Expression.YieldFrom yield:
-                if (_scope.IsAsync) errors.Add(yield.Span, ErrorMessages.YieldFromInAsync);
-                else VisitYield(yield.Span);
+                if (_scope.IsAsync)
+                    errors.Add(yield.Span, ErrorMessages.YieldFromInAsync);
+                else
+                    VisitYield(yield.Span);
                 Visit(yield.Value);
                 break;
         }
@@ -138,16 +166,19 @@ internal sealed partial class NameCollector
 
     private void Visit(ImmutableArray<Expression> items)
     {
-        foreach (Expression item in items) Visit(item);
+        foreach (Expression item in items)
+            Visit(item);
     }
 
     private void Visit(Expression.Format format)
     {
         foreach (FormatPart part in format.Parts)
         {
-            if (part is not FormatPart.Field field) continue;
+            if (part is not FormatPart.Field field)
+                continue;
             Visit(field.Value);
-            if (field.Specification is not null) Visit(field.Specification);
+            if (field.Specification is not null)
+                Visit(field.Specification);
         }
     }
 
@@ -155,22 +186,26 @@ internal sealed partial class NameCollector
     {
         _scope.Use(Mangle(name), NameUse.Read);
         _topLevel.Reads.Add(name);
-        if (name == "__import__" && !isOfLibrary) Require(ValueMachine.ImportModule, name);
+        if (name == "__import__" && !isOfLibrary)
+            Require(ValueMachine.ImportModule, name);
         // Zero-argument super() refers to the enclosing class.
-        if (name == "super" && _scope.HasVariables) _scope.Use(NameResolver.ClassCell, NameUse.Read);
+        if (name == "super" && _scope.HasVariables)
+            _scope.Use(NameResolver.ClassCell, NameUse.Read);
     }
 
     private void Bind(string name, Span span, NameUse use = NameUse.Bound, object? source = null)
     {
         table.Bindings.Add(new FoundBinding(name, _scope, source));
         CheckAssignable(name, span);
-        if (_scope.Kind == ScopeKind.Module) _topLevel.Binds.Add(name);
+        if (_scope.Kind == ScopeKind.Module)
+            _topLevel.Binds.Add(name);
         _scope.Use(Mangle(name), use);
     }
 
     private void CheckAssignable(string? name, Span span)
     {
-        if (name == "__debug__") errors.Add(span, ErrorMessages.CannotAssign(name));
+        if (name == "__debug__")
+            errors.Add(span, ErrorMessages.CannotAssign(name));
     }
 
     /// <summary>Records the names that a target binds, and visits the expressions that it reads.</summary>
@@ -178,13 +213,19 @@ internal sealed partial class NameCollector
     {
         switch (target)
         {
-            case Expression.Name name: Bind(name.Id, name.Span, use, source); break;
-            case Expression.Starred starred: Bind(starred.Value, use); break;
+            case Expression.Name name:
+                Bind(name.Id, name.Span, use, source);
+                break;
+            case Expression.Starred starred:
+                Bind(starred.Value, use);
+                break;
             case Expression.List list:
-                foreach (Expression item in list.Items) Bind(item, use);
+                foreach (Expression item in list.Items)
+                    Bind(item, use);
                 break;
             case Expression.Tuple tuple:
-                foreach (Expression item in tuple.Items) Bind(item, use);
+                foreach (Expression item in tuple.Items)
+                    Bind(item, use);
                 break;
             default:
                 if (target is Expression.Attribute attribute)
@@ -192,11 +233,15 @@ internal sealed partial class NameCollector
                     table.OptionalMembers.Add(attribute.Id);
                     table.Bindings.Add(new FoundBinding("." + attribute.Id, _scope, source));
                 }
-                if (target is Expression.Attribute { Value: Expression.Name { Id: "self" } } own && use == NameUse.Bound)
+                if (
+                    target is Expression.Attribute { Value: Expression.Name { Id: "self" } } own
+                    && use == NameUse.Bound
+                )
                     _scope.Parent?.NoteAttributeOfSelf(own.Id);
                 CheckAssignable((target as Expression.Attribute)?.Id, target.Span);
                 CheckTarget(target);
-                if (_scope.Kind == ScopeKind.Module) NoteChange(target);
+                if (_scope.Kind == ScopeKind.Module)
+                    NoteChange(target);
                 Visit(target);
                 break;
         }
@@ -206,18 +251,26 @@ internal sealed partial class NameCollector
     {
         switch (pattern)
         {
-            case Pattern.Value value: Visit(value.Expression); break;
-            case Pattern.Capture capture: Bind(capture.Name, pattern); break;
-            case Pattern.Star star: Bind(star.Name, pattern); break;
+            case Pattern.Value value:
+                Visit(value.Expression);
+                break;
+            case Pattern.Capture capture:
+                Bind(capture.Name, pattern);
+                break;
+            case Pattern.Star star:
+                Bind(star.Name, pattern);
+                break;
             case Pattern.As named:
                 Bind(named.Inner);
                 Bind(named.Name, pattern);
                 break;
             case Pattern.Or or:
-                foreach (Pattern alternative in or.Alternatives) Bind(alternative);
+                foreach (Pattern alternative in or.Alternatives)
+                    Bind(alternative);
                 break;
             case Pattern.Sequence sequence:
-                foreach (Pattern item in sequence.Items) Bind(item);
+                foreach (Pattern item in sequence.Items)
+                    Bind(item);
                 break;
             case Pattern.Mapping mapping:
                 foreach (MappingPatternItem item in mapping.Items)
@@ -229,15 +282,18 @@ internal sealed partial class NameCollector
                 break;
             case Pattern.Class type:
                 Visit(type.Type);
-                foreach (Pattern item in type.Positional) Bind(item);
-                foreach (KeywordPattern item in type.Keywords) Bind(item.Value);
+                foreach (Pattern item in type.Positional)
+                    Bind(item);
+                foreach (KeywordPattern item in type.Keywords)
+                    Bind(item.Value);
                 break;
         }
     }
 
     private void Bind(string? name, Pattern pattern)
     {
-        if (name is not null) Bind(name, pattern.Span);
+        if (name is not null)
+            Bind(name, pattern.Span);
     }
 
     private void VisitLambda(Expression.Lambda lambda)
@@ -254,13 +310,15 @@ internal sealed partial class NameCollector
     private void VisitComprehension(Expression.Comprehension comprehension)
     {
         // A comprehension truncated by a syntax error is still visited.
-        if (comprehension.Clauses.IsEmpty) return;
+        if (comprehension.Clauses.IsEmpty)
+            return;
         bool generator = comprehension.Kind == ComprehensionKind.Generator;
         VisitIterable(comprehension.Clauses[0].Iterable);
         ScopeKind kind = generator ? ScopeKind.Generator : ScopeKind.Inline;
         Scope scope = Open(comprehension, kind, generator ? "<genexpr>" : "", _scope.ClassName);
         bool isAsync = comprehension.Clauses.Any(clause => clause.IsAsync);
-        if (isAsync && !generator) CheckAsyncComprehension(comprehension.Span);
+        if (isAsync && !generator)
+            CheckAsyncComprehension(comprehension.Span);
         scope.IsGenerator = generator;
         scope.IsAsync = isAsync || !generator && _scope.IsAsync;
         int loops = _loops;
@@ -270,7 +328,8 @@ internal sealed partial class NameCollector
             Bind(clause.Target, NameUse.Bound | NameUse.Iteration);
         for (int i = 0; i < comprehension.Clauses.Length; i++)
         {
-            if (i > 0) VisitIterable(comprehension.Clauses[i].Iterable);
+            if (i > 0)
+                VisitIterable(comprehension.Clauses[i].Iterable);
             Visit(comprehension.Clauses[i].Conditions);
         }
         Visit(comprehension.Element);
@@ -291,11 +350,13 @@ internal sealed partial class NameCollector
     {
         Visit(named.Value);
         _scope.Frame.HasWalrus = true;
-        if (_inIterable) errors.Add(named.Span, ErrorMessages.WalrusInIterable);
+        if (_inIterable)
+            errors.Add(named.Span, ErrorMessages.WalrusInIterable);
         string name = named.Target.Id;
         table.Bindings.Add(new FoundBinding(name, _scope, named.Value));
         CheckAssignable(name, named.Span);
-        if (_scope.TypeContext is { } place) errors.Add(named.Span, ErrorMessages.NotWithinTypes("named", place));
+        if (_scope.TypeContext is { } place)
+            errors.Add(named.Span, ErrorMessages.NotWithinTypes("named", place));
         Scope scope = _scope;
         while (scope.Kind is ScopeKind.Inline or ScopeKind.Generator)
         {
@@ -316,10 +377,12 @@ internal sealed partial class NameCollector
 
     private void VisitYield(Span span)
     {
-        if (_scope.TypeContext is { } place) errors.Add(span, ErrorMessages.NotWithinTypes("yield", place));
+        if (_scope.TypeContext is { } place)
+            errors.Add(span, ErrorMessages.NotWithinTypes("yield", place));
         else if (_scope.Kind is ScopeKind.Inline or ScopeKind.Generator)
             errors.Add(span, ErrorMessages.YieldInComprehension);
-        else if (!_scope.HasVariables) errors.Add(span, ErrorMessages.YieldOutside);
+        else if (!_scope.HasVariables)
+            errors.Add(span, ErrorMessages.YieldOutside);
         _scope.IsGenerator = table.HasYield = true;
         CheckAsyncGenerator();
     }
@@ -327,20 +390,26 @@ internal sealed partial class NameCollector
     private void CheckAwait(Span span)
     {
         Scope frame = _scope.Frame;
-        if (frame.Kind == ScopeKind.Generator) frame.IsAsync = true;
-        else if (!frame.HasVariables) errors.Add(span, ErrorMessages.AwaitOutside);
-        else if (!frame.IsAsync) errors.Add(span, ErrorMessages.OutsideAsync("await"));
+        if (frame.Kind == ScopeKind.Generator)
+            frame.IsAsync = true;
+        else if (!frame.HasVariables)
+            errors.Add(span, ErrorMessages.AwaitOutside);
+        else if (!frame.IsAsync)
+            errors.Add(span, ErrorMessages.OutsideAsync("await"));
     }
 
     private void CheckAsync(Span span, string statement)
     {
-        if (!_scope.IsAsync) errors.Add(span, ErrorMessages.OutsideAsync(statement));
+        if (!_scope.IsAsync)
+            errors.Add(span, ErrorMessages.OutsideAsync(statement));
     }
 
     private void CheckAsyncComprehension(Span span)
     {
         Scope frame = _scope.Frame;
-        if (frame.Kind == ScopeKind.Generator) frame.IsAsync = true;
-        else if (!frame.IsAsync) errors.Add(span, ErrorMessages.AsyncComprehension);
+        if (frame.Kind == ScopeKind.Generator)
+            frame.IsAsync = true;
+        else if (!frame.IsAsync)
+            errors.Add(span, ErrorMessages.AsyncComprehension);
     }
 }

@@ -17,7 +17,8 @@ internal sealed partial class NameCollector
 
     private void VisitBranches(Statement.If branches)
     {
-        bool isDecided = false, isTested = false;
+        bool isDecided = false,
+            isTested = false;
         foreach (Branch branch in branches.Branches)
         {
             Visit(branch.Test);
@@ -31,19 +32,27 @@ internal sealed partial class NameCollector
 
     private void VisitBranch(ImmutableArray<Statement> body, bool isUnreachable, bool isTested)
     {
-        if (isUnreachable) Guards.AddUnreachable(Guards.SpanOf(body));
-        else if (isTested) Guards.AddConditional(Guards.SpanOf(body));
+        if (isUnreachable)
+            Guards.AddUnreachable(Guards.SpanOf(body));
+        else if (isTested)
+            Guards.AddConditional(Guards.SpanOf(body));
         Visit(body);
     }
 
     /// <summary><c>if not hasattr(os, "fork"): return</c> guards the rest of its block.</summary>
     private bool IsEarlyExit(Statement statement) =>
-        statement is Statement.If { Branches: [{ Body: [.., Statement.Return or Statement.Raise or Statement.Continue] } branch] }
-        && KnownConditions.ValueOf(branch.Test) != false && Guards.IsFeatureTest(branch.Test);
+        statement
+            is Statement.If
+            {
+                Branches: [{ Body: [.., Statement.Return or Statement.Raise or Statement.Continue] } branch]
+            }
+        && KnownConditions.ValueOf(branch.Test) != false
+        && Guards.IsFeatureTest(branch.Test);
 
     private void NoteGuards(Expression.Conditional conditional)
     {
-        if (Guards.IsFeatureTest(conditional.Test)) Guards.AddConditional(conditional.Span);
+        if (Guards.IsFeatureTest(conditional.Test))
+            Guards.AddConditional(conditional.Span);
     }
 
     private void NoteGuards(Expression.Boolean boolean)
@@ -63,7 +72,8 @@ internal sealed partial class NameCollector
 
     private void NoteGuards(Statement.Assignment assignment)
     {
-        if (assignment.Targets is [Expression.Name flag] && Guards.IsFeatureTest(assignment.Value)) Guards.Flags.Add(flag.Id);
+        if (assignment.Targets is [Expression.Name flag] && Guards.IsFeatureTest(assignment.Value))
+            Guards.Flags.Add(flag.Id);
     }
 
     private void VisitTry(Statement.Try guarded)
@@ -76,16 +86,25 @@ internal sealed partial class NameCollector
         foreach (ExceptionHandler handler in guarded.Handlers)
         {
             Visit(handler.Type);
-            if (handler.Name is not null) Bind(handler.Name, handler.Span, NameUse.Bound | NameUse.Deleted);
+            if (handler.Name is not null)
+                Bind(handler.Name, handler.Span, NameUse.Bound | NameUse.Deleted);
             bool isFallback = end > first && Guards.Catches(handler.Type, SourceErrorKind.ImportError);
             if (isFallback && _replaced is null)
-                (_replaced, _fallback) = (first..end, new HashSet<object>(handler.Body, ReferenceEqualityComparer.Instance));
+                (_replaced, _fallback) = (
+                    first..end,
+                    new HashSet<object>(handler.Body, ReferenceEqualityComparer.Instance)
+                );
             if (isFallback || handler.Type is Expression.Name { Id: "AttributeError" or "NameError" })
             {
                 isFeatureTest = true;
                 Guards.AddConditional(Guards.SpanOf(handler.Body));
-                Guards.Flags.UnionWith(handler.Body.OfType<Statement.Assignment>()
-                    .SelectMany(assignment => assignment.Targets).OfType<Expression.Name>().Select(flag => flag.Id));
+                Guards.Flags.UnionWith(
+                    handler
+                        .Body.OfType<Statement.Assignment>()
+                        .SelectMany(assignment => assignment.Targets)
+                        .OfType<Expression.Name>()
+                        .Select(flag => flag.Id)
+                );
             }
             Visit(handler.Body);
             _replaced = replaced;

@@ -9,9 +9,29 @@ internal sealed partial class NameCollector
 {
     private static readonly HashSet<string> InternalsUses =
     [
-        "f_locals", "f_globals", "f_builtins", "f_lasti", "tb_lasti", "__globals__", "co_code", "co_consts", "co_names",
-        "co_cellvars", "__sizeof__", "__basicsize__", "__itemsize__", "__flags__", "__dictoffset__", "__weakrefoffset__",
-        "__getformat__", "co_lines", "co_positions", "co_stacksize", "co_lnotab", "co_linetable", "cr_origin",
+        "f_locals",
+        "f_globals",
+        "f_builtins",
+        "f_lasti",
+        "tb_lasti",
+        "__globals__",
+        "co_code",
+        "co_consts",
+        "co_names",
+        "co_cellvars",
+        "__sizeof__",
+        "__basicsize__",
+        "__itemsize__",
+        "__flags__",
+        "__dictoffset__",
+        "__weakrefoffset__",
+        "__getformat__",
+        "co_lines",
+        "co_positions",
+        "co_stacksize",
+        "co_lnotab",
+        "co_linetable",
+        "cr_origin",
     ];
 
     private readonly HashSet<string> _importedModules = [];
@@ -25,9 +45,12 @@ internal sealed partial class NameCollector
         _topLevel.Imports.Add(import);
         table.HasStarImport |= import is Statement.ImportFrom { Names.IsEmpty: true };
         if (import is Statement.ImportFrom { Module: "types", Level: 0 } types)
-            foreach (ImportedName name in types.Names) _importedTypes[name.Alias ?? name.Name] = name.Name;
-        if (import is not Statement.Import modules) return;
-        foreach (ImportedModule module in modules.Modules) _importedModules.Add(module.Alias ?? module.Module);
+            foreach (ImportedName name in types.Names)
+                _importedTypes[name.Alias ?? name.Name] = name.Name;
+        if (import is not Statement.Import modules)
+            return;
+        foreach (ImportedModule module in modules.Modules)
+            _importedModules.Add(module.Alias ?? module.Module);
     }
 
     /// <summary>Records attributes that built-ins such as <c>getattr</c> access by name.</summary>
@@ -40,12 +63,14 @@ internal sealed partial class NameCollector
                 NoteAttribute(null, "__dict__");
                 break;
             case ("dir", [var owner]) when !isOfLibrary:
-                foreach (string name in OptionalAttributes.OfAllObjects) NoteAttribute(owner.Value, name);
+                foreach (string name in OptionalAttributes.OfAllObjects)
+                    NoteAttribute(owner.Value, name);
                 break;
             case ("isinstance" or "issubclass", [_, { Value: var wanted }]):
                 // These two are the most common, and a single method covers them.
                 foreach (Expression type in wanted is Expression.Tuple several ? several.Items : [wanted])
-                    if (LastName(type) is not ("Callable" or "Iterable")) NoteClass(type);
+                    if (LastName(type) is not ("Callable" or "Iterable"))
+                        NoteClass(type);
                 break;
             case ("vars", [var owner]):
                 NoteAttribute(owner.Value, "__dict__");
@@ -59,20 +84,26 @@ internal sealed partial class NameCollector
 
     private void NoteClass(Expression type)
     {
-        if (LastName(type is Expression.Subscript generic ? generic.Value : type) is { } name) table.UsedAsClasses.Add(name);
+        if (LastName(type is Expression.Subscript generic ? generic.Value : type) is { } name)
+            table.UsedAsClasses.Add(name);
     }
 
-    private static string? LastName(Expression named) => (named as Expression.Name)?.Id ?? (named as Expression.Attribute)?.Id;
+    private static string? LastName(Expression named) =>
+        (named as Expression.Name)?.Id ?? (named as Expression.Attribute)?.Id;
 
     /// <summary>Includes an optional attribute in the image.</summary>
     /// <param name="owner">The object, or null for the module itself.</param>
     private void NoteAttribute(Expression? owner, string name)
     {
-        if (OptionalAttributes.GetterOf(name) is not { } getter) return;
-        bool isModule = owner is null or Expression.Subscript { Value: Expression.Attribute { Id: "modules" } }
+        if (OptionalAttributes.GetterOf(name) is not { } getter)
+            return;
+        bool isModule =
+            owner is null or Expression.Subscript { Value: Expression.Attribute { Id: "modules" } }
             || owner is Expression.Name module && _importedModules.Contains(module.Id);
-        if (name == "__dict__" && !isModule) return;
-        if (isModule && owner is Expression.Name whole) table.WholeNames.Add(whole.Id);
+        if (name == "__dict__" && !isModule)
+            return;
+        if (isModule && owner is Expression.Name whole)
+            table.WholeNames.Add(whole.Id);
         Require(OptionalAttributes.Module, getter);
     }
 
@@ -84,7 +115,8 @@ internal sealed partial class NameCollector
             case ("import_module" or "find_spec" or "__import__", _):
                 table.ImportsByName.NoteCall(call, _scope.Frame.Name);
                 break;
-            case ("encode" or "decode", [{ Value: not Expression.Constant }, ..]) when call.Function is Expression.Attribute:
+            case ("encode" or "decode", [{ Value: not Expression.Constant }, ..])
+                when call.Function is Expression.Attribute:
                 Require(Codecs.PythonModule, "convert");
                 break;
         }
@@ -93,7 +125,8 @@ internal sealed partial class NameCollector
     private void NoteString(string text)
     {
         table.ImportsByName.NoteString(text);
-        if (Codecs.IsInPython(text)) Require(Codecs.PythonModule, "convert");
+        if (Codecs.IsInPython(text))
+            Require(Codecs.PythonModule, "convert");
     }
 
     /// <summary>Adds a definition of the library to the image, without importing it.</summary>

@@ -9,17 +9,20 @@ internal sealed partial class NameCollector
     private void CheckTarget(Expression target)
     {
         // An object that emulates a function or class can have its own attributes with these names.
-        if (target is not Expression.Attribute { Value: not Expression.Name { Id: "self" } } attribute) return;
+        if (target is not Expression.Attribute { Value: not Expression.Name { Id: "self" } } attribute)
+            return;
         if (attribute.Id == "__bases__")
             Reject("changing __bases__", "create a new class: type(name, bases, members)", target.Span);
-        if (attribute.Id == "__code__") Reject("changing __code__", "assign the other function to the name", target.Span);
+        if (attribute.Id == "__code__")
+            Reject("changing __code__", "assign the other function to the name", target.Span);
     }
 
     private void CheckCall(Expression.Call call)
     {
         switch (call.Function)
         {
-            case Expression.Name { Id: "super" } when call.Arguments is [{ Kind: ArgumentKind.Positional }] && IsBuiltIn("super"):
+            case Expression.Name { Id: "super" }
+                when call.Arguments is [{ Kind: ArgumentKind.Positional }] && IsBuiltIn("super"):
                 Reject("super() with one argument", "write super() or super(Class, self)", call.Span);
                 break;
             case var maker when NameInTypes(maker) is "FunctionType" or "LambdaType" or "CodeType":
@@ -31,8 +34,11 @@ internal sealed partial class NameCollector
     private void CheckBase(Expression parent, Statement.Class type)
     {
         errors.Source.Spend(type.Body.Length / 64);
-        if (parent is Expression.Name { Id: "map" or "zip" or "enumerate" } iterator && IsBuiltIn(iterator.Id)
-            && type.Body.OfType<Statement.Function>().FirstOrDefault(method => method.Name == "__next__") is { } next)
+        if (
+            parent is Expression.Name { Id: "map" or "zip" or "enumerate" } iterator
+            && IsBuiltIn(iterator.Id)
+            && type.Body.OfType<Statement.Function>().FirstOrDefault(method => method.Name == "__next__") is { } next
+        )
             Reject($"overriding __next__ of {iterator.Id}", "store an instance in an attribute", next.Header);
         if (parent is Expression.Name { Id: "super" or "reversed" or "filter" } name && IsBuiltIn(name.Id))
             Reject($"deriving from {LastName(parent)}", "store an instance in an attribute", parent.Span);
@@ -40,21 +46,25 @@ internal sealed partial class NameCollector
 
     private void CheckMetaclass(Statement.Class type)
     {
-        if (type.Arguments.Any(parent => parent.Kind == ArgumentKind.Positional && LastName(parent.Value) is "type" or "ABCMeta")
-            && type.Body.OfType<Statement.Function>().FirstOrDefault(method => method.Name == "mro") is { } order)
+        if (
+            type.Arguments.Any(parent =>
+                parent.Kind == ArgumentKind.Positional && LastName(parent.Value) is "type" or "ABCMeta"
+            ) && type.Body.OfType<Statement.Function>().FirstOrDefault(method => method.Name == "mro") is { } order
+        )
             Reject("mro() in a metaclass", "reorder the bases", order.Header);
     }
 
     private bool IsBuiltIn(string name) => ((table.Module.UseOf(name) | _scope.UseOf(name)) & ~NameUse.Read) == 0;
 
     /// <summary>Returns the member of the <c>types</c> module that an expression refers to, or null.</summary>
-    private string? NameInTypes(Expression expression) => expression switch
-    {
-        Expression.Attribute { Value: Expression.Name { Id: "types" } } member when _importedModules.Contains("types") =>
-            member.Id,
-        Expression.Name name => _importedTypes.GetValueOrDefault(name.Id),
-        _ => null,
-    };
+    private string? NameInTypes(Expression expression) =>
+        expression switch
+        {
+            Expression.Attribute { Value: Expression.Name { Id: "types" } } member
+                when _importedModules.Contains("types") => member.Id,
+            Expression.Name name => _importedTypes.GetValueOrDefault(name.Id),
+            _ => null,
+        };
 
     private void Reject(string what, string instead, Span span) =>
         table.Unsupported.Add(new UnsupportedUse(what, instead, _scope, span));

@@ -40,7 +40,8 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
         foreach (Statement statement in body)
         {
             Visit(statement);
-            if (isGuarded || !IsEarlyExit(statement)) continue;
+            if (isGuarded || !IsEarlyExit(statement))
+                continue;
             isGuarded = true;
             Guards.AddConditional(new Span(statement.Span.End, body[^1].Span.End));
         }
@@ -52,27 +53,37 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
         switch (statement)
         {
             case Statement.Evaluation evaluation:
-                if (_scope.Kind == ScopeKind.Module) NoteChange(evaluation.Value);
-                if (evaluation.Value is Expression.Call call) table.DroppedCalls.Add(new FoundCall(call, _scope));
+                if (_scope.Kind == ScopeKind.Module)
+                    NoteChange(evaluation.Value);
+                if (evaluation.Value is Expression.Call call)
+                    table.DroppedCalls.Add(new FoundCall(call, _scope));
                 Visit(evaluation.Value);
                 break;
             case Statement.Assignment assignment:
                 NoteGuards(assignment);
                 Visit(assignment.Value);
-                foreach (Expression target in assignment.Targets) Bind(target, source: assignment.Value);
-                if (assignment.Targets is [var only]) Accumulators.Note(_scope, only, assignment.Value, Accumulators.PartOf(assignment) is not null);
+                foreach (Expression target in assignment.Targets)
+                    Bind(target, source: assignment.Value);
+                if (assignment.Targets is [var only])
+                    Accumulators.Note(_scope, only, assignment.Value, Accumulators.PartOf(assignment) is not null);
                 break;
             case Statement.Augmentation augmentation:
                 Visit(augmentation.Value);
                 Bind(augmentation.Target);
-                if (augmentation.Operator == "+") Accumulators.Note(_scope, augmentation.Target, augmentation.Value, isAppended: true);
+                if (augmentation.Operator == "+")
+                    Accumulators.Note(_scope, augmentation.Target, augmentation.Value, isAppended: true);
                 break;
             case Statement.Annotation annotation:
                 VisitAnnotation(annotation);
-                if (annotation.Value is { } initial) Accumulators.Note(_scope, annotation.Target, initial, isAppended: false);
+                if (annotation.Value is { } initial)
+                    Accumulators.Note(_scope, annotation.Target, initial, isAppended: false);
                 break;
-            case Statement.Delete delete: Bind(delete.Target, NameUse.Bound | NameUse.Deleted); break;
-            case Statement.Return returned: VisitReturn(returned); break;
+            case Statement.Delete delete:
+                Bind(delete.Target, NameUse.Bound | NameUse.Deleted);
+                break;
+            case Statement.Return returned:
+                VisitReturn(returned);
+                break;
             case Statement.Raise raise:
                 Visit(raise.Exception);
                 Visit(raise.Cause);
@@ -83,10 +94,18 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
                 Visit(assertion.Test);
                 Visit(assertion.Message);
                 break;
-            case Statement.Break when _loops == 0: errors.Add(statement.Span, ErrorMessages.BreakOutside); break;
-            case Statement.Continue when _loops == 0: errors.Add(statement.Span, ErrorMessages.ContinueOutside); break;
-            case Statement.Global global: Declare(global.Names, NameUse.Global, global.Span); break;
-            case Statement.Nonlocal nonlocal: Declare(nonlocal.Names, NameUse.Nonlocal, nonlocal.Span); break;
+            case Statement.Break when _loops == 0:
+                errors.Add(statement.Span, ErrorMessages.BreakOutside);
+                break;
+            case Statement.Continue when _loops == 0:
+                errors.Add(statement.Span, ErrorMessages.ContinueOutside);
+                break;
+            case Statement.Global global:
+                Declare(global.Names, NameUse.Global, global.Span);
+                break;
+            case Statement.Nonlocal nonlocal:
+                Declare(nonlocal.Names, NameUse.Nonlocal, nonlocal.Span);
+                break;
             case Statement.Import import:
                 Note(import);
                 foreach (ImportedModule module in import.Modules)
@@ -105,10 +124,18 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
                     Bind(name.Alias ?? name.Name, name.Span, source: isKnown ? $"{import.Module}.{name.Name}" : null);
                 }
                 break;
-            case Statement.TypeAlias alias: VisitTypeAlias(alias); break;
-            case Statement.Function function: VisitFunction(function); break;
-            case Statement.Class type: VisitClass(type); break;
-            default: VisitBlocks(statement); break;
+            case Statement.TypeAlias alias:
+                VisitTypeAlias(alias);
+                break;
+            case Statement.Function function:
+                VisitFunction(function);
+                break;
+            case Statement.Class type:
+                VisitClass(type);
+                break;
+            default:
+                VisitBlocks(statement);
+                break;
         }
     }
 
@@ -125,7 +152,8 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
                 Visit(loop.Else);
                 break;
             case Statement.For loop:
-                if (loop.IsAsync) CheckAsync(loop.Span, "async for");
+                if (loop.IsAsync)
+                    CheckAsync(loop.Span, "async for");
                 Visit(loop.Iterable);
                 Bind(loop.Target);
                 VisitLoop(loop.Body);
@@ -135,11 +163,13 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
                 VisitTry(guarded);
                 break;
             case Statement.With with:
-                if (with.IsAsync) CheckAsync(with.Span, "async with");
+                if (with.IsAsync)
+                    CheckAsync(with.Span, "async with");
                 foreach (WithItem item in with.Items)
                 {
                     Visit(item.Context);
-                    if (item.Target is not null) Bind(item.Target);
+                    if (item.Target is not null)
+                        Bind(item.Target);
                 }
                 NoteGuards(with);
                 Visit(with.Body);
@@ -163,11 +193,20 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
         {
             switch (expression)
             {
-                case Expression.Call call: expression = call.Function; continue;
-                case Expression.Attribute attribute: expression = attribute.Value; continue;
-                case Expression.Subscript subscript: expression = subscript.Value; continue;
-                case Expression.Name name: _topLevel.Changes.Add(name.Id); return;
-                default: return;
+                case Expression.Call call:
+                    expression = call.Function;
+                    continue;
+                case Expression.Attribute attribute:
+                    expression = attribute.Value;
+                    continue;
+                case Expression.Subscript subscript:
+                    expression = subscript.Value;
+                    continue;
+                case Expression.Name name:
+                    _topLevel.Changes.Add(name.Id);
+                    return;
+                default:
+                    return;
             }
         }
     }
@@ -190,16 +229,20 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
             if ((_scope.UseOf(mangled) & NameUse.Global) != 0 && annotation.IsSimple)
                 errors.Add(annotation.Span, ErrorMessages.AnnotatedGlobal(name.Id, "global"));
         }
-        else Bind(annotation.Target);
+        else
+            Bind(annotation.Target);
         // Annotations in functions are not evaluated. Those in modules and classes are, because they can be inspected.
-        if (!_scope.HasVariables) Visit(annotation.Type);
+        if (!_scope.HasVariables)
+            Visit(annotation.Type);
     }
 
     private void VisitReturn(Statement.Return returned)
     {
         Visit(returned.Value);
-        if (!_scope.HasVariables) errors.Add(returned.Span, ErrorMessages.ReturnOutside);
-        if (returned.Value is null) return;
+        if (!_scope.HasVariables)
+            errors.Add(returned.Span, ErrorMessages.ReturnOutside);
+        if (returned.Value is null)
+            return;
         _returned ??= returned.Span;
         CheckAsyncGenerator();
     }
@@ -223,21 +266,25 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
             string mangled = Mangle(name);
             NameUse before = _scope.UseOf(mangled);
             string? problem =
-                (before & NameUse.Parameter) != 0 ? ErrorMessages.ParameterAndGlobal(name, word) :
-                (before & (NameUse.Global | NameUse.Nonlocal) & ~use) != 0 ? ErrorMessages.NonlocalAndGlobal(name) :
-                (before & NameUse.Annotated) != 0 ? ErrorMessages.AnnotatedGlobal(name, word) :
-                (before & (NameUse.Global | NameUse.Nonlocal)) != 0 ? null :
-                (before & NameUse.Read) != 0 ? ErrorMessages.UsedBeforeGlobal(name, word) :
-                (before & NameUse.Bound) != 0 ? ErrorMessages.AssignedBeforeGlobal(name, word) : null;
-            if (problem is not null) errors.Add(span, problem);
-            if (use == NameUse.Global) table.Globals.Add(mangled);
+                (before & NameUse.Parameter) != 0 ? ErrorMessages.ParameterAndGlobal(name, word)
+                : (before & (NameUse.Global | NameUse.Nonlocal) & ~use) != 0 ? ErrorMessages.NonlocalAndGlobal(name)
+                : (before & NameUse.Annotated) != 0 ? ErrorMessages.AnnotatedGlobal(name, word)
+                : (before & (NameUse.Global | NameUse.Nonlocal)) != 0 ? null
+                : (before & NameUse.Read) != 0 ? ErrorMessages.UsedBeforeGlobal(name, word)
+                : (before & NameUse.Bound) != 0 ? ErrorMessages.AssignedBeforeGlobal(name, word)
+                : null;
+            if (problem is not null)
+                errors.Add(span, problem);
+            if (use == NameUse.Global)
+                table.Globals.Add(mangled);
             _scope.Declare(mangled, use, span);
         }
     }
 
     private void VisitFunction(Statement.Function function)
     {
-        foreach (Expression decorator in function.Decorators) Visit(decorator);
+        foreach (Expression decorator in function.Decorators)
+            Visit(decorator);
         VisitDefaults(function.Signature.Parameters);
         Bind(function.Name, function.Header, source: function);
         Scope outer = _scope;
@@ -257,7 +304,8 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
     /// <summary>Type parameters are visible only inside their function or class.</summary>
     private void OpenTypeParameters(TypeParameterList? parameters)
     {
-        if (parameters is null) return;
+        if (parameters is null)
+            return;
         _topLevel.Imports.Add(TypingNames.Import);
         _scope = OpenForTypes(parameters, ScopeKind.Inline, "", "the definition of a generic");
         foreach (TypeParameter parameter in parameters.Items)
@@ -265,11 +313,20 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
             Bind(parameter.Name, parameter.Span);
             foreach (Expression type in new[] { parameter.Bound, parameter.Default }.OfType<Expression>())
             {
-                string role = ReferenceEquals(type, parameter.Default) ? "default"
-                    : type is Expression.Tuple ? "constraint" : "bound";
+                string role =
+                    ReferenceEquals(type, parameter.Default) ? "default"
+                    : type is Expression.Tuple ? "constraint"
+                    : "bound";
                 object key = table.LazyTypes[type] = new object();
-                Enter(OpenForTypes(key, ScopeKind.Function, parameter.Name, $"a {TypingNames.TypeOf(parameter.Stars)} {role}"),
-                    () => Visit(type));
+                Enter(
+                    OpenForTypes(
+                        key,
+                        ScopeKind.Function,
+                        parameter.Name,
+                        $"a {TypingNames.TypeOf(parameter.Stars)} {role}"
+                    ),
+                    () => Visit(type)
+                );
             }
         }
     }
@@ -278,9 +335,11 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
     {
         Scope scope = Open(node, kind, name, _scope.ClassName);
         scope.TypeContext = place;
-        if (_scope.Frame.Kind != ScopeKind.Class) return scope;
+        if (_scope.Frame.Kind != ScopeKind.Class)
+            return scope;
         scope.VisibleClass = _scope.Frame;
-        if (kind == ScopeKind.Function) scope.Use(NameResolver.Namespace, NameUse.Parameter);
+        if (kind == ScopeKind.Function)
+            scope.Use(NameResolver.Namespace, NameUse.Parameter);
         return scope;
     }
 
@@ -298,23 +357,29 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
     /// <summary>Annotations are evaluated on first access, by a separate function.</summary>
     private void VisitTypes(Signature signature)
     {
-        if (!signature.HasTypes) return;
+        if (!signature.HasTypes)
+            return;
         Scope types = Open(signature, ScopeKind.Function, "__annotate__", _scope.ClassName);
         Enter(types, () =>
         {
-            foreach (Parameter parameter in signature.Parameters) Visit(parameter.Annotation);
+            foreach (Parameter parameter in signature.Parameters)
+                Visit(parameter.Annotation);
             Visit(signature.Returns);
         });
-        if (_scope.Frame.Kind != ScopeKind.Class) return;
+        if (_scope.Frame.Kind != ScopeKind.Class)
+            return;
         // A function cannot see its class's names, such as an inner class, so this one receives them as parameter
         // defaults.
-        foreach (string name in types.Uses.Keys.Where(name => (_scope.Frame.UseOf(name) & NameUse.Bound) != 0).ToArray())
+        foreach (
+            string name in types.Uses.Keys.Where(name => (_scope.Frame.UseOf(name) & NameUse.Bound) != 0).ToArray()
+        )
             types.Use(name, NameUse.Parameter);
     }
 
     private void VisitClass(Statement.Class type)
     {
-        foreach (Expression decorator in type.Decorators) Visit(decorator);
+        foreach (Expression decorator in type.Decorators)
+            Visit(decorator);
         Bind(type.Name, type.Header, source: type);
         Scope outer = _scope;
         OpenTypeParameters(type.TypeParameters);
@@ -327,7 +392,8 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
         {
             Visit(argument.Value);
             NoteClass(argument.Value);
-            if (argument.Kind == ArgumentKind.Positional) CheckBase(argument.Value, type);
+            if (argument.Kind == ArgumentKind.Positional)
+                CheckBase(argument.Value, type);
         }
         CheckMetaclass(type);
         Enter(Open(type, ScopeKind.Class, type.Name, type.Name), () => Visit(type.Body));
@@ -336,7 +402,8 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
 
     private void VisitDefaults(ImmutableArray<Parameter> parameters)
     {
-        foreach (Parameter parameter in parameters) Visit(parameter.Default);
+        foreach (Parameter parameter in parameters)
+            Visit(parameter.Default);
     }
 
     private void BindParameters(ImmutableArray<Parameter> parameters)
@@ -347,7 +414,15 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
             if (_scope.UseOf(name) != NameUse.None)
                 errors.Add(parameter.Span, ErrorMessages.DuplicateParameter(parameter.Name));
             CheckAssignable(name, parameter.Span);
-            _scope.Use(name, NameUse.Parameter | (parameter.Kind == ParameterKind.Star ? NameUse.Star : parameter.Kind == ParameterKind.DoubleStar ? NameUse.DoubleStar : 0));
+            _scope.Use(
+                name,
+                NameUse.Parameter
+                    | (
+                        parameter.Kind == ParameterKind.Star ? NameUse.Star
+                        : parameter.Kind == ParameterKind.DoubleStar ? NameUse.DoubleStar
+                        : 0
+                    )
+            );
             table.Bindings.Add(new FoundBinding(parameter.Name, _scope, parameter));
             if (parameter.Kind is ParameterKind.PositionalOnly or ParameterKind.Positional or ParameterKind.Star)
                 _scope.FirstParameter ??= parameter.Name;

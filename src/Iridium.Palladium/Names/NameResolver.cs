@@ -14,13 +14,16 @@ internal static class NameResolver
     /// <summary>Creates the variables of a scope.</summary>
     public static void Bind(Scope scope)
     {
-        if (scope.Kind == ScopeKind.Class) scope.Variables.Add(ClassCell, new Variable(ClassCell, scope));
-        if (!scope.HasVariables) return;
+        if (scope.Kind == ScopeKind.Class)
+            scope.Variables.Add(ClassCell, new Variable(ClassCell, scope));
+        if (!scope.HasVariables)
+            return;
         foreach ((string name, NameUse use) in scope.Uses)
         {
-            bool own = (use & (NameUse.Bound | NameUse.Parameter)) != 0 &&
-                (use & (NameUse.Global | NameUse.Nonlocal)) == 0;
-            if (own) scope.Variables.Add(name, new Variable(name, scope));
+            bool own =
+                (use & (NameUse.Bound | NameUse.Parameter)) != 0 && (use & (NameUse.Global | NameUse.Nonlocal)) == 0;
+            if (own)
+                scope.Variables.Add(name, new Variable(name, scope));
         }
     }
 
@@ -33,13 +36,18 @@ internal static class NameResolver
             if ((use & NameUse.Nonlocal) != 0)
             {
                 variable = FindAround(scope, name);
-                if (variable is null) errors.Add(scope.Nonlocals[name], ErrorMessages.NoNonlocal(name));
-                else variable.IsDeclaredNonlocal = true;
+                if (variable is null)
+                    errors.Add(scope.Nonlocals[name], ErrorMessages.NoNonlocal(name));
+                else
+                    variable.IsDeclaredNonlocal = true;
             }
-            else if (scope.HasVariables && scope.Variables.TryGetValue(name, out Variable? own)) variable = own;
-            else if ((use & (NameUse.Global | NameUse.Bound)) == 0) variable = FindAround(scope, name);
+            else if (scope.HasVariables && scope.Variables.TryGetValue(name, out Variable? own))
+                variable = own;
+            else if ((use & (NameUse.Global | NameUse.Bound)) == 0)
+                variable = FindAround(scope, name);
             scope.Resolve(name, variable);
-            if (variable is not null && variable.Owner.Frame != scope.Frame) Capture(scope, variable, errors.Source);
+            if (variable is not null && variable.Owner.Frame != scope.Frame)
+                Capture(scope, variable, errors.Source);
         }
     }
 
@@ -48,9 +56,11 @@ internal static class NameResolver
     {
         for (Scope? around = scope.Parent; around is not null; around = around.Parent)
         {
-            if ((around.UseOf(name) & NameUse.Global) != 0 && around.HasVariables) return null;
+            if ((around.UseOf(name) & NameUse.Global) != 0 && around.HasVariables)
+                return null;
             bool visible = around.HasVariables || name == ClassCell && scope.HasVariables && around != scope.Frame;
-            if (visible && around.Variables.TryGetValue(name, out Variable? variable)) return variable;
+            if (visible && around.Variables.TryGetValue(name, out Variable? variable))
+                return variable;
         }
         return null;
     }
@@ -61,7 +71,8 @@ internal static class NameResolver
         variable.IsCell = true;
         for (Scope frame = scope.Frame; frame != variable.Owner.Frame; frame = frame.Parent!.Frame)
         {
-            if (!frame.Capture(variable)) return;
+            if (!frame.Capture(variable))
+                return;
             // The image has the name once for each frame.
             source.Spend(1 + variable.Name.Length / 16);
         }

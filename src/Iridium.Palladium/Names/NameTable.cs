@@ -76,16 +76,19 @@ internal sealed class NameTable
     public HashSet<string> WholeNames { get; } = [];
 
     /// <summary>The top-level statements that bind each module variable, including imports.</summary>
-    public ILookup<string, TopLevelStatement> Binding => _binding ??= (
-        from statement in TopLevel
-        from name in statement.Binds
-        select (name, statement)).ToLookup(pair => pair.name, pair => pair.statement);
+    public ILookup<string, TopLevelStatement> Binding =>
+        _binding ??= (from statement in TopLevel from name in statement.Binds select (name, statement)).ToLookup(
+            pair => pair.name,
+            pair => pair.statement
+        );
 
     /// <summary>The top-level statements that bind or change each module variable.</summary>
-    public ILookup<string, TopLevelStatement> Affecting => field ??= (
-        from statement in TopLevel
-        from name in statement.Binds.Union(statement.Changes)
-        select (name, statement)).ToLookup(pair => pair.name, pair => pair.statement);
+    public ILookup<string, TopLevelStatement> Affecting =>
+        field ??= (
+            from statement in TopLevel
+            from name in statement.Binds.Union(statement.Changes)
+            select (name, statement)
+        ).ToLookup(pair => pair.name, pair => pair.statement);
 
     /// <summary>All scopes, each after its parent.</summary>
     public IEnumerable<Scope> Scopes => _scopes.Values.Prepend(Module);
@@ -112,9 +115,12 @@ internal sealed class NameTable
     {
         var table = new NameTable(new Scope(ScopeKind.Module, "<module>", null, null), new Guards(errors.Source));
         new NameCollector(table, errors, isOfLibrary).Collect(module);
-        if (!sharesGlobals && errors.Count == 0) InlineGenerators.Apply(table);
-        foreach (Scope scope in table.Scopes) NameResolver.Bind(scope);
-        foreach (Scope scope in table.Scopes) NameResolver.Resolve(scope, errors);
+        if (!sharesGlobals && errors.Count == 0)
+            InlineGenerators.Apply(table);
+        foreach (Scope scope in table.Scopes)
+            NameResolver.Bind(scope);
+        foreach (Scope scope in table.Scopes)
+            NameResolver.Resolve(scope, errors);
         return table;
     }
 
@@ -123,7 +129,8 @@ internal sealed class NameTable
 
     internal void UseMember(string name, string member)
     {
-        if (!_membersOf.TryGetValue(name, out HashSet<string>? members)) _membersOf[name] = members = [];
+        if (!_membersOf.TryGetValue(name, out HashSet<string>? members))
+            _membersOf[name] = members = [];
         members.Add(member);
     }
 

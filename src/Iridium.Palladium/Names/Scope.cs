@@ -16,8 +16,8 @@ internal enum ScopeKind
     Generator,
 
     /// <summary>
-    /// A list, set or dict comprehension, a generator expression that is consumed at once, or a type parameter list. It runs in the
-    /// enclosing frame but has its own variables.
+    /// A list, set or dict comprehension, a generator expression that is consumed at once, or a type parameter list. It
+    /// runs in the enclosing frame but has its own variables.
     /// </summary>
     Inline,
 }
@@ -76,7 +76,9 @@ internal sealed class Scope
         ClassName = className;
         Height = parent is null ? 0 : parent.Height + 1;
         // Each nested function repeats the names of all around it, so only the end of a very long one is kept.
-        QualifiedName = Qualify() is { Length: > MaxQualifiedLength } whole ? $"...{whole[^(MaxQualifiedLength - 3)..]}" : Qualify();
+        QualifiedName = Qualify() is { Length: > MaxQualifiedLength } whole
+            ? $"...{whole[^(MaxQualifiedLength - 3)..]}"
+            : Qualify();
     }
 
     public ScopeKind Kind { get; private set; }
@@ -148,7 +150,8 @@ internal sealed class Scope
     public void Declare(string name, NameUse use, Span span)
     {
         Use(name, use);
-        if (use == NameUse.Nonlocal) _nonlocals.TryAdd(name, span);
+        if (use == NameUse.Nonlocal)
+            _nonlocals.TryAdd(name, span);
     }
 
     /// <summary>
@@ -162,22 +165,28 @@ internal sealed class Scope
         Kind == ScopeKind.Class && Find(name) is null && (UseOf(Mangle(name)) & NameUse.Global) == 0;
 
     /// <summary>Whether the visible class binds a name, and no type parameter hides it.</summary>
-    public bool IsBoundInClass(string name) => VisibleClass is { } type && (type.UseOf(Mangle(name)) & NameUse.Bound) != 0
-        && type.IsClassName(name) && !(Find(name)?.Owner.Height > type.Height);
+    public bool IsBoundInClass(string name) =>
+        VisibleClass is { } type
+        && (type.UseOf(Mangle(name)) & NameUse.Bound) != 0
+        && type.IsClassName(name)
+        && !(Find(name)?.Owner.Height > type.Height);
 
     /// <summary>Makes a generator expression run in the enclosing frame. See <see cref="InlineGenerators"/>.</summary>
     internal void MakeInline() => (Kind, IsGenerator) = (ScopeKind.Inline, false);
 
     internal void NoteAttributeOfSelf(string name)
     {
-        if (Kind == ScopeKind.Class) StaticAttributes.Add(name);
-        else Parent?.NoteAttributeOfSelf(name);
+        if (Kind == ScopeKind.Class)
+            StaticAttributes.Add(name);
+        else
+            Parent?.NoteAttributeOfSelf(name);
     }
 
     /// <returns>False if the variable was already captured.</returns>
     internal bool Capture(Variable variable)
     {
-        if (!_capturedSet.Add(variable)) return false;
+        if (!_capturedSet.Add(variable))
+            return false;
         _captured.Add(variable);
         return true;
     }
@@ -187,7 +196,8 @@ internal sealed class Scope
     /// <summary>Mangles a private name, <c>__name</c>, with the name of its class.</summary>
     public string Mangle(string name)
     {
-        if (ClassName is null || name is (not ['_', '_', ..]) or [.., '_', '_'] || name.Contains('.')) return name;
+        if (ClassName is null || name is (not ['_', '_', ..]) or [.., '_', '_'] || name.Contains('.'))
+            return name;
         string owner = ClassName.TrimStart('_');
         return owner.Length == 0 ? name : $"_{owner}{name}";
     }
@@ -195,10 +205,13 @@ internal sealed class Scope
     private string Qualify()
     {
         Scope? around = Parent;
-        while (around is { Kind: ScopeKind.Inline }) around = around.Parent;
-        if (around is null || around.Kind == ScopeKind.Module) return Name;
+        while (around is { Kind: ScopeKind.Inline })
+            around = around.Parent;
+        if (around is null || around.Kind == ScopeKind.Module)
+            return Name;
         bool global = (around.UseOf(around.Mangle(Name)) & NameUse.Global) != 0;
-        if (global) return Name;
+        if (global)
+            return Name;
         return around.Kind == ScopeKind.Class
             ? $"{around.QualifiedName}.{Name}"
             : $"{around.QualifiedName}.<locals>.{Name}";

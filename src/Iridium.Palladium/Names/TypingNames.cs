@@ -13,11 +13,17 @@ internal static class TypingNames
     public const string GenericBase = ".generic";
 
     /// <summary>The implicit import of these names.</summary>
-    public static Statement.ImportFrom Import { get; } = new(
-        Module, 0, [Name("TypeVar"), Name("TypeVarTuple"), Name("ParamSpec"), Name(Generic), Name(Alias)], default);
+    public static Statement.ImportFrom Import { get; } =
+        new(Module, 0, [Name("TypeVar"), Name("TypeVarTuple"), Name("ParamSpec"), Name(Generic), Name(Alias)], default);
 
     private static ImportedName Name(string name) => new(name, null, default);
 
     /// <summary>Returns the class for a type parameter with the given number of stars.</summary>
-    public static string TypeOf(int stars) => stars switch { 0 => "TypeVar", 1 => "TypeVarTuple", _ => "ParamSpec" };
+    public static string TypeOf(int stars) =>
+        stars switch
+        {
+            0 => "TypeVar",
+            1 => "TypeVarTuple",
+            _ => "ParamSpec",
+        };
 }

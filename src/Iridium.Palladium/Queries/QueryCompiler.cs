@@ -10,8 +10,8 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Queries;
 
 /// <summary>
-/// Compiles an expression into an image that extends a program's. Tree shaking has removed the parts of the library that the program does
-/// not use, so those that the expression needs are compiled again.
+/// Compiles an expression into an image that extends a program's. Tree shaking has removed the parts of the library
+/// that the program does not use, so those that the expression needs are compiled again.
 /// </summary>
 internal sealed class QueryCompiler
 {
@@ -28,7 +28,12 @@ internal sealed class QueryCompiler
     private int _modules;
 
     private QueryCompiler(ProgramCode program) =>
-        (_program, _image, _reachable, _modules) = (program, ImageBuilder.Extending(program), new ReachableCode(Find), program.Modules.Length);
+        (_program, _image, _reachable, _modules) = (
+            program,
+            ImageBuilder.Extending(program),
+            new ReachableCode(Find),
+            program.Modules.Length
+        );
 
     /// <param name="module">The module whose variables the expression sees; empty for the first.</param>
     /// <exception cref="InvalidScriptException">The text is not one valid expression.</exception>
@@ -37,7 +42,10 @@ internal sealed class QueryCompiler
         int main = module.Length == 0 ? 0 : image.Values!.ModulesByName[module];
         try
         {
-            return new QueryCompiler(image.Values!).Compile(main, new CompileBudget(CancellationToken.None).Admit(expression.Trim(), Name));
+            return new QueryCompiler(image.Values!).Compile(
+                main,
+                new CompileBudget(CancellationToken.None).Admit(expression.Trim(), Name)
+            );
         }
         catch (ProgramTooLargeException tooLarge)
         {
@@ -48,95 +56,163 @@ internal sealed class QueryCompiler
     private CompiledQuery Compile(int main, SourceText source)
     {
         SourceModule query = SourceModule.Read(Name, source, sharesGlobals: true);
-        Statement[] written = [.. query.Tree.Body.Where(statement => statement is not Statement.ImportFrom { IsImplied: true })];
+        Statement[] written =
+        [
+            .. query.Tree.Body.Where(statement => statement is not Statement.ImportFrom { IsImplied: true }),
+        ];
         if (query.Errors.Count == 0 && written is not [Statement.Evaluation])
-            query.Errors.Add(written.LastOrDefault()?.Span ?? default, "a query must be one expression", "to change the program, call one of its functions");
+            query.Errors.Add(
+                written.LastOrDefault()?.Span ?? default,
+                "a query must be one expression",
+                "to change the program, call one of its functions"
+            );
         ThrowIfInvalid(query);
         AddLibrary(query.After(ImportsFor(query, _program.Modules[main])));
 
         var evaluation = (Statement.Evaluation)written[0];
-        int function = Write(ContextOf(query, _modules) with { GlobalsNumber = main }, [.. query.Tree.Body[..^1], new Statement.Return(evaluation.Value, evaluation.Span)]);
+        int function = Write(
+            ContextOf(query, _modules) with
+            {
+                GlobalsNumber = main,
+            },
+            [.. query.Tree.Body[..^1], new Statement.Return(evaluation.Value, evaluation.Span)]
+        );
         ThrowIfInvalid(query);
         int number = _image.AddModule(new ModuleCode(Name, Name, function, source.Text));
         // The program's image may be at the size limit already.
-        VerificationResult verification = Verifier.Verify(_image.ToBytes(), Vm.Isa.Limits.Default, StandardLibrary.Instance);
-        if (!verification.Accepted) query.Errors.Add(evaluation.Span, $"the query cannot be added to this program: {verification.Error.Message}");
+        VerificationResult verification = Verifier.Verify(
+            _image.ToBytes(),
+            Vm.Isa.Limits.Default,
+            StandardLibrary.Instance
+        );
+        if (!verification.Accepted)
+            query.Errors.Add(
+                evaluation.Span,
+                $"the query cannot be added to this program: {verification.Error.Message}"
+            );
         ThrowIfInvalid(query);
-        return new CompiledQuery(verification.Image!, number, [.. _supplements]) { Reads = ReadsOf(query, source.Text, verification.Image!.Values!, main) };
+        return new CompiledQuery(verification.Image!, number, [.. _supplements])
+        {
+            Reads = ReadsOf(query, source.Text, verification.Image!.Values!, main),
+        };
     }
 
     private static ImmutableArray<int> ReadsOf(SourceModule query, string expression, ProgramCode program, int main)
     {
         string[] names = [.. query.Names.Reads.Select(read => read.Name).Distinct()];
-        if (expression.Contains("__", StringComparison.Ordinal) || names.Any(name => name is "globals" or "locals" or "vars" or "dir")) return default;
+        if (
+            expression.Contains("__", StringComparison.Ordinal)
+            || names.Any(name => name is "globals" or "locals" or "vars" or "dir")
+        )
+            return default;
         // A name without a slot is local to a comprehension or a lambda.
         return [.. names.Select(name => program.SlotOf(main, name)).Where(slot => slot >= 0)];
     }
 
     private static void ThrowIfInvalid(SourceModule query)
     {
-        if (query.Errors.Count > 0) throw new InvalidScriptException([.. query.Errors.Sorted()]);
+        if (query.Errors.Count > 0)
+            throw new InvalidScriptException([.. query.Errors.Sorted()]);
     }
 
-    /// <summary>Returns the main module's imports of names that the expression reads, which show which names are library modules.</summary>
+    /// <summary>
+    /// Returns the main module's imports of names that the expression reads, which show which names are library
+    /// modules.
+    /// </summary>
     private static IEnumerable<Statement> ImportsFor(SourceModule query, ModuleCode main)
     {
         HashSet<string> read = [.. query.Names.Reads.Select(one => one.Name)];
         // Parsing a large program takes far longer than the rest.
-        if (main.Source?.Split('\n').Any(line => line.Contains("import ", StringComparison.Ordinal) && read.Any(line.Contains)) != true) return [];
+        if (
+            main.Source?.Split('\n')
+                .Any(line => line.Contains("import ", StringComparison.Ordinal) && read.Any(line.Contains)) != true
+        )
+            return [];
         return from statement in SourceModule.Read(main.Name, new SourceText(main.Source, main.File)).Names.TopLevel
-               where statement.Binds.Overlaps(read)
-               from import in statement.Imports
-               where import is not Statement.ImportFrom { Names.IsEmpty: true }
-               select import;
+            where statement.Binds.Overlaps(read)
+            from import in statement.Imports
+            where import is not Statement.ImportFrom { Names.IsEmpty: true }
+            select import;
     }
 
     private void AddLibrary(SourceModule user)
     {
         _reachable.AddAll(user);
-        foreach (SourceModule module in _found.Where(module => !_program.ModulesByName.ContainsKey(module.Name)).ToArray())
+        foreach (
+            SourceModule module in _found.Where(module => !_program.ModulesByName.ContainsKey(module.Name)).ToArray()
+        )
         {
             int function = Write(ContextOf(module, _modules++), _reachable.StatementsOf(module));
-            _image.AddModule(new ModuleCode(module.Name, module.Errors.Source.Name, function, null) { IsPackage = module.IsPackage, IsLibrary = true });
+            _image.AddModule(
+                new ModuleCode(module.Name, module.Errors.Source.Name, function, null)
+                {
+                    IsPackage = module.IsPackage,
+                    IsLibrary = true,
+                }
+            );
         }
-        foreach (SourceModule module in _found.ToArray()) Supplement(module);
+        foreach (SourceModule module in _found.ToArray())
+            Supplement(module);
     }
 
-    /// <summary>Compiles what the image's copy of a module lacks, after doing so for the modules that it imports.</summary>
+    /// <summary>
+    /// Compiles what the image's copy of a module lacks, after doing so for the modules that it imports.
+    /// </summary>
     private void Supplement(SourceModule module)
     {
-        if (!_supplemented.Add(module)) return;
+        if (!_supplemented.Add(module))
+            return;
         bool isInImage = _program.ModulesByName.TryGetValue(module.Name, out int number);
         ImmutableArray<Statement> reached = _reachable.StatementsOf(module);
         ILookup<Span, TopLevelStatement> bySpan = module.Names.TopLevel.ToLookup(statement => statement.Statement.Span);
-        Statement[] missing = [.. reached.Where(statement => !isInImage || NamesOf(statement).Any(name => _program.SlotOf(number, name) < 0))];
-        foreach (string imported in missing.SelectMany(statement => bySpan[statement.Span]).SelectMany(statement => statement.Imports).SelectMany(ModulesOf))
+        Statement[] missing =
+        [
+            .. reached.Where(statement =>
+                !isInImage || NamesOf(statement).Any(name => _program.SlotOf(number, name) < 0)
+            ),
+        ];
+        foreach (
+            string imported in missing
+                .SelectMany(statement => bySpan[statement.Span])
+                .SelectMany(statement => statement.Imports)
+                .SelectMany(ModulesOf)
+        )
         {
-            if (_found.Find(one => one.Name == imported) is { } dependency) Supplement(dependency);
+            if (_found.Find(one => one.Name == imported) is { } dependency)
+                Supplement(dependency);
         }
-        if (isInImage && missing.Length > 0) _supplements.Add(Write(ContextOf(module, number), [.. missing]));
+        if (isInImage && missing.Length > 0)
+            _supplements.Add(Write(ContextOf(module, number), [.. missing]));
 
-        IEnumerable<string> NamesOf(Statement statement) => statement is Statement.ImportFrom import
-            ? import.Names.Select(name => name.Alias ?? name.Name)
-            : bySpan[statement.Span].SelectMany(one => one.Binds.Count > 0 ? one.Binds : one.Changes);
+        IEnumerable<string> NamesOf(Statement statement) =>
+            statement is Statement.ImportFrom import
+                ? import.Names.Select(name => name.Alias ?? name.Name)
+                : bySpan[statement.Span].SelectMany(one => one.Binds.Count > 0 ? one.Binds : one.Changes);
 
         IEnumerable<string> ModulesOf(Statement import) =>
-            import is Statement.ImportFrom from ? [module.Resolve(from) ?? ""] : ((Statement.Import)import).Modules.Select(one => one.Module);
+            import is Statement.ImportFrom from
+                ? [module.Resolve(from) ?? ""]
+                : ((Statement.Import)import).Modules.Select(one => one.Module);
     }
 
     private SourceModule? Find(string name)
     {
         // The program's own modules are complete, and can have the name of a library module.
-        if (_program.ModulesByName.TryGetValue(name, out int number) && !_program.Modules[number].IsLibrary) return null;
+        if (_program.ModulesByName.TryGetValue(name, out int number) && !_program.Modules[number].IsLibrary)
+            return null;
         SourceModule? module = LibrarySources.Find(name);
-        if (module is not null && !_found.Contains(module)) _found.Add(module);
+        if (module is not null && !_found.Contains(module))
+            _found.Add(module);
         return module;
     }
 
     private ModuleContext ContextOf(SourceModule module, int number) =>
-        new(_image, number, module, name => LibrarySources.Find(name)?.PublicNames() ?? PromptCompiler.NativeNames(name))
+        new(_image, number, module, name =>
+            LibrarySources.Find(name)?.PublicNames() ?? PromptCompiler.NativeNames(name)
+        )
         {
-            IsSubmodule = (package, name) => _found.Exists(one => one.Name == $"{package}.{name}")
+            IsSubmodule = (package, name) =>
+                _found.Exists(one => one.Name == $"{package}.{name}")
                 && LibrarySources.Find(package)!.Names.Binding[name].All(statement => statement.Imports.Count > 0),
             IsInternal = name => LibrarySources.IsInternal(name, LibrarySources.Find),
         };

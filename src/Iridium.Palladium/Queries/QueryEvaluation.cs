@@ -10,9 +10,16 @@ namespace Iridium.Palladium.Queries;
 /// <param name="Reply">Replies to a request for the clock or a random number.</param>
 /// <param name="MaxFuel">The fuel that the query may use.</param>
 /// <param name="MaxBytes">The size that its result may have.</param>
-internal sealed record QueryHost(Func<HostCallRequest, HostResultData?> ResultOf, Func<HostRequest, HostReply> Reply, long MaxFuel, int MaxBytes);
+internal sealed record QueryHost(
+    Func<HostCallRequest, HostResultData?> ResultOf,
+    Func<HostRequest, HostReply> Reply,
+    long MaxFuel,
+    int MaxBytes
+);
 
-/// <summary>Evaluates a query, in slices, on a copy of a program. What the query changes or prints is discarded with the copy.</summary>
+/// <summary>
+/// Evaluates a query, in slices, on a copy of a program. What the query changes or prints is discarded with the copy.
+/// </summary>
 internal sealed class QueryEvaluation
 {
     private const int RequestFuel = 200;
@@ -20,8 +27,29 @@ internal sealed class QueryEvaluation
     /// <summary>Built-ins whose results depend on their arguments alone.</summary>
     private static readonly HashSet<string> StatelessBuiltIns =
     [
-        "abs", "all", "any", "bool", "dict", "enumerate", "float", "int", "isinstance", "len", "list", "max", "min", "range", "repr", "reversed", "round",
-        "set", "sorted", "str", "sum", "tuple", "zip",
+        "abs",
+        "all",
+        "any",
+        "bool",
+        "dict",
+        "enumerate",
+        "float",
+        "int",
+        "isinstance",
+        "len",
+        "list",
+        "max",
+        "min",
+        "range",
+        "repr",
+        "reversed",
+        "round",
+        "set",
+        "sorted",
+        "str",
+        "sum",
+        "tuple",
+        "zip",
     ];
 
     private readonly CompiledQuery _query;
@@ -33,7 +61,9 @@ internal sealed class QueryEvaluation
     private long _requestFuel;
     private int _step;
 
-    /// <summary>Copies the program. A call that it is in is dropped from the copy, and its changes so far are kept.</summary>
+    /// <summary>
+    /// Copies the program. A call that it is in is dropped from the copy, and its changes so far are kept.
+    /// </summary>
     public QueryEvaluation(CompiledQuery query, Machine program, QueryHost host)
     {
         (_query, _host, ValueMachine original) = (query, host, program.Values!);
@@ -60,40 +90,56 @@ internal sealed class QueryEvaluation
 
     /// <summary>Continues for about this much fuel.</summary>
     /// <returns>The serialized result, or null if there is more to do.</returns>
-    /// <exception cref="UncaughtException">The query raised an exception, tried to reach the host, or has a result that cannot be sent.</exception>
+    /// <exception cref="UncaughtException">
+    /// The query raised an exception, tried to reach the host, or has a result that cannot be sent.
+    /// </exception>
     /// <exception cref="LimitException">The query exceeded a limit.</exception>
     public byte[]? Run(IEngine engine, long fuel)
     {
-        for (long end = OwnFuel + fuel; OwnFuel < end;)
+        for (long end = OwnFuel + fuel; OwnFuel < end; )
         {
-            if (_copy.PendingRequest is { } request) Complete(request);
-            else if (_copy.State.Ended && !BeginNextStep()) return Result();
-            else if (OwnFuel >= _host.MaxFuel) throw _calls.Abort(Fault.None);
-            else engine.Run(_copy, Math.Min(end, _host.MaxFuel) - OwnFuel is > 0 and var slice ? slice : 1, _printed);
-            if (_printed.Count == 0) continue;
+            if (_copy.PendingRequest is { } request)
+                Complete(request);
+            else if (_copy.State.Ended && !BeginNextStep())
+                return Result();
+            else if (OwnFuel >= _host.MaxFuel)
+                throw _calls.Abort(Fault.None);
+            else
+                engine.Run(_copy, Math.Min(end, _host.MaxFuel) - OwnFuel is > 0 and var slice ? slice : 1, _printed);
+            if (_printed.Count == 0)
+                continue;
             _printed.Clear();
             break;
         }
         return null;
     }
 
-    /// <summary>Copies only the variables that the expression reads, if they are plain data. Most queries then do not depend on the program's size.</summary>
+    /// <summary>
+    /// Copies only the variables that the expression reads, if they are plain data. Most queries then do not depend on
+    /// the program's size.
+    /// </summary>
     /// <returns>The bytes that were copied; null if the expression may need more.</returns>
     private long? TryCopyVariables(ValueMachine original)
     {
-        if (_query.Reads.IsDefault) return null;
+        if (_query.Reads.IsDefault)
+            return null;
         DictObject? dynamic = original.MainModule.Attributes;
         var variables = new Value[_query.Reads.Length];
         foreach ((int index, int slot) in _query.Reads.Index())
         {
             string name = Values.Program.Globals[slot].Name;
             variables[index] = slot < original.Globals.Length ? original.Globals[slot] : default;
-            if (!variables[index].IsBound && (!StatelessBuiltIns.Contains(name) || dynamic?.Find(name) >= 0)) return null;
+            if (!variables[index].IsBound && (!StatelessBuiltIns.Contains(name) || dynamic?.Find(name) >= 0))
+                return null;
         }
         var state = new ByteWriter();
-        if (!SnapshotWriter.TryWriteValues(original, variables, state)) return null;
+        if (!SnapshotWriter.TryWriteValues(original, variables, state))
+            return null;
         Values.Meter.Seed = original.Meter.Seed;
-        foreach ((int index, Value copied) in SnapshotReader.ReadValues(Values, new ByteReader(state.ToBytes())).Index()) Values.Globals[_query.Reads[index]] = copied;
+        foreach (
+            (int index, Value copied) in SnapshotReader.ReadValues(Values, new ByteReader(state.ToBytes())).Index()
+        )
+            Values.Globals[_query.Reads[index]] = copied;
         return state.Length;
     }
 
@@ -114,65 +160,90 @@ internal sealed class QueryEvaluation
         for (int slot = firstNewSlot; slot < Values.Globals.Length; slot++)
         {
             (string name, int module) = Values.Program.Globals[slot];
-            if (Values.Modules[module] is not { } owner) continue;
-            Values.Globals[slot] = owner.Attributes?.Get(name) is { IsBound: true } value ? value : Values.FindInModule(owner, name);
+            if (Values.Modules[module] is not { } owner)
+                continue;
+            Values.Globals[slot] = owner.Attributes?.Get(name) is { IsBound: true } value
+                ? value
+                : Values.FindInModule(owner, name);
         }
         if (Values.Program.SlotOf(main.Number, "info") is >= 0 and var info && !Values.Globals[info].IsBound)
             Values.Globals[info] = Values.Library.Modules[ProgramsModule.Module.Name]["info"];
     }
 
-    /// <summary>The steps are the supplements to the library, the expression, and running a lazy result to its end.</summary>
+    /// <summary>
+    /// The steps are the supplements to the library, the expression, and running a lazy result to its end.
+    /// </summary>
     /// <returns>False if the result is ready.</returns>
     private bool BeginNextStep()
     {
-        if (_copy.State.Stop == Stop.Crashed) throw _calls.Abort(_copy.State.Fault);
-        if (_copy.State.Stop != Stop.Halted) throw _calls.Failure();
+        if (_copy.State.Stop == Stop.Crashed)
+            throw _calls.Abort(_copy.State.Fault);
+        if (_copy.State.Stop != Stop.Halted)
+            throw _calls.Failure();
         if (_step < _query.Supplements.Length)
         {
             FunctionBody supplement = Values.Program.Functions[_query.Supplements[_step]];
             bool isImported = Values.Modules[supplement.Code.Module] is not null;
-            _copy.Begin(isImported ? new FunctionObject(supplement, []) : Values.BeginImport(supplement.Code.Module), []);
-            if (isImported) _step++;
+            _copy.Begin(
+                isImported ? new FunctionObject(supplement, []) : Values.BeginImport(supplement.Code.Module),
+                []
+            );
+            if (isImported)
+                _step++;
             return true;
         }
         if (_step++ == _query.Supplements.Length)
         {
-            _copy.Begin(new FunctionObject(Values.Program.Functions[Values.Program.Modules[_query.Module].Main], []), []);
+            _copy.Begin(
+                new FunctionObject(Values.Program.Functions[Values.Program.Modules[_query.Module].Main], []),
+                []
+            );
             return true;
         }
-        if (_calls.Exit() is { } exit) throw exit;
+        if (_calls.Exit() is { } exit)
+            throw exit;
         string? collector = Values.Result.Ref switch
         {
             GeneratorObject { IsCoroutine: true } => "run_in_query",
             GeneratorObject or NativeIterator or IteratorObject or DictViewObject or RangeObject => "collect",
             _ => null,
         };
-        if (collector is not null) _copy.Begin(Values.PreludeFunction(collector), [Values.Result]);
+        if (collector is not null)
+            _copy.Begin(Values.PreludeFunction(collector), [Values.Result]);
         return collector is not null;
     }
 
     private void Complete(HostRequest request)
     {
         _requestFuel += RequestFuel;
-        if (request.Kind == HostRequestKind.Line) throw Forbidden("read input");
+        if (request.Kind == HostRequestKind.Line)
+            throw Forbidden("read input");
         if (request.Kind != HostRequestKind.Function)
         {
             _copy.Reply(_host.Reply(request));
             return;
         }
         HostCallRequest call = _calls.ReadHostCall(tenant: "", _host.MaxBytes);
-        _calls.CompleteHostCall(_host.ResultOf(call) ?? throw Forbidden(call switch
-        {
-            HostCallRequest.Call other => $"call {other.Function}() of the program '{other.Program}'",
-            HostCallRequest.Sleep => "sleep",
-            _ => $"call {request.Call![0].String}()",
-        }));
+        _calls.CompleteHostCall(
+            _host.ResultOf(call)
+                ?? throw Forbidden(
+                    call switch
+                    {
+                        HostCallRequest.Call other => $"call {other.Function}() of the program '{other.Program}'",
+                        HostCallRequest.Sleep => "sleep",
+                        _ => $"call {request.Call![0].String}()",
+                    }
+                )
+        );
     }
 
-    /// <summary>This is not raised in the copy, where a handler for failures of the host would turn it into a misleading result.</summary>
+    /// <summary>
+    /// This is not raised in the copy, where a handler for failures of the host would turn it into a misleading result.
+    /// </summary>
     private UncaughtException Forbidden(string action)
     {
-        string message = $"RuntimeError: a query cannot {action}, because it only reads the program's state. Use a call instead.";
+        string message =
+            $"RuntimeError: a query cannot {action}, because it only reads the program's state. Use a call instead.";
         return new UncaughtException("RuntimeError", message, $"{PythonTraceback.LocationOf(_copy)}{message}\n");
     }
 
@@ -184,7 +255,12 @@ internal sealed class QueryEvaluation
         }
         catch (InvalidCastException invalid)
         {
-            throw new UncaughtException("TypeError", $"TypeError: the result of the query cannot be sent: {invalid.Message}. repr() converts any value to a string.", "");
+            throw new UncaughtException(
+                "TypeError",
+                $"TypeError: the result of the query cannot be sent: {invalid.Message}. "
+                    + $"repr() converts any value to a string.",
+                ""
+            );
         }
     }
 }

@@ -6,7 +6,9 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Signatures;
 
-/// <summary>Matches JSON arguments to a function's parameters, and encodes them for <see cref="ProgramCalls"/>.</summary>
+/// <summary>
+/// Matches JSON arguments to a function's parameters, and encodes them for <see cref="ProgramCalls"/>.
+/// </summary>
 internal sealed class ArgumentBinder
 {
     private readonly List<JsonElement> _positional = [];
@@ -14,17 +16,22 @@ internal sealed class ArgumentBinder
 
     private ArgumentBinder(JsonElement arguments)
     {
-        if (arguments.ValueKind == JsonValueKind.Array) _positional.AddRange(arguments.EnumerateArray());
+        if (arguments.ValueKind == JsonValueKind.Array)
+            _positional.AddRange(arguments.EnumerateArray());
         else if (arguments.ValueKind == JsonValueKind.Object)
         {
             foreach (JsonProperty member in arguments.EnumerateObject())
             {
-                if (member.NameEquals(_positional.Count.ToString(CultureInfo.InvariantCulture))) _positional.Add(member.Value);
-                else _named[member.Name] = member.Value;
+                if (member.NameEquals(_positional.Count.ToString(CultureInfo.InvariantCulture)))
+                    _positional.Add(member.Value);
+                else
+                    _named[member.Name] = member.Value;
             }
         }
         else if (arguments.ValueKind != JsonValueKind.Undefined)
-            throw new ArgumentException("The arguments must be an object of named arguments or an array of positional ones, such as [5].");
+            throw new ArgumentException(
+                "The arguments must be an object of named arguments or an array of positional ones, such as [5]."
+            );
     }
 
     private readonly record struct Argument(string Name, TypeHint Type, JsonElement Value, bool IsNamed);
@@ -37,8 +44,10 @@ internal sealed class ArgumentBinder
         {
             var binder = new ArgumentBinder(arguments);
             List<Argument> matched = [];
-            if (signature is null) return Encode(function, binder.Unchecked());
-            if (binder.Match(signature, matched) is not { } problem) return Encode(function, matched);
+            if (signature is null)
+                return Encode(function, binder.Unchecked());
+            if (binder.Match(signature, matched) is not { } problem)
+                return Encode(function, matched);
             return signature.IsDecorated
                 ? Encode(function, binder.Unchecked())
                 : throw new ArgumentException($"{function}() {problem}. Its signature is {signature.Text}.");
@@ -55,12 +64,14 @@ internal sealed class ArgumentBinder
     }
 
     private List<Argument> Unchecked() =>
-    [
-        .. _positional.Select(value => new Argument("", TypeHint.Any, value, IsNamed: false)),
-        .. _named.Select(pair => new Argument(pair.Key, TypeHint.Any, pair.Value, IsNamed: true)),
-    ];
+        [
+            .. _positional.Select(value => new Argument("", TypeHint.Any, value, IsNamed: false)),
+            .. _named.Select(pair => new Argument(pair.Key, TypeHint.Any, pair.Value, IsNamed: true)),
+        ];
 
-    /// <summary>Named arguments are put in the order of the parameters, so that a retry with reordered keys is the same request.</summary>
+    /// <summary>
+    /// Named arguments are put in the order of the parameters, so that a retry with reordered keys is the same request.
+    /// </summary>
     /// <returns>What is wrong, or null.</returns>
     private string? Match(FunctionSignature signature, List<Argument> matched)
     {
@@ -72,7 +83,8 @@ internal sealed class ArgumentBinder
             (string name, TypeHint type, _, ParameterKind kind) = parameter;
             if (kind == ParameterKind.Star)
             {
-                while (next < _positional.Count) matched.Add(new Argument(name, type, _positional[next++], IsNamed: false));
+                while (next < _positional.Count)
+                    matched.Add(new Argument(name, type, _positional[next++], IsNamed: false));
             }
             else if (kind == ParameterKind.DoubleStar)
             {
@@ -81,18 +93,23 @@ internal sealed class ArgumentBinder
             }
             else if (kind != ParameterKind.KeywordOnly && next < _positional.Count)
             {
-                if (kind == ParameterKind.Positional && named.ContainsKey(name)) return $"got multiple values for argument '{name}'";
+                if (kind == ParameterKind.Positional && named.ContainsKey(name))
+                    return $"got multiple values for argument '{name}'";
                 matched.Add(new Argument(name, type, _positional[next++], IsNamed: false));
             }
             else if (named.Remove(name, out JsonElement value))
             {
                 // Callers can name a positional-only argument, as long as none before it is left out.
-                bool isPositional = kind == ParameterKind.PositionalOnly && ReferenceEquals(signature.Parameters[matched.Count], parameter);
+                bool isPositional =
+                    kind == ParameterKind.PositionalOnly
+                    && ReferenceEquals(signature.Parameters[matched.Count], parameter);
                 matched.Add(new Argument(name, type, value, IsNamed: !isPositional));
             }
-            else if (parameter.IsRequired) missing ??= name;
+            else if (parameter.IsRequired)
+                missing ??= name;
         }
-        return next < _positional.Count ? $"takes {next} positional argument{(next == 1 ? "" : "s")} but got {_positional.Count}"
+        return next < _positional.Count
+                ? $"takes {next} positional argument{(next == 1 ? "" : "s")} but got {_positional.Count}"
             : named.Count > 0 ? $"got an unexpected keyword argument '{HintConverter.Shorten(named.GetAt(0).Key)}'"
             : missing is not null ? $"is missing the required argument '{missing}'"
             : null;
@@ -101,15 +118,22 @@ internal sealed class ArgumentBinder
     private static byte[] Encode(string function, List<Argument> arguments)
     {
         var converter = new HintConverter();
-        List<Converted> positional = [], named = [];
+        List<Converted> positional = [],
+            named = [];
         foreach (Argument argument in arguments)
         {
             Converted value = converter.Convert(argument.Type, argument.Value)
-                ?? throw new ArgumentException($"{function}() argument {converter.Describe(HintConverter.Shorten(argument.Name))}.");
-            if (argument.IsNamed) named.AddRange(new Converted(argument.Name), value);
-            else positional.Add(value);
+                ?? throw new ArgumentException(
+                    $"{function}() argument {converter.Describe(HintConverter.Shorten(argument.Name))}."
+                );
+            if (argument.IsNamed)
+                named.AddRange(new Converted(argument.Name), value);
+            else
+                positional.Add(value);
         }
-        Converted all = converter.Collect("tuple", [converter.Collect("tuple", positional)!.Value, converter.Collect("dict", named)!.Value])!.Value;
+        Converted all = converter
+            .Collect("tuple", [converter.Collect("tuple", positional)!.Value, converter.Collect("dict", named)!.Value])!
+            .Value;
         return DataWriter.ToBytes(all.IsPlan ? new TupleObject([all.Value]) : all.Value);
     }
 }

@@ -9,33 +9,49 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Signatures;
 
 /// <summary>
-/// A converted value, or a plan for creating one. Only the program can run its own constructors, so it gets a plan for their
-/// objects, which <c>build_argument</c> in the prelude carries out.
+/// A converted value, or a plan for creating one. Only the program can run its own constructors, so it gets a plan for
+/// their objects, which <c>build_argument</c> in the prelude carries out.
 /// </summary>
 internal readonly record struct Converted(Value Value, bool IsPlan = false)
 {
     public Value Plan => IsPlan ? Value : new TupleObject([Value]);
 
-    /// <param name="module">The module of the class; null for a built-in collection, which receives the parts as one list.</param>
+    /// <param name="module">
+    /// The module of the class; null for a built-in collection, which receives the parts as one list.
+    /// </param>
     /// <param name="keys">The names under which the parts are passed; null to pass them by position.</param>
-    public static Converted Create(string? module, string type, IEnumerable<string>? keys, IEnumerable<Converted> parts) => new(
-        new TupleObject(
-        [
-            module is null ? Value.None : module, type, keys is null ? Value.None : new TupleObject([.. keys.Select(key => (Value)key)]),
-            .. parts.Select(part => part.Plan),
-        ]), IsPlan: true);
+    public static Converted Create(
+        string? module,
+        string type,
+        IEnumerable<string>? keys,
+        IEnumerable<Converted> parts
+    ) =>
+        new(
+            new TupleObject([
+                module is null ? Value.None : module,
+                type,
+                keys is null ? Value.None : new TupleObject([.. keys.Select(key => (Value)key)]),
+                .. parts.Select(part => part.Plan),
+            ]),
+            IsPlan: true
+        );
 }
 
-/// <summary>Converts JSON to values by type hints. A mismatch is a null result and not an exception, because unions try one type after another.</summary>
+/// <summary>
+/// Converts JSON to values by type hints. A mismatch is a null result and not an exception, because unions try one type
+/// after another.
+/// </summary>
 internal sealed class HintConverter
 {
-    public const string TooComplex = "The arguments are too complex to match against the type hints. Send fewer or flatter values.";
+    public const string TooComplex =
+        "The arguments are too complex to match against the type hints. Send fewer or flatter values.";
 
     /// <summary>Nested unions can take exponential time, and each option of a union reads its value again.</summary>
     private const int MaxSteps = 10_000_000;
 
     /// <summary>The steps that a .NET exception and a small JSON document are worth.</summary>
-    private const int ExceptionSteps = 300, DocumentSteps = 8;
+    private const int ExceptionSteps = 300,
+        DocumentSteps = 8;
 
     /// <summary>Parsing a number takes quadratic time. CPython has the same limit.</summary>
     private const int MaxDigits = 4300;
@@ -52,48 +68,81 @@ internal sealed class HintConverter
     public Converted? Convert(TypeHint hint, JsonElement json)
     {
         // A container that has a hint for its items is read item by item.
-        bool isReadWhole = json.ValueKind is not (JsonValueKind.Array or JsonValueKind.Object) || hint is TypeHint.Scalar(ScalarKind.Any);
-        Spend(1 + (isReadWhole ? StepsToRead(json) : 0) + (hint is TypeHint.Class named ? named.Definition.Fields.Length / 16 : 0));
+        bool isReadWhole =
+            json.ValueKind is not (JsonValueKind.Array or JsonValueKind.Object)
+            || hint is TypeHint.Scalar(ScalarKind.Any);
+        Spend(
+            1
+                + (isReadWhole ? StepsToRead(json) : 0)
+                + (hint is TypeHint.Class named ? named.Definition.Fields.Length / 16 : 0)
+        );
         return (hint, json.ValueKind) switch
         {
-            (TypeHint.Scalar(ScalarKind.Uuid), JsonValueKind.String) when Guid.TryParse(json.GetString(), out Guid id) =>
-                Converted.Create("uuid", "UUID", null, [new Converted(id.ToString())]),
-            (TypeHint.Scalar scalar, _) when ConvertScalar(scalar.Kind, json) is { IsBound: true } value => new Converted(value),
-            (TypeHint.Literal literal, _) when literal.Values.Any(value => IsEqual(value, json)) => new Converted(_reader.Read(_meter, json)),
+            (TypeHint.Scalar(ScalarKind.Uuid), JsonValueKind.String)
+                when Guid.TryParse(json.GetString(), out Guid id) => Converted.Create(
+                "uuid",
+                "UUID",
+                null,
+                [new Converted(id.ToString())]
+            ),
+            (TypeHint.Scalar scalar, _) when ConvertScalar(scalar.Kind, json) is { IsBound: true } value =>
+                new Converted(value),
+            (TypeHint.Literal literal, _) when literal.Values.Any(value => IsEqual(value, json)) => new Converted(
+                _reader.Read(_meter, json)
+            ),
             (TypeHint.Union union, _) => ConvertUnion(union, json),
-            (TypeHint.Collection collection, JsonValueKind.Array) => Collect(collection.Type, ConvertItems(json, _ => collection.Item)),
-            (TypeHint.Tuple tuple, JsonValueKind.Array) when json.GetArrayLength() == tuple.Items.Length =>
-                Collect("tuple", ConvertItems(json, index => tuple.Items[index])),
+            (TypeHint.Collection collection, JsonValueKind.Array) => Collect(
+                collection.Type,
+                ConvertItems(json, _ => collection.Item)
+            ),
+            (TypeHint.Tuple tuple, JsonValueKind.Array) when json.GetArrayLength() == tuple.Items.Length => Collect(
+                "tuple",
+                ConvertItems(json, index => tuple.Items[index])
+            ),
             (TypeHint.Mapping mapping, JsonValueKind.Object) => ConvertMapping(mapping, json),
-            (TypeHint.Class { Definition: { Kind: ClassKind.Enum } type }, _) =>
-                Convert(type.Values, json) is { } value ? Converted.Create(type.Module, type.Name, null, [value]) : null,
+            (TypeHint.Class { Definition: { Kind: ClassKind.Enum } type }, _) => Convert(type.Values, json) is { } value
+                ? Converted.Create(type.Module, type.Name, null, [value])
+                : null,
             (TypeHint.Class { Definition: { Kind: ClassKind.NamedTuple } type }, JsonValueKind.Array)
-                when json.GetArrayLength() is var length && length <= type.Fields.Length && length >= type.Fields.Count(field => field.IsRequired) =>
-                ConvertItems(json, index => type.Fields[index].Type) is { } items ? Converted.Create(type.Module, type.Name, null, items) : null,
+                when json.GetArrayLength() is var length
+                    && length <= type.Fields.Length
+                    && length >= type.Fields.Count(field => field.IsRequired) => ConvertItems(json, index =>
+                type.Fields[index].Type
+            )
+                is { } items
+                ? Converted.Create(type.Module, type.Name, null, items)
+                : null,
             (TypeHint.Class type, JsonValueKind.Object) => ConvertFields(type.Definition, json),
             _ => Mismatch(hint, json),
         };
     }
 
-    /// <summary>Returns a list, tuple, set or dict of the items. The items of a dict are its keys and values in turn.</summary>
+    /// <summary>
+    /// Returns a list, tuple, set or dict of the items. The items of a dict are its keys and values in turn.
+    /// </summary>
     public Converted? Collect(string type, List<Converted>? items)
     {
-        if (items is null) return null;
+        if (items is null)
+            return null;
         if (!items.Exists(item => item.IsPlan))
         {
-            if (type == "tuple") return new Converted(new TupleObject([.. items.Select(item => item.Value)]));
+            if (type == "tuple")
+                return new Converted(new TupleObject([.. items.Select(item => item.Value)]));
             if (type == "list")
             {
                 var list = new ListObject(_meter, items.Count);
-                foreach (Converted item in items) list.Add(_meter, item.Value);
+                foreach (Converted item in items)
+                    list.Add(_meter, item.Value);
                 return new Converted(list);
             }
             if (type == "dict")
             {
                 var dict = new DictObject(_meter);
                 int index = 0;
-                while (index < items.Count && dict.TrySet(_meter, items[index].Value, items[index + 1].Value)) index += 2;
-                if (index == items.Count) return new Converted(dict);
+                while (index < items.Count && dict.TrySet(_meter, items[index].Value, items[index + 1].Value))
+                    index += 2;
+                if (index == items.Count)
+                    return new Converted(dict);
             }
         }
         return Converted.Create(null, type, null, items);
@@ -101,30 +150,46 @@ internal sealed class HintConverter
 
     private void Spend(long steps)
     {
-        if ((_steps += steps) > MaxSteps) throw new ArgumentException(TooComplex);
+        if ((_steps += steps) > MaxSteps)
+            throw new ArgumentException(TooComplex);
     }
 
     private static int StepsToRead(JsonElement json) =>
         JsonMarshal.GetRawUtf8Value(json).Length / (json.ValueKind == JsonValueKind.String ? 32 : 4);
 
-    private Value ConvertScalar(ScalarKind kind, JsonElement json) => (kind, json.ValueKind) switch
-    {
-        (ScalarKind.Any, _) or (ScalarKind.None, JsonValueKind.Null) or (ScalarKind.String, JsonValueKind.String)
+    private Value ConvertScalar(ScalarKind kind, JsonElement json) =>
+        (kind, json.ValueKind) switch
+        {
+
+            (ScalarKind.Any, _)
+            or
+            (ScalarKind.None, JsonValueKind.Null)
+            or
+            (ScalarKind.String, JsonValueKind.String)
             or (ScalarKind.Boolean, JsonValueKind.True or JsonValueKind.False) => _reader.Read(_meter, json),
-        (ScalarKind.Integer, JsonValueKind.Number) when !JsonMarshal.GetRawUtf8Value(json).ContainsAny(".eE"u8) => _reader.Read(_meter, json),
-        (ScalarKind.Integer, JsonValueKind.Number) when json.TryGetDouble(out double whole) && double.IsInteger(whole) && Math.Abs(whole) < 1L << 53 => (long)whole,
-        (ScalarKind.Float, JsonValueKind.Number) when json.TryGetDouble(out double number) && double.IsFinite(number) => number,
-        (ScalarKind.Decimal, JsonValueKind.Number) => ParseScalar(kind, json.GetRawText()),
-        (ScalarKind.TimeDelta, JsonValueKind.Number) when json.TryGetDouble(out double seconds) && Math.Abs(seconds) < 1e11 =>
-            _reader.Read(_meter, TimeSpan.FromSeconds(seconds)),
-        (ScalarKind.Bytes, JsonValueKind.String) when json.TryGetBytesFromBase64(out byte[]? bytes) => new BytesObject(bytes),
-        (>= ScalarKind.Decimal, JsonValueKind.String) => ParseScalar(kind, json.GetString()!),
-        _ => default,
-    };
+            (ScalarKind.Integer, JsonValueKind.Number) when !JsonMarshal.GetRawUtf8Value(json).ContainsAny(".eE"u8) =>
+                _reader.Read(_meter, json),
+            (ScalarKind.Integer, JsonValueKind.Number)
+                when json.TryGetDouble(out double whole) && double.IsInteger(whole) && Math.Abs(whole) < 1L << 53 =>
+                (long)whole,
+            (ScalarKind.Float, JsonValueKind.Number)
+                when json.TryGetDouble(out double number) && double.IsFinite(number) => number,
+            (ScalarKind.Decimal, JsonValueKind.Number) => ParseScalar(kind, json.GetRawText()),
+            (ScalarKind.TimeDelta, JsonValueKind.Number)
+                when json.TryGetDouble(out double seconds) && Math.Abs(seconds) < 1e11 => _reader.Read(
+                _meter,
+                TimeSpan.FromSeconds(seconds)
+            ),
+            (ScalarKind.Bytes, JsonValueKind.String) when json.TryGetBytesFromBase64(out byte[]? bytes) =>
+                new BytesObject(bytes),
+            (>= ScalarKind.Decimal, JsonValueKind.String) => ParseScalar(kind, json.GetString()!),
+            _ => default,
+        };
 
     private Value ParseScalar(ScalarKind kind, string text)
     {
-        if (text.Length > MaxDigits) return default;
+        if (text.Length > MaxDigits)
+            return default;
         try
         {
             return kind switch
@@ -132,8 +197,12 @@ internal sealed class HintConverter
                 ScalarKind.Decimal when DecimalText.Parse(_meter, text) is { IsFinite: true } number => number,
                 ScalarKind.DateTime when IsoText.TryParse(text, out DateTimeObject? moment) => moment!,
                 ScalarKind.Date when IsoText.TryParseDate(text, out int day) => new DateObject(day),
-                ScalarKind.Time when IsoText.TryParseTime(text, out long microseconds, out ZoneObject? zone) && zone is null => new TimeObject(microseconds),
-                ScalarKind.TimeDelta when text.Contains(':') && TimeSpan.TryParseExact(text, "c", CultureInfo.InvariantCulture, out TimeSpan span) =>
+                ScalarKind.Time
+                    when IsoText.TryParseTime(text, out long microseconds, out ZoneObject? zone) && zone is null =>
+                    new TimeObject(microseconds),
+                ScalarKind.TimeDelta
+                    when text.Contains(':')
+                        && TimeSpan.TryParseExact(text, "c", CultureInfo.InvariantCulture, out TimeSpan span) =>
                     _reader.Read(_meter, span),
                 _ => default(Value),
             };
@@ -164,10 +233,13 @@ internal sealed class HintConverter
         (string Path, Func<string> Problem) deepest = ("", _problem);
         foreach (TypeHint option in union.Options)
         {
-            if (Convert(option, json) is { } converted) return converted;
-            if (_path.Length > deepest.Path.Length) deepest = (_path, _problem);
+            if (Convert(option, json) is { } converted)
+                return converted;
+            if (_path.Length > deepest.Path.Length)
+                deepest = (_path, _problem);
         }
-        if (deepest.Path.Length == 0) return Mismatch(union, json);
+        if (deepest.Path.Length == 0)
+            return Mismatch(union, json);
         (_path, _problem) = deepest;
         return null;
     }
@@ -193,8 +265,10 @@ internal sealed class HintConverter
         foreach (JsonProperty member in json.EnumerateObject())
         {
             Spend(JsonMarshal.GetRawUtf8PropertyName(member).Length / 16);
-            if (ConvertKey(mapping.Key, member.Name) is not { } key) return Fail(member.Name, () => $"is not a valid key: it must be {Expected(mapping.Key)}");
-            if (Convert(mapping.Value, member.Value) is not { } value) return Within(member.Name);
+            if (ConvertKey(mapping.Key, member.Name) is not { } key)
+                return Fail(member.Name, () => $"is not a valid key: it must be {Expected(mapping.Key)}");
+            if (Convert(mapping.Value, member.Value) is not { } value)
+                return Within(member.Name);
             items.AddRange(key, value);
         }
         return Collect("dict", items);
@@ -203,11 +277,15 @@ internal sealed class HintConverter
     /// <summary>JSON keys are strings, so an integer key arrives as its digits.</summary>
     private Converted? ConvertKey(TypeHint hint, string key)
     {
-        if (hint is TypeHint.Scalar(ScalarKind.Any or ScalarKind.String)) return new Converted(key);
+        if (hint is TypeHint.Scalar(ScalarKind.Any or ScalarKind.String))
+            return new Converted(key);
         Spend(DocumentSteps);
         return Convert(hint, JsonSerializer.SerializeToElement(key, Naming.Default))
-            ?? (long.TryParse(key, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long number)
-                ? Convert(hint, JsonSerializer.SerializeToElement(number, Naming.Default)) : null);
+            ?? (
+                long.TryParse(key, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long number)
+                    ? Convert(hint, JsonSerializer.SerializeToElement(number, Naming.Default))
+                    : null
+            );
     }
 
     private Converted? ConvertFields(ClassHint type, JsonElement json)
@@ -218,8 +296,11 @@ internal sealed class HintConverter
             string name = member.Name;
             Spend((type.Fields.Length + name.Length) / 16);
             if (type.Fields.FirstOrDefault(field => field.Name == name) is not { } known)
-                return Fail(name, () => $"is not a field of {type.Name}, which has {Join(type.Fields.Select(field => field.Name), ", ")}");
-            if (Convert(known.Type, member.Value) is not { } value) return Within(name);
+                return Fail(name, () =>
+                    $"is not a field of {type.Name}, which has {Join(type.Fields.Select(field => field.Name), ", ")}"
+                );
+            if (Convert(known.Type, member.Value) is not { } value)
+                return Within(name);
             given[name] = value;
         }
         if (type.Fields.FirstOrDefault(field => field.IsRequired && !given.ContainsKey(field.Name)) is { } missing)
@@ -247,33 +328,36 @@ internal sealed class HintConverter
         return null;
     }
 
-    public static string Shorten(string text) => text.Length <= 60 ? text : $"{text[..(char.IsHighSurrogate(text[56]) ? 56 : 57)]}...";
+    public static string Shorten(string text) =>
+        text.Length <= 60 ? text : $"{text[..(char.IsHighSurrogate(text[56]) ? 56 : 57)]}...";
 
     private static string Join(IEnumerable<string> items, string separator) => string.Join(separator, items.Take(20));
 
-    private static string Expected(TypeHint hint) => hint switch
-    {
-        TypeHint.Scalar scalar => scalar.Kind switch
+    private static string Expected(TypeHint hint) =>
+        hint switch
         {
-            ScalarKind.None => "null",
-            ScalarKind.Boolean => "true or false",
-            ScalarKind.Integer => "an integer",
-            ScalarKind.Float => "a number",
-            ScalarKind.Decimal => "a decimal number such as 9.95 or \"9.95\"",
-            ScalarKind.Bytes => "a Base64 string",
-            ScalarKind.DateTime => "a date and time such as \"2030-01-31T09:30:00Z\"",
-            ScalarKind.Date => "a date such as \"2030-01-31\"",
-            ScalarKind.Time => "a time such as \"09:30:00\"",
-            ScalarKind.TimeDelta => "a number of seconds or a duration such as \"1.02:30:00\"",
-            ScalarKind.Uuid => "a UUID string",
-            _ => "a string",
-        },
-        TypeHint.Collection => "an array",
-        TypeHint.Tuple tuple => $"an array of {tuple.Items.Length} items",
-        TypeHint.Union union => Join(union.Options.Select(Expected), " or "),
-        TypeHint.Literal literal => $"one of {Join(literal.Values.Select(value => JsonSerializer.Serialize(value is string text ? Shorten(text) : value, Naming.Default)), ", ")}",
-        TypeHint.Class { Definition: { Kind: ClassKind.Enum } type } => Expected(type.Values),
-        TypeHint.Class { Definition: var type } => $"an object with the fields of {type.Name}",
-        _ => "an object",
-    };
+            TypeHint.Scalar scalar => scalar.Kind switch
+            {
+                ScalarKind.None => "null",
+                ScalarKind.Boolean => "true or false",
+                ScalarKind.Integer => "an integer",
+                ScalarKind.Float => "a number",
+                ScalarKind.Decimal => "a decimal number such as 9.95 or \"9.95\"",
+                ScalarKind.Bytes => "a Base64 string",
+                ScalarKind.DateTime => "a date and time such as \"2030-01-31T09:30:00Z\"",
+                ScalarKind.Date => "a date such as \"2030-01-31\"",
+                ScalarKind.Time => "a time such as \"09:30:00\"",
+                ScalarKind.TimeDelta => "a number of seconds or a duration such as \"1.02:30:00\"",
+                ScalarKind.Uuid => "a UUID string",
+                _ => "a string",
+            },
+            TypeHint.Collection => "an array",
+            TypeHint.Tuple tuple => $"an array of {tuple.Items.Length} items",
+            TypeHint.Union union => Join(union.Options.Select(Expected), " or "),
+            TypeHint.Literal literal => $"one of "
+                + $"{Join(literal.Values.Select(value => JsonSerializer.Serialize(value is string text ? Shorten(text) : value, Naming.Default)), ", ")}",
+            TypeHint.Class { Definition: { Kind: ClassKind.Enum } type } => Expected(type.Values),
+            TypeHint.Class { Definition: var type } => $"an object with the fields of {type.Name}",
+            _ => "an object",
+        };
 }

@@ -8,13 +8,17 @@ namespace Iridium.Palladium.Signatures;
 /// <summary>What a name or a dotted name refers to.</summary>
 internal abstract record Symbol
 {
-    /// <summary>A module, or something in a module that is not the program's own, such as <c>decimal.Decimal</c>.</summary>
+    /// <summary>
+    /// A module, or something in a module that is not the program's own, such as <c>decimal.Decimal</c>.
+    /// </summary>
     public sealed record Imported(string Path) : Symbol;
 
     public sealed record Defined(ModuleNames Module, Statement Statement) : Symbol;
 }
 
-/// <summary>The names that the unconditional top-level statements of one module bind. The last binding of a name counts.</summary>
+/// <summary>
+/// The names that the unconditional top-level statements of one module bind. The last binding of a name counts.
+/// </summary>
 internal sealed class ModuleNames
 {
     private readonly ModuleCode _code;
@@ -46,13 +50,27 @@ internal sealed class ModuleNames
         {
             switch (statement)
             {
-                case Statement.Function { Name: var name }: Define(name, statement); break;
-                case Statement.Class { Name: var name }: Define(name, statement); break;
-                case Statement.TypeAlias { Name.Id: var name }: Define(name, statement); break;
-                case Statement.Assignment { Targets: [Expression.Name target] }: Define(target.Id, statement); break;
-                case Statement.Annotation { Target: Expression.Name target, Value: not null }: Define(target.Id, statement); break;
-                case Statement.Import import: Bind(import); break;
-                case Statement.ImportFrom import: Bind(import); break;
+                case Statement.Function { Name: var name }:
+                    Define(name, statement);
+                    break;
+                case Statement.Class { Name: var name }:
+                    Define(name, statement);
+                    break;
+                case Statement.TypeAlias { Name.Id: var name }:
+                    Define(name, statement);
+                    break;
+                case Statement.Assignment { Targets: [Expression.Name target] }:
+                    Define(target.Id, statement);
+                    break;
+                case Statement.Annotation { Target: Expression.Name target, Value: not null }:
+                    Define(target.Id, statement);
+                    break;
+                case Statement.Import import:
+                    Bind(import);
+                    break;
+                case Statement.ImportFrom import:
+                    Bind(import);
+                    break;
             }
         }
     }
@@ -70,8 +88,11 @@ internal sealed class ModuleNames
 
     private void Bind(Statement.ImportFrom import)
     {
-        if (Code.SourceModule.Resolve(import, Name, _code.IsPackage) is not { } module) return;
-        if (import.Names.IsEmpty) StarImports.Add(module);
-        foreach (ImportedName name in import.Names) Symbols[name.Alias ?? name.Name] = new Symbol.Imported($"{module}.{name.Name}");
+        if (Code.SourceModule.Resolve(import, Name, _code.IsPackage) is not { } module)
+            return;
+        if (import.Names.IsEmpty)
+            StarImports.Add(module);
+        foreach (ImportedName name in import.Names)
+            Symbols[name.Alias ?? name.Name] = new Symbol.Imported($"{module}.{name.Name}");
     }
 }

@@ -20,27 +20,34 @@ internal sealed class SchemaWriter
         }
     }
 
-    public JsonObject WriteClasses() => new(_names.Select(pair => KeyValuePair.Create<string, JsonNode?>(pair.Value, WriteClass(pair.Key))));
+    public JsonObject WriteClasses() =>
+        new(_names.Select(pair => KeyValuePair.Create<string, JsonNode?>(pair.Value, WriteClass(pair.Key))));
 
     public JsonObject WriteArguments(FunctionSignature function)
     {
-        JsonObject schema = WriteFields([.. function.Parameters.Where(one => one.Kind is not (ParameterKind.Star or ParameterKind.DoubleStar))]);
-        if (function.Parameters is [.., { Kind: ParameterKind.DoubleStar } rest]) schema["additionalProperties"] = Write(rest.Type);
+        JsonObject schema = WriteFields([
+            .. function.Parameters.Where(one => one.Kind is not (ParameterKind.Star or ParameterKind.DoubleStar)),
+        ]);
+        if (function.Parameters is [.., { Kind: ParameterKind.DoubleStar } rest])
+            schema["additionalProperties"] = Write(rest.Type);
         return schema;
     }
 
-    public JsonObject Write(TypeHint hint) => hint switch
-    {
-        TypeHint.Scalar scalar => WriteScalar(scalar.Kind),
-        TypeHint.Collection collection => new() { ["type"] = "array", ["items"] = Write(collection.Item) },
-        TypeHint.Tuple tuple => WriteTuple(tuple.Items, tuple.Items.Length),
-        TypeHint.Mapping mapping => new() { ["type"] = "object", ["additionalProperties"] = Write(mapping.Value) },
-        TypeHint.Union { Options: [TypeHint.Scalar or TypeHint.Collection or TypeHint.Mapping, TypeHint.Scalar(ScalarKind.None)] } optional =>
-            AllowNull(Write(optional.Options[0])),
-        TypeHint.Union union => new() { ["anyOf"] = new JsonArray([.. union.Options.Select(Write)]) },
-        TypeHint.Literal literal => WriteLiteral(literal.Values),
-        _ => new() { ["$ref"] = $"#/components/schemas/{_names[((TypeHint.Class)hint).Definition]}" },
-    };
+    public JsonObject Write(TypeHint hint) =>
+        hint switch
+        {
+            TypeHint.Scalar scalar => WriteScalar(scalar.Kind),
+            TypeHint.Collection collection => new() { ["type"] = "array", ["items"] = Write(collection.Item) },
+            TypeHint.Tuple tuple => WriteTuple(tuple.Items, tuple.Items.Length),
+            TypeHint.Mapping mapping => new() { ["type"] = "object", ["additionalProperties"] = Write(mapping.Value) },
+            TypeHint.Union
+            {
+                Options: [TypeHint.Scalar or TypeHint.Collection or TypeHint.Mapping, TypeHint.Scalar(ScalarKind.None)]
+            } optional => AllowNull(Write(optional.Options[0])),
+            TypeHint.Union union => new() { ["anyOf"] = new JsonArray([.. union.Options.Select(Write)]) },
+            TypeHint.Literal literal => WriteLiteral(literal.Values),
+            _ => new() { ["$ref"] = $"#/components/schemas/{_names[((TypeHint.Class)hint).Definition]}" },
+        };
 
     // Client generators map this form to a nullable type, and `anyOf` to a wrapper class.
     private static JsonObject AllowNull(JsonObject schema)
@@ -68,22 +75,30 @@ internal sealed class SchemaWriter
             _ => ((string?)null, (string?)null),
         };
         var schema = new JsonObject();
-        if (type is not null) schema["type"] = type;
-        if (format is not null) schema["format"] = format;
+        if (type is not null)
+            schema["type"] = type;
+        if (format is not null)
+            schema["format"] = format;
         return schema;
     }
 
-    private JsonObject WriteTuple(ImmutableArray<TypeHint> items, int required) => new()
-    {
-        ["type"] = "array", ["prefixItems"] = new JsonArray([.. items.Select(Write)]), ["items"] = new JsonObject(),
-        ["minItems"] = required, ["maxItems"] = items.Length,
-    };
+    private JsonObject WriteTuple(ImmutableArray<TypeHint> items, int required) =>
+        new()
+        {
+            ["type"] = "array",
+            ["prefixItems"] = new JsonArray([.. items.Select(Write)]),
+            ["items"] = new JsonObject(),
+            ["minItems"] = required,
+            ["maxItems"] = items.Length,
+        };
 
     private static JsonObject WriteLiteral(ImmutableArray<object?> values)
     {
         var schema = new JsonObject();
-        if (values.All(value => value is string)) schema["type"] = "string";
-        else if (values.All(value => value is long)) schema["type"] = "integer";
+        if (values.All(value => value is string))
+            schema["type"] = "string";
+        else if (values.All(value => value is long))
+            schema["type"] = "integer";
         schema["enum"] = new JsonArray([.. values.Distinct().Select(NodeOf)]);
         return schema;
     }
@@ -93,10 +108,14 @@ internal sealed class SchemaWriter
         JsonObject schema = type.Kind switch
         {
             ClassKind.Enum => Write(type.Values),
-            ClassKind.NamedTuple => WriteTuple([.. type.Fields.Select(field => field.Type)], type.Fields.Count(field => field.IsRequired)),
+            ClassKind.NamedTuple => WriteTuple(
+                [.. type.Fields.Select(field => field.Type)],
+                type.Fields.Count(field => field.IsRequired)
+            ),
             _ => WriteFields(type.Fields),
         };
-        if (type.Documentation is { } text) schema["description"] = text;
+        if (type.Documentation is { } text)
+            schema["description"] = text;
         return schema;
     }
 
@@ -106,21 +125,29 @@ internal sealed class SchemaWriter
         foreach (Field field in fields)
         {
             JsonObject property = Write(field.Type);
-            if (field.Default is not null) property["default"] = NodeOf(field.Default);
+            if (field.Default is not null)
+                property["default"] = NodeOf(field.Default);
             properties[field.Name] = property;
         }
-        var schema = new JsonObject { ["type"] = "object", ["properties"] = properties, ["additionalProperties"] = false };
+        var schema = new JsonObject
+        {
+            ["type"] = "object",
+            ["properties"] = properties,
+            ["additionalProperties"] = false,
+        };
         JsonArray required = [.. fields.Where(field => field.IsRequired).Select(field => NodeOf(field.Name))];
-        if (required.Count > 0) schema["required"] = required;
+        if (required.Count > 0)
+            schema["required"] = required;
         return schema;
     }
 
-    private static JsonNode? NodeOf(object? constant) => constant switch
-    {
-        string text => text,
-        long number => number,
-        double number => number,
-        bool truth => truth,
-        _ => (JsonNode?)null,
-    };
+    private static JsonNode? NodeOf(object? constant) =>
+        constant switch
+        {
+            string text => text,
+            long number => number,
+            double number => number,
+            bool truth => truth,
+            _ => (JsonNode?)null,
+        };
 }

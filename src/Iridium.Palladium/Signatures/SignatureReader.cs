@@ -7,19 +7,29 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Signatures;
 
-/// <summary>Reads the signatures of a program's functions, and the classes that their type hints name, from its syntax trees.</summary>
+/// <summary>
+/// Reads the signatures of a program's functions, and the classes that their type hints name, from its syntax trees.
+/// </summary>
 internal sealed partial class SignatureReader
 {
-    // The source is untrusted: aliases can be cyclic or expand exponentially. A hint beyond these limits accepts anything.
+    // The source is untrusted: aliases can be cyclic or expand exponentially. A hint beyond these limits accepts
+    // anything.
     private const int MaxDepth = 32;
     private const int MaxSteps = 200_000;
     private const int CharactersPerStep = 16;
 
     private static readonly FrozenDictionary<string, ScalarKind> Scalars = new Dictionary<string, ScalarKind>
     {
-        ["bool"] = ScalarKind.Boolean, ["int"] = ScalarKind.Integer, ["float"] = ScalarKind.Float, ["str"] = ScalarKind.String,
-        ["bytes"] = ScalarKind.Bytes, ["decimal.Decimal"] = ScalarKind.Decimal, ["uuid.UUID"] = ScalarKind.Uuid,
-        ["datetime.datetime"] = ScalarKind.DateTime, ["datetime.date"] = ScalarKind.Date, ["datetime.time"] = ScalarKind.Time,
+        ["bool"] = ScalarKind.Boolean,
+        ["int"] = ScalarKind.Integer,
+        ["float"] = ScalarKind.Float,
+        ["str"] = ScalarKind.String,
+        ["bytes"] = ScalarKind.Bytes,
+        ["decimal.Decimal"] = ScalarKind.Decimal,
+        ["uuid.UUID"] = ScalarKind.Uuid,
+        ["datetime.datetime"] = ScalarKind.DateTime,
+        ["datetime.date"] = ScalarKind.Date,
+        ["datetime.time"] = ScalarKind.Time,
         ["datetime.timedelta"] = ScalarKind.TimeDelta,
     }.ToFrozenDictionary();
 
@@ -32,7 +42,8 @@ internal sealed partial class SignatureReader
     /// <param name="modules">The program's own modules, the main module first.</param>
     public SignatureReader(ImmutableArray<ModuleCode> modules)
     {
-        foreach (ModuleCode module in modules) _modules[module.Name] = new(() => new ModuleNames(module));
+        foreach (ModuleCode module in modules)
+            _modules[module.Name] = new(() => new ModuleNames(module));
         _main = modules.IsEmpty ? null : _modules[modules[0].Name].Value;
     }
 
@@ -43,66 +54,110 @@ internal sealed partial class SignatureReader
 
     public ImmutableArray<FunctionSignature> ReadFunctions()
     {
-        if (_main is null) return [];
+        if (_main is null)
+            return [];
         ImmutableArray<FunctionSignature> functions =
         [
             .. from function in _main.Body.OfType<Statement.Function>()
-               where !function.Name.StartsWith('_') && !Upgrades.VersionFacts.IsMigration(_main, function)
-                   && _main.Symbols[function.Name] is Symbol.Defined last && ReferenceEquals(last.Statement, function)
-               select ReadFunction(_main, function),
+            where
+                !function.Name.StartsWith('_')
+                && !Upgrades.VersionFacts.IsMigration(_main, function)
+                && _main.Symbols[function.Name] is Symbol.Defined last
+                && ReferenceEquals(last.Statement, function)
+            select ReadFunction(_main, function),
         ];
-        while (_unfinished.TryDequeue(out Action? finish)) finish();
+        while (_unfinished.TryDequeue(out Action? finish))
+            finish();
         return functions;
     }
 
     private FunctionSignature ReadFunction(ModuleNames module, Statement.Function function)
     {
-        string header = WhiteSpace().Replace(module.Text[function.Header.Start..function.Header.End], " ").TrimEnd(':', ' ');
+        string header = WhiteSpace()
+            .Replace(module.Text[function.Header.Start..function.Header.End], " ")
+            .TrimEnd(':', ' ');
         return new FunctionSignature(
-            function.Name, header[(header.IndexOf("def ", StringComparison.Ordinal) is >= 0 and var def ? def + 4 : 0)..], DocstringOf(function.Body),
-            [.. function.Signature.Parameters.Select(one => FieldOf(one.Name, Read(module, one.Annotation, 0), one.Default, one.Kind))],
-            Read(module, function.Signature.Returns, 0), !function.Decorators.IsEmpty);
+            function.Name,
+            header[(header.IndexOf("def ", StringComparison.Ordinal) is >= 0 and var def ? def + 4 : 0)..],
+            DocstringOf(function.Body),
+            [
+                .. function.Signature.Parameters.Select(one =>
+                    FieldOf(one.Name, Read(module, one.Annotation, 0), one.Default, one.Kind)
+                ),
+            ],
+            Read(module, function.Signature.Returns, 0),
+            !function.Decorators.IsEmpty
+        );
     }
 
-    private static Field FieldOf(string name, TypeHint type, Expression? value, ParameterKind kind = ParameterKind.Positional)
+    private static Field FieldOf(
+        string name,
+        TypeHint type,
+        Expression? value,
+        ParameterKind kind = ParameterKind.Positional
+    )
     {
         // `limit: int = None` is common, and means that None is allowed.
-        if (value is Expression.Constant { Value: null }) type = UnionOf([type, TypeHint.None]);
+        if (value is Expression.Constant { Value: null })
+            type = UnionOf([type, TypeHint.None]);
         bool isRequired = value is null && kind is not (ParameterKind.Star or ParameterKind.DoubleStar);
-        return new Field(name, type, isRequired, kind) { Default = TryGetConstant(value, out object? constant) ? constant : null };
+        return new Field(name, type, isRequired, kind)
+        {
+            Default = TryGetConstant(value, out object? constant) ? constant : null,
+        };
     }
 
     private bool IsExhausted(int depth) => depth > MaxDepth || ++_steps > MaxSteps;
 
     /// <summary>Counts a string that is parsed or written again for each use of its alias or base class.</summary>
     /// <returns>Whether the steps suffice.</returns>
-    private bool TryCount(object? constant) => constant is not string text || _steps <= MaxSteps && (_steps += text.Length / CharactersPerStep) <= MaxSteps;
+    private bool TryCount(object? constant) =>
+        constant is not string text || _steps <= MaxSteps && (_steps += text.Length / CharactersPerStep) <= MaxSteps;
 
-    private TypeHint Read(ModuleNames module, Expression? hint, int depth) => IsExhausted(depth++) ? TypeHint.Any : hint switch
-    {
-        Expression.Constant { Value: null } => TypeHint.None,
-        Expression.Constant { Value: string { Length: < 1000 } text } => TryCount(text) ? Read(module, ParseQuoted(text), depth) : TypeHint.Any,
-        Expression.Binary(var left, "|", var right, _) => UnionOf([Read(module, left, depth), Read(module, right, depth)]),
-        Expression.Subscript generic => Read(
-            module, Resolve(module, generic.Value, depth), generic.Index is Expression.Tuple tuple ? tuple.Items : [generic.Index], depth),
-        _ => Read(module, Resolve(module, hint, depth), [], depth),
-    };
+    private TypeHint Read(ModuleNames module, Expression? hint, int depth) =>
+        IsExhausted(depth++)
+            ? TypeHint.Any
+            : hint switch
+            {
+                Expression.Constant { Value: null } => TypeHint.None,
+                Expression.Constant { Value: string { Length: < 1000 } text } => TryCount(text)
+                    ? Read(module, ParseQuoted(text), depth)
+                    : TypeHint.Any,
+                Expression.Binary(var left, "|", var right, _) => UnionOf([
+                    Read(module, left, depth),
+                    Read(module, right, depth),
+                ]),
+                Expression.Subscript generic => Read(
+                    module,
+                    Resolve(module, generic.Value, depth),
+                    generic.Index is Expression.Tuple tuple ? tuple.Items : [generic.Index],
+                    depth
+                ),
+                _ => Read(module, Resolve(module, hint, depth), [], depth),
+            };
 
     private static Expression? ParseQuoted(string text) =>
-        Parser.Parse(new ErrorList(new SourceText(text.Trim(), ""))).Body is [Statement.Evaluation only] ? only.Value : null;
+        Parser.Parse(new ErrorList(new SourceText(text.Trim(), ""))).Body is [Statement.Evaluation only]
+            ? only.Value
+            : null;
 
-    private TypeHint Read(ModuleNames module, Symbol? symbol, ImmutableArray<Expression> arguments, int depth) => symbol switch
-    {
-        Symbol.Imported(var path) when Scalars.TryGetValue(path, out ScalarKind kind) => new TypeHint.Scalar(kind),
-        Symbol.Imported(var path) => ReadGeneric(module, TypingName(path), arguments, depth),
-        Symbol.Defined(var owner, Statement.Class type) => ReadClass(owner, type, depth) is { } found ? new TypeHint.Class(found) : TypeHint.Any,
-        Symbol.Defined(var owner, Statement.TypeAlias alias) => Read(owner, alias.Value, depth),
-        Symbol.Defined(var owner, Statement.Annotation alias) => Read(owner, alias.Value, depth),
-        Symbol.Defined(var owner, Statement.Assignment { Value: Expression.Call { Arguments: [_, var wrapped] } call })
-            when NameOf(owner, call.Function, depth) == "NewType" => Read(owner, wrapped.Value, depth),
-        Symbol.Defined(var owner, Statement.Assignment alias) => Read(owner, alias.Value, depth),
-        _ => TypeHint.Any,
-    };
+    private TypeHint Read(ModuleNames module, Symbol? symbol, ImmutableArray<Expression> arguments, int depth) =>
+        symbol switch
+        {
+            Symbol.Imported(var path) when Scalars.TryGetValue(path, out ScalarKind kind) => new TypeHint.Scalar(kind),
+            Symbol.Imported(var path) => ReadGeneric(module, TypingName(path), arguments, depth),
+            Symbol.Defined(var owner, Statement.Class type) => ReadClass(owner, type, depth) is { } found
+                ? new TypeHint.Class(found)
+                : TypeHint.Any,
+            Symbol.Defined(var owner, Statement.TypeAlias alias) => Read(owner, alias.Value, depth),
+            Symbol.Defined(var owner, Statement.Annotation alias) => Read(owner, alias.Value, depth),
+            Symbol.Defined(
+                var owner,
+                Statement.Assignment { Value: Expression.Call { Arguments: [_, var wrapped] } call }
+            ) when NameOf(owner, call.Function, depth) == "NewType" => Read(owner, wrapped.Value, depth),
+            Symbol.Defined(var owner, Statement.Assignment alias) => Read(owner, alias.Value, depth),
+            _ => TypeHint.Any,
+        };
 
     private TypeHint ReadGeneric(ModuleNames module, string name, ImmutableArray<Expression> arguments, int depth)
     {
@@ -110,12 +165,16 @@ internal sealed partial class SignatureReader
         ImmutableArray<TypeHint> All() => [.. arguments.Select(argument => Read(module, argument, depth))];
         return name switch
         {
-            "list" or "List" or "Sequence" or "MutableSequence" or "Iterator" or "Generator" => new TypeHint.Collection("list", At(0)),
+            "list" or "List" or "Sequence" or "MutableSequence" or "Iterator" or "Generator" => new TypeHint.Collection(
+                "list",
+                At(0)
+            ),
             "Iterable" or "Collection" when !arguments.IsEmpty => new TypeHint.Collection("list", At(0)),
             "set" or "Set" or "AbstractSet" or "MutableSet" => new TypeHint.Collection("set", At(0)),
             "frozenset" or "FrozenSet" => new TypeHint.Collection("frozenset", At(0)),
             "tuple" or "Tuple" => arguments is [] or [_, Expression.Constant { Value: Ellipsis }]
-                ? new TypeHint.Collection("tuple", At(0)) : new TypeHint.Tuple(All()),
+                ? new TypeHint.Collection("tuple", At(0))
+                : new TypeHint.Tuple(All()),
             "dict" or "Dict" or "Mapping" or "MutableMapping" => new TypeHint.Mapping(At(0), At(1)),
             "Optional" => UnionOf([At(0), TypeHint.None]),
             "Union" when !arguments.IsEmpty => UnionOf(All()),
@@ -127,15 +186,21 @@ internal sealed partial class SignatureReader
 
     private static TypeHint UnionOf(ImmutableArray<TypeHint> options)
     {
-        options = [.. options.SelectMany(option => option is TypeHint.Union inner ? inner.Options : [option]).Distinct()];
-        return options.Contains(TypeHint.Any) ? TypeHint.Any : options is [var only] ? only : new TypeHint.Union(options);
+        options =
+        [
+            .. options.SelectMany(option => option is TypeHint.Union inner ? inner.Options : [option]).Distinct(),
+        ];
+        return options.Contains(TypeHint.Any) ? TypeHint.Any
+            : options is [var only] ? only
+            : new TypeHint.Union(options);
     }
 
     private TypeHint LiteralOf(IReadOnlyList<Expression> expressions)
     {
         var values = new object?[expressions.Count];
         for (int index = 0; index < values.Length; index++)
-            if (IsExhausted(0) || !TryGetConstant(expressions[index], out values[index]) || !TryCount(values[index])) return TypeHint.Any;
+            if (IsExhausted(0) || !TryGetConstant(expressions[index], out values[index]) || !TryCount(values[index]))
+                return TypeHint.Any;
         return values.Length == 0 ? TypeHint.Any : new TypeHint.Literal([.. values]);
     }
 
@@ -151,62 +216,100 @@ internal sealed partial class SignatureReader
         return isConstant;
     }
 
-    private Symbol? Resolve(ModuleNames module, Expression? name, int depth) => IsExhausted(depth++) ? null : name switch
-    {
-        Expression.Name simple => Find(module, simple.Id, depth) ?? new Symbol.Imported(simple.Id),
-        Expression.Attribute dotted when Resolve(module, dotted.Value, depth) is Symbol.Imported owner => Follow($"{owner.Path}.{dotted.Id}", depth),
-        _ => null,
-    };
+    private Symbol? Resolve(ModuleNames module, Expression? name, int depth) =>
+        IsExhausted(depth++)
+            ? null
+            : name switch
+            {
+                Expression.Name simple => Find(module, simple.Id, depth) ?? new Symbol.Imported(simple.Id),
+                Expression.Attribute dotted when Resolve(module, dotted.Value, depth) is Symbol.Imported owner =>
+                    Follow($"{owner.Path}.{dotted.Id}", depth),
+                _ => null,
+            };
 
     private Symbol? Find(ModuleNames module, string name, int depth)
     {
-        if (IsExhausted(depth++)) return null;
-        if (module.Symbols.TryGetValue(name, out Symbol? symbol)) return symbol is Symbol.Imported imported ? Follow(imported.Path, depth) : symbol;
+        if (IsExhausted(depth++))
+            return null;
+        if (module.Symbols.TryGetValue(name, out Symbol? symbol))
+            return symbol is Symbol.Imported imported ? Follow(imported.Path, depth) : symbol;
         foreach (string other in module.StarImports)
         {
-            if (IsExhausted(depth)) return null;
-            if (Scalars.ContainsKey($"{other}.{name}")) return new Symbol.Imported($"{other}.{name}");
-            if (_modules.TryGetValue(other, out Lazy<ModuleNames>? own) && Find(own.Value, name, depth) is { } found) return found;
+            if (IsExhausted(depth))
+                return null;
+            if (Scalars.ContainsKey($"{other}.{name}"))
+                return new Symbol.Imported($"{other}.{name}");
+            if (_modules.TryGetValue(other, out Lazy<ModuleNames>? own) && Find(own.Value, name, depth) is { } found)
+                return found;
         }
         return null;
     }
 
     /// <summary>Follows an imported name into the program's own modules.</summary>
     private Symbol Follow(string path, int depth) =>
-        !_modules.ContainsKey(path) && path.LastIndexOf('.') is > 0 and var dot && _modules.TryGetValue(path[..dot], out Lazy<ModuleNames>? owner)
-            && Find(owner.Value, path[(dot + 1)..], depth) is { } found ? found : new Symbol.Imported(path);
+        !_modules.ContainsKey(path)
+        && path.LastIndexOf('.') is > 0 and var dot
+        && _modules.TryGetValue(path[..dot], out Lazy<ModuleNames>? owner)
+        && Find(owner.Value, path[(dot + 1)..], depth) is { } found
+            ? found
+            : new Symbol.Imported(path);
 
     private string? NameOf(ModuleNames module, Expression expression, int depth) =>
         Resolve(module, HeadOf(expression), depth) is Symbol.Imported imported ? TypingName(imported.Path) : null;
 
     private static Expression HeadOf(Expression expression) =>
-        expression switch { Expression.Call call => call.Function, Expression.Subscript generic => generic.Value, _ => expression };
+        expression switch
+        {
+            Expression.Call call => call.Function,
+            Expression.Subscript generic => generic.Value,
+            _ => expression,
+        };
 
     private static string TypingName(string path) => TypingModule().Replace(path, "");
 
     private static string? DocstringOf(ImmutableArray<Statement> body)
     {
-        if (body is not [Statement.Evaluation(Expression.Constant { Value: string text }, _), ..]) return null;
+        if (body is not [Statement.Evaluation(Expression.Constant { Value: string text }, _), ..])
+            return null;
         string[] lines = text.Split('\n');
-        int indent = lines.Skip(1).Where(line => line.Trim().Length > 0).Select(line => line.Length - line.TrimStart().Length).DefaultIfEmpty().Min();
-        return string.Join('\n', lines.Select((line, index) => index == 0 ? line : line[Math.Min(indent, line.Length)..])).Trim();
+        int indent = lines
+            .Skip(1)
+            .Where(line => line.Trim().Length > 0)
+            .Select(line => line.Length - line.TrimStart().Length)
+            .DefaultIfEmpty()
+            .Min();
+        return string.Join(
+                '\n',
+                lines.Select((line, index) => index == 0 ? line : line[Math.Min(indent, line.Length)..])
+            )
+            .Trim();
     }
 
     /// <returns>Null for a class that cannot be created from JSON.</returns>
     private ClassHint? ReadClass(ModuleNames module, Statement.Class type, int depth)
     {
-        if (_classes.TryGetValue(type, out ClassHint? known)) return known;
+        if (_classes.TryGetValue(type, out ClassHint? known))
+            return known;
         List<Symbol.Defined> lineage = [];
         HashSet<string?> bases = [];
         CollectBases(new Symbol.Defined(module, type), lineage, bases, depth);
-        bool isEnum = bases.Any(name => name is "enum.Enum" or "enum.IntEnum" or "enum.StrEnum" or "enum.Flag" or "enum.IntFlag");
-        ClassKind? kind = isEnum ? ClassKind.Enum : bases.Contains("TypedDict") ? ClassKind.TypedDict
-            : bases.Contains("NamedTuple") ? ClassKind.NamedTuple : IsDataclass(module, type) ? ClassKind.Dataclass : null;
-        if (kind is null) return _classes[type] = null;
+        bool isEnum = bases.Any(name =>
+            name is "enum.Enum" or "enum.IntEnum" or "enum.StrEnum" or "enum.Flag" or "enum.IntFlag"
+        );
+        ClassKind? kind =
+            isEnum ? ClassKind.Enum
+            : bases.Contains("TypedDict") ? ClassKind.TypedDict
+            : bases.Contains("NamedTuple") ? ClassKind.NamedTuple
+            : IsDataclass(module, type) ? ClassKind.Dataclass
+            : null;
+        if (kind is null)
+            return _classes[type] = null;
 
         var hint = new ClassHint(module.Name, type.Name, kind.Value, DocstringOf(type.Body));
-        if (!isEnum) _unfinished.Enqueue(() => hint.Fields = ReadFields(lineage, hint.Kind));
-        else if (!bases.Contains("enum.Flag") && !bases.Contains("enum.IntFlag")) hint.Values = ReadMembers(module, type, bases.Contains("enum.StrEnum"));
+        if (!isEnum)
+            _unfinished.Enqueue(() => hint.Fields = ReadFields(lineage, hint.Kind));
+        else if (!bases.Contains("enum.Flag") && !bases.Contains("enum.IntFlag"))
+            hint.Values = ReadMembers(module, type, bases.Contains("enum.StrEnum"));
         return _classes[type] = hint;
     }
 
@@ -220,7 +323,8 @@ internal sealed partial class SignatureReader
         {
             if (Resolve(type.Module, HeadOf(parent.Value), depth) is Symbol.Defined { Statement: Statement.Class } own)
                 CollectBases(own, lineage, imported, depth + 1);
-            else imported.Add(NameOf(type.Module, parent.Value, depth));
+            else
+                imported.Add(NameOf(type.Module, parent.Value, depth));
         }
         lineage.Add(type);
     }
@@ -234,23 +338,39 @@ internal sealed partial class SignatureReader
         foreach ((ModuleNames module, Statement statement) in lineage)
         {
             var type = (Statement.Class)statement;
-            if ((_steps += (type.Body.Length + type.Arguments.Length) / 16) > MaxSteps) break;
-            if (kind == ClassKind.Dataclass && !IsDataclass(module, type)) continue;
+            if ((_steps += (type.Body.Length + type.Arguments.Length) / 16) > MaxSteps)
+                break;
+            if (kind == ClassKind.Dataclass && !IsDataclass(module, type))
+                continue;
             bool isTotal = !IsFalse(type.Arguments, "total");
             foreach (Statement.Annotation member in type.Body.OfType<Statement.Annotation>())
             {
                 string? qualifier = NameOf(module, member.Type, 0);
-                if (member.Target is not Expression.Name { Id: var name } || qualifier is "ClassVar" or "dataclasses.KW_ONLY") continue;
+                if (
+                    member.Target is not Expression.Name { Id: var name }
+                    || qualifier is "ClassVar" or "dataclasses.KW_ONLY"
+                )
+                    continue;
                 Expression? value = member.Value;
                 if (value is Expression.Call call && NameOf(module, call, 0) is "dataclasses.field" or "field")
                 {
                     _steps += call.Arguments.Length / 16;
-                    if (IsFalse(call.Arguments, "init")) continue;
-                    value = call.Arguments.FirstOrDefault(argument => argument.Name is "default" or "default_factory")?.Value;
+                    if (IsFalse(call.Arguments, "init"))
+                        continue;
+                    value = call
+                        .Arguments.FirstOrDefault(argument => argument.Name is "default" or "default_factory")
+                        ?.Value;
                 }
                 Field field = FieldOf(name, Read(module, member.Type, 0), value);
-                if (!TryCount(field.Default)) field = field with { Default = null };
-                fields[name] = kind == ClassKind.TypedDict ? field with { IsRequired = isTotal ? qualifier != "NotRequired" : qualifier == "Required" } : field;
+                if (!TryCount(field.Default))
+                    field = field with { Default = null };
+                fields[name] =
+                    kind == ClassKind.TypedDict
+                        ? field with
+                        {
+                            IsRequired = isTotal ? qualifier != "NotRequired" : qualifier == "Required",
+                        }
+                        : field;
             }
         }
         return [.. fields.Values];
@@ -262,15 +382,25 @@ internal sealed partial class SignatureReader
     private TypeHint ReadMembers(ModuleNames module, Statement.Class type, bool isStrEnum)
     {
         // These methods make an enum accept other values than the ones that are written down.
-        if (type.Body.Any(member => member is Statement.Function { Name: "_missing_" or "__new__" or "_generate_next_value_" })) return TypeHint.Any;
+        if (
+            type.Body.Any(member =>
+                member is Statement.Function { Name: "_missing_" or "__new__" or "_generate_next_value_" }
+            )
+        )
+            return TypeHint.Any;
         List<Expression> values = [];
         foreach (Statement.Assignment member in type.Body.OfType<Statement.Assignment>())
         {
-            if (member.Targets is not [Expression.Name { Id: var name }]) return TypeHint.Any;
-            if (name.StartsWith('_')) continue;
+            if (member.Targets is not [Expression.Name { Id: var name }])
+                return TypeHint.Any;
+            if (name.StartsWith('_'))
+                continue;
             long next = values is [.., Expression.Constant { Value: long previous }] ? previous + 1 : 1;
-            values.Add(member.Value is Expression.Call call && NameOf(module, call, 0) == "enum.auto"
-                ? new Expression.Constant(isStrEnum ? name.ToLowerInvariant() : next, default) : member.Value);
+            values.Add(
+                member.Value is Expression.Call call && NameOf(module, call, 0) == "enum.auto"
+                    ? new Expression.Constant(isStrEnum ? name.ToLowerInvariant() : next, default)
+                    : member.Value
+            );
         }
         return LiteralOf(values);
     }

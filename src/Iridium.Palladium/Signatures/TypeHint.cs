@@ -27,11 +27,34 @@ internal abstract record TypeHint
     public sealed record Class(ClassHint Definition) : TypeHint;
 }
 
-internal enum ScalarKind { Any, None, Boolean, Integer, Float, String, Bytes, Decimal, DateTime, Date, Time, TimeDelta, Uuid }
+internal enum ScalarKind
+{
+    Any,
+    None,
+    Boolean,
+    Integer,
+    Float,
+    String,
+    Bytes,
+    Decimal,
+    DateTime,
+    Date,
+    Time,
+    TimeDelta,
+    Uuid,
+}
 
-internal enum ClassKind { Enum, Dataclass, TypedDict, NamedTuple }
+internal enum ClassKind
+{
+    Enum,
+    Dataclass,
+    TypedDict,
+    NamedTuple,
+}
 
-/// <summary>A class of the program. Its fields are filled in after it is created, because they can refer to it.</summary>
+/// <summary>
+/// A class of the program. Its fields are filled in after it is created, because they can refer to it.
+/// </summary>
 internal sealed class ClassHint(string module, string name, ClassKind kind, string? documentation)
 {
     public string Module => module;
@@ -44,7 +67,9 @@ internal sealed class ClassHint(string module, string name, ClassKind kind, stri
 
     public ImmutableArray<Field> Fields { get; set; } = [];
 
-    /// <summary>The values of an enum's members; <see cref="TypeHint.Any"/> if the source alone does not tell them.</summary>
+    /// <summary>
+    /// The values of an enum's members; <see cref="TypeHint.Any"/> if the source alone does not tell them.
+    /// </summary>
     public TypeHint Values { get; set; } = TypeHint.Any;
 }
 
@@ -57,4 +82,10 @@ internal sealed record Field(string Name, TypeHint Type, bool IsRequired, Parame
 
 /// <param name="IsDecorated">Whether a decorator may have replaced the function by one with other parameters.</param>
 internal sealed record FunctionSignature(
-    string Name, string Text, string? Documentation, ImmutableArray<Field> Parameters, TypeHint Result, bool IsDecorated);
+    string Name,
+    string Text,
+    string? Documentation,
+    ImmutableArray<Field> Parameters,
+    TypeHint Result,
+    bool IsDecorated
+);

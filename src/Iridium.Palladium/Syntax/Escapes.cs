@@ -10,9 +10,10 @@ internal static class Escapes
     public static string? DecodeString(ReadOnlySpan<char> content, bool raw, out string? problem)
     {
         problem = null;
-        if (raw || !content.Contains('\\')) return content.ToString();
+        if (raw || !content.Contains('\\'))
+            return content.ToString();
         var text = new StringBuilder(content.Length);
-        for (int at = 0; at < content.Length;)
+        for (int at = 0; at < content.Length; )
         {
             if (content[at] != '\\')
             {
@@ -20,8 +21,10 @@ internal static class Escapes
                 continue;
             }
             int start = at;
-            if (!TakeSimple(content, ref at, text)) problem = TakeCharacter(content, ref at, text);
-            if (problem is null) continue;
+            if (!TakeSimple(content, ref at, text))
+                problem = TakeCharacter(content, ref at, text);
+            if (problem is null)
+                continue;
             int offset = OffsetOf(content[..start]);
             problem = ErrorMessages.BadEscape(offset, offset + at - start - 1, problem);
             return null;
@@ -38,19 +41,23 @@ internal static class Escapes
             problem = ErrorMessages.BytesNotAscii;
             return null;
         }
-        if (raw || !content.Contains('\\')) return Encoding.Latin1.GetBytes(content.ToString());
+        if (raw || !content.Contains('\\'))
+            return Encoding.Latin1.GetBytes(content.ToString());
         var text = new StringBuilder(content.Length);
-        for (int at = 0; at < content.Length;)
+        for (int at = 0; at < content.Length; )
         {
             int start = at;
-            if (content[at] != '\\') text.Append(content[at++]);
-            else if (TakeSimple(content, ref at, text)) continue;
+            if (content[at] != '\\')
+                text.Append(content[at++]);
+            else if (TakeSimple(content, ref at, text))
+                continue;
             else if (content[start + 1] != 'x')
             {
                 at += 2;
                 text.Append(content[start..at]);
             }
-            else if (TakeHexadecimal(content, start + 2, 2, out int code, out at)) text.Append((char)code);
+            else if (TakeHexadecimal(content, start + 2, 2, out int code, out at))
+                text.Append((char)code);
             else
             {
                 problem = ErrorMessages.BadBytesEscape(start);
@@ -59,7 +66,8 @@ internal static class Escapes
         }
         // A three-digit octal escape can exceed a byte. Keep its low bits.
         byte[] bytes = new byte[text.Length];
-        for (int i = 0; i < bytes.Length; i++) bytes[i] = (byte)text[i];
+        for (int i = 0; i < bytes.Length; i++)
+            bytes[i] = (byte)text[i];
         return bytes;
     }
 
@@ -71,13 +79,16 @@ internal static class Escapes
         {
             int code = 0;
             int end = Math.Min(at + 4, content.Length);
-            for (at++; at < end && content[at] is >= '0' and <= '7'; at++) code = code * 8 + content[at] - '0';
+            for (at++; at < end && content[at] is >= '0' and <= '7'; at++)
+                code = code * 8 + content[at] - '0';
             text.Append((char)code);
             return true;
         }
         int simple = "\\'\"abfnrtv\n".IndexOf(c);
-        if (simple < 0) return false;
-        if (c != '\n') text.Append("\\'\"\a\b\f\n\r\t\v"[simple]);
+        if (simple < 0)
+            return false;
+        if (c != '\n')
+            text.Append("\\'\"\a\b\f\n\r\t\v"[simple]);
         at += 2;
         return true;
     }
@@ -87,8 +98,15 @@ internal static class Escapes
     {
         int start = at + 2;
         char kind = content[at + 1];
-        if (kind == 'N') return TakeNamed(content, ref at, text);
-        int digits = kind switch { 'x' => 2, 'u' => 4, 'U' => 8, _ => 0 };
+        if (kind == 'N')
+            return TakeNamed(content, ref at, text);
+        int digits = kind switch
+        {
+            'x' => 2,
+            'u' => 4,
+            'U' => 8,
+            _ => 0,
+        };
         if (digits == 0)
         {
             text.Append('\\').Append(kind);
@@ -97,9 +115,12 @@ internal static class Escapes
         }
         if (!TakeHexadecimal(content, start, digits, out int code, out at))
             return $"truncated \\{kind}{new string('X', digits)} escape";
-        if (code is < 0 or > 0x10FFFF) return "illegal Unicode character";
-        if (code > char.MaxValue) text.Append(char.ConvertFromUtf32(code));
-        else text.Append((char)code);
+        if (code is < 0 or > 0x10FFFF)
+            return "illegal Unicode character";
+        if (code > char.MaxValue)
+            text.Append(char.ConvertFromUtf32(code));
+        else
+            text.Append((char)code);
         return null;
     }
 
@@ -130,7 +151,8 @@ internal static class Escapes
     private static int OffsetOf(ReadOnlySpan<char> before)
     {
         int offset = 0;
-        foreach (Rune rune in before.EnumerateRunes()) offset += rune.IsAscii ? 1 : 10;
+        foreach (Rune rune in before.EnumerateRunes())
+            offset += rune.IsAscii ? 1 : 10;
         return offset;
     }
 }

@@ -35,8 +35,8 @@ internal abstract record Expression(Span Span)
     public sealed record Boolean(bool IsAnd, ImmutableArray<Expression> Operands, Span Span) : Expression(Span);
 
     /// <summary><c>a &lt; b &lt;= c</c>. Each step compares with the previous operand.</summary>
-    public sealed record Comparison(Expression First, ImmutableArray<ComparisonStep> Steps, Span Span) :
-        Expression(Span);
+    public sealed record Comparison(Expression First, ImmutableArray<ComparisonStep> Steps, Span Span)
+        : Expression(Span);
 
     public sealed record Conditional(Expression Test, Expression Then, Expression Else, Span Span) : Expression(Span);
 
@@ -53,8 +53,12 @@ internal abstract record Expression(Span Span)
     /// <param name="Element">The item, or the key of a dict.</param>
     /// <param name="Value">The value of a dict, else null.</param>
     public sealed record Comprehension(
-        ComprehensionKind Kind, Expression Element, Expression? Value, ImmutableArray<ComprehensionClause> Clauses,
-        Span Span) : Expression(Span);
+        ComprehensionKind Kind,
+        Expression Element,
+        Expression? Value,
+        ImmutableArray<ComprehensionClause> Clauses,
+        Span Span
+    ) : Expression(Span);
 
     /// <summary><c>*value</c>, in a display, an index, a target or among arguments.</summary>
     public sealed record Starred(Expression Value, Span Span) : Expression(Span);
@@ -85,8 +89,8 @@ internal abstract record FormatPart(Span Span)
     /// <param name="Value">The expression to format.</param>
     /// <param name="Conversion"><c>r</c>, <c>s</c>, <c>a</c>, or NUL for none.</param>
     /// <param name="Specification">The format specification after the colon, or null.</param>
-    public sealed record Field(Expression Value, char Conversion, Expression.Format? Specification, Span Span) :
-        FormatPart(Span);
+    public sealed record Field(Expression Value, char Conversion, Expression.Format? Specification, Span Span)
+        : FormatPart(Span);
 }
 
 /// <param name="Operator"><c>&lt;</c>, <c>in</c>, <c>not in</c>, <c>is not</c> …</param>
@@ -105,7 +109,11 @@ internal enum ComprehensionKind
 
 /// <summary><c>for target in iterable if condition …</c></summary>
 internal sealed record ComprehensionClause(
-    Expression Target, Expression Iterable, ImmutableArray<Expression> Conditions, bool IsAsync);
+    Expression Target,
+    Expression Iterable,
+    ImmutableArray<Expression> Conditions,
+    bool IsAsync
+);
 
 internal enum ArgumentKind
 {
@@ -136,4 +144,9 @@ internal enum ParameterKind
 }
 
 internal sealed record Parameter(
-    ParameterKind Kind, string Name, Expression? Annotation, Expression? Default, Span Span);
+    ParameterKind Kind,
+    string Name,
+    Expression? Annotation,
+    Expression? Default,
+    Span Span
+);

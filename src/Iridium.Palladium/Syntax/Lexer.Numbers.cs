@@ -15,8 +15,10 @@ internal sealed partial class Lexer
     private void ScanNumber()
     {
         int start = _at;
-        if (Current == '0' && char.ToLowerInvariant(Next) is 'x' or 'o' or 'b') ScanWithBase(start);
-        else ScanDecimal(start);
+        if (Current == '0' && char.ToLowerInvariant(Next) is 'x' or 'o' or 'b')
+            ScanWithBase(start);
+        else
+            ScanDecimal(start);
     }
 
     private void ScanWithBase(int start)
@@ -31,15 +33,20 @@ internal sealed partial class Lexer
         int digits = 0;
         while (true)
         {
-            if (Current == '_') _at++;
-            if (!char.IsAsciiHexDigit(Current) || HexValue(Current) >> bits != 0) break;
+            if (Current == '_')
+                _at++;
+            if (!char.IsAsciiHexDigit(Current) || HexValue(Current) >> bits != 0)
+                break;
             digits++;
             _at++;
         }
         if (digits == 0 || IsWordPart(Current) || _text[_at - 1] == '_')
         {
             bool digit = char.IsAsciiDigit(Current);
-            ReportBrokenNumber(start, digit ? ErrorMessages.InvalidDigit(Current, kind) : ErrorMessages.InvalidLiteral(kind));
+            ReportBrokenNumber(
+                start,
+                digit ? ErrorMessages.InvalidDigit(Current, kind) : ErrorMessages.InvalidLiteral(kind)
+            );
             return;
         }
         AddInteger(start, Pack(_text.AsSpan((start + 2).._at), digits, bits));
@@ -54,7 +61,8 @@ internal sealed partial class Lexer
         byte[] bytes = new byte[place / 8 + 2];
         foreach (char digit in text)
         {
-            if (digit == '_') continue;
+            if (digit == '_')
+                continue;
             place -= bits;
             int shifted = HexValue(digit) << (int)(place % 8);
             bytes[place / 8] |= (byte)shifted;
@@ -82,16 +90,20 @@ internal sealed partial class Lexer
             whole = TakeDigits();
         }
         bool imaginary = whole && Current is 'j' or 'J';
-        if (imaginary) _at++;
+        if (imaginary)
+            _at++;
         if (!whole || IsWordPart(Current) && !KeywordFollows())
         {
             ReportBrokenNumber(start, ErrorMessages.InvalidLiteral(imaginary ? "imaginary" : "decimal"));
             return;
         }
         string digits = _text[start.._at].Replace("_", "");
-        if (imaginary) Add(TokenKind.Number, start, "", new Complex(0, ToDouble(digits[..^1])));
-        else if (real) Add(TokenKind.Number, start, "", ToDouble(digits));
-        else AddDecimalInteger(start, digits);
+        if (imaginary)
+            Add(TokenKind.Number, start, "", new Complex(0, ToDouble(digits[..^1])));
+        else if (real)
+            Add(TokenKind.Number, start, "", ToDouble(digits));
+        else
+            AddDecimalInteger(start, digits);
     }
 
     private void AddDecimalInteger(int start, string digits)
@@ -100,7 +112,8 @@ internal sealed partial class Lexer
             ReportBrokenNumber(start, ErrorMessages.LeadingZeros);
         else if (digits.Length > MaxDigits)
             ReportBrokenNumber(start, ErrorMessages.TooManyDigits(MaxDigits, digits.Length));
-        else AddInteger(start, BigInteger.Parse(digits, NumberStyles.None, CultureInfo.InvariantCulture));
+        else
+            AddInteger(start, BigInteger.Parse(digits, NumberStyles.None, CultureInfo.InvariantCulture));
     }
 
     private void AddInteger(int start, BigInteger value) =>
@@ -115,7 +128,8 @@ internal sealed partial class Lexer
     {
         while (char.IsAsciiDigit(Current) || Current == '_')
         {
-            if (Current == '_' && !char.IsAsciiDigit(Next)) return false;
+            if (Current == '_' && !char.IsAsciiDigit(Next))
+                return false;
             _at++;
         }
         return true;
@@ -131,13 +145,15 @@ internal sealed partial class Lexer
     private bool KeywordFollows()
     {
         int end = _at;
-        while (end < _text.Length && IsWordPart(_text[end])) end++;
+        while (end < _text.Length && IsWordPart(_text[end]))
+            end++;
         return _text.AsSpan(_at, end - _at) is "and" or "else" or "for" or "if" or "in" or "is" or "not" or "or";
     }
 
     private void ReportBrokenNumber(int start, string message)
     {
-        while (!AtEnd && IsWordPart(Current)) _at++;
+        while (!AtEnd && IsWordPart(Current))
+            _at++;
         ReportBroken(new Span(start, _at), message);
     }
 }

@@ -29,8 +29,10 @@ internal sealed partial class Lexer
         int count = _text.AsSpan(_at).StartsWith(Triple(Current)) ? 3 : 1;
         var quotes = new Quotes(Current, count, raw, start);
         _at += count;
-        if (prefix.Contains('f', StringComparison.OrdinalIgnoreCase)) ScanFormat(quotes);
-        else ScanPlainString(quotes, prefix.Contains('b', StringComparison.OrdinalIgnoreCase));
+        if (prefix.Contains('f', StringComparison.OrdinalIgnoreCase))
+            ScanFormat(quotes);
+        else
+            ScanPlainString(quotes, prefix.Contains('b', StringComparison.OrdinalIgnoreCase));
     }
 
     private void ScanPlainString(Quotes quotes, bool bytes)
@@ -50,8 +52,10 @@ internal sealed partial class Lexer
         object? value = bytes
             ? Escapes.DecodeBytes(content, quotes.Raw, out string? problem)
             : Escapes.DecodeString(content, quotes.Raw, out problem);
-        if (problem is null) Add(TokenKind.String, quotes.Start, "", value);
-        else ReportBroken(new Span(quotes.Start, _at), problem);
+        if (problem is null)
+            Add(TokenKind.String, quotes.Start, "", value);
+        else
+            ReportBroken(new Span(quotes.Start, _at), problem);
     }
 
     private void ReportBrokenString(Quotes quotes)
@@ -63,8 +67,10 @@ internal sealed partial class Lexer
             return;
         }
         int line = _errors.Source.LineOf(Math.Max(quotes.Start, AtEnd && _text[^1] == '\n' ? _at - 1 : _at));
-        ReportBrokenLine(quotes,
-            quotes.Count == 1 ? ErrorMessages.UnterminatedString(line) : ErrorMessages.UnterminatedTripleString(line));
+        ReportBrokenLine(
+            quotes,
+            quotes.Count == 1 ? ErrorMessages.UnterminatedString(line) : ErrorMessages.UnterminatedTripleString(line)
+        );
     }
 
     private void ReportBrokenLine(Quotes quotes, string message)
@@ -72,8 +78,10 @@ internal sealed partial class Lexer
         // What follows the first line is read again.
         _errors.Source.Spend((_at - quotes.Start) / 16);
         _at = quotes.Start;
-        if (quotes.Count == 1) SkipBrokenLine();
-        else _at = _text.Length;
+        if (quotes.Count == 1)
+            SkipBrokenLine();
+        else
+            _at = _text.Length;
         ReportBroken(new Span(quotes.Start, Math.Min(_at, quotes.Start + quotes.Count)), message);
         _formatBroken = _formats.Count > 0;
     }
@@ -99,8 +107,10 @@ internal sealed partial class Lexer
         while (!_formatBroken)
         {
             ScanFormatText(quotes, specification: false);
-            if (_formatBroken) break;
-            if (Current == '{') ScanField(quotes);
+            if (_formatBroken)
+                break;
+            if (Current == '{')
+                ScanField(quotes);
             else
             {
                 int end = _at;
@@ -110,8 +120,10 @@ internal sealed partial class Lexer
             }
         }
         _formats.Pop();
-        if (!_formatBroken) return;
-        if (_brackets.Count > brackets) _brackets.RemoveRange(brackets, _brackets.Count - brackets);
+        if (!_formatBroken)
+            return;
+        if (_brackets.Count > brackets)
+            _brackets.RemoveRange(brackets, _brackets.Count - brackets);
         _formatBroken = _formats.Count > 0;
     }
 
@@ -131,22 +143,29 @@ internal sealed partial class Lexer
             }
             if (Current is '{' or '}')
             {
-                if (specification) break;
+                if (specification)
+                    break;
                 if (Next != Current)
                 {
-                    if (Current == '{') break;
+                    if (Current == '{')
+                        break;
                     ReportBrokenFormat(new Span(_at, _at + 1), ErrorMessages.FormatSingleBrace);
                     return;
                 }
                 _at++;
             }
-            else if (Current == '\\' && Next is not ('{' or '}') && !AtEnd) TakeEscape(quotes, content);
-            if (!AtEnd) content.Append(_text[_at++]);
+            else if (Current == '\\' && Next is not ('{' or '}') && !AtEnd)
+                TakeEscape(quotes, content);
+            if (!AtEnd)
+                content.Append(_text[_at++]);
         }
-        if (_at == start) return;
+        if (_at == start)
+            return;
         string? value = Escapes.DecodeString(content.ToString(), quotes.Raw, out string? problem);
-        if (problem is null) Add(TokenKind.FormatText, start, "", value);
-        else ReportBrokenFormat(new Span(start, _at), problem);
+        if (problem is null)
+            Add(TokenKind.FormatText, start, "", value);
+        else
+            ReportBrokenFormat(new Span(start, _at), problem);
     }
 
     /// <summary>Consumes a backslash and all but the last character of its escape.</summary>
@@ -154,7 +173,8 @@ internal sealed partial class Lexer
     {
         bool named = !quotes.Raw && _text.AsSpan(_at).StartsWith("\\N{");
         int end = named ? _text.IndexOf('}', _at, Math.Min(MaxNamedEscape, _text.Length - _at)) : -1;
-        if (end < 0) end = Math.Min(_at + 1, _text.Length);
+        if (end < 0)
+            end = Math.Min(_at + 1, _text.Length);
         content.Append(_text, _at, end - _at);
         _at = end;
     }
@@ -162,8 +182,10 @@ internal sealed partial class Lexer
     private void ReportUnterminatedFormat(Quotes quotes)
     {
         int line = _errors.Source.LineOf(Math.Max(quotes.Start, AtEnd && _text[^1] == '\n' ? _at - 1 : _at));
-        ReportBrokenLine(quotes,
-            quotes.Count == 1 ? ErrorMessages.UnterminatedFormat(line) : ErrorMessages.UnterminatedTripleFormat(line));
+        ReportBrokenLine(
+            quotes,
+            quotes.Count == 1 ? ErrorMessages.UnterminatedFormat(line) : ErrorMessages.UnterminatedTripleFormat(line)
+        );
     }
 
     private void ScanField(Quotes quotes)
@@ -172,7 +194,8 @@ internal sealed partial class Lexer
         int start = _at++;
         Open('{', start);
         Add(TokenKind.Operator, start, "{");
-        if (_brackets.Count < level) _formatBroken = true;
+        if (_brackets.Count < level)
+            _formatBroken = true;
         while (!_formatBroken)
         {
             if (AtEnd)
@@ -190,7 +213,8 @@ internal sealed partial class Lexer
                 }
                 ScanToken();
                 // A bracket of another kind may have closed the field.
-                if (_brackets.Count < level) _formatBroken = true;
+                if (_brackets.Count < level)
+                    _formatBroken = true;
                 continue;
             }
             _at++;
@@ -201,7 +225,8 @@ internal sealed partial class Lexer
                 return;
             }
             Add(TokenKind.Operator, at, _text[at] == ':' ? ":" : "!");
-            if (_text[at] == ':') ScanSpecification(quotes);
+            if (_text[at] == ':')
+                ScanSpecification(quotes);
         }
     }
 
@@ -210,12 +235,14 @@ internal sealed partial class Lexer
         while (!_formatBroken)
         {
             ScanFormatText(quotes, specification: true);
-            if (_formatBroken || Current == '}') return;
+            if (_formatBroken || Current == '}')
+                return;
             if (Current == '{')
             {
                 if (_formats.Count + _brackets.Count >= MaxBrackets)
                     ReportBrokenFormat(new Span(_at, _at + 1), ErrorMessages.FormatTooDeep);
-                else ScanField(quotes);
+                else
+                    ScanField(quotes);
             }
             else
             {

@@ -52,12 +52,17 @@ internal sealed partial class Lexer
     {
         while (!AtEnd)
         {
-            if (_atLineStart) ScanIndentation();
-            else ScanToken();
+            if (_atLineStart)
+                ScanIndentation();
+            else
+                ScanToken();
         }
-        if (_brackets.Count > 0) ReportUnclosedBrackets();
-        if (!_atLineStart) EndLine(_at);
-        while (_indents.Count > 1) CloseIndent();
+        if (_brackets.Count > 0)
+            ReportUnclosedBrackets();
+        if (!_atLineStart)
+            EndLine(_at);
+        while (_indents.Count > 1)
+            CloseIndent();
         Add(TokenKind.End, _at);
         return [.. _tokens];
     }
@@ -69,9 +74,15 @@ internal sealed partial class Lexer
     }
 
     /// <summary>Reports a lexical error, unless the line already has one.</summary>
-    private void ReportBroken(Span span, string message, SourceErrorKind kind = SourceErrorKind.SyntaxError, string? hint = null)
+    private void ReportBroken(
+        Span span,
+        string message,
+        SourceErrorKind kind = SourceErrorKind.SyntaxError,
+        string? hint = null
+    )
     {
-        if (!_broken) _errors.Add(kind, span, message, hint);
+        if (!_broken)
+            _errors.Add(kind, span, message, hint);
         _broken = true;
         Add(TokenKind.Broken, span.Start);
     }
@@ -97,13 +108,15 @@ internal sealed partial class Lexer
                 _ => (0, 0),
             };
         }
-        if (Current == '#') SkipComment();
+        if (Current == '#')
+            SkipComment();
         if (Current == '\n' && !AtEnd)
         {
             _at++;
             return;
         }
-        if (AtEnd) return;
+        if (AtEnd)
+            return;
         _atLineStart = false;
         Indent(new Indentation(wide, narrow), start);
         ScanToken();
@@ -125,12 +138,15 @@ internal sealed partial class Lexer
         }
         else
         {
-            while (found.Wide < _indents.Peek().Wide) CloseIndent();
+            while (found.Wide < _indents.Peek().Wide)
+                CloseIndent();
             if (found.Wide != _indents.Peek().Wide)
                 ReportBroken(new Span(start, _at), ErrorMessages.Unindent, SourceErrorKind.IndentationError);
-            else agrees = found.Narrow == _indents.Peek().Narrow;
+            else
+                agrees = found.Narrow == _indents.Peek().Narrow;
         }
-        if (!agrees) ReportBroken(new Span(start, _at), ErrorMessages.TabsAndSpaces, SourceErrorKind.TabError);
+        if (!agrees)
+            ReportBroken(new Span(start, _at), ErrorMessages.TabsAndSpaces, SourceErrorKind.TabError);
     }
 
     private void CloseIndent()
@@ -148,21 +164,31 @@ internal sealed partial class Lexer
     private void ScanToken()
     {
         char c = Current;
-        if (c is ' ' or '\t' or '\f') _at++;
-        else if (c == '#') SkipComment();
-        else if (c == '\n') ScanLineEnd();
-        else if (c == '\\') ScanContinuation();
-        else if (char.IsAsciiLetter(c) || c is '_' or >= '\u0080') ScanWord();
-        else if (char.IsAsciiDigit(c) || c == '.' && char.IsAsciiDigit(Next)) ScanNumber();
-        else if (c is '"' or '\'') ScanString(_at, "");
-        else ScanOperator();
+        if (c is ' ' or '\t' or '\f')
+            _at++;
+        else if (c == '#')
+            SkipComment();
+        else if (c == '\n')
+            ScanLineEnd();
+        else if (c == '\\')
+            ScanContinuation();
+        else if (char.IsAsciiLetter(c) || c is '_' or >= '\u0080')
+            ScanWord();
+        else if (char.IsAsciiDigit(c) || c == '.' && char.IsAsciiDigit(Next))
+            ScanNumber();
+        else if (c is '"' or '\'')
+            ScanString(_at, "");
+        else
+            ScanOperator();
     }
 
     private void ScanLineEnd()
     {
         int start = _at++;
-        if (_brackets.Count == 0) EndLine(start);
-        else if (_formats.Count == 0 && StatementStartsHere()) ReportUnclosedBrackets();
+        if (_brackets.Count == 0)
+            EndLine(start);
+        else if (_formats.Count == 0 && StatementStartsHere())
+            ReportUnclosedBrackets();
     }
 
     /// <summary>
@@ -171,9 +197,11 @@ internal sealed partial class Lexer
     private bool StatementStartsHere()
     {
         int at = _at;
-        while (at < _text.Length && _text[at] is ' ' or '\t') at++;
+        while (at < _text.Length && _text[at] is ' ' or '\t')
+            at++;
         int start = at;
-        while (at < _text.Length && char.IsAsciiLetterLower(_text[at])) at++;
+        while (at < _text.Length && char.IsAsciiLetterLower(_text[at]))
+            at++;
         bool word = at > start && (at == _text.Length || !IsWordPart(_text[at]));
         return word && Words.IsOnlyInStatements(_text.AsSpan(start, at - start));
     }
@@ -193,10 +221,14 @@ internal sealed partial class Lexer
         if (Current == '\n' && !AtEnd)
         {
             _at++;
-            if (AtEnd) ReportBroken(new Span(start, start + 1), ErrorMessages.EndAfterContinuation);
+            if (AtEnd)
+                ReportBroken(new Span(start, start + 1), ErrorMessages.EndAfterContinuation);
             return;
         }
-        ReportBroken(new Span(_at, _at + 1), AtEnd ? ErrorMessages.EndAfterContinuation : ErrorMessages.AfterContinuation);
+        ReportBroken(
+            new Span(_at, _at + 1),
+            AtEnd ? ErrorMessages.EndAfterContinuation : ErrorMessages.AfterContinuation
+        );
         SkipBrokenLine();
     }
 
@@ -217,27 +249,46 @@ internal sealed partial class Lexer
         int start = _at;
         while (!AtEnd && IsWordPart(Current))
         {
-            if (Current < '\u0080') _at++;
-            else if (!TakeNonAsciiLetter(first: _at == start)) return;
+            if (Current < '\u0080')
+                _at++;
+            else if (!TakeNonAsciiLetter(first: _at == start))
+                return;
         }
         string word = _text[start.._at];
-        if (Current is '"' or '\'' && Words.IsStringPrefix(word)) ScanString(start, word);
-        else if (Words.Keyword(word) is { } keyword) Add(TokenKind.Keyword, start, keyword);
-        else if (word.Length > MaxNameLength) ReportBroken(new Span(start, _at), $"this name is too long: at most {MaxNameLength} characters are allowed");
-        else Add(TokenKind.Name, start, word);
+        if (Current is '"' or '\'' && Words.IsStringPrefix(word))
+            ScanString(start, word);
+        else if (Words.Keyword(word) is { } keyword)
+            Add(TokenKind.Keyword, start, keyword);
+        else if (word.Length > MaxNameLength)
+            ReportBroken(
+                new Span(start, _at),
+                $"this name is too long: at most {MaxNameLength} characters are allowed"
+            );
+        else
+            Add(TokenKind.Name, start, word);
     }
 
     /// <summary>Consumes a non-ASCII letter, or reports a character that is not valid in a name.</summary>
     private bool TakeNonAsciiLetter(bool first)
     {
-        bool whole = Rune.DecodeFromUtf16(_text.AsSpan(_at), out Rune rune, out int length) ==
-            System.Buffers.OperationStatus.Done;
+        bool whole =
+            Rune.DecodeFromUtf16(_text.AsSpan(_at), out Rune rune, out int length)
+            == System.Buffers.OperationStatus.Done;
         UnicodeCategory category = whole ? Rune.GetUnicodeCategory(rune) : UnicodeCategory.Surrogate;
-        bool letter = category is UnicodeCategory.UppercaseLetter or UnicodeCategory.LowercaseLetter or
-            UnicodeCategory.TitlecaseLetter or UnicodeCategory.ModifierLetter or UnicodeCategory.OtherLetter or
-            UnicodeCategory.LetterNumber;
-        bool part = category is UnicodeCategory.NonSpacingMark or UnicodeCategory.SpacingCombiningMark or
-            UnicodeCategory.DecimalDigitNumber or UnicodeCategory.ConnectorPunctuation;
+        bool letter =
+            category
+            is UnicodeCategory.UppercaseLetter
+                or UnicodeCategory.LowercaseLetter
+                or UnicodeCategory.TitlecaseLetter
+                or UnicodeCategory.ModifierLetter
+                or UnicodeCategory.OtherLetter
+                or UnicodeCategory.LetterNumber;
+        bool part =
+            category
+            is UnicodeCategory.NonSpacingMark
+                or UnicodeCategory.SpacingCombiningMark
+                or UnicodeCategory.DecimalDigitNumber
+                or UnicodeCategory.ConnectorPunctuation;
         if (letter || part && !first)
         {
             _at += length;
@@ -256,20 +307,32 @@ internal sealed partial class Lexer
         if (Words.OperatorAt(_text.AsSpan(_at)) is not { } sign)
         {
             _at++;
-            ReportBroken(new Span(start, _at), c == '\0' ? ErrorMessages.NullCharacter :
-                c < ' ' ? ErrorMessages.InvalidCharacter(c) : ErrorMessages.InvalidSyntax);
+            ReportBroken(
+                new Span(start, _at),
+                c == '\0' ? ErrorMessages.NullCharacter
+                    : c < ' ' ? ErrorMessages.InvalidCharacter(c)
+                    : ErrorMessages.InvalidSyntax
+            );
             return;
         }
         _at += sign.Length;
-        if (c is '(' or '[' or '{') Open(c, start);
-        else if (c is ')' or ']' or '}' && !Close(c, start)) return;
+        if (c is '(' or '[' or '{')
+            Open(c, start);
+        else if (c is ')' or ']' or '}' && !Close(c, start))
+            return;
         Add(TokenKind.Operator, start, sign);
     }
 
     private void Open(char sign, int start)
     {
-        if (_brackets.Count >= MaxBrackets) ReportBroken(new Span(start, _at), ErrorMessages.TooManyBrackets, hint: ErrorMessages.NestingLimit(MaxBrackets));
-        else _brackets.Add((sign, start));
+        if (_brackets.Count >= MaxBrackets)
+            ReportBroken(
+                new Span(start, _at),
+                ErrorMessages.TooManyBrackets,
+                hint: ErrorMessages.NestingLimit(MaxBrackets)
+            );
+        else
+            _brackets.Add((sign, start));
     }
 
     private bool Close(char sign, int start)
@@ -281,7 +344,8 @@ internal sealed partial class Lexer
         }
         (char opening, int openedAt) = _brackets[^1];
         _brackets.RemoveAt(_brackets.Count - 1);
-        if (Words.Closing(opening) == sign) return true;
+        if (Words.Closing(opening) == sign)
+            return true;
         int line = _errors.Source.LineOf(openedAt);
         bool elsewhere = line != _errors.Source.LineOf(start);
         ReportBroken(new Span(start, _at), ErrorMessages.Mismatched(sign, opening, elsewhere ? line : null));

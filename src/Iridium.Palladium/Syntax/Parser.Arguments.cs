@@ -18,7 +18,8 @@ internal sealed partial class Parser
             CheckArgument(argument, keywords, unpacked);
             unpacked |= argument.Kind == ArgumentKind.DoubleStar;
             arguments.Add(argument);
-            if (!Take(",")) break;
+            if (!Take(","))
+                break;
         }
         Expect(")");
         return arguments.ToImmutable();
@@ -30,22 +31,30 @@ internal sealed partial class Parser
         if (At("*") || At("**"))
         {
             ArgumentKind kind = Take("**") ? ArgumentKind.DoubleStar : ArgumentKind.Star;
-            if (kind == ArgumentKind.Star) _at++;
-            if (kind == ArgumentKind.Star && !StartsExpression()) Fail(ErrorMessages.EmptyStar);
+            if (kind == ArgumentKind.Star)
+                _at++;
+            if (kind == ArgumentKind.Star && !StartsExpression())
+                Fail(ErrorMessages.EmptyStar);
             Expression unpacked = ParseExpression();
-            if (At("=")) Fail(From(start), kind == ArgumentKind.Star
-                ? ErrorMessages.AssignToUnpacking : ErrorMessages.AssignToKeywordUnpacking);
+            if (At("="))
+                Fail(
+                    From(start),
+                    kind == ArgumentKind.Star ? ErrorMessages.AssignToUnpacking : ErrorMessages.AssignToKeywordUnpacking
+                );
             return new Argument(kind, null, unpacked, From(start));
         }
-        if (Next.Is("=") && Current.Kind == TokenKind.Name) return ParseKeywordArgument();
+        if (Next.Is("=") && Current.Kind == TokenKind.Name)
+            return ParseKeywordArgument();
         if (Next.Is("=") && Current.Text is "True" or "False" or "None")
             Fail(Current.Span.To(Next.Span), ErrorMessages.CannotAssign(Current.Text));
         Expression value = Current.Kind == TokenKind.Name && Next.Is(":=") ? ParseNamed() : ParseExpression();
-        if (At("=")) Fail(From(start).To(Current.Span), ErrorMessages.ArgumentAssignment);
+        if (At("="))
+            Fail(From(start).To(Current.Span), ErrorMessages.ArgumentAssignment);
         if (AtComprehension())
         {
             value = ParseComprehension(ComprehensionKind.Generator, value, null, start);
-            if (At(",") || !first) Fail(value.Span, ErrorMessages.GeneratorNeedsParentheses);
+            if (At(",") || !first)
+                Fail(value.Span, ErrorMessages.GeneratorNeedsParentheses);
         }
         return new Argument(ArgumentKind.Positional, null, value, From(start));
     }
@@ -55,9 +64,11 @@ internal sealed partial class Parser
         int start = Start;
         string name = Current.Text;
         _at += 2;
-        if (At(",") || At(")")) Fail(From(start), ErrorMessages.ExpectedArgumentValue);
+        if (At(",") || At(")"))
+            Fail(From(start), ErrorMessages.ExpectedArgumentValue);
         Expression value = ParseExpression();
-        if (AtComprehension()) Fail(From(start), ErrorMessages.EqualsForComparison);
+        if (AtComprehension())
+            Fail(From(start), ErrorMessages.EqualsForComparison);
         return new Argument(ArgumentKind.Keyword, name, value, From(start));
     }
 
@@ -73,7 +84,8 @@ internal sealed partial class Parser
             ArgumentKind.Positional when keywords.Count > 0 => ErrorMessages.PositionalAfterKeyword,
             _ => null,
         };
-        if (problem is not null) Fail(argument.Span, problem);
+        if (problem is not null)
+            Fail(argument.Span, problem);
     }
 
     /// <summary>Parses parameters up to a closing token, which is not consumed.</summary>
@@ -87,14 +99,19 @@ internal sealed partial class Parser
             int start = Start;
             if (parameters.Count > 0 && parameters[^1].Kind == ParameterKind.DoubleStar)
                 Fail(ErrorMessages.AfterDoubleStar);
-            if (At("/")) TakeSlash(parameters, starred);
+            if (At("/"))
+                TakeSlash(parameters, starred);
             else if (Take("*"))
             {
-                if (starred) Fail(From(start), ErrorMessages.StarTwice);
+                if (starred)
+                    Fail(From(start), ErrorMessages.StarTwice);
                 starred = true;
-                if (At(",")) bareStar = From(start);
-                else if (At(closing)) Fail(From(start), ErrorMessages.StarWithoutNames);
-                else parameters.Add(ParseParameter(ParameterKind.Star, start, isLambda));
+                if (At(","))
+                    bareStar = From(start);
+                else if (At(closing))
+                    Fail(From(start), ErrorMessages.StarWithoutNames);
+                else
+                    parameters.Add(ParseParameter(ParameterKind.Star, start, isLambda));
             }
             else if (Take("**"))
             {
@@ -102,8 +119,10 @@ internal sealed partial class Parser
                     Fail(bareStar, ErrorMessages.StarWithoutNames);
                 parameters.Add(ParseParameter(ParameterKind.DoubleStar, start, isLambda));
             }
-            else AddNamedParameter(parameters, starred, isLambda);
-            if (!Take(",")) break;
+            else
+                AddNamedParameter(parameters, starred, isLambda);
+            if (!Take(","))
+                break;
         }
         if (bareStar != default && parameters.All(other => other.Kind != ParameterKind.KeywordOnly))
             Fail(bareStar, ErrorMessages.StarWithoutNames);
@@ -113,10 +132,14 @@ internal sealed partial class Parser
     /// <summary>Marks the parameters before a slash as positional-only.</summary>
     private void TakeSlash(ImmutableArray<Parameter>.Builder parameters, bool starred)
     {
-        if (parameters.Count == 0 && !starred) Fail(Next.Is(",") ? ErrorMessages.SlashFirst : ErrorMessages.InvalidSyntax);
-        else if (starred) Fail(ErrorMessages.SlashAfterStar);
-        else if (parameters[0].Kind == ParameterKind.PositionalOnly) Fail(ErrorMessages.SlashTwice);
-        if (_failed) return;
+        if (parameters.Count == 0 && !starred)
+            Fail(Next.Is(",") ? ErrorMessages.SlashFirst : ErrorMessages.InvalidSyntax);
+        else if (starred)
+            Fail(ErrorMessages.SlashAfterStar);
+        else if (parameters[0].Kind == ParameterKind.PositionalOnly)
+            Fail(ErrorMessages.SlashTwice);
+        if (_failed)
+            return;
         for (int i = 0; i < parameters.Count; i++)
             parameters[i] = parameters[i] with { Kind = ParameterKind.PositionalOnly };
         _at++;
@@ -124,7 +147,8 @@ internal sealed partial class Parser
 
     private void AddNamedParameter(ImmutableArray<Parameter>.Builder parameters, bool starred, bool isLambda)
     {
-        if (At("(")) Fail(isLambda ? ErrorMessages.LambdaParentheses : ErrorMessages.ParameterParentheses);
+        if (At("("))
+            Fail(isLambda ? ErrorMessages.LambdaParentheses : ErrorMessages.ParameterParentheses);
         ParameterKind kind = starred ? ParameterKind.KeywordOnly : ParameterKind.Positional;
         Parameter parameter = ParseParameter(kind, Start, isLambda);
         if (!starred && parameter.Default is null && parameters.Count > 0 && parameters[^1].Default is not null)
@@ -139,10 +163,14 @@ internal sealed partial class Parser
         if (!isLambda && Take(":"))
             annotation = kind == ParameterKind.Star && At("*") ? ParseStarred() : ParseExpression();
         Span equals = Current.Span;
-        if (!Take("=")) return new Parameter(kind, name, annotation, null, From(start));
-        if (kind == ParameterKind.Star) Fail(equals, ErrorMessages.StarDefault);
-        if (kind == ParameterKind.DoubleStar) Fail(equals, ErrorMessages.DoubleStarDefault);
-        if (At(",") || At(")")) Fail(equals, ErrorMessages.ExpectedDefault);
+        if (!Take("="))
+            return new Parameter(kind, name, annotation, null, From(start));
+        if (kind == ParameterKind.Star)
+            Fail(equals, ErrorMessages.StarDefault);
+        if (kind == ParameterKind.DoubleStar)
+            Fail(equals, ErrorMessages.DoubleStarDefault);
+        if (At(",") || At(")"))
+            Fail(equals, ErrorMessages.ExpectedDefault);
         Expression value = ParseExpression();
         return new Parameter(kind, name, annotation, value, From(start));
     }

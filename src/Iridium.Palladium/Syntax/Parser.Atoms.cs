@@ -27,12 +27,18 @@ internal sealed partial class Parser
                 _at++;
                 object? value = token.Text switch
                 {
-                    "True" => true, "False" => false, "None" => null, _ => Ellipsis.Value,
+                    "True" => true,
+                    "False" => false,
+                    "None" => null,
+                    _ => Ellipsis.Value,
                 };
                 return new Expression.Constant(value, token.Span);
-            case "(": return ParseGroup();
-            case "[": return ParseList();
-            case "{": return ParseBraces();
+            case "(":
+                return ParseGroup();
+            case "[":
+                return ParseList();
+            case "{":
+                return ParseBraces();
         }
         Fail();
         return new Expression.Constant(null, token.Span);
@@ -42,18 +48,25 @@ internal sealed partial class Parser
     {
         int start = Start;
         _at++;
-        if (Take(")")) return new Expression.Tuple([], From(start));
-        if (At("**")) FailDoubleStarred();
+        if (Take(")"))
+            return new Expression.Tuple([], From(start));
+        if (At("**"))
+            FailDoubleStarred();
         Expression first = At("yield") ? ParseYield() : ParseStarredOrNamed();
-        if (AtComprehension()) first = ParseComprehension(ComprehensionKind.Generator, first, null, start);
-        else if (At(",")) first = ParseTupleRest(first, start, named: true);
-        else if (first is Expression.Starred && At(")")) Fail(first.Span, ErrorMessages.StarredGroup);
+        if (AtComprehension())
+            first = ParseComprehension(ComprehensionKind.Generator, first, null, start);
+        else if (At(","))
+            first = ParseTupleRest(first, start, named: true);
+        else if (first is Expression.Starred && At(")"))
+            Fail(first.Span, ErrorMessages.StarredGroup);
         Expect(")");
         return first switch
         {
             Expression.Tuple tuple => tuple with { Span = From(start) },
-            Expression.Comprehension generator when generator.Span.Start == start =>
-                generator with { Span = From(start) },
+            Expression.Comprehension generator when generator.Span.Start == start => generator with
+            {
+                Span = From(start),
+            },
             _ => first,
         };
     }
@@ -63,15 +76,18 @@ internal sealed partial class Parser
         int start = Start;
         _at++;
         ParseExpression();
-        if (At(")")) Fail(From(start), ErrorMessages.DoubleStarredGroup);
-        else Fail(new Span(start, start + 2), ErrorMessages.InvalidSyntax);
+        if (At(")"))
+            Fail(From(start), ErrorMessages.DoubleStarredGroup);
+        else
+            Fail(new Span(start, start + 2), ErrorMessages.InvalidSyntax);
     }
 
     private Expression ParseList()
     {
         int start = Start;
         _at++;
-        if (Take("]")) return new Expression.List([], From(start));
+        if (Take("]"))
+            return new Expression.List([], From(start));
         Expression first = ParseStarredOrNamed();
         if (AtComprehension())
         {
@@ -88,8 +104,10 @@ internal sealed partial class Parser
     {
         var items = ImmutableArray.CreateBuilder<Expression>();
         items.Add(first);
-        while (Take(",") && !At(closing) && !AtComprehension()) items.Add(ParseStarredOrNamed());
-        if (AtComprehension()) Fail(first.Span.To(items[^1].Span), ErrorMessages.ComprehensionTarget);
+        while (Take(",") && !At(closing) && !AtComprehension())
+            items.Add(ParseStarredOrNamed());
+        if (AtComprehension())
+            Fail(first.Span.To(items[^1].Span), ErrorMessages.ComprehensionTarget);
         Expect(closing);
         return items.ToImmutable();
     }
@@ -99,10 +117,13 @@ internal sealed partial class Parser
     {
         int start = Start;
         _at++;
-        if (Take("}")) return new Expression.Dict([], From(start));
-        if (At("**")) return ParseDict(null, start);
+        if (Take("}"))
+            return new Expression.Dict([], From(start));
+        if (At("**"))
+            return ParseDict(null, start);
         Expression first = ParseStarredOrNamed();
-        if (At(":") && first is not Expression.Starred) return ParseDict(first, start);
+        if (At(":") && first is not Expression.Starred)
+            return ParseDict(first, start);
         if (AtComprehension())
         {
             Expression set = ParseComprehension(ComprehensionKind.Set, first, null, start);
@@ -118,22 +139,24 @@ internal sealed partial class Parser
         DictItem first = ParseDictItem(key);
         if (AtComprehension())
         {
-            if (first.Key is null) Fail(new Span(start, first.Value.Span.End), ErrorMessages.DictUnpackingComprehension);
-            Expression dict = ParseComprehension(
-                ComprehensionKind.Dict, first.Key ?? first.Value, first.Value, start);
+            if (first.Key is null)
+                Fail(new Span(start, first.Value.Span.End), ErrorMessages.DictUnpackingComprehension);
+            Expression dict = ParseComprehension(ComprehensionKind.Dict, first.Key ?? first.Value, first.Value, start);
             Expect("}");
             return dict with { Span = From(start) };
         }
         var items = ImmutableArray.CreateBuilder<DictItem>();
         items.Add(first);
-        while (Take(",") && !At("}")) items.Add(ParseDictItem(null));
+        while (Take(",") && !At("}"))
+            items.Add(ParseDictItem(null));
         Expect("}");
         return new Expression.Dict(items.ToImmutable(), From(start));
     }
 
     private DictItem ParseDictItem(Expression? key)
     {
-        if (key is null && Take("**")) return new DictItem(null, ParseBinary(0));
+        if (key is null && Take("**"))
+            return new DictItem(null, ParseBinary(0));
         if (key is null)
         {
             // An expression next to a key is more likely its value than another key.
@@ -141,21 +164,29 @@ internal sealed partial class Parser
             _isProbing = true;
             key = ParseExpression();
             _isProbing = guessing;
-            if (!At(":")) Fail(key.Span, ErrorMessages.ExpectedDictColon);
+            if (!At(":"))
+                Fail(key.Span, ErrorMessages.ExpectedDictColon);
         }
         Span colon = Current.Span;
         Take(":");
-        if (At("}") || At(",")) Fail(colon, ErrorMessages.ExpectedDictValue);
-        if (At("*")) Fail(ErrorMessages.StarredDictValue);
+        if (At("}") || At(","))
+            Fail(colon, ErrorMessages.ExpectedDictValue);
+        if (At("*"))
+            Fail(ErrorMessages.StarredDictValue);
         return new DictItem(key, ParseExpression());
     }
 
     private bool AtComprehension() => At("for") || At("async") && Next.Is("for");
 
     private Expression.Comprehension ParseComprehension(
-        ComprehensionKind kind, Expression element, Expression? value, int start)
+        ComprehensionKind kind,
+        Expression element,
+        Expression? value,
+        int start
+    )
     {
-        if (element is Expression.Starred) Fail(element.Span, ErrorMessages.StarredComprehension);
+        if (element is Expression.Starred)
+            Fail(element.Span, ErrorMessages.StarredComprehension);
         var clauses = ImmutableArray.CreateBuilder<ComprehensionClause>();
         while (AtComprehension())
         {
@@ -165,9 +196,11 @@ internal sealed partial class Parser
             Expect("in");
             Expression iterable = ParseDisjunction();
             var conditions = ImmutableArray.CreateBuilder<Expression>();
-            while (Take("if")) conditions.Add(ParseDisjunction());
+            while (Take("if"))
+                conditions.Add(ParseDisjunction());
             clauses.Add(new ComprehensionClause(target, iterable, conditions.ToImmutable(), isAsync));
-                        if (clauses.Count > Lexer.MaxIndents) Fail(From(start), ErrorMessages.TooComplex);
+            if (clauses.Count > Lexer.MaxIndents)
+                Fail(From(start), ErrorMessages.TooComplex);
         }
         Grow();
         return new Expression.Comprehension(kind, element, value, clauses.ToImmutable(), From(start));
@@ -183,10 +216,12 @@ internal sealed partial class Parser
         {
             var items = ImmutableArray.CreateBuilder<Expression>();
             items.Add(target);
-            while (Take(",") && StartsExpression()) items.Add(ParseTargetItem());
+            while (Take(",") && StartsExpression())
+                items.Add(ParseTargetItem());
             target = new Expression.Tuple(items.ToImmutable(), From(start));
         }
-        if (!At("in") && expectedIn != ErrorMessages.InvalidSyntax) Fail(expectedIn);
+        if (!At("in") && expectedIn != ErrorMessages.InvalidSyntax)
+            Fail(expectedIn);
         CheckTarget(target, ErrorMessages.CannotAssign);
         return target;
     }
@@ -195,7 +230,8 @@ internal sealed partial class Parser
     private Expression ParseTargetItem()
     {
         int start = Start;
-        if (!Take("*")) return ParseBinary(0);
+        if (!Take("*"))
+            return ParseBinary(0);
         Expression value = ParseBinary(0);
         return new Expression.Starred(value, From(start));
     }

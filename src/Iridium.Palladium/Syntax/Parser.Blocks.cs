@@ -7,20 +7,21 @@ namespace Iridium.Palladium.Syntax;
 internal sealed partial class Parser
 {
     /// <returns>Null if the current token does not start a compound statement.</returns>
-    private Statement? ParseCompound() => Current.Text switch
-    {
-        "if" => ParseIf(),
-        "while" => ParseWhile(),
-        "for" => ParseFor(isAsync: false),
-        "try" => ParseTry(),
-        "with" => ParseWith(isAsync: false),
-        "def" => ParseFunction([], isAsync: false),
-        "class" => ParseClass([]),
-        "@" => ParseDecorated(),
-        "async" => ParseAsync([]),
-        "match" when AtMatch() => ParseMatch(),
-        _ => null,
-    };
+    private Statement? ParseCompound() =>
+        Current.Text switch
+        {
+            "if" => ParseIf(),
+            "while" => ParseWhile(),
+            "for" => ParseFor(isAsync: false),
+            "try" => ParseTry(),
+            "with" => ParseWith(isAsync: false),
+            "def" => ParseFunction([], isAsync: false),
+            "class" => ParseClass([]),
+            "@" => ParseDecorated(),
+            "async" => ParseAsync([]),
+            "match" when AtMatch() => ParseMatch(),
+            _ => null,
+        };
 
     /// <summary>Parses a colon and the block after it.</summary>
     /// <param name="statement">The owning statement, for the error if the block is missing.</param>
@@ -38,11 +39,13 @@ internal sealed partial class Parser
         _failed = false;
         if (Take(TokenKind.Indent))
         {
-            while (Current.Kind is not (TokenKind.Dedent or TokenKind.End)) ParseStatements(body);
+            while (Current.Kind is not (TokenKind.Dedent or TokenKind.End))
+                ParseStatements(body);
             Take(TokenKind.Dedent);
             _failed = false;
         }
-        else if (!failed) ReportMissingBlock(statement, start);
+        else if (!failed)
+            ReportMissingBlock(statement, start);
         return body.ToImmutable();
     }
 
@@ -100,16 +103,19 @@ internal sealed partial class Parser
         bool areForGroups = At("except") && _tokens[_at + 1].Is("*");
         while (At("except"))
         {
-            if (_tokens[_at + 1].Is("*") != areForGroups) _errors.Add(Current.Span, ErrorMessages.MixedExcept);
+            if (_tokens[_at + 1].Is("*") != areForGroups)
+                _errors.Add(Current.Span, ErrorMessages.MixedExcept);
             ExceptionHandler? before = handlers.Count > 0 ? handlers[^1] : null;
             handlers.Add(ParseHandler());
-            if (before is { Type: null }) _errors.Add(before.Span, ErrorMessages.BareExceptNotLast);
+            if (before is { Type: null })
+                _errors.Add(before.Span, ErrorMessages.BareExceptNotLast);
         }
         ImmutableArray<Statement> otherwise = handlers.Count > 0 ? ParseElse() : [];
         int last = Start;
         bool hasFinally = Take("finally");
         ImmutableArray<Statement> final = hasFinally ? ParseBlock("'finally' statement", last) : [];
-        if (handlers.Count == 0 && !hasFinally && errors == _errors.Count) Report(ErrorMessages.ExpectedExcept);
+        if (handlers.Count == 0 && !hasFinally && errors == _errors.Count)
+            Report(ErrorMessages.ExpectedExcept);
         ImmutableArray<ExceptionHandler> all =
             areForGroups && errors == _errors.Count ? [CombineGroupHandlers(handlers)] : handlers.ToImmutable();
         return new Statement.Try(body, all, otherwise, final, From(start));
@@ -121,8 +127,10 @@ internal sealed partial class Parser
         _at++;
         bool isForGroup = Take("*");
         Expression? type = At(":") || Current.Kind == TokenKind.Newline ? null : ParseExpression();
-        if (isForGroup && type is null) Fail(ErrorMessages.ExpectedExceptionTypes);
-        if (At(",")) Fail(type!.Span, ErrorMessages.UnparenthesizedExceptions);
+        if (isForGroup && type is null)
+            Fail(ErrorMessages.ExpectedExceptionTypes);
+        if (At(","))
+            Fail(type!.Span, ErrorMessages.UnparenthesizedExceptions);
         string? name = type is not null && Take("as") ? ExpectName() : null;
         Span span = From(start);
         return new ExceptionHandler(type, name, ParseBlock("'except' statement", start), span);
@@ -143,21 +151,26 @@ internal sealed partial class Parser
     /// </summary>
     private ImmutableArray<WithItem>? TryParseParenthesizedItems()
     {
-        if (!At("(")) return null;
+        if (!At("("))
+            return null;
         int closing = _at;
-        while (_tokens[closing].Depth >= Current.Depth && _tokens[closing].Kind != TokenKind.Newline) closing++;
-        if (!_tokens[Math.Min(closing + 1, _tokens.Length - 1)].Is(":")) return null;
+        while (_tokens[closing].Depth >= Current.Depth && _tokens[closing].Kind != TokenKind.Newline)
+            closing++;
+        if (!_tokens[Math.Min(closing + 1, _tokens.Length - 1)].Is(":"))
+            return null;
         int before = _at++;
         int height = _height;
         var items = ImmutableArray.CreateBuilder<WithItem>();
         do
         {
-            if (At(")")) break;
-            if (!StartsExpression() || At("*")) break;
+            if (At(")"))
+                break;
+            if (!StartsExpression() || At("*"))
+                break;
             items.Add(ParseWithItem());
-        }
-        while (Take(","));
-        if (_failed || _at == closing && items.Count > 0 && Take(")")) return items.ToImmutable();
+        } while (Take(","));
+        if (_failed || _at == closing && items.Count > 0 && Take(")"))
+            return items.ToImmutable();
         _at = before;
         _height = height;
         return null;
@@ -169,15 +182,15 @@ internal sealed partial class Parser
         do
         {
             items.Add(ParseWithItem());
-        }
-        while (Take(","));
+        } while (Take(","));
         return items.ToImmutable();
     }
 
     private WithItem ParseWithItem()
     {
         Expression context = ParseExpression();
-        if (!Take("as")) return new WithItem(context, null);
+        if (!Take("as"))
+            return new WithItem(context, null);
         Expression target = ParseTargetItem();
         CheckTarget(target, ErrorMessages.CannotAssign);
         return new WithItem(context, target);
@@ -186,9 +199,12 @@ internal sealed partial class Parser
     private Statement ParseAsync(ImmutableArray<Expression> decorators)
     {
         _at++;
-        if (At("def")) return ParseFunction(decorators, isAsync: true);
-        if (decorators.Length == 0 && At("for")) return ParseFor(isAsync: true);
-        if (decorators.Length == 0 && At("with")) return ParseWith(isAsync: true);
+        if (At("def"))
+            return ParseFunction(decorators, isAsync: true);
+        if (decorators.Length == 0 && At("for"))
+            return ParseFor(isAsync: true);
+        if (decorators.Length == 0 && At("with"))
+            return ParseWith(isAsync: true);
         Fail();
         return new Statement.Pass(Current.Span);
     }
@@ -199,15 +215,22 @@ internal sealed partial class Parser
         while (Take("@"))
         {
             decorators.Add(ParseNamed());
-            if (!Take(TokenKind.Newline)) Fail();
-            if (_failed) Take(TokenKind.Newline);
+            if (!Take(TokenKind.Newline))
+                Fail();
+            if (_failed)
+                Take(TokenKind.Newline);
             _failed = false;
         }
-        if (Current.Kind == TokenKind.Indent) Report(ErrorMessages.UnexpectedIndent, SourceErrorKind.IndentationError);
-        if (Current.Kind == TokenKind.Dedent) Report(ErrorMessages.UnexpectedUnindent, SourceErrorKind.IndentationError);
-        if (At("class")) return ParseClass(decorators.ToImmutable());
-        if (At("def")) return ParseFunction(decorators.ToImmutable(), isAsync: false);
-        if (At("async")) return ParseAsync(decorators.ToImmutable());
+        if (Current.Kind == TokenKind.Indent)
+            Report(ErrorMessages.UnexpectedIndent, SourceErrorKind.IndentationError);
+        if (Current.Kind == TokenKind.Dedent)
+            Report(ErrorMessages.UnexpectedUnindent, SourceErrorKind.IndentationError);
+        if (At("class"))
+            return ParseClass(decorators.ToImmutable());
+        if (At("def"))
+            return ParseFunction(decorators.ToImmutable(), isAsync: false);
+        if (At("async"))
+            return ParseAsync(decorators.ToImmutable());
         Fail();
         return new Statement.Pass(Current.Span);
     }
@@ -241,19 +264,23 @@ internal sealed partial class Parser
 
     private TypeParameterList? ParseTypeParameters()
     {
-        if (!Take("[")) return null;
+        if (!Take("["))
+            return null;
         var parameters = ImmutableArray.CreateBuilder<TypeParameter>();
         do
         {
             int start = Start;
-            if (At("]") && parameters.Count > 0) break;
-            int stars = Take("**") ? 2 : Take("*") ? 1 : 0;
+            if (At("]") && parameters.Count > 0)
+                break;
+            int stars =
+                Take("**") ? 2
+                : Take("*") ? 1
+                : 0;
             string name = ExpectName();
             Expression? bound = Take(":") ? ParseExpression() : null;
             Expression? value = Take("=") ? ParseStarred() : null;
             parameters.Add(new TypeParameter(name, stars, bound, value, From(start)));
-        }
-        while (Take(","));
+        } while (Take(","));
         Expect("]");
         return new TypeParameterList(parameters.ToImmutable());
     }

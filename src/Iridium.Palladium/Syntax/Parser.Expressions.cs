@@ -16,7 +16,8 @@ internal sealed partial class Parser
         Expression first = ParseStarred();
         if (!At(","))
         {
-            if (first is Expression.Starred) Fail(first.Span, ErrorMessages.StarredHere);
+            if (first is Expression.Starred)
+                Fail(first.Span, ErrorMessages.StarredHere);
             return first;
         }
         return ParseTupleRest(first, start);
@@ -26,16 +27,19 @@ internal sealed partial class Parser
     {
         var items = ImmutableArray.CreateBuilder<Expression>();
         items.Add(first);
-        while (Take(",") && StartsExpression()) items.Add(named ? ParseStarredOrNamed() : ParseStarred());
+        while (Take(",") && StartsExpression())
+            items.Add(named ? ParseStarredOrNamed() : ParseStarred());
         return new Expression.Tuple(items.ToImmutable(), From(start));
     }
 
     private Expression ParseStarred()
     {
-        if (!At("*")) return ParseExpression();
+        if (!At("*"))
+            return ParseExpression();
         int start = Start;
         _at++;
-        if (_tokens[_at - 1].Depth > 0 && !StartsExpression()) Fail(ErrorMessages.EmptyStar);
+        if (_tokens[_at - 1].Depth > 0 && !StartsExpression())
+            Fail(ErrorMessages.EmptyStar);
         Expression value = ParseBinary(0);
         return new Expression.Starred(value, From(start));
     }
@@ -57,13 +61,14 @@ internal sealed partial class Parser
         return new Expression.Yield(value, From(start));
     }
 
-    private bool StartsExpression() => Current.Kind switch
-    {
-        TokenKind.Name or TokenKind.Number or TokenKind.String or TokenKind.FormatStart or TokenKind.Broken => true,
-        TokenKind.Keyword => Current.Text is "None" or "True" or "False" or "not" or "lambda" or "await",
-        TokenKind.Operator => Current.Text is "(" or "[" or "{" or "-" or "+" or "~" or "*" or "...",
-        _ => false,
-    };
+    private bool StartsExpression() =>
+        Current.Kind switch
+        {
+            TokenKind.Name or TokenKind.Number or TokenKind.String or TokenKind.FormatStart or TokenKind.Broken => true,
+            TokenKind.Keyword => Current.Text is "None" or "True" or "False" or "not" or "lambda" or "await",
+            TokenKind.Operator => Current.Text is "(" or "[" or "{" or "-" or "+" or "~" or "*" or "...",
+            _ => false,
+        };
 
     /// <summary>An expression, or <c>name := expression</c>.</summary>
     private Expression ParseNamed()
@@ -77,8 +82,10 @@ internal sealed partial class Parser
             return new Expression.Named(target, value, From(start));
         }
         Expression expression = ParseExpression();
-        if (At(":=")) FailWalrus(expression);
-        else if (At("=")) FailEquals(expression);
+        if (At(":="))
+            FailWalrus(expression);
+        else if (At("="))
+            FailEquals(expression);
         return expression;
     }
 
@@ -95,11 +102,16 @@ internal sealed partial class Parser
         Span sign = Current.Span;
         _at++;
         Expression right = ParseBinary(0);
-        if (_failed) return;
-        if (At("=") || At(":=")) Fail(sign, ErrorMessages.InvalidSyntax);
-        else if (left is Expression.Name) Fail(left.Span.To(right.Span), ErrorMessages.EqualsForComparison);
-        else if (!Targets.IsComparable(left)) Fail(sign, ErrorMessages.InvalidSyntax);
-        else Fail(left.Span, ErrorMessages.CannotAssignHere(Targets.Describe(left)));
+        if (_failed)
+            return;
+        if (At("=") || At(":="))
+            Fail(sign, ErrorMessages.InvalidSyntax);
+        else if (left is Expression.Name)
+            Fail(left.Span.To(right.Span), ErrorMessages.EqualsForComparison);
+        else if (!Targets.IsComparable(left))
+            Fail(sign, ErrorMessages.InvalidSyntax);
+        else
+            Fail(left.Span, ErrorMessages.CannotAssignHere(Targets.Describe(left)));
     }
 
     private Expression ParseExpression()
@@ -115,11 +127,15 @@ internal sealed partial class Parser
         int start = Start;
         int first = _at;
         Expression then = ParseDisjunction();
-        if (!_failed && !_isProbing && StartsExpression()) FailBetween(then, first);
-        if (!Take("if")) return then;
+        if (!_failed && !_isProbing && StartsExpression())
+            FailBetween(then, first);
+        if (!Take("if"))
+            return then;
         Expression test = ParseDisjunction();
-        if (At(":")) Fail();
-        else if (!Take("else")) Fail(From(start), ErrorMessages.ExpectedElse);
+        if (At(":"))
+            Fail();
+        else if (!Take("else"))
+            Fail(From(start), ErrorMessages.ExpectedElse);
         Expression otherwise = ParseExpression();
         return new Expression.Conditional(test, then, otherwise, From(start));
     }
@@ -139,11 +155,14 @@ internal sealed partial class Parser
         _isProbing = true;
         Expression right = print ? ParseExpressions() : ParseExpression();
         _isProbing = false;
-        if (_failed) return;
+        if (_failed)
+            return;
         if (print)
             Fail(left.Span.To(right.Span), ErrorMessages.MissingParentheses(((Expression.Name)left).Id));
-        else if (_tokens[_at - 1].Depth == 0) Fail(next, ErrorMessages.InvalidSyntax);
-        else Fail(left.Span.To(right.Span), ErrorMessages.ForgotComma);
+        else if (_tokens[_at - 1].Depth == 0)
+            Fail(next, ErrorMessages.InvalidSyntax);
+        else
+            Fail(left.Span.To(right.Span), ErrorMessages.ForgotComma);
     }
 
     private Expression ParseLambda()
@@ -152,7 +171,8 @@ internal sealed partial class Parser
         _at++;
         ImmutableArray<Parameter> parameters = ParseParameters(":", isLambda: true);
         Expect(":");
-        if (Current.Kind == TokenKind.FormatText) Fail(ErrorMessages.FormatLambda);
+        if (Current.Kind == TokenKind.FormatText)
+            Fail(ErrorMessages.FormatLambda);
         Expression body = ParseExpression();
         return new Expression.Lambda(parameters, body, From(start));
     }
@@ -164,10 +184,12 @@ internal sealed partial class Parser
         int start = Start;
         bool isAnd = word == "and";
         Expression first = isAnd ? ParseInversion() : ParseBoolean("and");
-        if (!At(word)) return first;
+        if (!At(word))
+            return first;
         var operands = ImmutableArray.CreateBuilder<Expression>();
         operands.Add(first);
-        while (Take(word)) operands.Add(isAnd ? ParseInversion() : ParseBoolean("and"));
+        while (Take(word))
+            operands.Add(isAnd ? ParseInversion() : ParseBoolean("and"));
         Grow();
         return new Expression.Boolean(isAnd, operands.ToImmutable(), From(start));
     }
@@ -176,7 +198,8 @@ internal sealed partial class Parser
     {
         int outer = Open();
         int first = _at;
-        while (At("not")) _at++;
+        while (At("not"))
+            _at++;
         int last = _at;
         Expression expression = ParseComparison();
         for (int at = last - 1; at >= first && !_failed; at--)
@@ -192,7 +215,8 @@ internal sealed partial class Parser
     {
         int start = Start;
         Expression first = ParseBinary(0);
-        if (ComparisonOperator() is not { } word) return first;
+        if (ComparisonOperator() is not { } word)
+            return first;
         var steps = ImmutableArray.CreateBuilder<ComparisonStep>();
         for (string? next = word; next is not null; next = ComparisonOperator())
         {
@@ -203,24 +227,26 @@ internal sealed partial class Parser
         return new Expression.Comparison(first, steps.ToImmutable(), From(start));
     }
 
-    private string? ComparisonOperator() => Current.Text switch
-    {
-        "<" or ">" or "==" or ">=" or "<=" or "!=" or "in" => Current.Text,
-        "is" => Next.Is("not") ? "is not" : "is",
-        "not" when Next.Is("in") => "not in",
-        _ => null,
-    };
+    private string? ComparisonOperator() =>
+        Current.Text switch
+        {
+            "<" or ">" or "==" or ">=" or "<=" or "!=" or "in" => Current.Text,
+            "is" => Next.Is("not") ? "is not" : "is",
+            "not" when Next.Is("in") => "not in",
+            _ => null,
+        };
 
-    private static int Precedence(string sign) => sign switch
-    {
-        "|" => 1,
-        "^" => 2,
-        "&" => 3,
-        "<<" or ">>" => 4,
-        "+" or "-" => 5,
-        "*" or "/" or "//" or "%" or "@" => 6,
-        _ => 0,
-    };
+    private static int Precedence(string sign) =>
+        sign switch
+        {
+            "|" => 1,
+            "^" => 2,
+            "&" => 3,
+            "<<" or ">>" => 4,
+            "+" or "-" => 5,
+            "*" or "/" or "//" or "%" or "@" => 6,
+            _ => 0,
+        };
 
     /// <summary>Parses left-associative operators above a precedence level.</summary>
     private Expression ParseBinary(int above)
@@ -243,7 +269,8 @@ internal sealed partial class Parser
     private Expression ParseUnary()
     {
         int first = _at;
-        while (Current.Text is "-" or "+" or "~") _at++;
+        while (Current.Text is "-" or "+" or "~")
+            _at++;
         int last = _at;
         Expression operand = ParsePower();
         for (int at = last - 1; at >= first && !_failed; at--)
@@ -258,7 +285,8 @@ internal sealed partial class Parser
     {
         int start = Start;
         Expression value = At("await") ? ParseAwait() : ParsePrimary();
-        if (!Take("**")) return value;
+        if (!Take("**"))
+            return value;
         int outer = Enter();
         Expression exponent = ParseUnary();
         Leave(outer);
@@ -281,15 +309,18 @@ internal sealed partial class Parser
         Expression value = ParseAtom();
         while (true)
         {
-            if (Take(".")) value = new Expression.Attribute(value, ExpectName(), From(start));
-            else if (At("(")) value = new Expression.Call(value, ParseArguments(), From(start));
+            if (Take("."))
+                value = new Expression.Attribute(value, ExpectName(), From(start));
+            else if (At("("))
+                value = new Expression.Call(value, ParseArguments(), From(start));
             else if (Take("["))
             {
                 Expression index = ParseIndex();
                 Expect("]");
                 value = new Expression.Subscript(value, index, From(start));
             }
-            else return value;
+            else
+                return value;
             Grow();
         }
     }
@@ -298,10 +329,12 @@ internal sealed partial class Parser
     {
         int start = Start;
         Expression first = ParseSlice();
-        if (!At(",") && first is not Expression.Starred) return first;
+        if (!At(",") && first is not Expression.Starred)
+            return first;
         var items = ImmutableArray.CreateBuilder<Expression>();
         items.Add(first);
-        while (Take(",") && !At("]")) items.Add(ParseSlice());
+        while (Take(",") && !At("]"))
+            items.Add(ParseSlice());
         return new Expression.Tuple(items.ToImmutable(), From(start));
     }
 
@@ -309,7 +342,8 @@ internal sealed partial class Parser
     {
         int start = Start;
         Expression? lower = At(":") ? null : ParseStarredOrNamed();
-        if (!Take(":")) return lower!;
+        if (!Take(":"))
+            return lower!;
         Expression? upper = At(":") || At("]") || At(",") ? null : ParseExpression();
         Expression? step = Take(":") && !At("]") && !At(",") ? ParseExpression() : null;
         return new Expression.Slice(lower, upper, step, From(start));

@@ -27,17 +27,38 @@ internal sealed partial class Parser
         Span span = handlers[0].Span;
         var body = ImmutableArray.CreateBuilder<Statement>();
         body.Add(
-            new Statement.ImportFrom("_groups", 0, [new ImportedName("Handling", Handling, span)], span) { IsImplied = true });
-        body.Add(new Statement.Assignment(
-            [new Expression.Name(Caught, span)], Call(new Expression.Name(Handling, span), new Expression.Name(Caught, span)), span));
+            new Statement.ImportFrom("_groups", 0, [new ImportedName("Handling", Handling, span)], span)
+            {
+                IsImplied = true,
+            }
+        );
+        body.Add(
+            new Statement.Assignment(
+                [new Expression.Name(Caught, span)],
+                Call(new Expression.Name(Handling, span), new Expression.Name(Caught, span)),
+                span
+            )
+        );
         foreach (ExceptionHandler handler in handlers)
         {
             body.Add(CallOfCaught("choose", handler.Type!.Span, handler.Type!));
             var picked = new Statement.Try(
-                [CallOfCaught("pick", handler.Span)], [handler with { Type = Anything(handler.Span) }], [], [], handler.Span);
+                [CallOfCaught("pick", handler.Span)],
+                [handler with { Type = Anything(handler.Span) }],
+                [],
+                [],
+                handler.Span
+            );
             Statement add = CallOfCaught("add", handler.Span, new Expression.Name(Raised, handler.Span));
-            body.Add(new Statement.Try(
-                [picked], [new ExceptionHandler(Anything(handler.Span), Raised, [add], handler.Span)], [], [], handler.Span));
+            body.Add(
+                new Statement.Try(
+                    [picked],
+                    [new ExceptionHandler(Anything(handler.Span), Raised, [add], handler.Span)],
+                    [],
+                    [],
+                    handler.Span
+                )
+            );
         }
         body.Add(CallOfCaught("finish", span));
         return new ExceptionHandler(Anything(span), Caught, body.ToImmutable(), span);
@@ -49,6 +70,9 @@ internal sealed partial class Parser
         new(Call(new Expression.Attribute(new Expression.Name(Caught, span), method, span), argument), span);
 
     private static Expression.Call Call(Expression function, Expression? argument) =>
-        new(function, argument is null ? [] : [new Argument(ArgumentKind.Positional, null, argument, argument.Span)],
-            function.Span);
+        new(
+            function,
+            argument is null ? [] : [new Argument(ArgumentKind.Positional, null, argument, argument.Span)],
+            function.Span
+        );
 }

@@ -10,29 +10,31 @@ internal sealed partial class Parser
     {
         int start = Start;
         _at++;
-        if (Current.Kind == TokenKind.Newline) Fail(ErrorMessages.ExpectedImportNames);
+        if (Current.Kind == TokenKind.Newline)
+            Fail(ErrorMessages.ExpectedImportNames);
         var modules = ImmutableArray.CreateBuilder<ImportedModule>();
         do
         {
             int first = Start;
             string module = ParseDottedName();
             modules.Add(new ImportedModule(module, ParseAlias(), From(first)));
-        }
-        while (Take(","));
-        if (At("from")) Fail(From(start), ErrorMessages.ImportFromSwapped);
+        } while (Take(","));
+        if (At("from"))
+            Fail(From(start), ErrorMessages.ImportFromSwapped);
         return new Statement.Import(modules.ToImmutable(), From(start));
     }
 
     private string ParseDottedName()
     {
         const int maxLength = 255;
-                int start = Start;
-                string name = ExpectName();
-                while (Take("."))
-                {
-                    name += "." + ExpectName();
-                    if (name.Length > maxLength) Fail(From(start), $"a module name cannot have more than {maxLength} characters");
-                }
+        int start = Start;
+        string name = ExpectName();
+        while (Take("."))
+        {
+            name += "." + ExpectName();
+            if (name.Length > maxLength)
+                Fail(From(start), $"a module name cannot have more than {maxLength} characters");
+        }
         return name;
     }
 
@@ -50,21 +52,24 @@ internal sealed partial class Parser
         }
         string module = level > 0 && At("import") ? "" : ParseDottedName();
         Expect("import");
-        if (Current.Kind == TokenKind.Newline) Fail(ErrorMessages.ExpectedImportNames);
-        if (Take("*")) return new Statement.ImportFrom(module, level, [], From(start));
+        if (Current.Kind == TokenKind.Newline)
+            Fail(ErrorMessages.ExpectedImportNames);
+        if (Take("*"))
+            return new Statement.ImportFrom(module, level, [], From(start));
         bool parenthesized = Take("(");
         var names = ImmutableArray.CreateBuilder<ImportedName>();
         do
         {
             int first = Start;
-            if (parenthesized && names.Count > 0 && At(")")) break;
+            if (parenthesized && names.Count > 0 && At(")"))
+                break;
             if (!parenthesized && names.Count > 0 && Current.Kind == TokenKind.Newline)
                 Fail(ErrorMessages.TrailingImportComma);
             string name = ExpectName();
             names.Add(new ImportedName(name, ParseAlias(), From(first)));
-        }
-        while (Take(","));
-        if (parenthesized) Expect(")");
+        } while (Take(","));
+        if (parenthesized)
+            Expect(")");
         return new Statement.ImportFrom(module, level, names.ToImmutable(), From(start));
     }
 }

@@ -14,8 +14,10 @@ internal sealed partial class Parser
     private bool AtMatch()
     {
         int end = _at + 1;
-        while (_tokens[end].Kind is not (TokenKind.Newline or TokenKind.End)) end++;
-        if (end > _at + 2 && _tokens[end - 1].Is(":")) return true;
+        while (_tokens[end].Kind is not (TokenKind.Newline or TokenKind.End))
+            end++;
+        if (end > _at + 2 && _tokens[end - 1].Is(":"))
+            return true;
         return Next.Kind is TokenKind.Name or TokenKind.Number or TokenKind.String or TokenKind.FormatStart;
     }
 
@@ -25,15 +27,19 @@ internal sealed partial class Parser
         _at++;
         int first = Start;
         Expression subject = ParseStarredOrNamed();
-        if (At(",")) subject = ParseTupleRest(subject, first, named: true);
+        if (At(","))
+            subject = ParseTupleRest(subject, first, named: true);
         Expect(":", ErrorMessages.ExpectedColon);
-        if (!Take(TokenKind.Newline)) Fail();
+        if (!Take(TokenKind.Newline))
+            Fail();
         Take(TokenKind.Newline);
         bool block = Take(TokenKind.Indent);
-        if (!block) ReportMissingBlock("'match' statement", start);
+        if (!block)
+            ReportMissingBlock("'match' statement", start);
         _failed = false;
         ImmutableArray<MatchCase> cases = ParseCases(block);
-        if (block) Take(TokenKind.Dedent);
+        if (block)
+            Take(TokenKind.Dedent);
         PatternRules.Check(cases, _errors);
         return new Statement.Match(subject, cases, From(start));
     }
@@ -43,12 +49,15 @@ internal sealed partial class Parser
         var cases = ImmutableArray.CreateBuilder<MatchCase>();
         while (Current.Kind is not (TokenKind.Dedent or TokenKind.End))
         {
-            if (At("case")) cases.Add(ParseCase());
-            else if (!block) break;
+            if (At("case"))
+                cases.Add(ParseCase());
+            else if (!block)
+                break;
             else
             {
                 // After a case without a block, this is probably the intended body.
-                if (cases.Count == 0 || cases[^1].Body.Length > 0) Report(ErrorMessages.InvalidSyntax);
+                if (cases.Count == 0 || cases[^1].Body.Length > 0)
+                    Report(ErrorMessages.InvalidSyntax);
                 ParseStatements(ImmutableArray.CreateBuilder<Statement>());
             }
         }
@@ -70,17 +79,20 @@ internal sealed partial class Parser
     {
         int start = Start;
         Pattern first = ParseSequenceItem();
-        if (!At(",") && first is not Pattern.Star) return first;
+        if (!At(",") && first is not Pattern.Star)
+            return first;
         var items = ImmutableArray.CreateBuilder<Pattern>();
         items.Add(first);
-        while (Take(",") && !At(":") && !At("if")) items.Add(ParseSequenceItem());
+        while (Take(",") && !At(":") && !At("if"))
+            items.Add(ParseSequenceItem());
         return new Pattern.Sequence(items.ToImmutable(), From(start));
     }
 
     private Pattern ParseSequenceItem()
     {
         int start = Start;
-        if (!Take("*")) return ParsePattern();
+        if (!Take("*"))
+            return ParsePattern();
         string name = ExpectName();
         return new Pattern.Star(name == "_" ? null : name, From(start));
     }
@@ -94,13 +106,16 @@ internal sealed partial class Parser
         {
             var alternatives = ImmutableArray.CreateBuilder<Pattern>();
             alternatives.Add(pattern);
-            while (Take("|")) alternatives.Add(ParseClosedPattern());
+            while (Take("|"))
+                alternatives.Add(ParseClosedPattern());
             pattern = new Pattern.Or(alternatives.ToImmutable(), From(start));
         }
         if (Take("as"))
         {
-            if (At("_")) Fail(ErrorMessages.WildcardTarget);
-            else if (Current.Kind != TokenKind.Name || Next.Text is "." or "(" or "[") Fail(ErrorMessages.PatternTarget);
+            if (At("_"))
+                Fail(ErrorMessages.WildcardTarget);
+            else if (Current.Kind != TokenKind.Name || Next.Text is "." or "(" or "[")
+                Fail(ErrorMessages.PatternTarget);
             pattern = new Pattern.As(pattern, ExpectName(), From(start));
         }
         Leave(outer);
@@ -112,8 +127,10 @@ internal sealed partial class Parser
         Token token = Current;
         switch (token.Kind)
         {
-            case TokenKind.Name: return ParseNamePattern();
-            case TokenKind.Number: return ParseNumberPattern();
+            case TokenKind.Name:
+                return ParseNamePattern();
+            case TokenKind.Number:
+                return ParseNumberPattern();
             case TokenKind.FormatStart:
                 Fail(ErrorMessages.FormatPattern);
                 break;
@@ -123,12 +140,15 @@ internal sealed partial class Parser
         }
         switch (token.Text)
         {
-            case "-": return ParseNumberPattern();
+            case "-":
+                return ParseNumberPattern();
             case "None" or "True" or "False":
                 Expression constant = ParseAtom();
                 return new Pattern.Value(constant, token.Span);
-            case "(" or "[": return ParseBracketPattern();
-            case "{": return ParseMappingPattern();
+            case "(" or "[":
+                return ParseBracketPattern();
+            case "{":
+                return ParseMappingPattern();
         }
         Fail();
         return new Pattern.Capture(null, token.Span);
@@ -139,7 +159,8 @@ internal sealed partial class Parser
         int start = Start;
         Token token = Current;
         _at++;
-        if (!At(".") && !At("(")) return new Pattern.Capture(token.Text == "_" ? null : token.Text, token.Span);
+        if (!At(".") && !At("("))
+            return new Pattern.Capture(token.Text == "_" ? null : token.Text, token.Span);
         Expression name = new Expression.Name(token.Text, token.Span);
         while (Take("."))
         {
@@ -154,14 +175,18 @@ internal sealed partial class Parser
     {
         int start = Start;
         Expression number = ParseSignedNumber();
-        if (!At("+") && !At("-")) return new Pattern.Value(number, number.Span);
+        if (!At("+") && !At("-"))
+            return new Pattern.Value(number, number.Span);
         string sign = Current.Text;
         _at++;
         object? left = number is Expression.Unary negative ? negative.Operand : number;
-        if (left is Expression.Constant { Value: Complex }) Fail(number.Span, ErrorMessages.RealInComplexPattern);
-        if (Current.Value is not Complex) Fail(ErrorMessages.ImaginaryInComplexPattern);
+        if (left is Expression.Constant { Value: Complex })
+            Fail(number.Span, ErrorMessages.RealInComplexPattern);
+        if (Current.Value is not Complex)
+            Fail(ErrorMessages.ImaginaryInComplexPattern);
         var imaginary = new Expression.Constant(Current.Value, Current.Span);
-        if (!_failed) _at++;
+        if (!_failed)
+            _at++;
         return new Pattern.Value(new Expression.Binary(number, sign, imaginary, From(start)), From(start));
     }
 
@@ -170,7 +195,8 @@ internal sealed partial class Parser
         int start = Start;
         bool negative = Take("-");
         var number = new Expression.Constant(Current.Value, Current.Span);
-        if (!Take(TokenKind.Number)) Fail();
+        if (!Take(TokenKind.Number))
+            Fail();
         return negative ? new Expression.Unary("-", number, From(start)) : number;
     }
 
@@ -184,7 +210,8 @@ internal sealed partial class Parser
         while (!At(closing) && !_failed)
         {
             items.Add(ParseSequenceItem());
-            if (!Take(",")) break;
+            if (!Take(","))
+                break;
             comma = true;
         }
         Expect(closing);
@@ -200,17 +227,22 @@ internal sealed partial class Parser
         string? rest = null;
         while (!At("}") && !_failed)
         {
-            if (rest is not null) Fail();
-            if (Take("**")) rest = ExpectName();
+            if (rest is not null)
+                Fail();
+            if (Take("**"))
+                rest = ExpectName();
             else
             {
                 Pattern key = ParseClosedPattern();
-                if (key is not Pattern.Value) Fail(key.Span, ErrorMessages.InvalidSyntax);
+                if (key is not Pattern.Value)
+                    Fail(key.Span, ErrorMessages.InvalidSyntax);
                 Expect(":");
                 Pattern value = ParsePattern();
-                if (key is Pattern.Value constant) items.Add(new MappingPatternItem(constant.Expression, value));
+                if (key is Pattern.Value constant)
+                    items.Add(new MappingPatternItem(constant.Expression, value));
             }
-            if (!Take(",")) break;
+            if (!Take(","))
+                break;
         }
         Expect("}");
         return new Pattern.Mapping(items.ToImmutable(), rest, From(start));
@@ -228,17 +260,21 @@ internal sealed partial class Parser
             if (Current.Kind == TokenKind.Name && Next.Is("="))
             {
                 string name = Current.Text;
-                if (!names.Add(name)) Fail(ErrorMessages.RepeatedPatternKeyword(name));
-                else _at += 2;
+                if (!names.Add(name))
+                    Fail(ErrorMessages.RepeatedPatternKeyword(name));
+                else
+                    _at += 2;
                 keywords.Add(new KeywordPattern(name, ParsePattern()));
             }
             else
             {
                 Pattern pattern = ParsePattern();
-                if (keywords.Count > 0) Fail(pattern.Span, ErrorMessages.PositionalPattern);
+                if (keywords.Count > 0)
+                    Fail(pattern.Span, ErrorMessages.PositionalPattern);
                 positional.Add(pattern);
             }
-            if (!Take(",")) break;
+            if (!Take(","))
+                break;
         }
         Expect(")");
         return new Pattern.Class(type, positional.ToImmutable(), keywords.ToImmutable(), From(start));

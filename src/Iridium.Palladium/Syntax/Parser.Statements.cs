@@ -19,15 +19,19 @@ internal sealed partial class Parser
         bool headerFailed = _failed;
         _failed = false;
         int before = _at;
-        if (Current.Kind == TokenKind.Indent) ParseUnexpectedBlock(body, headerFailed);
+        if (Current.Kind == TokenKind.Indent)
+            ParseUnexpectedBlock(body, headerFailed);
         else if (ParseCompound() is { } compound)
         {
             body.Add(compound);
-            if (_failed) Take(TokenKind.Newline);
+            if (_failed)
+                Take(TokenKind.Newline);
         }
-        else ParseLine(body);
+        else
+            ParseLine(body);
         // Always consume a token, so that the loop makes progress after an error.
-        if (_at == before) _at++;
+        if (_at == before)
+            _at++;
         _statements--;
     }
 
@@ -39,7 +43,8 @@ internal sealed partial class Parser
         _at++;
         if (!headerFailed && FindBroken() is null)
             _errors.Add(SourceErrorKind.IndentationError, first, ErrorMessages.UnexpectedIndent);
-        while (Current.Kind is not (TokenKind.Dedent or TokenKind.End)) ParseStatements(body);
+        while (Current.Kind is not (TokenKind.Dedent or TokenKind.End))
+            ParseStatements(body);
         Take(TokenKind.Dedent);
     }
 
@@ -49,9 +54,9 @@ internal sealed partial class Parser
         do
         {
             body.Add(ParseSimple());
-        }
-        while (Take(";") && Current.Kind != TokenKind.Newline);
-        if (!Take(TokenKind.Newline)) Fail();
+        } while (Take(";") && Current.Kind != TokenKind.Newline);
+        if (!Take(TokenKind.Newline))
+            Fail();
         Take(TokenKind.Newline);
     }
 
@@ -75,13 +80,20 @@ internal sealed partial class Parser
             case "continue":
                 _at++;
                 return new Statement.Continue(From(start));
-            case "raise": return ParseRaise();
-            case "assert": return ParseAssert();
-            case "del": return ParseDelete();
-            case "global" or "nonlocal": return ParseNameList(word);
-            case "import": return ParseImport();
-            case "from": return ParseImportFrom();
-            default: return ParseExpressionStatement();
+            case "raise":
+                return ParseRaise();
+            case "assert":
+                return ParseAssert();
+            case "del":
+                return ParseDelete();
+            case "global" or "nonlocal":
+                return ParseNameList(word);
+            case "import":
+                return ParseImport();
+            case "from":
+                return ParseImportFrom();
+            default:
+                return ParseExpressionStatement();
         }
     }
 
@@ -121,15 +133,13 @@ internal sealed partial class Parser
         {
             _at++;
             names.Add(ExpectName());
-        }
-        while (At(","));
+        } while (At(","));
         return word == "global"
             ? new Statement.Global(names.ToImmutable(), From(start))
             : new Statement.Nonlocal(names.ToImmutable(), From(start));
     }
 
-    private bool AtTypeAlias() =>
-        At("type") && Next.Kind == TokenKind.Name && _tokens[_at + 2].Text is "=" or "[";
+    private bool AtTypeAlias() => At("type") && Next.Kind == TokenKind.Name && _tokens[_at + 2].Text is "=" or "[";
 
     private Statement.TypeAlias ParseTypeAlias()
     {
@@ -148,9 +158,12 @@ internal sealed partial class Parser
         int start = Start;
         int first = _at;
         Expression value = ParseYieldOrExpressionsOrTarget();
-        if (At(":") && !_failed) return ParseAnnotation(value, first);
-        if (At("=") && !_failed) return ParseAssignment(value, start);
-        if (At(":=") && value is not Expression.Name) FailWalrus(value);
+        if (At(":") && !_failed)
+            return ParseAnnotation(value, first);
+        if (At("=") && !_failed)
+            return ParseAssignment(value, start);
+        if (At(":=") && value is not Expression.Name)
+            FailWalrus(value);
         string sign = Current.Text;
         if (!_failed && sign.Length > 1 && sign[^1] == '=' && sign is not (":=" or "==" or "!=" or "<=" or ">="))
         {
@@ -160,7 +173,8 @@ internal sealed partial class Parser
                 Fail(value.Span, ErrorMessages.CannotAugment(Targets.Describe(value)));
             return new Statement.Augmentation(value, sign[..^1], change, From(start));
         }
-        if (value is Expression.Starred) Fail(value.Span, ErrorMessages.StarredHere);
+        if (value is Expression.Starred)
+            Fail(value.Span, ErrorMessages.StarredHere);
         return new Statement.Evaluation(value, From(start));
     }
 
@@ -169,7 +183,8 @@ internal sealed partial class Parser
     /// </summary>
     private Expression ParseYieldOrExpressionsOrTarget()
     {
-        if (!At("*")) return ParseYieldOrExpressions();
+        if (!At("*"))
+            return ParseYieldOrExpressions();
         int start = Start;
         Expression first = ParseStarred();
         return At(",") ? ParseTupleRest(first, start) : first;
@@ -197,16 +212,20 @@ internal sealed partial class Parser
         {
             targets.Add(value);
             value = ParseYieldOrExpressionsOrTarget();
-            if (_failed) break;
+            if (_failed)
+                break;
         }
         bool several = targets.Count > 1;
         foreach (Expression target in targets)
         {
-            if (target is Expression.Yield or Expression.YieldFrom) Fail(target.Span, ErrorMessages.YieldTarget);
+            if (target is Expression.Yield or Expression.YieldFrom)
+                Fail(target.Span, ErrorMessages.YieldTarget);
             CheckTarget(target, several ? ErrorMessages.CannotAssign : null);
-            if (target is Expression.Starred) Fail(target.Span, ErrorMessages.StarredTarget);
+            if (target is Expression.Starred)
+                Fail(target.Span, ErrorMessages.StarredTarget);
         }
-        if (value is Expression.Starred) Fail(value.Span, ErrorMessages.StarredHere);
+        if (value is Expression.Starred)
+            Fail(value.Span, ErrorMessages.StarredHere);
         return new Statement.Assignment(targets.ToImmutable(), value, From(start));
     }
 
@@ -215,14 +234,16 @@ internal sealed partial class Parser
     /// </param>
     private void CheckTarget(Expression target, Func<string, string>? message)
     {
-        if (_failed) return;
+        if (_failed)
+            return;
         if (Targets.FindInvalid(target) is { } invalid)
         {
             bool last = invalid.Span.End == target.Span.End && Targets.IsComparable(invalid);
             message ??= last ? ErrorMessages.CannotAssignHere : ErrorMessages.CannotAssign;
             Fail(invalid.Span, message(Targets.Describe(invalid)));
         }
-        else CheckStars(target);
+        else
+            CheckStars(target);
     }
 
     private void CheckStars(Expression target)
@@ -233,7 +254,9 @@ internal sealed partial class Parser
             Expression.Tuple tuple => tuple.Items,
             _ => [],
         };
-        if (items.Count(item => item is Expression.Starred) > 1) Fail(target.Span, ErrorMessages.ManyStarredTargets);
-        foreach (Expression item in items) CheckStars(item is Expression.Starred starred ? starred.Value : item);
+        if (items.Count(item => item is Expression.Starred) > 1)
+            Fail(target.Span, ErrorMessages.ManyStarredTargets);
+        foreach (Expression item in items)
+            CheckStars(item is Expression.Starred starred ? starred.Value : item);
     }
 }

@@ -9,7 +9,8 @@ internal sealed partial class Parser
     private Expression ParseStrings()
     {
         int start = Start;
-        if (Current.Value is byte[]) return ParseBytes();
+        if (Current.Value is byte[])
+            return ParseBytes();
         if (Next.Kind is not (TokenKind.String or TokenKind.FormatStart) && Current.Kind == TokenKind.String)
             return new Expression.Constant(_tokens[_at++].Value, From(start));
         var parts = ImmutableArray.CreateBuilder<FormatPart>();
@@ -22,12 +23,16 @@ internal sealed partial class Parser
             {
                 formatted = true;
                 ParseFormatParts(parts);
-                if (!Take(TokenKind.FormatEnd)) Fail();
+                if (!Take(TokenKind.FormatEnd))
+                    Fail();
             }
-            else if (token.Value is string text) AddText(parts, text, token.Span);
-            else Fail(From(start), ErrorMessages.MixedBytes);
+            else if (token.Value is string text)
+                AddText(parts, text, token.Span);
+            else
+                Fail(From(start), ErrorMessages.MixedBytes);
         }
-        if (formatted) return new Expression.Format(Join(parts), From(start));
+        if (formatted)
+            return new Expression.Format(Join(parts), From(start));
         string whole = string.Concat(parts.Select(part => ((FormatPart.Text)part).Value));
         return new Expression.Constant(whole, From(start));
     }
@@ -36,11 +41,13 @@ internal sealed partial class Parser
     private static ImmutableArray<FormatPart> Join(IReadOnlyList<FormatPart> parts)
     {
         var joined = ImmutableArray.CreateBuilder<FormatPart>();
-        for (int at = 0; at < parts.Count;)
+        for (int at = 0; at < parts.Count; )
         {
             int first = at;
-            while (at < parts.Count && parts[at] is FormatPart.Text) at++;
-            if (at == first) joined.Add(parts[at++]);
+            while (at < parts.Count && parts[at] is FormatPart.Text)
+                at++;
+            if (at == first)
+                joined.Add(parts[at++]);
             else
             {
                 string text = string.Concat(parts.Take(first..at).Select(part => ((FormatPart.Text)part).Value));
@@ -56,15 +63,18 @@ internal sealed partial class Parser
         var bytes = new List<byte>();
         while (Current.Kind is TokenKind.String or TokenKind.FormatStart)
         {
-            if (_tokens[_at++].Value is byte[] more) bytes.AddRange(more);
-            else Fail(From(start), ErrorMessages.MixedBytes);
+            if (_tokens[_at++].Value is byte[] more)
+                bytes.AddRange(more);
+            else
+                Fail(From(start), ErrorMessages.MixedBytes);
         }
         return new Expression.Constant(bytes.ToArray(), From(start));
     }
 
     private static void AddText(ImmutableArray<FormatPart>.Builder parts, string text, Span span)
     {
-        if (text.Length > 0) parts.Add(new FormatPart.Text(text, span));
+        if (text.Length > 0)
+            parts.Add(new FormatPart.Text(text, span));
     }
 
     private void ParseFormatParts(ImmutableArray<FormatPart>.Builder parts)
@@ -76,8 +86,10 @@ internal sealed partial class Parser
                 AddText(parts, (string)Current.Value!, Current.Span);
                 _at++;
             }
-            else if (At("{")) ParseField(parts);
-            else return;
+            else if (At("{"))
+                ParseField(parts);
+            else
+                return;
         }
     }
 
@@ -87,8 +99,10 @@ internal sealed partial class Parser
         int body = Current.Span.End;
         _at++;
         int outer = Enter();
-        if (Current.Text is "}" or "!" or ":" or "=") Fail(ErrorMessages.FormatNoExpression(Current.Text));
-        if (!StartsExpression() && !At("yield")) Fail(ErrorMessages.FormatExpectsExpression);
+        if (Current.Text is "}" or "!" or ":" or "=")
+            Fail(ErrorMessages.FormatNoExpression(Current.Text));
+        if (!StartsExpression() && !At("yield"))
+            Fail(ErrorMessages.FormatExpectsExpression);
         Expression value = ParseYieldOrExpressions();
         bool equals = Take("=");
         if (equals)
@@ -101,10 +115,14 @@ internal sealed partial class Parser
             Fail(equals ? ErrorMessages.FormatExpectsAfterEquals : ErrorMessages.FormatExpectsAny);
         char conversion = Take("!") ? ParseConversion() : '\0';
         Expression.Format? specification = At(":") ? ParseSpecification() : null;
-        if (equals && conversion == '\0' && specification is null) conversion = 'r';
-        Expect("}", specification is null
-            ? ErrorMessages.FormatExpectsAfterConversion
-            : ErrorMessages.FormatExpectsSpecification);
+        if (equals && conversion == '\0' && specification is null)
+            conversion = 'r';
+        Expect(
+            "}",
+            specification is null
+                ? ErrorMessages.FormatExpectsAfterConversion
+                : ErrorMessages.FormatExpectsSpecification
+        );
         Leave(outer);
         parts.Add(new FormatPart.Field(value, conversion, specification, From(start)));
     }
@@ -114,10 +132,14 @@ internal sealed partial class Parser
         Token token = Current;
         if (token.Kind == TokenKind.Name && token.Span.Start != _tokens[_at - 1].Span.End)
             Fail(ErrorMessages.FormatSpacedConversion);
-        if (token.Text is ":" or "}") Fail(ErrorMessages.FormatNoConversion);
-        else if (token.Kind != TokenKind.Name) Fail(ErrorMessages.FormatBadConversion);
-        else if (token.Text is not ("r" or "s" or "a")) Fail(ErrorMessages.FormatUnknownConversion(token.Text));
-        if (_failed) return '\0';
+        if (token.Text is ":" or "}")
+            Fail(ErrorMessages.FormatNoConversion);
+        else if (token.Kind != TokenKind.Name)
+            Fail(ErrorMessages.FormatBadConversion);
+        else if (token.Text is not ("r" or "s" or "a"))
+            Fail(ErrorMessages.FormatUnknownConversion(token.Text));
+        if (_failed)
+            return '\0';
         _at++;
         return token.Text[0];
     }

@@ -55,7 +55,8 @@ internal sealed partial class Parser
     private Module ParseModule()
     {
         var body = ImmutableArray.CreateBuilder<Statement>();
-        while (Current.Kind != TokenKind.End) ParseStatements(body);
+        while (Current.Kind != TokenKind.End)
+            ParseStatements(body);
         return new Module(body.ToImmutable());
     }
 
@@ -63,27 +64,31 @@ internal sealed partial class Parser
 
     private bool Take(string text)
     {
-        if (!Current.Is(text)) return false;
+        if (!Current.Is(text))
+            return false;
         _at++;
         return true;
     }
 
     private bool Take(TokenKind kind)
     {
-        if (Current.Kind != kind) return false;
+        if (Current.Kind != kind)
+            return false;
         _at++;
         return true;
     }
 
     private void Expect(string text, string message = ErrorMessages.InvalidSyntax)
     {
-        if (!Take(text)) Fail(message);
+        if (!Take(text))
+            Fail(message);
     }
 
     private string ExpectName()
     {
         string name = Current.Text;
-        if (!Take(TokenKind.Name)) Fail();
+        if (!Take(TokenKind.Name))
+            Fail();
         return name;
     }
 
@@ -98,44 +103,53 @@ internal sealed partial class Parser
     {
         if (_failed)
         {
-            // After `if a: <error>`, the statement's next clause is parsed in this state. The limits must end that line too.
-            if (Current.Kind is not (TokenKind.Indent or TokenKind.Dedent)) SkipLine();
+            // After `if a: <error>`, the statement's next clause is parsed in this state. The limits must end that line
+            // too.
+            if (Current.Kind is not (TokenKind.Indent or TokenKind.Dedent))
+                SkipLine();
             return;
         }
         _failed = true;
         Token found = Current;
-        if (FindBroken() is not { } broken) _errors.Add(kind, span, message);
+        if (FindBroken() is not { } broken)
+            _errors.Add(kind, span, message);
         else if (broken.Value is Span bracket)
         {
             SourceText source = _errors.Source;
-            bool reached = found.Kind == TokenKind.Broken ||
-                source.LineOf(found.Span.Start) > source.LineOf(bracket.Start);
-            if (reached) _errors.Add(bracket, ErrorMessages.NeverClosed(_text[bracket.Start]));
-            else _errors.Add(kind, span, message);
+            bool reached =
+                found.Kind == TokenKind.Broken || source.LineOf(found.Span.Start) > source.LineOf(bracket.Start);
+            if (reached)
+                _errors.Add(bracket, ErrorMessages.NeverClosed(_text[bracket.Start]));
+            else
+                _errors.Add(kind, span, message);
         }
         SkipLine();
     }
 
     private void SkipLine()
     {
-        while (Current.Kind is not (TokenKind.Newline or TokenKind.End)) _at++;
+        while (Current.Kind is not (TokenKind.Newline or TokenKind.End))
+            _at++;
     }
 
     /// <summary>Reports something missing between two lines. The next line is parsed as usual.</summary>
     private void Report(string message, SourceErrorKind kind = SourceErrorKind.SyntaxError)
     {
-        if (!_failed && FindBroken() is null) _errors.Add(kind, Current.Span, message);
+        if (!_failed && FindBroken() is null)
+            _errors.Add(kind, Current.Span, message);
     }
 
     /// <summary>Returns the token that the lexer rejected in this logical line, or null.</summary>
     private Token? FindBroken()
     {
         int at = Math.Min(_at, _tokens.Length - 1);
-        while (at > 0 && _tokens[at - 1].Kind != TokenKind.Newline) at--;
+        while (at > 0 && _tokens[at - 1].Kind != TokenKind.Newline)
+            at--;
         _errors.Source.Spend((_at - at) / 16);
         for (; _tokens[at].Kind is not (TokenKind.Newline or TokenKind.End); at++)
         {
-            if (_tokens[at].Kind == TokenKind.Broken) return _tokens[at];
+            if (_tokens[at].Kind == TokenKind.Broken)
+                return _tokens[at];
         }
         return null;
     }
@@ -145,7 +159,8 @@ internal sealed partial class Parser
     private int Enter()
     {
         _errors.Source.Spend();
-        if (++_nesting > MaxNesting) Fail(ErrorMessages.TooDeep);
+        if (++_nesting > MaxNesting)
+            Fail(ErrorMessages.TooDeep);
         return Open();
     }
 
@@ -170,6 +185,7 @@ internal sealed partial class Parser
     private void Grow(int height = NodeHeight)
     {
         _height += height;
-        if (_height > MaxHeight) Fail(ErrorMessages.TooDeep);
+        if (_height > MaxHeight)
+            Fail(ErrorMessages.TooDeep);
     }
 }

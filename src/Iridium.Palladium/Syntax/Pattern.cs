@@ -26,8 +26,11 @@ internal abstract record Pattern(Span Span)
     public sealed record Mapping(ImmutableArray<MappingPatternItem> Items, string? Rest, Span Span) : Pattern(Span);
 
     public sealed record Class(
-        Expression Type, ImmutableArray<Pattern> Positional, ImmutableArray<KeywordPattern> Keywords, Span Span) :
-        Pattern(Span);
+        Expression Type,
+        ImmutableArray<Pattern> Positional,
+        ImmutableArray<KeywordPattern> Keywords,
+        Span Span
+    ) : Pattern(Span);
 }
 
 internal sealed record MappingPatternItem(Expression Key, Pattern Value);

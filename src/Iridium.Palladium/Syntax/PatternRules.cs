@@ -11,7 +11,8 @@ internal static class PatternRules
         for (int i = 0; i < cases.Length; i++)
         {
             bool last = i == cases.Length - 1;
-            if (!last && cases[i].Guard is null) CheckReachable(cases[i].Pattern, errors);
+            if (!last && cases[i].Guard is null)
+                CheckReachable(cases[i].Pattern, errors);
             CheckNames(cases[i].Pattern, [], errors);
         }
     }
@@ -24,10 +25,14 @@ internal static class PatternRules
             CheckReachable(or.Alternatives[^1], errors);
             return;
         }
-        while (pattern is Pattern.As named) pattern = named.Inner;
-        if (pattern is not Pattern.Capture capture) return;
-        errors.Add(pattern.Span,
-            capture.Name is null ? ErrorMessages.WildcardNotLast : ErrorMessages.CaptureNotLast(capture.Name));
+        while (pattern is Pattern.As named)
+            pattern = named.Inner;
+        if (pattern is not Pattern.Capture capture)
+            return;
+        errors.Add(
+            pattern.Span,
+            capture.Name is null ? ErrorMessages.WildcardNotLast : ErrorMessages.CaptureNotLast(capture.Name)
+        );
     }
 
     /// <summary>Collects the names that a pattern binds: each once, and the same in all alternatives.</summary>
@@ -48,15 +53,19 @@ internal static class PatternRules
             case Pattern.Sequence sequence:
                 if (sequence.Items.Count(item => item is Pattern.Star) > 1)
                     errors.Add(pattern.Span, ErrorMessages.ManyStarredPatterns);
-                foreach (Pattern item in sequence.Items) CheckNames(item, names, errors);
+                foreach (Pattern item in sequence.Items)
+                    CheckNames(item, names, errors);
                 break;
             case Pattern.Mapping mapping:
-                foreach (MappingPatternItem item in mapping.Items) CheckNames(item.Value, names, errors);
+                foreach (MappingPatternItem item in mapping.Items)
+                    CheckNames(item.Value, names, errors);
                 Bind(mapping.Rest, pattern, names, errors);
                 break;
             case Pattern.Class type:
-                foreach (Pattern item in type.Positional) CheckNames(item, names, errors);
-                foreach (KeywordPattern item in type.Keywords) CheckNames(item.Value, names, errors);
+                foreach (Pattern item in type.Positional)
+                    CheckNames(item, names, errors);
+                foreach (KeywordPattern item in type.Keywords)
+                    CheckNames(item.Value, names, errors);
                 break;
             case Pattern.Or or:
                 CheckAlternatives(or, names, errors);
@@ -66,7 +75,8 @@ internal static class PatternRules
 
     private static void Bind(string? name, Pattern pattern, HashSet<string> names, ErrorList errors)
     {
-        if (name is not null && !names.Add(name)) errors.Add(pattern.Span, ErrorMessages.MultiplePatternNames(name));
+        if (name is not null && !names.Add(name))
+            errors.Add(pattern.Span, ErrorMessages.MultiplePatternNames(name));
     }
 
     private static void CheckAlternatives(Pattern.Or or, HashSet<string> names, ErrorList errors)
@@ -76,16 +86,19 @@ internal static class PatternRules
         for (int i = 0; i < or.Alternatives.Length; i++)
         {
             Pattern alternative = or.Alternatives[i];
-            if (i < or.Alternatives.Length - 1) CheckReachable(alternative, errors);
+            if (i < or.Alternatives.Length - 1)
+                CheckReachable(alternative, errors);
             var bound = new HashSet<string>();
             CheckNames(alternative, bound, errors);
             first ??= bound;
-            if (first.SetEquals(bound) || errors.Count > before) continue;
+            if (first.SetEquals(bound) || errors.Count > before)
+                continue;
             errors.Add(or.Span, ErrorMessages.DifferentBindings);
             break;
         }
         // Each enclosing alternative handles these names again.
         errors.Source.Spend(first!.Sum(name => 16 + name.Length) / 32);
-        foreach (string name in first!) Bind(name, or, names, errors);
+        foreach (string name in first!)
+            Bind(name, or, names, errors);
     }
 }

@@ -12,12 +12,12 @@ internal abstract record Statement(Span Span)
     public sealed record Assignment(ImmutableArray<Expression> Targets, Expression Value, Span Span) : Statement(Span);
 
     /// <param name="Operator">The operator without its <c>=</c>.</param>
-    public sealed record Augmentation(Expression Target, string Operator, Expression Value, Span Span) :
-        Statement(Span);
+    public sealed record Augmentation(Expression Target, string Operator, Expression Value, Span Span)
+        : Statement(Span);
 
     /// <param name="IsSimple">The target is a name without parentheses, which makes it a local.</param>
-    public sealed record Annotation(
-        Expression Target, Expression Type, Expression? Value, bool IsSimple, Span Span) : Statement(Span);
+    public sealed record Annotation(Expression Target, Expression Type, Expression? Value, bool IsSimple, Span Span)
+        : Statement(Span);
 
     /// <param name="Target">The target. For a list or tuple, each item is deleted.</param>
     public sealed record Delete(Expression Target, Span Span) : Statement(Span);
@@ -43,8 +43,8 @@ internal abstract record Statement(Span Span)
     /// <param name="Module">The module name, empty in <c>from . import a</c>.</param>
     /// <param name="Level">The number of leading dots.</param>
     /// <param name="Names">The imported names, empty for <c>*</c>.</param>
-    public sealed record ImportFrom(string Module, int Level, ImmutableArray<ImportedName> Names, Span Span) :
-        Statement(Span)
+    public sealed record ImportFrom(string Module, int Level, ImmutableArray<ImportedName> Names, Span Span)
+        : Statement(Span)
     {
         /// <summary>
         /// Whether the compiler added this import, which allows it to name an internal library module.
@@ -53,38 +53,63 @@ internal abstract record Statement(Span Span)
     }
 
     /// <summary><c>type Name[…] = value</c>, which costs nothing at run time.</summary>
-    public sealed record TypeAlias(
-        Expression.Name Name, TypeParameterList? TypeParameters, Expression Value, Span Span) : Statement(Span);
+    public sealed record TypeAlias(Expression.Name Name, TypeParameterList? TypeParameters, Expression Value, Span Span)
+        : Statement(Span);
 
     /// <summary>An <c>if</c> with all its <c>elif</c> branches, stored flat because there can be many.</summary>
-    public sealed record If(ImmutableArray<Branch> Branches, ImmutableArray<Statement> Else, Span Span) :
-        Statement(Span);
+    public sealed record If(ImmutableArray<Branch> Branches, ImmutableArray<Statement> Else, Span Span)
+        : Statement(Span);
 
     public sealed record While(
-        Expression Test, ImmutableArray<Statement> Body, ImmutableArray<Statement> Else, Span Span) : Statement(Span);
+        Expression Test,
+        ImmutableArray<Statement> Body,
+        ImmutableArray<Statement> Else,
+        Span Span
+    ) : Statement(Span);
 
     public sealed record For(
-        Expression Target, Expression Iterable, ImmutableArray<Statement> Body, ImmutableArray<Statement> Else,
-        bool IsAsync, Span Span) : Statement(Span);
+        Expression Target,
+        Expression Iterable,
+        ImmutableArray<Statement> Body,
+        ImmutableArray<Statement> Else,
+        bool IsAsync,
+        Span Span
+    ) : Statement(Span);
 
     public sealed record Try(
-        ImmutableArray<Statement> Body, ImmutableArray<ExceptionHandler> Handlers, ImmutableArray<Statement> Else,
-        ImmutableArray<Statement> Finally, Span Span) : Statement(Span);
+        ImmutableArray<Statement> Body,
+        ImmutableArray<ExceptionHandler> Handlers,
+        ImmutableArray<Statement> Else,
+        ImmutableArray<Statement> Finally,
+        Span Span
+    ) : Statement(Span);
 
-    public sealed record With(
-        ImmutableArray<WithItem> Items, ImmutableArray<Statement> Body, bool IsAsync, Span Span) : Statement(Span);
+    public sealed record With(ImmutableArray<WithItem> Items, ImmutableArray<Statement> Body, bool IsAsync, Span Span)
+        : Statement(Span);
 
     public sealed record Match(Expression Subject, ImmutableArray<MatchCase> Cases, Span Span) : Statement(Span);
 
     /// <param name="Header">The line with <c>def</c>, without the body.</param>
     public sealed record Function(
-        string Name, TypeParameterList? TypeParameters, Signature Signature, ImmutableArray<Statement> Body,
-        ImmutableArray<Expression> Decorators, bool IsAsync, Span Header, Span Span) : Statement(Span);
+        string Name,
+        TypeParameterList? TypeParameters,
+        Signature Signature,
+        ImmutableArray<Statement> Body,
+        ImmutableArray<Expression> Decorators,
+        bool IsAsync,
+        Span Header,
+        Span Span
+    ) : Statement(Span);
 
     public sealed record Class(
-        string Name, TypeParameterList? TypeParameters, ImmutableArray<Argument> Arguments,
-        ImmutableArray<Statement> Body, ImmutableArray<Expression> Decorators, Span Header, Span Span) :
-        Statement(Span);
+        string Name,
+        TypeParameterList? TypeParameters,
+        ImmutableArray<Argument> Arguments,
+        ImmutableArray<Statement> Body,
+        ImmutableArray<Expression> Decorators,
+        Span Header,
+        Span Span
+    ) : Statement(Span);
 }
 
 /// <summary>A whole source file.</summary>
@@ -95,8 +120,7 @@ internal sealed record Branch(Expression Test, ImmutableArray<Statement> Body);
 
 /// <param name="Type">The exception type, or null to catch everything.</param>
 /// <param name="Name">The name after <c>as</c>, or null.</param>
-internal sealed record ExceptionHandler(
-    Expression? Type, string? Name, ImmutableArray<Statement> Body, Span Span);
+internal sealed record ExceptionHandler(Expression? Type, string? Name, ImmutableArray<Statement> Body, Span Span);
 
 internal sealed record WithItem(Expression Context, Expression? Target);
 

@@ -25,48 +25,59 @@ internal static class Targets
     {
         foreach (Expression item in items)
         {
-            if (FindInvalid(item, stars) is { } invalid) return invalid;
+            if (FindInvalid(item, stars) is { } invalid)
+                return invalid;
         }
         return null;
     }
 
     /// <summary>Whether a <c>=</c> after this expression might have been meant as <c>==</c>.</summary>
     public static bool IsComparable(Expression expression) =>
-        expression is not (Expression.Comparison or Expression.Boolean or Expression.Conditional or
-            Expression.Lambda or Expression.Named or Expression.Unary { Operator: "not" } or
-            Expression.List or Expression.Tuple or Expression.Constant { Value: null or bool } or
-            Expression.Comprehension { Kind: ComprehensionKind.Generator });
+        expression
+            is not (
+                Expression.Comparison
+                or Expression.Boolean
+                or Expression.Conditional
+                or Expression.Lambda
+                or Expression.Named
+                or Expression.Unary { Operator: "not" }
+                or Expression.List
+                or Expression.Tuple
+                or Expression.Constant { Value: null or bool }
+                or Expression.Comprehension { Kind: ComprehensionKind.Generator }
+            );
 
     /// <summary>Returns Python's term for the kind of an expression.</summary>
-    public static string Describe(Expression expression) => expression switch
-    {
-        Expression.Attribute => "attribute",
-        Expression.Subscript => "subscript",
-        Expression.Starred => "starred",
-        Expression.Name => "name",
-        Expression.List => "list",
-        Expression.Tuple => "tuple",
-        Expression.Lambda => "lambda",
-        Expression.Call => "function call",
-        Expression.Boolean or Expression.Binary or Expression.Unary => "expression",
-        Expression.Comprehension comprehension => comprehension.Kind switch
+    public static string Describe(Expression expression) =>
+        expression switch
         {
-            ComprehensionKind.List => "list comprehension",
-            ComprehensionKind.Set => "set comprehension",
-            ComprehensionKind.Dict => "dict comprehension",
-            _ => "generator expression",
-        },
-        Expression.Yield or Expression.YieldFrom => "yield expression",
-        Expression.Await => "await expression",
-        Expression.Dict => "dict literal",
-        Expression.Set => "set display",
-        Expression.Format => "f-string expression",
-        Expression.Constant { Value: null } => "None",
-        Expression.Constant { Value: bool truth } => truth ? "True" : "False",
-        Expression.Constant { Value: Ellipsis } => "ellipsis",
-        Expression.Comparison => "comparison",
-        Expression.Conditional => "conditional expression",
-        Expression.Named => "named expression",
-        _ => "literal",
-    };
+            Expression.Attribute => "attribute",
+            Expression.Subscript => "subscript",
+            Expression.Starred => "starred",
+            Expression.Name => "name",
+            Expression.List => "list",
+            Expression.Tuple => "tuple",
+            Expression.Lambda => "lambda",
+            Expression.Call => "function call",
+            Expression.Boolean or Expression.Binary or Expression.Unary => "expression",
+            Expression.Comprehension comprehension => comprehension.Kind switch
+            {
+                ComprehensionKind.List => "list comprehension",
+                ComprehensionKind.Set => "set comprehension",
+                ComprehensionKind.Dict => "dict comprehension",
+                _ => "generator expression",
+            },
+            Expression.Yield or Expression.YieldFrom => "yield expression",
+            Expression.Await => "await expression",
+            Expression.Dict => "dict literal",
+            Expression.Set => "set display",
+            Expression.Format => "f-string expression",
+            Expression.Constant { Value: null } => "None",
+            Expression.Constant { Value: bool truth } => truth ? "True" : "False",
+            Expression.Constant { Value: Ellipsis } => "ellipsis",
+            Expression.Comparison => "comparison",
+            Expression.Conditional => "conditional expression",
+            Expression.Named => "named expression",
+            _ => "literal",
+        };
 }

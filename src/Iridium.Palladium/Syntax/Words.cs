@@ -9,9 +9,41 @@ internal static class Words
 {
     private static readonly string[] Keywords =
     [
-        "False", "None", "True", "and", "as", "assert", "async", "await", "break", "class", "continue", "def", "del",
-        "elif", "else", "except", "finally", "for", "from", "global", "if", "import", "in", "is", "lambda",
-        "nonlocal", "not", "or", "pass", "raise", "return", "try", "while", "with", "yield",
+        "False",
+        "None",
+        "True",
+        "and",
+        "as",
+        "assert",
+        "async",
+        "await",
+        "break",
+        "class",
+        "continue",
+        "def",
+        "del",
+        "elif",
+        "else",
+        "except",
+        "finally",
+        "for",
+        "from",
+        "global",
+        "if",
+        "import",
+        "in",
+        "is",
+        "lambda",
+        "nonlocal",
+        "not",
+        "or",
+        "pass",
+        "raise",
+        "return",
+        "try",
+        "while",
+        "with",
+        "yield",
     ];
 
     /// <summary>
@@ -19,26 +51,98 @@ internal static class Words
     /// </summary>
     private static readonly string[] StatementKeywords =
     [
-        "assert", "break", "class", "continue", "def", "del", "except", "finally", "global", "import", "nonlocal",
-        "pass", "raise", "return", "try", "while", "with",
+        "assert",
+        "break",
+        "class",
+        "continue",
+        "def",
+        "del",
+        "except",
+        "finally",
+        "global",
+        "import",
+        "nonlocal",
+        "pass",
+        "raise",
+        "return",
+        "try",
+        "while",
+        "with",
     ];
 
     /// <summary>Longer operators precede their prefixes.</summary>
     private static readonly string[] Operators =
     [
-        "**=", "//=", ">>=", "<<=", "...", "**", "//", ">>", "<<", "<=", ">=", "==", "!=", "->", "+=", "-=", "*=",
-        "/=", "%=", "@=", "&=", "|=", "^=", ":=", "+", "-", "*", "/", "%", "@", "&", "|", "^", "~", "<", ">", "(",
-        ")", "[", "]", "{", "}", ",", ":", ".", ";", "=",
+        "**=",
+        "//=",
+        ">>=",
+        "<<=",
+        "...",
+        "**",
+        "//",
+        ">>",
+        "<<",
+        "<=",
+        ">=",
+        "==",
+        "!=",
+        "->",
+        "+=",
+        "-=",
+        "*=",
+        "/=",
+        "%=",
+        "@=",
+        "&=",
+        "|=",
+        "^=",
+        ":=",
+        "+",
+        "-",
+        "*",
+        "/",
+        "%",
+        "@",
+        "&",
+        "|",
+        "^",
+        "~",
+        "<",
+        ">",
+        "(",
+        ")",
+        "[",
+        "]",
+        "{",
+        "}",
+        ",",
+        ":",
+        ".",
+        ";",
+        "=",
     ];
 
-    private static readonly FrozenDictionary<string, string> KeywordSet =
-        Keywords.ToFrozenDictionary(word => word, StringComparer.Ordinal);
+    private static readonly FrozenDictionary<string, string> KeywordSet = Keywords.ToFrozenDictionary(
+        word => word,
+        StringComparer.Ordinal
+    );
 
-    private static readonly FrozenSet<string> StringPrefixes =
-        new[] { "r", "u", "b", "br", "rb", "f", "fr", "rf" }.ToFrozenSet(StringComparer.OrdinalIgnoreCase);
+    private static readonly FrozenSet<string> StringPrefixes = new[]
+    {
+        "r",
+        "u",
+        "b",
+        "br",
+        "rb",
+        "f",
+        "fr",
+        "rf",
+    }.ToFrozenSet(StringComparer.OrdinalIgnoreCase);
 
     private static readonly string[][] OperatorsByFirst =
-        [.. Enumerable.Range(0, 128).Select(first => Operators.Where(sign => sign[0] == first).ToArray())];
+    [
+        .. Enumerable.Range(0, 128).Select(first => Operators.Where(sign => sign[0] == first).ToArray()),
+    ];
 
     /// <summary>Keywords that continue an earlier compound statement.</summary>
     private static readonly string[] Continuing = ["elif", "else", "except", "finally"];
@@ -53,7 +157,8 @@ internal static class Words
     {
         foreach (string keyword in StatementKeywords)
         {
-            if (word.SequenceEqual(keyword)) return true;
+            if (word.SequenceEqual(keyword))
+                return true;
         }
         return false;
     }
@@ -63,13 +168,21 @@ internal static class Words
     /// <summary>Returns the longest operator at the start of the text, or null.</summary>
     public static string? OperatorAt(ReadOnlySpan<char> text)
     {
-        if (text[0] >= 128) return null;
+        if (text[0] >= 128)
+            return null;
         foreach (string sign in OperatorsByFirst[text[0]])
         {
-            if (text.StartsWith(sign)) return sign;
+            if (text.StartsWith(sign))
+                return sign;
         }
         return null;
     }
 
-    public static char Closing(char opening) => opening switch { '(' => ')', '[' => ']', _ => '}' };
+    public static char Closing(char opening) =>
+        opening switch
+        {
+            '(' => ')',
+            '[' => ']',
+            _ => '}',
+        };
 }

@@ -10,11 +10,17 @@ internal static class NameSuggestion
     /// <summary>Returns the most fuel that <see cref="For"/> can be worth.</summary>
     public static long WorkFor(ValueMachine machine, ExceptionObject exception)
     {
-        if (exception.Detail("name").String is not { Length: <= Suggestion.MaxNameLength } name) return 0;
+        if (exception.Detail("name").String is not { Length: <= Suggestion.MaxNameLength } name)
+            return 0;
         Value owner = exception.Detail("obj");
         int classes = (owner.Ref as ClassObject ?? Classes.Of(owner.IsBound ? owner : Value.None)).Mro.Length;
-        long variables = machine.Program.Globals.Length + (machine.ModuleOf("__main__")?.Attributes?.End ?? 0) + ((owner.Ref as ModuleObject)?.Attributes?.End ?? 0);
-        return Suggestion.WorkFor(name, Suggestion.MaxCandidates) + 2L * Suggestion.MaxCandidates * classes + 4 * variables;
+        long variables =
+            machine.Program.Globals.Length
+            + (machine.ModuleOf("__main__")?.Attributes?.End ?? 0)
+            + ((owner.Ref as ModuleObject)?.Attributes?.End ?? 0);
+        return Suggestion.WorkFor(name, Suggestion.MaxCandidates)
+            + 2L * Suggestion.MaxCandidates * classes
+            + 4 * variables;
     }
 
     /// <param name="machine">The machine that the exception ended.</param>
@@ -23,16 +29,22 @@ internal static class NameSuggestion
     /// <returns>An empty string if there is no suggestion.</returns>
     public static string For(ValueMachine machine, ExceptionObject exception, DictObject near)
     {
-        if (exception.Detail("name").String is not { Length: <= Suggestion.MaxNameLength } name) return "";
+        if (exception.Detail("name").String is not { Length: <= Suggestion.MaxNameLength } name)
+            return "";
         if (exception.Class.IsSubclassOf(Classes.Of(ErrorKind.AttributeError)))
         {
             Value owner = exception.Detail("obj");
-            return owner.IsBound && Suggestion.For(name, Visible(machine.NamesOf(owner), name)) is { } member ? $". Did you mean: '{member}'?" : "";
+            return owner.IsBound && Suggestion.For(name, Visible(machine.NamesOf(owner), name)) is { } member
+                ? $". Did you mean: '{member}'?"
+                : "";
         }
-        if (!exception.Class.IsSubclassOf(Classes.Of(ErrorKind.NameError))) return "";
+        if (!exception.Class.IsSubclassOf(Classes.Of(ErrorKind.NameError)))
+            return "";
         if (near.Get("self").Ref is InstanceObject self && HasAttribute(machine, self, name))
             return $". Did you mean: 'self.{name}'?";
-        IEnumerable<string> known = Keys(near).Concat(machine.VariableNamesOf(machine.ModuleOf("__main__")!)).Concat(machine.Library.BuiltIns.Keys);
+        IEnumerable<string> known = Keys(near)
+            .Concat(machine.VariableNamesOf(machine.ModuleOf("__main__")!))
+            .Concat(machine.Library.BuiltIns.Keys);
         string? meant = Suggestion.For(name, known.Where(one => !one.StartsWith('_')).Distinct());
         bool isModule = LibrarySources.Find(name) is not null || StandardLibrary.Instance.Modules.ContainsKey(name);
         return (meant, isModule) switch
@@ -47,15 +59,19 @@ internal static class NameSuggestion
     private static bool HasAttribute(ValueMachine machine, InstanceObject self, string name)
     {
         // A search of many classes has a price, which the program must not pay.
-        using (machine.Inspect(Meter.Unlimited())) return self.GetAttribute(name).IsBound || machine.FindMember(self.Class, name).IsBound;
+        using (machine.Inspect(Meter.Unlimited()))
+            return self.GetAttribute(name).IsBound || machine.FindMember(self.Class, name).IsBound;
     }
 
     private static IEnumerable<string> Visible(Value[] names, string wanted) =>
-        from name in names where name.String!.StartsWith('_') == wanted.StartsWith('_') select name.String;
+        from name in names
+        where name.String!.StartsWith('_') == wanted.StartsWith('_')
+        select name.String;
 
     private static IEnumerable<string> Keys(DictObject names)
     {
         for (int index = 0; index < names.End; index++)
-            if (names.IsAt(index) && names.KeyAt(index).String is { } name) yield return name;
+            if (names.IsAt(index) && names.KeyAt(index).String is { } name)
+                yield return name;
     }
 }

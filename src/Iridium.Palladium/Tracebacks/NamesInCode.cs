@@ -15,13 +15,18 @@ internal static class NamesInCode
         var names = new List<(string, string?)>();
         for (int index = 0; index < tokens.Length; index++)
         {
-            if (tokens[index].Kind != TokenKind.Name || index > 0 && tokens[index - 1].Is(".")) continue;
+            if (tokens[index].Kind != TokenKind.Name || index > 0 && tokens[index - 1].Is("."))
+                continue;
             // The name of a keyword argument is not a variable.
-            if (index + 1 < tokens.Length && tokens[index + 1].Is("=") && tokens[index + 1].Depth > 0) continue;
+            if (index + 1 < tokens.Length && tokens[index + 1].Is("=") && tokens[index + 1].Depth > 0)
+                continue;
             string name = tokens[index].Text;
-            (string, string?) found = name == Self && index + 2 < tokens.Length && tokens[index + 1].Is(".")
-                ? (name, tokens[index + 2].Text) : (name, null);
-            if (!names.Contains(found)) names.Add(found);
+            (string, string?) found =
+                name == Self && index + 2 < tokens.Length && tokens[index + 1].Is(".")
+                    ? (name, tokens[index + 2].Text)
+                    : (name, null);
+            if (!names.Contains(found))
+                names.Add(found);
         }
         return names;
     }

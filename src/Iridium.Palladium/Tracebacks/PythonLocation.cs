@@ -14,7 +14,8 @@ public sealed record PythonLocation(string File, int Line, int Depth, string Sou
     /// <summary>Returns the current location, or null if no user code is active.</summary>
     public static PythonLocation? Of(Machine machine) =>
         machine.Values!.TraceCalls() is [.., { Position.Line: > 0 } last] calls
-            ? new PythonLocation(last.File, last.Position.Line, calls.Count, last.Source) : null;
+            ? new PythonLocation(last.File, last.Position.Line, calls.Count, last.Source)
+            : null;
 
     /// <summary>Returns the variables of the innermost call in user code, with abbreviated values.</summary>
     /// <param name="withGlobals">
@@ -23,12 +24,16 @@ public sealed record PythonLocation(string File, int Line, int Depth, string Sou
     public static IEnumerable<(string Name, string Value)> Variables(Machine machine, bool withGlobals = false)
     {
         ValueMachine values = machine.Values!;
-        int library = values.CallsOf(default).TakeWhile(
-            call => values.Program.Modules[values.Program.Functions[call.Function].Code.Module].IsLibrary).Count();
-        var variables = library < values.Depth ? Named(values.LocalsOf(values.Depth - library, HostMeter.Create())) : [];
+        int library = values
+            .CallsOf(default)
+            .TakeWhile(call => values.Program.Modules[values.Program.Functions[call.Function].Code.Module].IsLibrary)
+            .Count();
+        var variables =
+            library < values.Depth ? Named(values.LocalsOf(values.Depth - library, HostMeter.Create())) : [];
         if (withGlobals)
         {
-            variables = variables.UnionBy(Named(values.GlobalsOf(values.MainModule, HostMeter.Create())), one => one.Name)
+            variables = variables
+                .UnionBy(Named(values.GlobalsOf(values.MainModule, HostMeter.Create())), one => one.Name)
                 .Where(one => one.Value.Ref is not (FunctionObject or NativeFunction or ClassObject or ModuleObject));
         }
         return variables.Select(one => (one.Name, ValuePreview.Of(values, one.Value)));

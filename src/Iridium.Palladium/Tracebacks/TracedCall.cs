@@ -40,11 +40,15 @@ internal sealed record TracedCall(ModuleCode Module, CodePosition Position, stri
             (int number, int instruction) = exception.Traceback[index];
             FunctionBody body = machine.Program.Functions[number];
             ModuleCode module = machine.Program.SourceOf(body.Code);
-            if (module.IsLibrary) continue;
+            if (module.IsLibrary)
+                continue;
             CodePosition position = body.PositionOf(instruction);
             // The last entry is the outermost frame that still exists.
             int depth = count - index;
-            string values = isFirst && isLast && depth <= machine.Depth ? ValuesIn(machine, body.Code, depth, CodeAt(module, position, position.EndLine)) : "";
+            string values =
+                isFirst && isLast && depth <= machine.Depth
+                    ? ValuesIn(machine, body.Code, depth, CodeAt(module, position, position.EndLine))
+                    : "";
             yield return new TracedCall(module, position, values);
             isFirst = false;
         }
@@ -59,7 +63,8 @@ internal sealed record TracedCall(ModuleCode Module, CodePosition Position, stri
         {
             string text = module.LineOf(line);
             int end = line == position.EndLine ? Math.Clamp(position.EndColumn - 1, start, text.Length) : text.Length;
-            if (line > position.Line) code.Append('\n');
+            if (line > position.Line)
+                code.Append('\n');
             code.Append(text, start, Math.Min(end - start, MaxCodeLength - code.Length));
         }
         return code.ToString();
@@ -76,13 +81,17 @@ internal sealed record TracedCall(ModuleCode Module, CodePosition Position, stri
             bool isLocal = function.Variables.Any(variable => variable.Name == name);
             if (!value.IsBound && !isLocal && machine.Program.SlotOf(function.Module, name) is >= 0 and var slot)
                 value = machine.Globals[slot];
-            if (attribute is not null) value = value.Ref is InstanceObject self ? self.GetAttribute(attribute) : default;
+            if (attribute is not null)
+                value = value.Ref is InstanceObject self ? self.GetAttribute(attribute) : default;
             // The values of functions, classes and modules add no information.
-            if (!value.IsBound || value.Ref is FunctionObject or NativeFunction or ClassObject or ModuleObject) continue;
+            if (!value.IsBound || value.Ref is FunctionObject or NativeFunction or ClassObject or ModuleObject)
+                continue;
             text.Append(shown == 0 ? " " : ", ").Append(name);
-            if (attribute is not null) text.Append('.').Append(attribute);
+            if (attribute is not null)
+                text.Append('.').Append(attribute);
             text.Append(" = ").Append(ValuePreview.Of(machine, value));
-            if (++shown == MaxValues) break;
+            if (++shown == MaxValues)
+                break;
         }
         return text.ToString();
     }

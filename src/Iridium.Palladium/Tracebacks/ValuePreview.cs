@@ -14,7 +14,8 @@ internal sealed class ValuePreview(ValueMachine machine, Func<InstanceObject, (s
 {
     private const int MaxCharacters = 100;
     private const int MaxBytes = 64 << 10;
-    private const int MinWork = 200, MaxWork = 20_000;
+    private const int MinWork = 200,
+        MaxWork = 20_000;
 
     /// <summary>The work that stands for a .NET exception.</summary>
     private const int FailurePrice = 300;
@@ -22,12 +23,18 @@ internal sealed class ValuePreview(ValueMachine machine, Func<InstanceObject, (s
     /// <summary>No fuel pays for a preview, so all of its parts share this allowance.</summary>
     private long _workLeft = MaxWork;
 
-    public static string Of(ValueMachine machine, Value value) => new ValuePreview(machine, stateOf: null).Format(value);
+    public static string Of(ValueMachine machine, Value value) =>
+        new ValuePreview(machine, stateOf: null).Format(value);
 
     /// <summary>Formats one of many values.</summary>
     /// <param name="allowance">The work that all of them share. Once it is used up, previews are short.</param>
     /// <param name="stateOf">Returns what to show in place of an instance's attributes, or null.</param>
-    public static string Of(ValueMachine machine, Value value, ref long allowance, Func<InstanceObject, (string Name, Value Value)[]?> stateOf)
+    public static string Of(
+        ValueMachine machine,
+        Value value,
+        ref long allowance,
+        Func<InstanceObject, (string Name, Value Value)[]?> stateOf
+    )
     {
         long share = Math.Clamp(allowance, MinWork, MaxWork);
         var preview = new ValuePreview(machine, stateOf) { _workLeft = share };
@@ -39,24 +46,35 @@ internal sealed class ValuePreview(ValueMachine machine, Func<InstanceObject, (s
     private static ReadOnlySpan<char> Clipped(string name) => name.AsSpan(0, Math.Min(name.Length, 2 * MaxCharacters));
 
     private static Value AttributeOf(HeapObject item, string name) =>
-        item is InstanceObject instance ? instance.GetAttribute(name) : (item as LibraryObject)?.Attributes?.Get(name) ?? default;
+        item is InstanceObject instance
+            ? instance.GetAttribute(name)
+            : (item as LibraryObject)?.Attributes?.Get(name) ?? default;
 
-    /// <summary>Returns what the <c>repr</c> of a library value that is written in Python shows in parentheses; null for other instances.</summary>
-    private static Value[]? LibraryArguments(InstanceObject instance) => PublicForm.NameOf(instance.Class) switch
-    {
-        "Fraction" when (Value[])[instance.GetAttribute("_numerator"), instance.GetAttribute("_denominator")] is var parts
-            && Array.TrueForAll(parts, part => part.IsInteger || part.Ref is BigIntegerObject) => parts,
-        "UUID" when PublicForm.UuidText(instance.GetAttribute("int")) is { } text => [text],
-        _ => null,
-    };
+    /// <summary>
+    /// Returns what the <c>repr</c> of a library value that is written in Python shows in parentheses; null for other
+    /// instances.
+    /// </summary>
+    private static Value[]? LibraryArguments(InstanceObject instance) =>
+        PublicForm.NameOf(instance.Class) switch
+        {
+            "Fraction"
+                when (Value[])[instance.GetAttribute("_numerator"), instance.GetAttribute("_denominator")] is var parts
+                    && Array.TrueForAll(parts, part => part.IsInteger || part.Ref is BigIntegerObject) => parts,
+            "UUID" when PublicForm.UuidText(instance.GetAttribute("int")) is { } text => [text],
+            _ => null,
+        };
 
-    /// <summary>Returns the built-in value of an object whose own <c>__repr__</c> must not run; otherwise an unbound value.</summary>
-    private Value BaseValueOf(HeapObject item) => item switch
-    {
-        InstanceObject { Payload.IsBound: true } instance when HasOwnRepr(item) => instance.Payload,
-        LibraryObject library when HasOwnRepr(item) && DataTypes.NameOf(item.Class.Layout) is not null => library.CopyAs(item.Class.Layout),
-        _ => default(Value),
-    };
+    /// <summary>
+    /// Returns the built-in value of an object whose own <c>__repr__</c> must not run; otherwise an unbound value.
+    /// </summary>
+    private Value BaseValueOf(HeapObject item) =>
+        item switch
+        {
+            InstanceObject { Payload.IsBound: true } instance when HasOwnRepr(item) => instance.Payload,
+            LibraryObject library when HasOwnRepr(item) && DataTypes.NameOf(item.Class.Layout) is not null =>
+                library.CopyAs(item.Class.Layout),
+            _ => default(Value),
+        };
 
     /// <remarks>The machine's own lookup would charge the program for a deep class.</remarks>
     private bool HasOwnRepr(HeapObject item)
@@ -68,9 +86,11 @@ internal sealed class ValuePreview(ValueMachine machine, Func<InstanceObject, (s
     private void AppendInZone(StringBuilder text, LibraryObject naive, ClassObject type, ProgramZone zone)
     {
         string fields = Write(naive);
-        text.Append(Clipped(type.IsBuiltIn ? type.FullName : type.Name)).Append(fields.AsSpan(Math.Max(0, fields.IndexOf('(', StringComparison.Ordinal))..^1));
+        text.Append(Clipped(type.IsBuiltIn ? type.FullName : type.Name))
+            .Append(fields.AsSpan(Math.Max(0, fields.IndexOf('(', StringComparison.Ordinal))..^1));
         text.Append(", tzinfo=<").Append(Clipped(Classes.Of(zone.Visible).Name));
-        if (zone.KnownDuration(0) is { } offset) text.Append(' ').Append(IsoText.Offset(offset));
+        if (zone.KnownDuration(0) is { } offset)
+            text.Append(' ').Append(IsoText.Offset(offset));
         text.Append(">)");
     }
 
@@ -81,8 +101,10 @@ internal sealed class ValuePreview(ValueMachine machine, Func<InstanceObject, (s
         {
             var text = new StringBuilder();
             Append(text, value, depth);
-            if (text.Length <= MaxCharacters) return text.ToString();
-            if (depth == 1) return $"{text.ToString(0, MaxCharacters - 4)}...{text[^1]}";
+            if (text.Length <= MaxCharacters)
+                return text.ToString();
+            if (depth == 1)
+                return $"{text.ToString(0, MaxCharacters - 4)}...{text[^1]}";
         }
         return "...";
     }
@@ -105,16 +127,21 @@ internal sealed class ValuePreview(ValueMachine machine, Func<InstanceObject, (s
                 break;
             case TupleObject tuple:
                 AppendItems(text, "()", depth, tuple.Count, index => (default, tuple[index]));
-                if (tuple.Count == 1) text.Insert(text.Length - 1, ',');
+                if (tuple.Count == 1)
+                    text.Insert(text.Length - 1, ',');
                 break;
             case HashTable { Count: 0 } table:
                 text.Append(table is DictObject ? "{}" : "set()");
                 break;
             case HashTable table:
-                AppendItems(text, "{}", depth, table.End - table.Start, index => !table.IsAt(index += table.Start) ? default
-                    : table is DictObject dict ? (dict.KeyAt(index), dict.ItemAt(index)) : (default, table.KeyAt(index)));
+                AppendItems(text, "{}", depth, table.End - table.Start, index => !table.IsAt(index += table.Start)
+                        ? default
+                    : table is DictObject dict ? (dict.KeyAt(index), dict.ItemAt(index))
+                    : (default, table.KeyAt(index)));
                 break;
-            case HeapObject member when AttributeOf(member, "__objclass__").Ref == member.Class && AttributeOf(member, "_name_").String is { } name:
+            case HeapObject member
+                when AttributeOf(member, "__objclass__").Ref == member.Class
+                    && AttributeOf(member, "_name_").String is { } name:
                 text.Append($"{Clipped(member.Class.Name)}.{Clipped(name)}");
                 break;
             case DateTimeObject { Zone: ProgramZone zone } moment:
@@ -134,12 +161,17 @@ internal sealed class ValuePreview(ValueMachine machine, Func<InstanceObject, (s
                 break;
             case InstanceObject { Payload.IsBound: false } instance when stateOf?.Invoke(instance) is { } state:
                 text.Append(Clipped(instance.Class.Name));
-                AppendItems(text, "()", depth, state.Length, index => (new Value(new Name(state[index].Name), 0), state[index].Value));
+                AppendItems(text, "()", depth, state.Length, index =>
+                    (new Value(new Name(state[index].Name), 0), state[index].Value)
+                );
                 break;
-            case InstanceObject { Payload.IsBound: false, Shape: { IsOpen: false } shape } instance when instance.Class.Module != "builtins":
+            case InstanceObject { Payload.IsBound: false, Shape: { IsOpen: false } shape } instance
+                when instance.Class.Module != "builtins":
                 text.Append(Clipped(instance.Class.Name));
                 string[] names = shape.Names;
-                AppendItems(text, "()", depth, names.Length, index => (new Value(new Name(names[index]), 0), instance.Slots[index]));
+                AppendItems(text, "()", depth, names.Length, index =>
+                    (new Value(new Name(names[index]), 0), instance.Slots[index])
+                );
                 break;
             case FunctionObject function:
                 text.Append($"<function {Clipped(function.QualifiedName)}>");
@@ -150,22 +182,32 @@ internal sealed class ValuePreview(ValueMachine machine, Func<InstanceObject, (s
         }
     }
 
-    private void AppendItems(StringBuilder text, string brackets, int depth, int count, Func<int, (Value Key, Value Item)> at)
+    private void AppendItems(
+        StringBuilder text,
+        string brackets,
+        int depth,
+        int count,
+        Func<int, (Value Key, Value Item)> at
+    )
     {
         text.Append(brackets[0]);
         int first = text.Length;
-        if (depth == 0 && count > 0) text.Append("...");
+        if (depth == 0 && count > 0)
+            text.Append("...");
         for (int index = 0; index < count && depth > 0; index++)
         {
             (Value key, Value item) = at(index);
-            if (--_workLeft > 0 && !item.IsBound) continue;
-            if (text.Length > first) text.Append(", ");
+            if (--_workLeft > 0 && !item.IsBound)
+                continue;
+            if (text.Length > first)
+                text.Append(", ");
             if (_workLeft <= 0 || text.Length > 4 * MaxCharacters)
             {
                 text.Append("...");
                 break;
             }
-            if (key.Ref is Name name) text.Append(Clipped(name.Text)).Append('=');
+            if (key.Ref is Name name)
+                text.Append(Clipped(name.Text)).Append('=');
             else if (key.IsBound)
             {
                 Append(text, key, 0);
@@ -184,17 +226,22 @@ internal sealed class ValuePreview(ValueMachine machine, Func<InstanceObject, (s
         bool isWhole;
         try
         {
-            using (machine.Inspect(meter)) isWhole = Representation.TryAppend(ref buffer, machine, value);
+            using (machine.Inspect(meter))
+                isWhole = Representation.TryAppend(ref buffer, machine, value);
         }
         catch (Exception fault)
             when (fault is ProgramError or MemoryLimitException or WorkLimitException
-                || ValueInterpreter.IsNativeFault(fault))
+                || ValueInterpreter.IsNativeFault(fault)
+            )
         {
             // For example, an integer with too many digits. That must not replace the original error.
             isWhole = false;
         }
-        string text = isWhole ? buffer.Written.ToString() : $"<{Clipped(Classes.Of(value).IsBuiltIn ? Classes.Of(value).FullName : Classes.Of(value).Name)}>";
-        if (value.String is null) text = text.Replace(" at 0x0>", ">", StringComparison.Ordinal);
+        string text = isWhole
+            ? buffer.Written.ToString()
+            : $"<{Clipped(Classes.Of(value).IsBuiltIn ? Classes.Of(value).FullName : Classes.Of(value).Name)}>";
+        if (value.String is null)
+            text = text.Replace(" at 0x0>", ">", StringComparison.Ordinal);
         // Releasing the buffer is charged too, and must not fail.
         meter.MaxWork = Vm.Isa.Limits.DefaultInstructionFuel;
         buffer.Release();

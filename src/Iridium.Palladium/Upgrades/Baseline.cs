@@ -3,11 +3,25 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;
 
-/// <summary>The values that the old source gives its variables. Comparing a program's values with them shows which it has changed.</summary>
+/// <summary>
+/// The values that the old source gives its variables. Comparing a program's values with them shows which it has
+/// changed.
+/// </summary>
 internal sealed class Baseline
 {
-    /// <summary>Shifts of the clock in milliseconds, which change the year, month, weekday and time of day in both directions.</summary>
-    private static readonly double[] ClockOffsets = [-1.1e12 - 1, 3.3e12 + 7, -4.7e10 - 13, 1.31e10 + 29, -2.9e8 - 101, 1.33e8 + 331, 4.1e7 + 503];
+    /// <summary>
+    /// Shifts of the clock in milliseconds, which change the year, month, weekday and time of day in both directions.
+    /// </summary>
+    private static readonly double[] ClockOffsets =
+    [
+        -1.1e12 - 1,
+        3.3e12 + 7,
+        -4.7e10 - 13,
+        1.31e10 + 29,
+        -2.9e8 - 101,
+        1.33e8 + 331,
+        4.1e7 + 503,
+    ];
 
     private readonly Dictionary<HeapObject, int> _owners = [];
     private readonly Structure _structure;
@@ -26,10 +40,12 @@ internal sealed class Baseline
         };
         Machine = Initialize(request, runner);
         (runner.EntropyObserver, _traced) = (null, trace.FindSlots(Values));
-        if (hasReadEntropy) _volatile = link.VolatileSlots.GetOrAdd(request.Module, _ => FindVolatileSlots(request, link, runner));
+        if (hasReadEntropy)
+            _volatile = link.VolatileSlots.GetOrAdd(request.Module, _ => FindVolatileSlots(request, link, runner));
         Definitions = new DefinitionMap(_live, link.Old, slot => Values.Globals[slot], ObjectsOf(Values), runner);
         foreach (int slot in link.Old.BindingOrder)
-            if (Values.Globals[slot].Ref is HeapObject item) _owners.TryAdd(item, slot);
+            if (Values.Globals[slot].Ref is HeapObject item)
+                _owners.TryAdd(item, slot);
     }
 
     public Machine Machine { get; }
@@ -50,20 +66,41 @@ internal sealed class Baseline
     /// <summary>Whether a variable has another initial value in each run.</summary>
     public bool IsVolatile(int slot) => _volatile.Contains(slot);
 
-    /// <summary>Whether a variable still has the value that the old source gives it, regardless of the clock and randomness.</summary>
+    /// <summary>
+    /// Whether a variable still has the value that the old source gives it, regardless of the clock and randomness.
+    /// </summary>
     public bool IsUnchanged(int slot) =>
-        Values.Globals[slot].IsBound && !_volatile.Contains(slot) && !_traced.Contains(slot) && IsUnchanged(_live.Globals[slot], Values.Globals[slot], slot);
+        Values.Globals[slot].IsBound
+        && !_volatile.Contains(slot)
+        && !_traced.Contains(slot)
+        && IsUnchanged(_live.Globals[slot], Values.Globals[slot], slot);
 
-    /// <summary>The objects of other variables are compared by name, so a table that refers to state does not change with that state.</summary>
-    public bool IsUnchanged(Value live, Value initial, int slot = -1) => _structure.AreEqual(live, initial, (left, right) =>
-        Definitions.Decide(left, right) ?? (_owners.TryGetValue(right, out int owner) && owner != slot && _live.Globals[owner].Ref == left ? true
-            : Structure.IsOfAsyncio(left) ? false : null));
+    /// <summary>
+    /// The objects of other variables are compared by name, so a table that refers to state does not change with that
+    /// state.
+    /// </summary>
+    public bool IsUnchanged(Value live, Value initial, int slot = -1) =>
+        _structure.AreEqual(live, initial, (left, right) => Definitions.Decide(left, right)
+            ?? (
+                _owners.TryGetValue(right, out int owner) && owner != slot && _live.Globals[owner].Ref == left ? true
+                : Structure.IsOfAsyncio(left) ? false
+                : null
+            ));
 
-    /// <summary>Whether what a definition carries, such as a cache or a decorator's counter, is as it was defined.</summary>
-    public bool CarriesNoState(Value live, Value initial) => _structure.AreEqual(live, initial, (left, right) => left == live.Ref ? null
-        : Definitions.Decide(left, right) ?? (_owners.TryGetValue(right, out int owner) && _live.Globals[owner].Ref == left ? true : null));
+    /// <summary>
+    /// Whether what a definition carries, such as a cache or a decorator's counter, is as it was defined.
+    /// </summary>
+    public bool CarriesNoState(Value live, Value initial) =>
+        _structure.AreEqual(live, initial, (left, right) =>
+            left == live.Ref
+                ? null
+                : Definitions.Decide(left, right)
+                    ?? (_owners.TryGetValue(right, out int owner) && _live.Globals[owner].Ref == left ? true : null)
+        );
 
-    /// <summary>If the code cannot run to its end, the names that it has not bound by then stay unbound, and so are state.</summary>
+    /// <summary>
+    /// If the code cannot run to its end, the names that it has not bound by then stay unbound, and so are state.
+    /// </summary>
     private static Machine Initialize(UpgradeRequest request, UpgradeRunner runner)
     {
         Machine machine = runner.Create(request.Machine.Image);
@@ -79,7 +116,10 @@ internal sealed class Baseline
         return machine;
     }
 
-    /// <summary>Runs the old source at other times and with other random numbers, because one run can agree with the program by chance.</summary>
+    /// <summary>
+    /// Runs the old source at other times and with other random numbers, because one run can agree with the program by
+    /// chance.
+    /// </summary>
     private HashSet<int> FindVolatileSlots(UpgradeRequest request, UpgradeLink link, UpgradeRunner runner)
     {
         var found = new HashSet<int>();
@@ -88,13 +128,32 @@ internal sealed class Baseline
             runner.ClockOffset = offset;
             ValueMachine other = Initialize(request, runner).Values!;
             runner.ClockOffset = 0;
-            var definitions = new DefinitionMap(Values, link.Old, slot => other.Globals[slot], ObjectsOf(other), runner);
+            var definitions = new DefinitionMap(
+                Values,
+                link.Old,
+                slot => other.Globals[slot],
+                ObjectsOf(other),
+                runner
+            );
             var owners = new Dictionary<HeapObject, int>();
             foreach (int slot in link.Old.BindingOrder)
             {
-                if (other.Globals[slot].Ref is HeapObject item) owners.TryAdd(item, slot);
-                if (!other.Globals[slot].IsBound || _structure.AreEqual(Values.Globals[slot], other.Globals[slot], (left, right) => definitions.Decide(left, right)
-                    ?? (owners.TryGetValue(right, out int owner) && owner != slot && Values.Globals[owner].Ref == left ? true : null))) continue;
+                if (other.Globals[slot].Ref is HeapObject item)
+                    owners.TryAdd(item, slot);
+                if (
+                    !other.Globals[slot].IsBound
+                    || _structure.AreEqual(Values.Globals[slot], other.Globals[slot], (left, right) =>
+                        definitions.Decide(left, right)
+                        ?? (
+                            owners.TryGetValue(right, out int owner)
+                            && owner != slot
+                            && Values.Globals[owner].Ref == left
+                                ? true
+                                : null
+                        )
+                    )
+                )
+                    continue;
                 found.Add(slot);
             }
         }

@@ -10,28 +10,47 @@ internal static class CallSignature
     /// <summary>Returns the function under the decorators that use <c>functools.wraps</c>.</summary>
     public static FunctionObject Unwrap(FunctionObject function)
     {
-        for (int count = 0; count < MaxDecorators && function.Attributes?.Get("__wrapped__").Ref is FunctionObject inner; count++) function = inner;
+        for (
+            int count = 0;
+            count < MaxDecorators && function.Attributes?.Get("__wrapped__").Ref is FunctionObject inner;
+            count++
+        )
+            function = inner;
         return function;
     }
 
-    /// <summary>Returns why a callee rejects the arguments, or null if it accepts them or cannot be inspected.</summary>
+    /// <summary>
+    /// Returns why a callee rejects the arguments, or null if it accepts them or cannot be inspected.
+    /// </summary>
     public static string? FindMismatch(Value callee, int positional, IReadOnlyCollection<string> keywords)
     {
-        if (callee.Ref is ClassObject type) (callee, positional) = (type.FindUserMember("__init__"), positional + 1);
-        if (callee.Ref is not FunctionObject function) return null;
-        if (function.Code is { TakesRest: true }) function = Unwrap(function);
+        if (callee.Ref is ClassObject type)
+            (callee, positional) = (type.FindUserMember("__init__"), positional + 1);
+        if (callee.Ref is not FunctionObject function)
+            return null;
+        if (function.Code is { TakesRest: true })
+            function = Unwrap(function);
         FunctionCode code = function.Code;
-        if (positional > code.Positional && !code.TakesRest) return "it takes fewer positional arguments";
-        string[] byName = [.. code.Parameters[(code.Positional + (code.TakesRest ? 1 : 0))..^(code.TakesKeywords ? 1 : 0)]];
+        if (positional > code.Positional && !code.TakesRest)
+            return "it takes fewer positional arguments";
+        string[] byName =
+        [
+            .. code.Parameters[(code.Positional + (code.TakesRest ? 1 : 0))..^(code.TakesKeywords ? 1 : 0)],
+        ];
         foreach (string keyword in keywords)
         {
             int index = code.Parameters.IndexOf(keyword);
             bool isPositional = index >= code.PositionalOnly && index < code.Positional;
-            if (isPositional && index < positional) return $"it gets two values for `{keyword}`";
-            if (!isPositional && !byName.Contains(keyword) && !code.TakesKeywords) return $"it has no parameter `{keyword}`";
+            if (isPositional && index < positional)
+                return $"it gets two values for `{keyword}`";
+            if (!isPositional && !byName.Contains(keyword) && !code.TakesKeywords)
+                return $"it has no parameter `{keyword}`";
         }
-        string? missing = code.Parameters.Take(code.Positional - function.Defaults.Count).Skip(positional)
-            .Concat(byName.Where(name => function.KeywordDefaults?.Contains(name) != true)).FirstOrDefault(name => !keywords.Contains(name));
+        string? missing = code
+            .Parameters.Take(code.Positional - function.Defaults.Count)
+            .Skip(positional)
+            .Concat(byName.Where(name => function.KeywordDefaults?.Contains(name) != true))
+            .FirstOrDefault(name => !keywords.Contains(name));
         return missing is null ? null : $"`{missing}` is missing";
     }
 }

@@ -3,7 +3,10 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;
 
-/// <summary>What the differences between two versions' classes demand of existing objects. The classes are those of the merged machine.</summary>
+/// <summary>
+/// What the differences between two versions' classes demand of existing objects. The classes are those of the merged
+/// machine.
+/// </summary>
 internal sealed class ClassChanges
 {
     private readonly UpgradeRunner _runner;
@@ -16,23 +19,61 @@ internal sealed class ClassChanges
         _runner = runner;
         foreach ((ClassObject old, ClassObject fresh) in heaps.Definitions.Classes)
         {
-            if (heaps.Link.HasSameCode || IsOfLibrary(heaps.Live, old) || transfer.CopyOf(fresh) is not ClassObject type) continue;
-            string[] fields = [.. ObjectRepair.FieldsOf(fresh, runner).Select(one => one.Name).Except(ObjectRepair.FieldsOf(old, runner).Select(one => one.Name))];
-            if (fields.Length > 0) NewFields[type] = fields;
-            string[] attributes = [.. InitializerAnalysis.AttributesSetBy(fresh, heaps.Link.New, runner).Except(InitializerAnalysis.AttributesSetBy(old, heaps.Link.Old, runner))
-                .Where(name => !Provides(fresh, name)).Order(StringComparer.Ordinal)];
-            if (fields.Length + attributes.Length > 0) _required[type] = [.. fields.Union(attributes)];
-            if (ObjectRepair.FieldsOf(old, runner).Select(one => one.Name).Except(ObjectRepair.FieldsOf(fresh, runner).Select(one => one.Name)).FirstOrDefault() is { } dropped)
+            if (
+                heaps.Link.HasSameCode
+                || IsOfLibrary(heaps.Live, old)
+                || transfer.CopyOf(fresh) is not ClassObject type
+            )
+                continue;
+            string[] fields =
+            [
+                .. ObjectRepair
+                    .FieldsOf(fresh, runner)
+                    .Select(one => one.Name)
+                    .Except(ObjectRepair.FieldsOf(old, runner).Select(one => one.Name)),
+            ];
+            if (fields.Length > 0)
+                NewFields[type] = fields;
+            string[] attributes =
+            [
+                .. InitializerAnalysis
+                    .AttributesSetBy(fresh, heaps.Link.New, runner)
+                    .Except(InitializerAnalysis.AttributesSetBy(old, heaps.Link.Old, runner))
+                    .Where(name => !Provides(fresh, name))
+                    .Order(StringComparer.Ordinal),
+            ];
+            if (fields.Length + attributes.Length > 0)
+                _required[type] = [.. fields.Union(attributes)];
+            if (
+                ObjectRepair
+                    .FieldsOf(old, runner)
+                    .Select(one => one.Name)
+                    .Except(ObjectRepair.FieldsOf(fresh, runner).Select(one => one.Name))
+                    .FirstOrDefault() is
+                { } dropped
+            )
                 DroppedFields[type] = WaitingTasks.Shorten(dropped);
             NoteRemovedWithin(old, isNew: true, heaps, transfer);
         }
-        foreach ((ClassObject layout, string field) in classes.Unconverted) _unconverted[(ClassObject)transfer.CopyOf(layout)!] = field;
+        foreach ((ClassObject layout, string field) in classes.Unconverted)
+            _unconverted[(ClassObject)transfer.CopyOf(layout)!] = field;
         for (int slot = 0; slot < heaps.Live.Globals.Length; slot++)
         {
             int target = heaps.Link.Working.Globals[slot];
-            if (heaps.Live.Globals[slot].Ref is ClassObject { IsBuiltIn: false } type && !IsOfLibrary(heaps.Live, type) && !heaps.Link.Old.Has(slot, SlotUse.Rebound)
-                && heaps.Definitions.Find(type) is null && !(heaps.Link.New.Binds(target) && heaps.Fresh.Globals[target].Ref == type))
-                NoteRemoved(type, isNew: slot < heaps.Live.Program.Own.Globals, heaps.Fresh.Globals[target].Ref is ClassObject other && other != type, heaps, transfer);
+            if (
+                heaps.Live.Globals[slot].Ref is ClassObject { IsBuiltIn: false } type
+                && !IsOfLibrary(heaps.Live, type)
+                && !heaps.Link.Old.Has(slot, SlotUse.Rebound)
+                && heaps.Definitions.Find(type) is null
+                && !(heaps.Link.New.Binds(target) && heaps.Fresh.Globals[target].Ref == type)
+            )
+                NoteRemoved(
+                    type,
+                    isNew: slot < heaps.Live.Program.Own.Globals,
+                    heaps.Fresh.Globals[target].Ref is ClassObject other && other != type,
+                    heaps,
+                    transfer
+                );
         }
     }
 
@@ -49,50 +90,73 @@ internal sealed class ClassChanges
     public string? FindProblem(HeapObject item, bool allowsRetained)
     {
         ClassObject type = item.Class;
-        if (type.IsBuiltIn || item is ClassObject) return null;
+        if (type.IsBuiltIn || item is ClassObject)
+            return null;
         if (_removed.TryGetValue(type, out (bool IsNew, bool HasOtherLayout) removed))
         {
-            return !removed.IsNew && allowsRetained ? null : removed.HasOtherLayout ? $"is an object of the class {type.QualifiedName}, whose built-in base type has changed"
-                : Structure.IsEnumMember(item) ? $"is {Structure.NameOfMember(item)}, a member of the removed enum {type.QualifiedName}"
+            return !removed.IsNew && allowsRetained ? null
+                : removed.HasOtherLayout
+                    ? $"is an object of the class {type.QualifiedName}, whose built-in base type has changed"
+                : Structure.IsEnumMember(item)
+                    ? $"is {Structure.NameOfMember(item)}, a member of the removed enum {type.QualifiedName}"
                 : $"is an object of the removed class {type.QualifiedName}";
         }
-        if (_unconverted.TryGetValue(type, out string? field)) return $"is an object of {type.Name} that lacks the new field `{WaitingTasks.Shorten(field)}`, which has no default";
-        if (Structure.IsEnumMember(item)) return IsCurrentMember(item) ? null : $"is the removed enum member {Structure.NameOfMember(item)}";
+        if (_unconverted.TryGetValue(type, out string? field))
+            return $"is an object of {type.Name} that lacks the new field `{WaitingTasks.Shorten(field)}`, which has no default";
+        if (Structure.IsEnumMember(item))
+            return IsCurrentMember(item) ? null : $"is the removed enum member {Structure.NameOfMember(item)}";
         foreach (string name in _required.GetValueOrDefault(type) ?? [])
         {
             _runner.Charge(1 + name.Length / 16);
-            if (ObjectRepair.GetAttribute(item, name).IsBound) continue;
-            return $"is an object of {type.Name} that lacks " + (NewFields.GetValueOrDefault(type)?.Contains(name) == true
-                ? $"the new field `{WaitingTasks.Shorten(name)}`, which has no default" : $"the attribute `{name}`, which the new __init__ sets and the class does not provide");
+            if (ObjectRepair.GetAttribute(item, name).IsBound)
+                continue;
+            return $"is an object of {type.Name} that lacks "
+                + (
+                    NewFields.GetValueOrDefault(type)?.Contains(name) == true
+                        ? $"the new field `{WaitingTasks.Shorten(name)}`, which has no default"
+                        : $"the attribute `{name}`, which the new __init__ sets and the class does not provide"
+                );
         }
         return null;
     }
 
     public static bool IsOfLibrary(ValueMachine machine, ClassObject type) =>
-        machine.Program.ModulesByName.TryGetValue(type.Module, out int module) && machine.Program.Modules[module].IsLibrary;
+        machine.Program.ModulesByName.TryGetValue(type.Module, out int module)
+        && machine.Program.Modules[module].IsLibrary;
 
-    public static bool Provides(ClassObject type, string name) => type.Mro.Any(one => one.Attributes?.Get(name).Ref is not (null or MemberObject) || one.Attributes?.Contains("__getattr__") == true);
+    public static bool Provides(ClassObject type, string name) =>
+        type.Mro.Any(one =>
+            one.Attributes?.Get(name).Ref is not (null or MemberObject)
+            || one.Attributes?.Contains("__getattr__") == true
+        );
 
     private bool IsCurrentMember(HeapObject member)
     {
         string name = ObjectRepair.GetAttribute(member, "_name_").String ?? "";
         _runner.Charge(name.Length / 16);
-        if (DefinitionMap.MembersOf(member.Class)?.Get(name).Ref == member) return true;
-        if (member.Class.Attributes!.Get("_value2member_map_").Ref is not DictObject known) return false;
+        if (DefinitionMap.MembersOf(member.Class)?.Get(name).Ref == member)
+            return true;
+        if (member.Class.Attributes!.Get("_value2member_map_").Ref is not DictObject known)
+            return false;
         _runner.Charge(known.End / 8);
         return Enumerable.Range(0, known.End).Any(index => known.ItemAt(index).Ref == member);
     }
 
     private void NoteRemoved(ClassObject old, bool isNew, bool hasOtherLayout, HeapMerge heaps, HeapTransfer transfer)
     {
-        if (transfer.CopyOf(old) is ClassObject copy && _removed.TryAdd(copy, (isNew, hasOtherLayout))) NoteRemovedWithin(old, isNew, heaps, transfer);
+        if (transfer.CopyOf(old) is ClassObject copy && _removed.TryAdd(copy, (isNew, hasOtherLayout)))
+            NoteRemovedWithin(old, isNew, heaps, transfer);
     }
 
     private void NoteRemovedWithin(ClassObject outer, bool isNew, HeapMerge heaps, HeapTransfer transfer)
     {
         foreach ((string name, Value member) in _runner.Named(outer.Attributes))
         {
-            if (member.Ref is ClassObject nested && nested.QualifiedName == $"{outer.QualifiedName}.{name}" && heaps.Definitions.Find(nested) is null)
+            if (
+                member.Ref is ClassObject nested
+                && nested.QualifiedName == $"{outer.QualifiedName}.{name}"
+                && heaps.Definitions.Find(nested) is null
+            )
                 NoteRemoved(nested, isNew, hasOtherLayout: false, heaps, transfer);
         }
     }

@@ -4,7 +4,10 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;
 
-/// <summary>Moves changed class attributes to the new classes, and converts the named tuples and flags of classes whose fields or bits changed.</summary>
+/// <summary>
+/// Moves changed class attributes to the new classes, and converts the named tuples and flags of classes whose fields
+/// or bits changed.
+/// </summary>
 internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report, UpgradeRunner runner)
 {
     /// <summary>No combination of 64 real names is longer.</summary>
@@ -13,25 +16,62 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report, Upgrade
     private readonly Dictionary<ClassObject, TupleChange> _tuples = [];
     private readonly Dictionary<TupleObject, TupleObject> _converted = [];
 
-    /// <summary>The classes of the named tuples that could not be converted, each with the field that they lack.</summary>
+    /// <summary>
+    /// The classes of the named tuples that could not be converted, each with the field that they lack.
+    /// </summary>
     public Dictionary<ClassObject, string> Unconverted { get; } = [];
 
-    /// <summary>Combinations of flags are matched by the names of their bits. This runs code, so it precedes all changes to the fresh heap.</summary>
+    /// <summary>
+    /// Combinations of flags are matched by the names of their bits. This runs code, so it precedes all changes to the
+    /// fresh heap.
+    /// </summary>
     public void MapFlags(Machine fresh)
     {
-        foreach ((ClassObject old, ClassObject type) in heaps.Definitions.Classes.Where(pair => pair.To.FindUserMember("_boundary_").IsBound))
+        foreach (
+            (ClassObject old, ClassObject type) in heaps.Definitions.Classes.Where(pair =>
+                pair.To.FindUserMember("_boundary_").IsBound
+            )
+        )
         {
             var known = old.Attributes!.Get("_value2member_map_").Ref as DictObject;
             for (int index = 0; known is not null && index < known.End; index++)
             {
                 runner.Charge(1);
-                if (!known.IsAt(index) || known.ItemAt(index).Ref is not InstanceObject flag || heaps.Definitions.Find(flag) is not null) continue;
-                if ((flag.GetAttribute("_name_").String ?? $"{flag.GetAttribute("_value_").Bits}") is not { Length: <= MaxFlagName } names) continue;
+                if (
+                    !known.IsAt(index)
+                    || known.ItemAt(index).Ref is not InstanceObject flag
+                    || heaps.Definitions.Find(flag) is not null
+                )
+                    continue;
+                if (
+                    (flag.GetAttribute("_name_").String ?? $"{flag.GetAttribute("_value_").Bits}")
+                    is not { Length: <= MaxFlagName } names
+                )
+                    continue;
                 runner.Charge(names.Length);
-                long?[] bits = [.. names.Split('|').Select(name => long.TryParse(name, out long rest) ? rest
-                    : (DefinitionMap.MembersOf(type)!.Get(name).Ref as InstanceObject)?.GetAttribute("_value_") is { IsInteger: true } value ? value.Bits : (long?)null)];
+                long?[] bits =
+                [
+                    .. names
+                        .Split('|')
+                        .Select(name =>
+                            long.TryParse(name, out long rest) ? rest
+                            : (DefinitionMap.MembersOf(type)!.Get(name).Ref as InstanceObject)?.GetAttribute("_value_")
+                                is { IsInteger: true } value
+                                ? value.Bits
+                            : (long?)null
+                        ),
+                ];
                 if (!bits.Contains(null))
-                    heaps.Definitions.Add(flag, runner.Call(fresh, UpgradeStep.TopLevel, $"{type.Name}()", type, bits.Aggregate(0L, (all, bit) => all | bit!.Value)));
+                    heaps.Definitions.Add(
+                        flag,
+                        runner.Call(
+                            fresh,
+                            UpgradeStep.TopLevel,
+                            $"{type.Name}()",
+                            type,
+                            bits.Aggregate(0L, (all, bit) => all | bit!.Value)
+                        )
+                    );
             }
         }
     }
@@ -41,7 +81,13 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report, Upgrade
         foreach ((ClassObject old, ClassObject type) in heaps.Definitions.Classes)
         {
             MergeAttributes(old, heaps.Baseline.Definitions.Find(old) as ClassObject, type);
-            if (old.Layout == Classes.Tuple && type.Layout == Classes.Tuple && FieldsOf(old) is { } before && FieldsOf(type) is { } after && !before.SequenceEqual(after))
+            if (
+                old.Layout == Classes.Tuple
+                && type.Layout == Classes.Tuple
+                && FieldsOf(old) is { } before
+                && FieldsOf(type) is { } after
+                && !before.SequenceEqual(after)
+            )
                 _tuples[old] = new TupleChange(before, after, type);
         }
     }
@@ -49,42 +95,65 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report, Upgrade
     /// <summary>Returns a named tuple with the fields of its new class, or any other object as it is.</summary>
     public HeapObject Convert(HeapObject item)
     {
-        if (item is not TupleObject tuple || !_tuples.TryGetValue(tuple.Class, out TupleChange? change)) return item;
-        if (_converted.TryGetValue(tuple, out TupleObject? known)) return known;
+        if (item is not TupleObject tuple || !_tuples.TryGetValue(tuple.Class, out TupleChange? change))
+            return item;
+        if (_converted.TryGetValue(tuple, out TupleObject? known))
+            return known;
         runner.Meter.Take(TupleObject.BytesFor(Math.Max(change.After.Length, tuple.Count)));
         runner.Charge(change.After.Length / 4);
-        Value[] items = Array.ConvertAll(change.Sources, source => (uint)source.Index < (uint)tuple.Count ? tuple[source.Index] : source.Default);
+        Value[] items = Array.ConvertAll(change.Sources, source =>
+            (uint)source.Index < (uint)tuple.Count ? tuple[source.Index] : source.Default
+        );
         int missing = Array.FindIndex(items, one => !one.IsBound);
         if (missing < 0 && change.Dropped is { } dropped && !change.HasWarned)
         {
-            report.Warnings.Add($"the named tuple {change.Class.Name} no longer has the field `{WaitingTasks.Shorten(dropped)}`; its values are dropped");
+            report.Warnings.Add(
+                $"the named tuple {change.Class.Name} no longer has the field "
+                    + $"`{WaitingTasks.Shorten(dropped)}`; its values are dropped"
+            );
             change.HasWarned = true;
         }
-        TupleObject converted = missing < 0 ? new TupleObject(items, change.Class)
-            : new TupleObject([.. tuple.Items], change.OldLayout ??= KeepLayout(tuple.Class, change, change.After[missing]));
+        TupleObject converted =
+            missing < 0
+                ? new TupleObject(items, change.Class)
+                : new TupleObject(
+                    [.. tuple.Items],
+                    change.OldLayout ??= KeepLayout(tuple.Class, change, change.After[missing])
+                );
         (converted.Identity, converted.Attributes) = (tuple.Identity, tuple.Attributes);
         return _converted[tuple] = converted;
     }
 
     private string[]? FieldsOf(ClassObject type)
     {
-        if (type.FindUserMember("_fields").Ref is not TupleObject fields) return null;
+        if (type.FindUserMember("_fields").Ref is not TupleObject fields)
+            return null;
         string[] names = [.. fields.Items.ToArray().Select(field => field.String ?? "")];
         runner.Charge(names.Sum(name => 4L + name.Length / 4));
         return names;
     }
 
-    /// <summary>The class statement, <c>dataclass</c>, <c>Enum</c> and <c>ABC</c> derive these from the source.</summary>
-    private static bool IsGenerated(string name) => name is ['_', _, .., '_'] or "_abc_impl" or "_fields" or "_field_defaults";
+    /// <summary>
+    /// The class statement, <c>dataclass</c>, <c>Enum</c> and <c>ABC</c> derive these from the source.
+    /// </summary>
+    private static bool IsGenerated(string name) =>
+        name is ['_', _, .., '_'] or "_abc_impl" or "_fields" or "_field_defaults";
 
-    /// <summary>Creates a subclass of the new class that still has the old fields, so that a migration can read the tuple.</summary>
+    /// <summary>
+    /// Creates a subclass of the new class that still has the old fields, so that a migration can read the tuple.
+    /// </summary>
     private ClassObject KeepLayout(ClassObject old, TupleChange change, string missing)
     {
         var meter = Meter.Unlimited();
         var members = new DictObject(meter);
         foreach (string name in change.Before.Concat(["_fields", "__repr__", "__match_args__"]))
-            if (old.FindUserMember(name) is { IsBound: true } member) members.Set(meter, name, member);
-        var layout = new ClassObject(change.Class.Class, old.Name, [], change.Class.Mro, members) { Module = change.Class.Module, Bases = [change.Class] };
+            if (old.FindUserMember(name) is { IsBound: true } member)
+                members.Set(meter, name, member);
+        var layout = new ClassObject(change.Class.Class, old.Name, [], change.Class.Mro, members)
+        {
+            Module = change.Class.Module,
+            Bases = [change.Class],
+        };
         Unconverted[layout] = missing;
         return layout;
     }
@@ -95,32 +164,71 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report, Upgrade
         bool isLibrary = ClassChanges.IsOfLibrary(heaps.Live, old);
         foreach ((string name, Value live) in runner.Named(old.Attributes))
         {
-            if (IsGenerated(name) || live.Ref is MemberObject or TupleField || DefinitionMap.MembersOf(old)?.Contains(name) == true) continue;
+            if (
+                IsGenerated(name)
+                || live.Ref is MemberObject or TupleField
+                || DefinitionMap.MembersOf(old)?.Contains(name) == true
+            )
+                continue;
             (Value before, Value fresh) = (initial?.Attributes!.Get(name) ?? default, type.Attributes!.Get(name));
             FunctionObject? function = DefinitionMap.FunctionOf(live);
-            bool isChanged = initial is null ? function is null && live.Ref is not ClassObject && (heaps.Link.Old.AssignedAttributes.Contains(name) || !heaps.Structure.IsImmutable(live))
-                : function is not null ? function.Body.Number != DefinitionMap.FunctionOf(before)?.Body.Number : !heaps.Baseline.IsUnchanged(live, before);
+            bool isChanged =
+                initial is null
+                    ? function is null
+                        && live.Ref is not ClassObject
+                        && (heaps.Link.Old.AssignedAttributes.Contains(name) || !heaps.Structure.IsImmutable(live))
+                : function is not null ? function.Body.Number != DefinitionMap.FunctionOf(before)?.Body.Number
+                : !heaps.Baseline.IsUnchanged(live, before);
             if (isChanged || isLibrary && !fresh.IsBound)
             {
-                if (function is not null && function.Code.QualifiedName.Contains('<')) heaps.Definitions.Remove(function);
-                if (!heaps.Structure.IsImmutable(fresh) && !heaps.Link.Old.AssignedAttributes.Contains(name)) heaps.Keep(fresh, live);
-                if (!isLibrary && before.IsBound && fresh.IsBound && !heaps.Link.HasSameCode && !heaps.HasSameInitialValue(before, fresh, _ => false))
-                    report.Warnings.Add($"the initial value of `{type.Name}.{WaitingTasks.Shorten(name)}` changed; instances that have changed it keep theirs");
+                if (function is not null && function.Code.QualifiedName.Contains('<'))
+                    heaps.Definitions.Remove(function);
+                if (!heaps.Structure.IsImmutable(fresh) && !heaps.Link.Old.AssignedAttributes.Contains(name))
+                    heaps.Keep(fresh, live);
+                if (
+                    !isLibrary
+                    && before.IsBound
+                    && fresh.IsBound
+                    && !heaps.Link.HasSameCode
+                    && !heaps.HasSameInitialValue(before, fresh, _ => false)
+                )
+                    report.Warnings.Add(
+                        $"the initial value of `{type.Name}.{WaitingTasks.Shorten(name)}` changed; instances "
+                            + $"that have changed it keep theirs"
+                    );
                 type.Attributes.Set(meter, name, live);
             }
-            else if (function is null && fresh.Ref is HeapObject) heaps.KeepIfEqual(live, fresh);
-            else if (!isLibrary && function is not null && before.IsBound && !heaps.Baseline.CarriesNoState(function, DefinitionMap.FunctionOf(before)!))
-                report.Warnings.Add($"the cache, counter or other values that {type.Name}.{WaitingTasks.Shorten(name)}() carries start again");
+            else if (function is null && fresh.Ref is HeapObject)
+                heaps.KeepIfEqual(live, fresh);
+            else if (
+                !isLibrary
+                && function is not null
+                && before.IsBound
+                && !heaps.Baseline.CarriesNoState(function, DefinitionMap.FunctionOf(before)!)
+            )
+                report.Warnings.Add(
+                    $"the cache, counter or other values that {type.Name}.{WaitingTasks.Shorten(name)}() "
+                        + $"carries start again"
+                );
         }
         foreach ((string name, _) in runner.Named(initial?.Attributes))
-            if (!IsGenerated(name) && !old.Attributes!.Contains(name) && type.Attributes!.Find(name) is >= 0 and var deleted) type.Attributes.RemoveAt(meter, deleted);
+            if (
+                !IsGenerated(name)
+                && !old.Attributes!.Contains(name)
+                && type.Attributes!.Find(name) is >= 0 and var deleted
+            )
+                type.Attributes.RemoveAt(meter, deleted);
     }
 
     private sealed record TupleChange(string[] Before, string[] After, ClassObject Class)
     {
         /// <summary>For each new field, its index among the old ones or -1, and its default.</summary>
         public (int Index, Value Default)[] Sources { get; } =
-            SourcesOf(After, Before.Index().ToLookup(one => one.Item, one => one.Index), Class.FindUserMember("_field_defaults").Ref as DictObject);
+            SourcesOf(
+                After,
+                Before.Index().ToLookup(one => one.Item, one => one.Index),
+                Class.FindUserMember("_field_defaults").Ref as DictObject
+            );
 
         public string? Dropped { get; } = Before.Except(After).FirstOrDefault();
 

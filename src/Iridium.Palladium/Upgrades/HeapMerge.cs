@@ -3,8 +3,8 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Upgrades;
 
 /// <summary>
-/// The two heaps of an upgrade, and the decisions about which object of one replaces which of the other. The fresh heap is changed
-/// to refer to the program's objects. The program's heap is only read.
+/// The two heaps of an upgrade, and the decisions about which object of one replaces which of the other. The fresh heap
+/// is changed to refer to the program's objects. The program's heap is only read.
 /// </summary>
 internal sealed class HeapMerge
 {
@@ -21,8 +21,20 @@ internal sealed class HeapMerge
     {
         (Live, Fresh, Baseline, Link, Structure) = (live, fresh, baseline, link, structure);
         _freshObjects = [.. Baseline.ObjectsOf(fresh)];
-        Definitions = new DefinitionMap(live, link.Old, slot => fresh.Globals[link.Working.Globals[slot]], _freshObjects, structure.Runner);
-        _initialDefinitions = new DefinitionMap(baseline.Values, link.Old, slot => fresh.Globals[link.Working.Globals[slot]], _freshObjects, structure.Runner);
+        Definitions = new DefinitionMap(
+            live,
+            link.Old,
+            slot => fresh.Globals[link.Working.Globals[slot]],
+            _freshObjects,
+            structure.Runner
+        );
+        _initialDefinitions = new DefinitionMap(
+            baseline.Values,
+            link.Old,
+            slot => fresh.Globals[link.Working.Globals[slot]],
+            _freshObjects,
+            structure.Runner
+        );
     }
 
     public ValueMachine Live { get; }
@@ -44,13 +56,19 @@ internal sealed class HeapMerge
     public Dictionary<HeapObject, HeapObject> Rebuilt { get; } = [];
 
     /// <summary>Gives the fresh machine the program's frames, identities and native library state.</summary>
-    /// <param name="initialName">The main module's name during initialization. A script's classes get <c>__main__</c> back.</param>
+    /// <param name="initialName">
+    /// The main module's name during initialization. A script's classes get <c>__main__</c> back.
+    /// </param>
     public void MergeMachineState(string initialName)
     {
         var meter = Meter.Unlimited();
         Fresh.TakeExecutionFrom(Live, Link.Working);
         Fresh.Meter.TakeStateFrom(Live.Meter);
-        foreach ((string name, Value kept) in Structure.Named(Live.Singletons).Where(entry => !UpgradeRecord.Owns(entry.Name)))
+        foreach (
+            (string name, Value kept) in Structure
+                .Named(Live.Singletons)
+                .Where(entry => !UpgradeRecord.Owns(entry.Name))
+        )
         {
             Keep((Fresh.Singletons ??= new DictObject(meter)).Get(name), kept);
             Fresh.Singletons.Set(meter, name, kept);
@@ -60,62 +78,113 @@ internal sealed class HeapMerge
             Keep(Fresh.Meter.ArithmeticContext ?? default(Value), context);
             Fresh.Meter.ArithmeticContext = context;
         }
-        if (Live.PeekVariable("__name__").String is not { } main || main == initialName) return;
+        if (Live.PeekVariable("__name__").String is not { } main || main == initialName)
+            return;
         Fresh.SetVariable("__name__", main);
         foreach (ClassObject type in _freshObjects.OfType<ClassObject>().Where(type => type.Module == initialName))
             type.Attributes!.Set(meter, "__module__", type.Module = main);
     }
 
-    /// <summary>Formats a value that is not the program's own. Formatting can assign an <c>id()</c>, which must not change the program.</summary>
+    /// <summary>
+    /// Formats a value that is not the program's own. Formatting can assign an <c>id()</c>, which must not change the
+    /// program.
+    /// </summary>
     public string Preview(Value value) =>
-        ++_previews <= MaxPreviews && ReportBuilder.Preview(Baseline.Values, value) is var text && !text.Contains(" at 0x", StringComparison.Ordinal) ? text : $"<{Classes.Of(value).Name}>";
+        ++_previews <= MaxPreviews
+        && ReportBuilder.Preview(Baseline.Values, value) is var text
+        && !text.Contains(" at 0x", StringComparison.Ordinal)
+            ? text
+            : $"<{Classes.Of(value).Name}>";
 
     /// <summary>Makes references to a fresh object refer to the program's.</summary>
     public void Keep(Value fresh, Value kept)
     {
-        if (fresh.Ref is HeapObject item && kept.Ref is HeapObject other && item.GetType() == other.GetType() && _freshObjects.Contains(item)
-            && item is not (ClassObject or ModuleObject) && !Definitions.IsTarget(item) && !Structure.IsEnumMember(item) && item is not FunctionObject { Cells.Length: 0 })
+        if (
+            fresh.Ref is HeapObject item
+            && kept.Ref is HeapObject other
+            && item.GetType() == other.GetType()
+            && _freshObjects.Contains(item)
+            && item is not (ClassObject or ModuleObject)
+            && !Definitions.IsTarget(item)
+            && !Structure.IsEnumMember(item)
+            && item is not FunctionObject { Cells.Length: 0 }
+        )
             _kept.TryAdd(item, other);
     }
 
-    /// <summary>If a new value is structurally equal to the program's, keeps the program's objects, so that <c>is</c> still holds.</summary>
+    /// <summary>
+    /// If a new value is structurally equal to the program's, keeps the program's objects, so that <c>is</c> still
+    /// holds.
+    /// </summary>
     public bool KeepIfEqual(Value live, Value fresh)
     {
         var pairs = new Dictionary<HeapObject, HeapObject>();
-        if (!Structure.AreEqual(live, fresh, (left, right) => Definitions.Decide(left, right) ?? (_kept.TryGetValue(right, out HeapObject? kept) ? kept == left : null), pairs))
+        if (
+            !Structure.AreEqual(
+                live,
+                fresh,
+                (left, right) =>
+                    Definitions.Decide(left, right)
+                    ?? (_kept.TryGetValue(right, out HeapObject? kept) ? kept == left : null),
+                pairs
+            )
+        )
             return false;
-        foreach ((HeapObject item, HeapObject old) in pairs) _kept.TryAdd(item, old);
+        foreach ((HeapObject item, HeapObject old) in pairs)
+            _kept.TryAdd(item, old);
         return true;
     }
 
-    /// <summary>Whether the two versions give a variable the same initial value, apart from what it shares with other variables.</summary>
+    /// <summary>
+    /// Whether the two versions give a variable the same initial value, apart from what it shares with other variables.
+    /// </summary>
     public bool HasSameInitialValue(Value initial, Value fresh, Func<HeapObject, bool> isOfOtherVariable) =>
-        Structure.AreEqual(initial, fresh, (left, right) => _initialDefinitions.Decide(left, right) ?? (right != fresh.Ref && isOfOtherVariable(right) ? true : null));
+        Structure.AreEqual(initial, fresh, (left, right) =>
+            _initialDefinitions.Decide(left, right) ?? (right != fresh.Ref && isOfOtherVariable(right) ? true : null)
+        );
 
-    /// <summary>Whether two definitions agree in what their code does not show: defaults, decorators and base classes.</summary>
-    public bool HasSameSurroundings(Value initial, Value fresh, Func<HeapObject, bool> isOfOtherVariable) => (initial.Ref, fresh.Ref) is (ClassObject before, ClassObject after)
-        ? before.Bases.Select(type => type.Name).SequenceEqual(after.Bases.Select(type => type.Name))
-            && HasSameInitialValue(before.FindUserMember("__dataclass_params__"), after.FindUserMember("__dataclass_params__"), isOfOtherVariable)
-        : Structure.AreEqual(initial, fresh, (left, right) => left == initial.Ref ? null : _initialDefinitions.Decide(left, right) ?? (isOfOtherVariable(right) ? true : null));
+    /// <summary>
+    /// Whether two definitions agree in what their code does not show: defaults, decorators and base classes.
+    /// </summary>
+    public bool HasSameSurroundings(Value initial, Value fresh, Func<HeapObject, bool> isOfOtherVariable) =>
+        (initial.Ref, fresh.Ref) is (ClassObject before, ClassObject after)
+            ? before.Bases.Select(type => type.Name).SequenceEqual(after.Bases.Select(type => type.Name))
+                && HasSameInitialValue(
+                    before.FindUserMember("__dataclass_params__"),
+                    after.FindUserMember("__dataclass_params__"),
+                    isOfOtherVariable
+                )
+            : Structure.AreEqual(initial, fresh, (left, right) =>
+                left == initial.Ref
+                    ? null
+                    : _initialDefinitions.Decide(left, right) ?? (isOfOtherVariable(right) ? true : null)
+            );
 
     /// <summary>Returns the object that takes another's place in the merged heap, or null.</summary>
     public HeapObject? FindReplacement(HeapObject item)
     {
         if (_freshObjects.Contains(item))
         {
-            if (!_kept.TryGetValue(item, out HeapObject? kept)) return null;
+            if (!_kept.TryGetValue(item, out HeapObject? kept))
+                return null;
             item = kept;
         }
-        if (item.Mark == HeapObject.Shared) return item;
+        if (item.Mark == HeapObject.Shared)
+            return item;
         HeapObject replacement = Rebuilt.GetValueOrDefault(item) ?? Definitions.Find(item) ?? item;
         return replacement != item && _kept.TryGetValue(replacement, out HeapObject? again) ? again : replacement;
     }
 
-    /// <summary>Each new definition takes over the identity of the old one. Other fresh objects get theirs from the program's counter when needed.</summary>
+    /// <summary>
+    /// Each new definition takes over the identity of the old one. Other fresh objects get theirs from the program's
+    /// counter when needed.
+    /// </summary>
     public void HandOverIdentities()
     {
-        foreach (HeapObject item in _freshObjects) item.Identity = Math.Min(item.Identity, 0);
+        foreach (HeapObject item in _freshObjects)
+            item.Identity = Math.Min(item.Identity, 0);
         foreach ((HeapObject old, HeapObject fresh) in Definitions.Pairs.Concat(Rebuilt))
-            if (fresh.Identity == 0 && fresh.Mark != HeapObject.Shared) fresh.Identity = old.Identity;
+            if (fresh.Identity == 0 && fresh.Mark != HeapObject.Shared)
+                fresh.Identity = old.Identity;
     }
 }

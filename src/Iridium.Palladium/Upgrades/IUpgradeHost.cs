@@ -3,30 +3,40 @@ using Iridium.Vm.Execution;
 
 namespace Iridium.Palladium.Upgrades;
 
-/// <summary>What an upgrade needs from the runtime that hosts the program. No member may have an effect outside the upgrade.</summary>
+/// <summary>
+/// What an upgrade needs from the runtime that hosts the program. No member may have an effect outside the upgrade.
+/// </summary>
 internal interface IUpgradeHost
 {
     /// <summary>Replies to a request for the clock, a random number, or an argument.</summary>
     HostReply Read(HostRequest request);
 
     /// <summary>
-    /// Replies to a request of the module <c>iridium</c> that an upgrade allows, such as <c>me</c>, <c>info</c>, <c>find</c>, <c>send</c> or a
-    /// named <c>start</c>. Host functions, calls to other programs, sleeping and <c>start</c> without a name never get here.
+    /// Replies to a request of the module <c>iridium</c> that an upgrade allows, such as <c>me</c>, <c>info</c>,
+    /// <c>find</c>, <c>send</c> or a named <c>start</c>. Host functions, calls to other programs, sleeping and
+    /// <c>start</c> without a name never get here.
     /// </summary>
     /// <remarks>
-    /// For <see cref="UpgradeStep.Migration"/>, the host records timers, their cancellation and watches, and applies them when it commits the
-    /// upgrade. For the other steps, a request that would have an effect gets a result of the usual type and does nothing.
+    /// For <see cref="UpgradeStep.Migration"/>, the host records timers, their cancellation and watches, and applies
+    /// them when it commits the upgrade. For the other steps, a request that would have an effect gets a result of the
+    /// usual type and does nothing.
     /// </remarks>
     HostResultData ResultOf(HostCallRequest request, UpgradeStep step);
 
-    /// <summary>Lists the calls that the host will make to the program later. It is called after the migrations, which can add and cancel timers.</summary>
+    /// <summary>
+    /// Lists the calls that the host will make to the program later. It is called after the migrations, which can add
+    /// and cancel timers.
+    /// </summary>
     IEnumerable<HeldCall> ListHeldCalls();
 }
 
 /// <summary>The code that is running during an upgrade.</summary>
 internal enum UpgradeStep
 {
-    /// <summary>The old version's top-level code, which is run to find the constants. <c>info()</c> should give the old version's number.</summary>
+    /// <summary>
+    /// The old version's top-level code, which is run to find the constants. <c>info()</c> should give the old
+    /// version's number.
+    /// </summary>
     OldTopLevel,
 
     /// <summary>The new version's top-level code.</summary>
@@ -38,7 +48,9 @@ internal enum UpgradeStep
 /// <summary>A call to one of the program's own functions that has not started yet.</summary>
 /// <param name="Kind">What holds the call, for messages: "a timer", "a schedule", "a watch" or "a queued call".</param>
 /// <param name="Function">The function's name.</param>
-/// <param name="Arguments">The arguments as <see cref="ProgramCalls.Begin(string, ReadOnlyMemory{byte}, bool)"/> will receive them.</param>
+/// <param name="Arguments">
+/// The arguments as <see cref="ProgramCalls.Begin(string, ReadOnlyMemory{byte}, bool)"/> will receive them.
+/// </param>
 internal sealed record HeldCall(string Kind, string Function, ReadOnlyMemory<byte> Arguments)
 {
     /// <summary>Whether a migration of this upgrade has set it.</summary>

@@ -5,7 +5,10 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;
 
-/// <summary>Finds the attributes that a class's <c>__init__</c> sets on every path, including through the methods and setters of <c>self</c>.</summary>
+/// <summary>
+/// Finds the attributes that a class's <c>__init__</c> sets on every path, including through the methods and setters of
+/// <c>self</c>.
+/// </summary>
 internal sealed class InitializerAnalysis
 {
     private const int MaxDepth = 20;
@@ -16,15 +19,20 @@ internal sealed class InitializerAnalysis
     private readonly Dictionary<(int, string), ImmutableHashSet<string>> _known = [];
     private int _depth;
 
-    private InitializerAnalysis(ClassObject type, VersionFacts facts, UpgradeRunner runner) => (_type, _facts, _runner) = (type, facts, runner);
+    private InitializerAnalysis(ClassObject type, VersionFacts facts, UpgradeRunner runner) =>
+        (_type, _facts, _runner) = (type, facts, runner);
 
-    public static ImmutableHashSet<string> AttributesSetBy(ClassObject type, VersionFacts facts, UpgradeRunner runner) =>
-        new InitializerAnalysis(type, facts, runner).OfMethod("__init__", 0);
+    public static ImmutableHashSet<string> AttributesSetBy(
+        ClassObject type,
+        VersionFacts facts,
+        UpgradeRunner runner
+    ) => new InitializerAnalysis(type, facts, runner).OfMethod("__init__", 0);
 
     /// <summary>Null stands for a path that has ended, and so does not restrict the result.</summary>
     private ImmutableHashSet<string>? Meet(ImmutableHashSet<string>? left, ImmutableHashSet<string>? right)
     {
-        if (left is null || right is null) return left ?? right;
+        if (left is null || right is null)
+            return left ?? right;
         _runner.Charge(2L * right.Count);
         return left.Intersect(right);
     }
@@ -41,18 +49,36 @@ internal sealed class InitializerAnalysis
     private ImmutableHashSet<string> OfMethod(string name, int start)
     {
         Enter();
-        int owner = start < 0 ? -1 : Array.FindIndex(_type.Mro, Math.Min(start, _type.Mro.Length), one => one.Attributes?.Contains(name) == true);
+        int owner =
+            start < 0
+                ? -1
+                : Array.FindIndex(_type.Mro, Math.Min(start, _type.Mro.Length), one =>
+                    one.Attributes?.Contains(name) == true
+                );
         object? member = owner < 0 ? null : _type.Mro[owner].Attributes!.Get(name).Ref;
-        if (_depth > MaxDepth || (member is PropertyObject property ? property.Setter.Ref : member) is not FunctionObject function) return [];
-        if (!_known.TryAdd((owner, name), [])) return _known[(owner, name)];
+        if (
+            _depth > MaxDepth
+            || (member is PropertyObject property ? property.Setter.Ref : member) is not FunctionObject function
+        )
+            return [];
+        if (!_known.TryAdd((owner, name), []))
+            return _known[(owner, name)];
         function = CallSignature.Unwrap(function);
         // Finding the definition scans the module's statements.
         _runner.Charge((function.Body.Program.Modules[function.Code.Module].Source?.Length ?? 0) / 256);
         _depth++;
         ImmutableHashSet<string> result = [];
         if (function.Body.Program.Modules[function.Code.Module].Name == "dataclasses")
-            result = OfMethod("__post_init__", 0).Union(ObjectRepair.FieldsOf(_type.Mro[owner], _runner).Where(one => one.Field.GetAttribute("init").Bits != 0).Select(one => one.Name));
-        else if (_facts.FindDefinition(function.Code) is { IsAsync: false, Signature.Parameters: [var self, ..] } definition)
+            result = OfMethod("__post_init__", 0)
+                .Union(
+                    ObjectRepair
+                        .FieldsOf(_type.Mro[owner], _runner)
+                        .Where(one => one.Field.GetAttribute("init").Bits != 0)
+                        .Select(one => one.Name)
+                );
+        else if (
+            _facts.FindDefinition(function.Code) is { IsAsync: false, Signature.Parameters: [var self, ..] } definition
+        )
         {
             var method = new Method(self.Name, owner);
             result = Meet(After(definition.Body, [], method), method.Returned) ?? [];
@@ -62,10 +88,15 @@ internal sealed class InitializerAnalysis
         return _known[(owner, name)] = result;
     }
 
-    private ImmutableHashSet<string>? After(ImmutableArray<Statement> body, ImmutableHashSet<string>? set, Method method)
+    private ImmutableHashSet<string>? After(
+        ImmutableArray<Statement> body,
+        ImmutableHashSet<string>? set,
+        Method method
+    )
     {
         foreach (Statement statement in body)
-            if (set is not null) set = After(statement, set, method);
+            if (set is not null)
+                set = After(statement, set, method);
         return set;
     }
 
@@ -74,25 +105,45 @@ internal sealed class InitializerAnalysis
         Enter();
         switch (statement)
         {
-            case Statement.Assignment assignment: return set.Union(assignment.Targets.SelectMany(target => Assigned(target, method)));
-            case Statement.Annotation { Value: not null } annotation: return set.Union(Assigned(annotation.Target, method));
-            case Statement.Delete delete: return set.Except(Assigned(delete.Target, method));
-            case Statement.Evaluation { Value: Expression.Call call }: return set.Union(SetByCall(call, method));
-            case Statement.With with: return After(with.Body, set.Union(with.Items.SelectMany(item => Assigned(item.Target, method))), method);
-            case Statement.If branches: return branches.Branches.Select(branch => After(branch.Body, set, method)).Aggregate(After(branches.Else, set, method), Meet);
+            case Statement.Assignment assignment:
+                return set.Union(assignment.Targets.SelectMany(target => Assigned(target, method)));
+            case Statement.Annotation { Value: not null } annotation:
+                return set.Union(Assigned(annotation.Target, method));
+            case Statement.Delete delete:
+                return set.Except(Assigned(delete.Target, method));
+            case Statement.Evaluation { Value: Expression.Call call }:
+                return set.Union(SetByCall(call, method));
+            case Statement.With with:
+                return After(
+                    with.Body,
+                    set.Union(with.Items.SelectMany(item => Assigned(item.Target, method))),
+                    method
+                );
+            case Statement.If branches:
+                return branches
+                    .Branches.Select(branch => After(branch.Body, set, method))
+                    .Aggregate(After(branches.Else, set, method), Meet);
             case Statement.Match match:
                 bool isExhaustive = match.Cases is [.., { Guard: null, Pattern: Pattern.Capture }];
-                return match.Cases.Select(one => After(one.Body, set, method)).Aggregate(isExhaustive ? null : set, Meet);
+                return match
+                    .Cases.Select(one => After(one.Body, set, method))
+                    .Aggregate(isExhaustive ? null : set, Meet);
             case Statement.Try guarded:
                 var paths = guarded.Handlers.Select(handler => After(handler.Body, set, method));
-                return After(guarded.Finally, paths.Aggregate(After(guarded.Else, After(guarded.Body, set, method), method), Meet), method);
+                return After(
+                    guarded.Finally,
+                    paths.Aggregate(After(guarded.Else, After(guarded.Body, set, method), method), Meet),
+                    method
+                );
             case Statement.For or Statement.While:
                 After((statement as Statement.For)?.Body ?? ((Statement.While)statement).Body, set, method);
                 return set;
             case Statement.Return or Statement.Raise:
-                if (statement is Statement.Return) method.Returned = Meet(method.Returned, set);
+                if (statement is Statement.Return)
+                    method.Returned = Meet(method.Returned, set);
                 return null;
-            default: return set;
+            default:
+                return set;
         }
     }
 
@@ -101,8 +152,11 @@ internal sealed class InitializerAnalysis
         Enter();
         return target switch
         {
-            Expression.Attribute { Value: Expression.Name owner, Id: var name } when owner.Id == method.Self =>
-                _type.FindUserMember(Mangle(name, method)).Ref is PropertyObject ? OfMethod(Mangle(name, method), 0) : [Mangle(name, method)],
+            Expression.Attribute { Value: Expression.Name owner, Id: var name } when owner.Id == method.Self => _type
+                .FindUserMember(Mangle(name, method))
+                .Ref is PropertyObject
+                ? OfMethod(Mangle(name, method), 0)
+                : [Mangle(name, method)],
             Expression.Tuple tuple => tuple.Items.SelectMany(item => Assigned(item, method)),
             Expression.List list => list.Items.SelectMany(item => Assigned(item, method)),
             Expression.Starred starred => Assigned(starred.Value, method),
@@ -110,19 +164,38 @@ internal sealed class InitializerAnalysis
         };
     }
 
-    private ImmutableHashSet<string> SetByCall(Expression.Call call, Method method) => (call.Function, call.Arguments) switch
-    {
-        (Expression.Name { Id: "setattr" } or Expression.Attribute { Id: "__setattr__" }, [{ Value: Expression.Name target }, { Value: Expression.Constant { Value: string name } }, _])
-            when target.Id == method.Self => [name],
-        (Expression.Attribute { Value: Expression.Call { Function: Expression.Name { Id: "super" } }, Id: var name }, _) => OfMethod(name, method.Owner + 1),
-        (Expression.Attribute { Value: Expression.Name owner, Id: var name }, _) when owner.Id == method.Self => OfMethod(Mangle(name, method), 0),
-        (Expression.Attribute { Id: var name } member, [{ Value: Expression.Name first }, ..]) when first.Id == method.Self =>
-            OfMethod(name, Array.FindIndex(_type.Mro, one => one.Name == ((member.Value as Expression.Name)?.Id ?? (member.Value as Expression.Attribute)?.Id))),
-        _ => [],
-    };
+    private ImmutableHashSet<string> SetByCall(Expression.Call call, Method method) =>
+        (call.Function, call.Arguments) switch
+        {
+            (
+                Expression.Name { Id: "setattr" }
+                    or Expression.Attribute { Id: "__setattr__" },
+                [{ Value: Expression.Name target }, { Value: Expression.Constant { Value: string name } }, _]
+            ) when target.Id == method.Self => [name],
+            (
+                Expression.Attribute
+                {
+                    Value: Expression.Call { Function: Expression.Name { Id: "super" } },
+                    Id: var name
+                },
+                _
+            ) => OfMethod(name, method.Owner + 1),
+            (Expression.Attribute { Value: Expression.Name owner, Id: var name }, _) when owner.Id == method.Self =>
+                OfMethod(Mangle(name, method), 0),
+            (Expression.Attribute { Id: var name } member, [{ Value: Expression.Name first }, ..])
+                when first.Id == method.Self => OfMethod(
+                name,
+                Array.FindIndex(_type.Mro, one =>
+                    one.Name == ((member.Value as Expression.Name)?.Id ?? (member.Value as Expression.Attribute)?.Id)
+                )
+            ),
+            _ => [],
+        };
 
     private string Mangle(string name, Method method) =>
-        name.StartsWith("__", StringComparison.Ordinal) && !name.EndsWith("__", StringComparison.Ordinal) ? $"_{_type.Mro[method.Owner].Name.TrimStart('_')}{name}" : name;
+        name.StartsWith("__", StringComparison.Ordinal) && !name.EndsWith("__", StringComparison.Ordinal)
+            ? $"_{_type.Mro[method.Owner].Name.TrimStart('_')}{name}"
+            : name;
 
     private sealed record Method(string Self, int Owner)
     {

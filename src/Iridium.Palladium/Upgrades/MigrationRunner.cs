@@ -3,13 +3,21 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;
 
-/// <summary>Runs the migrations that a program has not run yet, and notes which variables they read from <c>old</c>.</summary>
+/// <summary>
+/// Runs the migrations that a program has not run yet, and notes which variables they read from <c>old</c>.
+/// </summary>
 /// <param name="machine">The merged machine.</param>
 /// <param name="before">The variables before the upgrade, by <see cref="UpgradeLink.KeyOf"/>.</param>
 /// <param name="link">The two versions.</param>
 /// <param name="runner">Runs the code.</param>
 /// <param name="report">Receives warnings.</param>
-internal sealed class MigrationRunner(Machine machine, Dictionary<string, Value> before, UpgradeLink link, UpgradeRunner runner, ReportBuilder report)
+internal sealed class MigrationRunner(
+    Machine machine,
+    Dictionary<string, Value> before,
+    UpgradeLink link,
+    UpgradeRunner runner,
+    ReportBuilder report
+)
 {
     /// <summary>Each migration has the fuel of a call, so this bounds the work of an upgrade.</summary>
     private const int MaxPending = 100;
@@ -20,16 +28,32 @@ internal sealed class MigrationRunner(Machine machine, Dictionary<string, Value>
     /// <summary>The keys of the variables that a migration has assigned.</summary>
     public HashSet<string> Assigned { get; } = [];
 
-    /// <summary>Lists the migrations that a program must run. Those of a module that it has not imported do not concern it.</summary>
+    /// <summary>
+    /// Lists the migrations that a program must run. Those of a module that it has not imported do not concern it.
+    /// </summary>
     public static (int Module, string Name)[] FindPending(ValueMachine fresh, UpgradeLink link, UpgradeRecord record)
     {
         if (link.New.Migrations.GroupBy(one => one.Name).FirstOrDefault(group => group.Count() > 1) is { } twice)
-            throw new UpgradeRejection($"Two migrations are named {twice.Key}(). A migration is identified by its name, so rename one.");
-        foreach ((_, string name) in link.Old.Migrations) record.Migrations[name] = true;
-        (int, string)[] pending = [.. link.New.Migrations.Where(one => !record.Migrations.ContainsKey(one.Name) && fresh.Globals[fresh.Program.SlotOf(one.Module, one.Name)].IsBound)];
-        foreach ((_, string name) in link.New.Migrations) record.Migrations.Remove(name);
-        return pending.Length <= MaxPending ? pending : throw new UpgradeRejection(
-            $"The program would have to run {pending.Length:N0} migrations, and one upgrade runs at most {MaxPending}. Combine them, or upgrade in several steps.");
+            throw new UpgradeRejection(
+                $"Two migrations are named {twice.Key}(). A migration is identified by its name, so rename one."
+            );
+        foreach ((_, string name) in link.Old.Migrations)
+            record.Migrations[name] = true;
+        (int, string)[] pending =
+        [
+            .. link.New.Migrations.Where(one =>
+                !record.Migrations.ContainsKey(one.Name)
+                && fresh.Globals[fresh.Program.SlotOf(one.Module, one.Name)].IsBound
+            ),
+        ];
+        foreach ((_, string name) in link.New.Migrations)
+            record.Migrations.Remove(name);
+        return pending.Length <= MaxPending
+            ? pending
+            : throw new UpgradeRejection(
+                $"The program would have to run {pending.Length:N0} migrations, and one upgrade runs at most "
+                    + $"{MaxPending}. Combine them, or upgrade in several steps."
+            );
     }
 
     public void Run(int module, string name)
@@ -38,22 +62,56 @@ internal sealed class MigrationRunner(Machine machine, Dictionary<string, Value>
         (string what, string prefix) = ($"The migration {name}()", $"{values.Program.Modules[module].Name}.");
         var meter = Meter.Unlimited();
         (var variables, var read) = (new DictObject(meter), new SetObject(meter));
-        foreach ((string key, Value value) in before) variables.Set(meter, key.StartsWith(prefix, StringComparison.Ordinal) && key.IndexOf('.', prefix.Length) < 0 ? key[prefix.Length..] : key, value);
+        foreach ((string key, Value value) in before)
+            variables.Set(
+                meter,
+                key.StartsWith(prefix, StringComparison.Ordinal) && key.IndexOf('.', prefix.Length) < 0
+                    ? key[prefix.Length..]
+                    : key,
+                value
+            );
         Value[] globals = [.. values.Globals];
         runner.BeginStep();
-        Value old = runner.Call(machine, UpgradeStep.Migration, what, values.PreludeFunction("track_reads"), variables, read);
-        if (runner.Call(machine, UpgradeStep.Migration, what, values.Globals[values.Program.SlotOf(module, name)], old).Ref is GeneratorObject)
-            throw new UpgradeRejection($"{what} is async or a generator, so its body did not run. Make it a plain function, which can create tasks.");
+        Value old = runner.Call(
+            machine,
+            UpgradeStep.Migration,
+            what,
+            values.PreludeFunction("track_reads"),
+            variables,
+            read
+        );
+        if (
+            runner
+                .Call(machine, UpgradeStep.Migration, what, values.Globals[values.Program.SlotOf(module, name)], old)
+                .Ref is GeneratorObject
+        )
+            throw new UpgradeRejection(
+                $"{what} is async or a generator, so its body did not run. "
+                    + $"Make it a plain function, which can create tasks."
+            );
         for (int index = 0; index < read.End; index++)
-            if (read.KeyAt(index).String is { } key) Read.Add(key.Contains('.') ? key : prefix + key);
+            if (read.KeyAt(index).String is { } key)
+                Read.Add(key.Contains('.') ? key : prefix + key);
         for (int slot = 0; slot < globals.Length; slot++)
         {
-            if (link.IsLibrary(slot) || !values.Globals[slot].IsBound) continue;
+            if (link.IsLibrary(slot) || !values.Globals[slot].IsBound)
+                continue;
             string key = link.KeyOf(slot);
             // An assignment of the initial value cannot be observed, so it is inferred from the code.
-            if (ValueMachine.AreSame(globals[slot], values.Globals[slot]) && (before.ContainsKey(key) || !link.New.AssignedBy(module, name).Contains(slot))) continue;
-            if (link.New.Has(slot, SlotUse.PassedOn) && globals[slot].Ref is ListObject or HashTable or InstanceObject && globals[slot].Ref != values.Globals[slot].Ref)
-                report.Warnings.Add($"{name}() assigns `{report.NameOf(key)}`, but the top-level code has passed on its previous object, which imports, defaults and tables keep; change it in place instead");
+            if (
+                ValueMachine.AreSame(globals[slot], values.Globals[slot])
+                && (before.ContainsKey(key) || !link.New.AssignedBy(module, name).Contains(slot))
+            )
+                continue;
+            if (
+                link.New.Has(slot, SlotUse.PassedOn)
+                && globals[slot].Ref is ListObject or HashTable or InstanceObject
+                && globals[slot].Ref != values.Globals[slot].Ref
+            )
+                report.Warnings.Add(
+                    $"{name}() assigns `{report.NameOf(key)}`, but the top-level code has passed on its "
+                        + $"previous object, which imports, defaults and tables keep; change it in place instead"
+                );
             before[key] = values.Globals[slot];
             Read.Remove(key);
             Assigned.Add(key);

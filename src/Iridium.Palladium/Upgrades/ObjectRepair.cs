@@ -4,7 +4,9 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;
 
-/// <summary>Fits the objects of a merged heap to their new classes: it fills new dataclass fields, and rehashes dicts and sets.</summary>
+/// <summary>
+/// Fits the objects of a merged heap to their new classes: it fills new dataclass fields, and rehashes dicts and sets.
+/// </summary>
 internal sealed class ObjectRepair(Machine machine, UpgradeRunner runner)
 {
     /// <summary>What is wrong with the keys of each table, as of its latest rehashing.</summary>
@@ -18,30 +20,46 @@ internal sealed class ObjectRepair(Machine machine, UpgradeRunner runner)
         where entry.Value.Ref is InstanceObject field && field.GetAttribute("_field_type").String == "_FIELD"
         select (entry.Name, (InstanceObject)entry.Value.Ref!);
 
-    public static Value GetAttribute(HeapObject item, string name) => item is InstanceObject instance ? instance.GetAttribute(name) : item.Attributes?.Get(name) ?? default;
+    public static Value GetAttribute(HeapObject item, string name) =>
+        item is InstanceObject instance ? instance.GetAttribute(name) : item.Attributes?.Get(name) ?? default;
 
     /// <param name="objects">The heap.</param>
     /// <param name="newFields">The names of the new fields of each class that has any.</param>
     public void FillNewFields(IEnumerable<HeapObject> objects, Dictionary<ClassObject, string[]> newFields)
     {
-        if (newFields.Count == 0) return;
-        var fields = newFields.ToDictionary(entry => entry.Key, entry => FieldsOf(entry.Key, runner).IntersectBy(entry.Value, one => one.Name).ToArray());
+        if (newFields.Count == 0)
+            return;
+        var fields = newFields.ToDictionary(
+            entry => entry.Key,
+            entry => FieldsOf(entry.Key, runner).IntersectBy(entry.Value, one => one.Name).ToArray()
+        );
         Meter meter = runner.Meter;
         foreach (HeapObject item in objects)
         {
             foreach ((string name, InstanceObject field) in fields.GetValueOrDefault(item.Class) ?? [])
             {
                 runner.Charge(2 + name.Length / 16);
-                if (GetAttribute(item, name).IsBound) continue;
+                if (GetAttribute(item, name).IsBound)
+                    continue;
                 (Value value, Value factory) = (field.GetAttribute("default"), field.GetAttribute("default_factory"));
-                if (!IsMissing(factory)) value = runner.Call(machine, UpgradeStep.TopLevel, $"The default factory of {item.Class.Name}.{name}", factory);
-                if (IsMissing(value)) continue;
-                if (item is InstanceObject instance) instance.SetAttribute(meter, name, value);
-                else (item.Attributes ??= new DictObject(meter)).Set(meter, name, value);
+                if (!IsMissing(factory))
+                    value = runner.Call(
+                        machine,
+                        UpgradeStep.TopLevel,
+                        $"The default factory of {item.Class.Name}.{name}",
+                        factory
+                    );
+                if (IsMissing(value))
+                    continue;
+                if (item is InstanceObject instance)
+                    instance.SetAttribute(meter, name, value);
+                else
+                    (item.Attributes ??= new DictObject(meter)).Set(meter, name, value);
             }
         }
 
-        static bool IsMissing(Value value) => !value.IsBound || value.Ref is InstanceObject { Class.Name: "_MISSING_TYPE" };
+        static bool IsMissing(Value value) =>
+            !value.IsBound || value.Ref is InstanceObject { Class.Name: "_MISSING_TYPE" };
     }
 
     /// <param name="objects">The heap.</param>
@@ -49,7 +67,8 @@ internal sealed class ObjectRepair(Machine machine, UpgradeRunner runner)
     public void Rehash(IEnumerable<HeapObject> objects, Predicate<HashTable> runsUserCode)
     {
         HashTable[] tables = [.. objects.OfType<HashTable>().Where(HasObjectKeys)];
-        foreach (SetObject set in tables.OfType<SetObject>()) set.CacheHash(set.Seed, 0);
+        foreach (SetObject set in tables.OfType<SetObject>())
+            set.CacheHash(set.Seed, 0);
         foreach (HashTable table in tables)
         {
             bool mayRun = runsUserCode(table);
@@ -74,28 +93,50 @@ internal sealed class ObjectRepair(Machine machine, UpgradeRunner runner)
     private static bool HasObjectKeys(HashTable table)
     {
         for (int index = 0; index < table.End; index++)
-            if (table.KeyAt(index).Ref is HeapObject) return true;
+            if (table.KeyAt(index).Ref is HeapObject)
+                return true;
         return false;
     }
 
-    private string Describe(Value key) => key.Ref is InstanceObject member && Structure.IsEnumMember(member)
-        ? Structure.NameOfMember(member) : ReportBuilder.Preview(Values, key);
+    private string Describe(Value key) =>
+        key.Ref is InstanceObject member && Structure.IsEnumMember(member)
+            ? Structure.NameOfMember(member)
+            : ReportBuilder.Preview(Values, key);
 
     private long? HashOf(Value key, bool mayRun)
     {
         bool isPlain = PlainData.TryHash(Values.Meter, key, Values.Meter.Seed, out long hash);
         runner.Charge(1 + Values.Meter.TakeDebt());
-        return isPlain ? hash : mayRun ? runner.Call(machine, UpgradeStep.TopLevel, $"Hashing a {Classes.Of(key).Name}", Values.Library.BuiltIns["hash"], key).Bits : null;
+        return isPlain ? hash
+            : mayRun
+                ? runner
+                    .Call(
+                        machine,
+                        UpgradeStep.TopLevel,
+                        $"Hashing a {Classes.Of(key).Name}",
+                        Values.Library.BuiltIns["hash"],
+                        key
+                    )
+                    .Bits
+            : null;
     }
 
     private (Value, Value)? FindEqualKeys(HashTable table)
     {
-        foreach (var group in Enumerable.Range(0, table.End).Where(table.IsAt).GroupBy(table.StoredHashAt, table.KeyAt).Where(group => group.Skip(1).Any()).ToArray())
+        foreach (
+            var group in Enumerable
+                .Range(0, table.End)
+                .Where(table.IsAt)
+                .GroupBy(table.StoredHashAt, table.KeyAt)
+                .Where(group => group.Skip(1).Any())
+                .ToArray()
+        )
         {
             Value[] keys = [.. group];
             for (int second = 1; second < keys.Length; second++)
-                for (int first = 0; first < second; first++)
-                    if (AreEqual(keys[first], keys[second])) return (keys[first], keys[second]);
+            for (int first = 0; first < second; first++)
+                if (AreEqual(keys[first], keys[second]))
+                    return (keys[first], keys[second]);
         }
         return null;
     }
@@ -104,6 +145,17 @@ internal sealed class ObjectRepair(Machine machine, UpgradeRunner runner)
     {
         bool isPlain = PlainData.TryEquals(Values.Meter, left, right, out bool equal);
         runner.Charge(1 + Values.Meter.TakeDebt());
-        return isPlain ? equal : runner.Call(machine, UpgradeStep.TopLevel, $"Comparing a {Classes.Of(left).Name}", Values.PreludeFunction("are_same_key"), left, right).Bits != 0;
+        return isPlain
+            ? equal
+            : runner
+                .Call(
+                    machine,
+                    UpgradeStep.TopLevel,
+                    $"Comparing a {Classes.Of(left).Name}",
+                    Values.PreludeFunction("are_same_key"),
+                    left,
+                    right
+                )
+                .Bits != 0;
     }
 }

@@ -20,43 +20,65 @@ internal sealed class OldCodeReview(ValueMachine machine, HeapMerge heaps, Repor
     private UpgradeRunner Runner => heaps.Structure.Runner;
 
     /// <summary>The type of an object in old code is not known, so a method is judged by its name.</summary>
-    private ILookup<string, Operand> Methods => field ??= (
-        from pair in heaps.Definitions.Classes
-        where !ClassChanges.IsOfLibrary(heaps.Live, pair.From)
-        from member in Runner.Named(pair.From.Attributes)
-        where member.Value.Ref is FunctionObject && member.Name.Length <= StateShape.MaxNameLength
-        select new Operand(member.Name, pair.To.FindUserMember(member.Name), member.Value, Self: 1, pair.From.Name)).ToLookup(method => method.Name);
+    private ILookup<string, Operand> Methods =>
+        field ??= (
+            from pair in heaps.Definitions.Classes
+            where !ClassChanges.IsOfLibrary(heaps.Live, pair.From)
+            from member in Runner.Named(pair.From.Attributes)
+            where member.Value.Ref is FunctionObject && member.Name.Length <= StateShape.MaxNameLength
+            select new Operand(member.Name, pair.To.FindUserMember(member.Name), member.Value, Self: 1, pair.From.Name)
+        ).ToLookup(method => method.Name);
 
     /// <summary>The classes that have lost each field, or attribute that their <c>__init__</c> set.</summary>
-    private ILookup<string, string> LostAttributes => field ??= (
-        from pair in heaps.Definitions.Classes
-        where !heaps.Link.HasSameCode && !ClassChanges.IsOfLibrary(heaps.Live, pair.From)
-        from name in AttributesOf(pair.From, heaps.Link.Old).Except(AttributesOf(pair.To, heaps.Link.New))
-        where !ClassChanges.Provides(pair.To, name)
-        select (Attribute: name, Class: pair.From.Name)).ToLookup(lost => lost.Attribute, lost => lost.Class);
+    private ILookup<string, string> LostAttributes =>
+        field ??= (
+            from pair in heaps.Definitions.Classes
+            where !heaps.Link.HasSameCode && !ClassChanges.IsOfLibrary(heaps.Live, pair.From)
+            from name in AttributesOf(pair.From, heaps.Link.Old).Except(AttributesOf(pair.To, heaps.Link.New))
+            where !ClassChanges.Provides(pair.To, name)
+            select (Attribute: name, Class: pair.From.Name)
+        ).ToLookup(lost => lost.Attribute, lost => lost.Class);
 
-    private ILookup<string, FunctionBody> NewFunctions => field ??= machine.Program.Functions.Where(one => one.Code.Retained is null).ToLookup(one => one.Code.QualifiedName);
+    private ILookup<string, FunctionBody> NewFunctions =>
+        field ??= machine
+            .Program.Functions.Where(one => one.Code.Retained is null)
+            .ToLookup(one => one.Code.QualifiedName);
 
     public void Run(Retention retention)
     {
-        foreach (FunctionBody function in retention.Runnable.Where(one => !one.Code.Retained!.Lines.IsLibrary).OrderBy(one => one.Number))
+        foreach (
+            FunctionBody function in retention
+                .Runnable.Where(one => !one.Code.Retained!.Lines.IsLibrary)
+                .OrderBy(one => one.Number)
+        )
         {
             foreach ((int index, string problem) in FindProblems(function).Concat(FindLostAttributes(function)))
-                report.Warnings.Add($"old code in {function.Code.QualifiedName}() at line {function.PositionOf(index).Line} of version {function.Code.Retained!.Version} {problem}");
+                report.Warnings.Add(
+                    $"old code in {function.Code.QualifiedName}() at line {function.PositionOf(index).Line} of "
+                        + $"version {function.Code.Retained!.Version} {problem}"
+                );
         }
     }
 
     private IEnumerable<string> AttributesOf(ClassObject type, VersionFacts facts) =>
-        ObjectRepair.FieldsOf(type, Runner).Select(one => one.Name).Union(InitializerAnalysis.AttributesSetBy(type, facts, Runner));
+        ObjectRepair
+            .FieldsOf(type, Runner)
+            .Select(one => one.Name)
+            .Union(InitializerAnalysis.AttributesSetBy(type, facts, Runner));
 
-    private static bool? IsAsync(Value callee) => callee.Ref is FunctionObject function ? CallSignature.Unwrap(function).Code.Kind.HasFlag(FunctionKind.Coroutine) : null;
+    private static bool? IsAsync(Value callee) =>
+        callee.Ref is FunctionObject function
+            ? CallSignature.Unwrap(function).Code.Kind.HasFlag(FunctionKind.Coroutine)
+            : null;
 
     private static string? FindProblem(Operand callee, int positional, string[] keywords)
     {
         // If the old method does not fit either, the call is to another object's.
-        if (callee.Self > 0 && CallSignature.FindMismatch(callee.Before, positional + 1, keywords) is not null) return null;
+        if (callee.Self > 0 && CallSignature.FindMismatch(callee.Before, positional + 1, keywords) is not null)
+            return null;
         return callee is { Self: > 0, Value.IsBound: false } ? $"calls {callee.FullName}(), which no longer exists"
-            : CallSignature.FindMismatch(callee.Value, positional + callee.Self, keywords) is { } mismatch ? $"calls {callee.FullName}() with arguments that no longer fit: {mismatch}"
+            : CallSignature.FindMismatch(callee.Value, positional + callee.Self, keywords) is { } mismatch
+                ? $"calls {callee.FullName}() with arguments that no longer fit: {mismatch}"
             : (IsAsync(callee.Before), IsAsync(callee.Value)) switch
             {
                 (false, true) => $"calls {callee.FullName}(), which is now async, and does not await it",
@@ -73,37 +95,73 @@ internal sealed class OldCodeReview(ValueMachine machine, HeapMerge heaps, Repor
             (Operand result, string? problem) = (default, null);
             if (instruction.Opcode == Opcode.Getglobal)
             {
-                Value before = heaps.Link.OldSlots[instruction.D].Select(slot => heaps.Live.Globals[slot]).FirstOrDefault(value => value.IsBound);
+                Value before = heaps
+                    .Link.OldSlots[instruction.D]
+                    .Select(slot => heaps.Live.Globals[slot])
+                    .FirstOrDefault(value => value.IsBound);
                 result = new Operand(heaps.Link.NameOf(instruction.D), machine.Globals[instruction.D], before);
             }
-            else if (instruction.Opcode is Opcode.Getattr or Opcode.Method && machine.Program.Constants[instruction.D].String is { } name)
+            else if (
+                instruction.Opcode is Opcode.Getattr or Opcode.Method
+                && machine.Program.Constants[instruction.D].String is { } name
+            )
                 (result, problem) = Load(loaded[instruction.B], name);
             else if (instruction.Opcode == Opcode.Callv)
             {
-                string[] keywords = instruction.D < 0 ? [] : [.. ((TupleObject)machine.Program.Constants[instruction.D].Ref!).Items.ToArray().Select(one => one.String!)];
+                string[] keywords =
+                    instruction.D < 0
+                        ? []
+                        :
+                        [
+                            .. ((TupleObject)machine.Program.Constants[instruction.D].Ref!)
+                                .Items.ToArray()
+                                .Select(one => one.String!),
+                        ];
                 (Operand callee, int positional) = (loaded[instruction.A], instruction.B - keywords.Length);
-                if (callee.Value.Ref is NativeFunction && callee.Name is "send" or "schedule" && positional > 0 && instruction.A < 255)
-                    (callee, positional, keywords) = (loaded[instruction.A + 1] with { Before = default }, positional - 1, [.. keywords.Except(["after", "at", "cron", "tz"])]);
+                if (
+                    callee.Value.Ref is NativeFunction
+                    && callee.Name is "send" or "schedule"
+                    && positional > 0
+                    && instruction.A < 255
+                )
+                    (callee, positional, keywords) = (
+                        loaded[instruction.A + 1] with
+                        {
+                            Before = default,
+                        },
+                        positional - 1,
+                        [.. keywords.Except(["after", "at", "cron", "tz"])]
+                    );
                 problem = FindProblem(callee, positional, keywords);
             }
             loaded[instruction.A] = result;
-            if (problem is not null) yield return (index, problem);
+            if (problem is not null)
+                yield return (index, problem);
         }
     }
 
-    /// <summary>An attribute is judged by its name. If the new version of the function still uses that name, it is taken for another object's.</summary>
+    /// <summary>
+    /// An attribute is judged by its name. If the new version of the function still uses that name, it is taken for
+    /// another object's.
+    /// </summary>
     private IEnumerable<(int Index, string Problem)> FindLostAttributes(FunctionBody function) =>
         from use in AttributeUses(function).DistinctBy(use => (use.Name, use.IsAssigned))
-        where LostAttributes.Contains(use.Name) && !NewFunctions[function.Code.QualifiedName].SelectMany(AttributeUses).Any(other => other.Name == use.Name)
-        select (use.Index, $"{(use.IsAssigned ? "assigns" : "reads")} the attribute `{use.Name}`, which {LostAttributes[use.Name].Min(StringComparer.Ordinal)} no longer has"
-            + "; if it was renamed, add a property with the old name");
+        where
+            LostAttributes.Contains(use.Name)
+            && !NewFunctions[function.Code.QualifiedName].SelectMany(AttributeUses).Any(other => other.Name == use.Name)
+        select (
+            use.Index,
+            $"{(use.IsAssigned ? "assigns" : "reads")} the attribute `{use.Name}`, which "
+                + $"{LostAttributes[use.Name].Min(StringComparer.Ordinal)} no longer has"
+                + "; if it was renamed, add a property with the old name"
+        );
 
     private IEnumerable<(int Index, string Name, bool IsAssigned)> AttributeUses(FunctionBody function)
     {
         Runner.Charge(4 + function.Code.Length / 4);
         return from one in EncodedInstruction.AllOf(function).Index()
-               where one.Item.Opcode is Opcode.Getattr or Opcode.Setattr or Opcode.Method
-               select (one.Index, machine.Program.Constants[one.Item.D].String ?? "", one.Item.Opcode == Opcode.Setattr);
+            where one.Item.Opcode is Opcode.Getattr or Opcode.Setattr or Opcode.Method
+            select (one.Index, machine.Program.Constants[one.Item.D].String ?? "", one.Item.Opcode == Opcode.Setattr);
     }
 
     private bool IsMethodOf(ClassObject type, Operand method)
@@ -112,14 +170,32 @@ internal sealed class OldCodeReview(ValueMachine machine, HeapMerge heaps, Repor
         return Array.Exists(type.Mro, ancestor => ancestor.Name == method.Owner);
     }
 
-    private (Operand Member, string? Problem) Load(Operand owner, string name) => owner.Value.Ref switch
-    {
-        ModuleObject { IsLibrary: false } module => (new Operand(
-            $"{owner.Name}.{name}", machine.FindInModule(module, name), owner.Before.Ref is ModuleObject before ? heaps.Live.Globals.ElementAtOrDefault(heaps.Live.Program.SlotOf(before.Number, name)) : default), null),
-        ClassObject type when DefinitionMap.MembersOf(type) is not null && !name.StartsWith('_') && !machine.FindMember(type, name).IsBound && !machine.FindMember(type.Class, name).IsBound =>
-            (default, $"uses {owner.Name}.{name}, which no longer exists"),
-        InstanceObject instance => (Methods[name].FirstOrDefault(method => IsMethodOf(instance.Class, method)), null),
-        null => (Methods[name].Take(2).ToArray() is [var only] ? only : default, null),
-        _ => default,
-    };
+    private (Operand Member, string? Problem) Load(Operand owner, string name) =>
+        owner.Value.Ref switch
+        {
+            ModuleObject { IsLibrary: false } module => (
+                new Operand(
+                    $"{owner.Name}.{name}",
+                    machine.FindInModule(module, name),
+                    owner.Before.Ref is ModuleObject before
+                        ? heaps.Live.Globals.ElementAtOrDefault(heaps.Live.Program.SlotOf(before.Number, name))
+                        : default
+                ),
+                null
+            ),
+            ClassObject type
+                when DefinitionMap.MembersOf(type) is not null
+                    && !name.StartsWith('_')
+                    && !machine.FindMember(type, name).IsBound
+                    && !machine.FindMember(type.Class, name).IsBound => (
+                default,
+                $"uses {owner.Name}.{name}, which no longer exists"
+            ),
+            InstanceObject instance => (
+                Methods[name].FirstOrDefault(method => IsMethodOf(instance.Class, method)),
+                null
+            ),
+            null => (Methods[name].Take(2).ToArray() is [var only] ? only : default, null),
+            _ => default,
+        };
 }

@@ -4,14 +4,19 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;
 
-/// <summary>Finds the old functions, removed variables and modules of the working image that the state still reaches.</summary>
+/// <summary>
+/// Finds the old functions, removed variables and modules of the working image that the state still reaches.
+/// </summary>
 internal sealed class Retention
 {
     private readonly ValueMachine _machine;
     private readonly UpgradeRunner _runner;
     private readonly Queue<FunctionBody> _unscanned = [];
 
-    /// <summary>The names that old code reads from any object. They keep the variables of those names in every module that is kept.</summary>
+    /// <summary>
+    /// The names that old code reads from any object. They keep the variables of those names in every module that is
+    /// kept.
+    /// </summary>
     private readonly HashSet<string> _attributes = ["__getattr__"];
 
     public Retention(ValueMachine machine, UpgradeRunner runner)
@@ -38,15 +43,19 @@ internal sealed class Retention
 
     public void Keep(FunctionBody function, bool canRun)
     {
-        if (function.Number < Program.Own.Functions) return;
+        if (function.Number < Program.Own.Functions)
+            return;
         Functions.Add(function.Number);
-        if (canRun && Runnable.Add(function)) _unscanned.Enqueue(function);
+        if (canRun && Runnable.Add(function))
+            _unscanned.Enqueue(function);
     }
 
     public void KeepGlobal(int slot)
     {
-        if (!Reached.Add(slot)) return;
-        if (slot >= Program.Own.Globals) Globals.Add(slot);
+        if (!Reached.Add(slot))
+            return;
+        if (slot >= Program.Own.Globals)
+            Globals.Add(slot);
         KeepModule(Program.Globals[slot].Module);
         Walker.Add(_machine.Globals[slot]);
     }
@@ -54,11 +63,16 @@ internal sealed class Retention
     /// <summary>Follows the heap, old code and removed variables until nothing new is found.</summary>
     public void Complete()
     {
-        for (int seen = 0, before = -1; before != (before = Walker.Objects.Count + Reached.Count + Runnable.Count + Modules.Count);)
+        for (
+            int seen = 0, before = -1;
+            before != (before = Walker.Objects.Count + Reached.Count + Runnable.Count + Modules.Count);
+
+        )
         {
             Walker.Walk();
             for (; seen < Walker.Objects.Count; seen++)
-                if (Walker.Objects[seen] is ModuleObject { IsLibrary: false } module) KeepModule(module.Number);
+                if (Walker.Objects[seen] is ModuleObject { IsLibrary: false } module)
+                    KeepModule(module.Number);
             while (_unscanned.TryDequeue(out FunctionBody? function))
             {
                 Scan(function);
@@ -68,36 +82,50 @@ internal sealed class Retention
             for (int slot = Program.Own.Globals; slot < Program.Globals.Length && Runnable.Count > 0; slot++)
             {
                 (string name, int module) = Program.Globals[slot];
-                if (_attributes.Contains(name) && _machine.Globals[slot].IsBound && (module < Program.Own.Modules || Modules.Contains(module))) KeepGlobal(slot);
+                if (
+                    _attributes.Contains(name)
+                    && _machine.Globals[slot].IsBound
+                    && (module < Program.Own.Modules || Modules.Contains(module))
+                )
+                    KeepGlobal(slot);
             }
         }
     }
 
-    /// <summary>The host calls into these modules by name, so they are kept whole if the new version does not have them.</summary>
+    /// <summary>
+    /// The host calls into these modules by name, so they are kept whole if the new version does not have them.
+    /// </summary>
     public void KeepEventLoop()
     {
         foreach (string name in (string[])[TasksModule.LoopModule, TasksModule.StepsModule, "_current"])
         {
-            if (!Program.ModulesByName.TryGetValue(name, out int module) || module < Program.Own.Modules) continue;
+            if (!Program.ModulesByName.TryGetValue(name, out int module) || module < Program.Own.Modules)
+                continue;
             KeepImport(name);
-            foreach ((_, int slot) in Program.Modules[module].Globals) KeepGlobal(slot);
+            foreach ((_, int slot) in Program.Modules[module].Globals)
+                KeepGlobal(slot);
         }
     }
 
     private void KeepModule(int module)
     {
-        if (module < Program.Own.Modules || !Modules.Add(module)) return;
-        if (_machine.Modules[module] is { } imported) Walker.Add(imported);
-        if (Program.Modules[module].Name == TasksModule.LoopModule) KeepEventLoop();
+        if (module < Program.Own.Modules || !Modules.Add(module))
+            return;
+        if (_machine.Modules[module] is { } imported)
+            Walker.Add(imported);
+        if (Program.Modules[module].Name == TasksModule.LoopModule)
+            KeepEventLoop();
     }
 
     private void KeepImport(string name)
     {
         foreach (string part in Code.ReachableCode.PackagesAround(name).Append(name))
         {
-            if (!Program.ModulesByName.TryGetValue(part, out int module)) continue;
+            if (!Program.ModulesByName.TryGetValue(part, out int module))
+                continue;
             KeepModule(module);
-            if (_machine.Modules[module] is null) Keep(Program.Functions[Program.Modules[module].Main], canRun: true);
+            if (_machine.Modules[module] is null)
+                Keep(Program.Functions[Program.Modules[module].Main], canRun: true);
         }
     }
 
@@ -106,12 +134,16 @@ internal sealed class Retention
         KeepModule(function.Code.Module);
         foreach (EncodedInstruction instruction in EncodedInstruction.AllOf(function))
         {
-            if (instruction.KindOfD == OperandKind.Global) KeepGlobal(instruction.D);
-            else if (instruction.KindOfD == OperandKind.Function) Keep(Program.Functions[instruction.D], canRun: true);
+            if (instruction.KindOfD == OperandKind.Global)
+                KeepGlobal(instruction.D);
+            else if (instruction.KindOfD == OperandKind.Function)
+                Keep(Program.Functions[instruction.D], canRun: true);
             else if (instruction.KindOfD == OperandKind.Constant && Program.Constants[instruction.D].String is { } name)
             {
-                if (instruction.Opcode == Opcode.Import) KeepImport(name);
-                else if (instruction.Opcode is Opcode.Getattr or Opcode.Method or Opcode.Importfrom or Opcode.Getname) _attributes.Add(name);
+                if (instruction.Opcode == Opcode.Import)
+                    KeepImport(name);
+                else if (instruction.Opcode is Opcode.Getattr or Opcode.Method or Opcode.Importfrom or Opcode.Getname)
+                    _attributes.Add(name);
             }
         }
     }

@@ -3,12 +3,16 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Upgrades;
 
 /// <summary>
-/// Compares the types and keys in the state of two programs that run the same version and have had the same calls: one was upgraded after
-/// the calls, the other before them. A difference is data that the old code wrote and the new code would write in another form.
+/// Compares the types and keys in the state of two programs that run the same version and have had the same calls: one
+/// was upgraded after the calls, the other before them. A difference is data that the old code wrote and the new code
+/// would write in another form.
 /// </summary>
 internal sealed class StateShape
 {
-    /// <summary>A longer key or attribute name is data. Many objects can share one, so a review must not hash or copy it for each.</summary>
+    /// <summary>
+    /// A longer key or attribute name is data. Many objects can share one, so a review must not hash or copy it for
+    /// each.
+    /// </summary>
     public const int MaxNameLength = 255;
 
     private const int MaxSteps = 20_000;
@@ -22,7 +26,8 @@ internal sealed class StateShape
     private readonly List<string> _findings = [];
     private int _steps;
 
-    private StateShape(ProgramCode program) => _literals = [.. program.Constants.Select(constant => constant.String).OfType<string>()];
+    private StateShape(ProgramCode program) =>
+        _literals = [.. program.Constants.Select(constant => constant.String).OfType<string>()];
 
     /// <param name="upgraded">The program that ran the calls on the old code.</param>
     /// <param name="replayed">The program that ran them on the new code.</param>
@@ -35,34 +40,64 @@ internal sealed class StateShape
         {
             (string name, int module) = replayed.Program.Globals[slot];
             if (replayed.Program.Modules[module] is { IsLibrary: false } owner)
-                shape.Compare(module == replayed.MainModuleNumber ? name : $"{owner.Name}.{name}", upgraded.Globals[slot], replayed.Globals[slot], depth: 0);
+                shape.Compare(
+                    module == replayed.MainModuleNumber ? name : $"{owner.Name}.{name}",
+                    upgraded.Globals[slot],
+                    replayed.Globals[slot],
+                    depth: 0
+                );
         }
         return [.. shape._findings.Distinct().Take(MaxFindings)];
     }
 
     private void Compare(string path, Value existing, Value written, int depth)
     {
-        if (!existing.IsBound || !written.IsBound || existing.IsNone || written.IsNone || depth > MaxDepth || ++_steps > MaxSteps) return;
+        if (
+            !existing.IsBound
+            || !written.IsBound
+            || existing.IsNone
+            || written.IsNone
+            || depth > MaxDepth
+            || ++_steps > MaxSteps
+        )
+            return;
         (string was, string now) = (Classes.Of(existing).Name, Classes.Of(written).Name);
-        if (was != now) _findings.Add($"`{path}` has the type {was} in existing instances, but the new code stores {now} there; convert it in a @migration");
-        if (was != now || written.Ref is not HeapObject item || !_seen.Add(item) || Structure.IsOfAsyncio(item) || Structure.IsEnumMember(item)) return;
+        if (was != now)
+            _findings.Add(
+                $"`{path}` has the type {was} in existing instances, but the new code stores {now} there; "
+                    + $"convert it in a @migration"
+            );
+        if (
+            was != now
+            || written.Ref is not HeapObject item
+            || !_seen.Add(item)
+            || Structure.IsOfAsyncio(item)
+            || Structure.IsEnumMember(item)
+        )
+            return;
         switch (existing.Ref, item)
         {
             case (ListObject before, ListObject after) when before.Count == after.Count:
-                for (int index = after.Count - 1; index >= 0 && _steps < MaxSteps; index--) Compare($"{path}[...]", before[index], after[index], depth + 1);
+                for (int index = after.Count - 1; index >= 0 && _steps < MaxSteps; index--)
+                    Compare($"{path}[...]", before[index], after[index], depth + 1);
                 break;
             case (TupleObject before, TupleObject after) when before.Count != after.Count && path.EndsWith(']'):
-                _findings.Add($"`{path}` has {before.Count} items in existing instances, but the new code stores {after.Count}; convert it in a @migration");
+                _findings.Add(
+                    $"`{path}` has {before.Count} items in existing instances, but the new code stores "
+                        + $"{after.Count}; convert it in a @migration"
+                );
                 break;
             case (TupleObject before, TupleObject after) when before.Count == after.Count:
-                for (int index = 0; index < after.Count && _steps < MaxSteps; index++) Compare($"{path}[{index}]", before[index], after[index], depth + 1);
+                for (int index = 0; index < after.Count && _steps < MaxSteps; index++)
+                    Compare($"{path}[{index}]", before[index], after[index], depth + 1);
                 break;
             case (DictObject before, DictObject after):
                 CompareEntries(path, before, after, depth);
                 break;
             case (InstanceObject before, InstanceObject after):
                 foreach ((string name, Value part) in Structure.AttributesOf(after).TakeWhile(_ => ++_steps < MaxSteps))
-                    if (name.Length <= MaxNameLength) Compare($"{path}.{name}", before.GetAttribute(name), part, depth + 1);
+                    if (name.Length <= MaxNameLength)
+                        Compare($"{path}.{name}", before.GetAttribute(name), part, depth + 1);
                 break;
         }
     }
@@ -73,10 +108,24 @@ internal sealed class StateShape
         var meter = Meter.Unlimited();
         for (int index = 0; index < after.End && ++_steps < MaxSteps; index++)
         {
-            if (!after.IsAt(index) || after.KeyAt(index) is not { Ref: not (HeapObject or string { Length: > MaxNameLength }) } key) continue;
+            if (
+                !after.IsAt(index)
+                || after.KeyAt(index) is not { Ref: not (HeapObject or string { Length: > MaxNameLength }) } key
+            )
+                continue;
             bool isField = key.String is { } name && _literals.Contains(name);
-            if (before.TryFind(meter, key, out int found) && found >= 0) Compare(isField ? $"{path}['{key.String}']" : $"{path}[...]", before.ItemAt(found), after.ItemAt(index), depth + 1);
-            else if (isField) _findings.Add($"`{path}` lacks the key '{key.String}' in existing instances, but the new code stores it; add it in a @migration");
+            if (before.TryFind(meter, key, out int found) && found >= 0)
+                Compare(
+                    isField ? $"{path}['{key.String}']" : $"{path}[...]",
+                    before.ItemAt(found),
+                    after.ItemAt(index),
+                    depth + 1
+                );
+            else if (isField)
+                _findings.Add(
+                    $"`{path}` lacks the key '{key.String}' in existing instances, but the new code stores it; "
+                        + $"add it in a @migration"
+                );
         }
     }
 }

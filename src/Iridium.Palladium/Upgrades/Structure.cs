@@ -8,12 +8,34 @@ namespace Iridium.Palladium.Upgrades;
 /// <summary>Compares and classifies values by their types and contents, without running user code.</summary>
 internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeRunner runner) : ObjectVisitor(machine)
 {
-    private static readonly HashSet<string> ImmutableModules = ["uuid", "fractions", "pathlib", "ipaddress", "typing", "_typing"];
+    private static readonly HashSet<string> ImmutableModules =
+    [
+        "uuid",
+        "fractions",
+        "pathlib",
+        "ipaddress",
+        "typing",
+        "_typing",
+    ];
 
     private static readonly HashSet<string> ImmutableTypes =
     [
-        "Decimal", "date", "datetime", "time", "timedelta", "timezone", "ZoneInfo", "Pattern", "Program", "ProgramFunction", "GenericAlias", "UnionType",
-        "attrgetter", "itemgetter", "range", "object",
+        "Decimal",
+        "date",
+        "datetime",
+        "time",
+        "timedelta",
+        "timezone",
+        "ZoneInfo",
+        "Pattern",
+        "Program",
+        "ProgramFunction",
+        "GenericAlias",
+        "UnionType",
+        "attrgetter",
+        "itemgetter",
+        "range",
+        "object",
     ];
 
     private const int BytesPerReference = 16;
@@ -25,59 +47,100 @@ internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeR
 
     public override bool IsReading => false;
 
-    public static bool IsEnumMember(HeapObject item) => item is InstanceObject && item.Class.Attributes?.Contains("_member_map_") == true;
+    public static bool IsEnumMember(HeapObject item) =>
+        item is InstanceObject && item.Class.Attributes?.Contains("_member_map_") == true;
 
-    public static bool IsOfAsyncio(HeapObject item) => item is InstanceObject && Array.Exists(item.Class.Mro, type =>
-        type.Module is "asyncio" or TasksModule.LoopModule || type.Module.StartsWith("_async", StringComparison.Ordinal) || type.Module.StartsWith("asyncio.", StringComparison.Ordinal));
+    public static bool IsOfAsyncio(HeapObject item) =>
+        item is InstanceObject
+        && Array.Exists(item.Class.Mro, type =>
+            type.Module is "asyncio" or TasksModule.LoopModule
+            || type.Module.StartsWith("_async", StringComparison.Ordinal)
+            || type.Module.StartsWith("asyncio.", StringComparison.Ordinal)
+        );
 
-    /// <summary>Returns the name of an enum's member for a message. A program can make it as long as it likes.</summary>
-    public static string NameOfMember(HeapObject member) => $"{member.Class.Name}.{WaitingTasks.Shorten(ObjectRepair.GetAttribute(member, "_name_").String ?? "")}";
+    /// <summary>
+    /// Returns the name of an enum's member for a message. A program can make it as long as it likes.
+    /// </summary>
+    public static string NameOfMember(HeapObject member) =>
+        $"{member.Class.Name}.{WaitingTasks.Shorten(ObjectRepair.GetAttribute(member, "_name_").String ?? "")}";
 
     /// <summary>Returns the entries of a dict that have string keys.</summary>
     public static IEnumerable<(string Name, Value Value)> Named(DictObject? dict)
     {
         for (int index = 0; dict is not null && index < dict.End; index++)
-            if (dict.IsAt(index) && dict.KeyAt(index).String is { } name) yield return (name, dict.ItemAt(index));
+            if (dict.IsAt(index) && dict.KeyAt(index).String is { } name)
+                yield return (name, dict.ItemAt(index));
     }
 
-    public static IEnumerable<(string Name, Value Value)> AttributesOf(HeapObject item) => item is InstanceObject { Shape.IsOpen: false } instance
-        ? instance.Shape.Names.Select((name, slot) => (name, instance.Slots[slot]))
-        : Named(item.Attributes).Concat(item is InstanceObject ? Named(item.Attributes!.Attributes).Select(slot => (slot.Name[1..], slot.Value)) : []);
+    public static IEnumerable<(string Name, Value Value)> AttributesOf(HeapObject item) =>
+        item is InstanceObject { Shape.IsOpen: false } instance
+            ? instance.Shape.Names.Select((name, slot) => (name, instance.Slots[slot]))
+            : Named(item.Attributes)
+                .Concat(
+                    item is InstanceObject
+                        ? Named(item.Attributes!.Attributes).Select(slot => (slot.Name[1..], slot.Value))
+                        : []
+                );
 
     /// <summary>Decides whether two values are structurally equal.</summary>
     /// <param name="left">A value of one heap.</param>
     /// <param name="right">A value of another heap.</param>
-    /// <param name="decide">Decides for two objects without looking inside them, as for definitions, or returns null.</param>
+    /// <param name="decide">
+    /// Decides for two objects without looking inside them, as for definitions, or returns null.
+    /// </param>
     /// <param name="pairs">Receives the left counterpart of each right object that was compared.</param>
-    public bool AreEqual(Value left, Value right, Func<HeapObject, HeapObject, bool?> decide, Dictionary<HeapObject, HeapObject>? pairs = null)
+    public bool AreEqual(
+        Value left,
+        Value right,
+        Func<HeapObject, HeapObject, bool?> decide,
+        Dictionary<HeapObject, HeapObject>? pairs = null
+    )
     {
         var seen = new HashSet<(HeapObject, HeapObject)>();
         var waiting = new Stack<(Value, Value)>([(left, right)]);
         while (waiting.TryPop(out (Value Left, Value Right) next))
         {
             runner.Charge(1 + (next.Left.String?.Length ?? (next.Left.Ref as BigIntegerObject)?.Size ?? 0) / 64);
-            if (ValueMachine.AreSame(next.Left, next.Right)) continue;
-            if (next.Left.Ref is not HeapObject one || next.Right.Ref is not HeapObject other) return false;
-            bool? decision = one is ModuleObject { Number: not ModuleObject.Dynamic } module ? module.Name == (other as ModuleObject)?.Name : decide(one, other);
-            if (decision == false) return false;
-            if (decision == true || !seen.Add((one, other))) continue;
-            if (one.GetType() != other.GetType() || one is NativeFunction or SingletonObject or ClassObject { IsBuiltIn: true } || CountOf(one) != CountOf(other)) return false;
+            if (ValueMachine.AreSame(next.Left, next.Right))
+                continue;
+            if (next.Left.Ref is not HeapObject one || next.Right.Ref is not HeapObject other)
+                return false;
+            bool? decision = one is ModuleObject { Number: not ModuleObject.Dynamic } module
+                ? module.Name == (other as ModuleObject)?.Name
+                : decide(one, other);
+            if (decision == false)
+                return false;
+            if (decision == true || !seen.Add((one, other)))
+                continue;
+            if (
+                one.GetType() != other.GetType()
+                || one is NativeFunction or SingletonObject or ClassObject { IsBuiltIn: true }
+                || CountOf(one) != CountOf(other)
+            )
+                return false;
             (List<Value> first, List<Value> second) = (PartsOf(one), PartsOf(other));
-            if (first.Count != second.Count) return false;
-            // Heaps that share their parts differently, such as two cycles of different lengths, have far more pairs than objects.
-            if ((long)seen.Count + waiting.Count + first.Count > Machine.Meter.Limit / BytesPerReference) throw new MemoryLimitException();
-            if (other.Mark != HeapObject.Shared) pairs?.TryAdd(other, one);
-            for (int index = 0; index < first.Count; index++) waiting.Push((first[index], second[index]));
+            if (first.Count != second.Count)
+                return false;
+            // Heaps that share their parts differently, such as two cycles of different lengths, have far more pairs
+            // than objects.
+            if ((long)seen.Count + waiting.Count + first.Count > Machine.Meter.Limit / BytesPerReference)
+                throw new MemoryLimitException();
+            if (other.Mark != HeapObject.Shared)
+                pairs?.TryAdd(other, one);
+            for (int index = 0; index < first.Count; index++)
+                waiting.Push((first[index], second[index]));
         }
         return true;
     }
 
-    /// <summary>Returns a hash of a value's structure, for a variable whose source is no longer there to compare it with.</summary>
+    /// <summary>
+    /// Returns a hash of a value's structure, for a variable whose source is no longer there to compare it with.
+    /// </summary>
     public long Digest(Value value)
     {
         var seen = new HashSet<HeapObject>();
         long digest = 0;
-        for (var waiting = new Stack<Value>([value]); waiting.TryPop(out Value next);)
+        for (var waiting = new Stack<Value>([value]); waiting.TryPop(out Value next); )
         {
             string? name = next.Ref switch
             {
@@ -89,9 +152,15 @@ internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeR
                 _ => null,
             };
             runner.Charge(1 + (name?.Length ?? 0) / 64);
-            digest = PlainData.Combine(digest, name is null ? next.Bits + 1 : PlainData.HashString(name, 0), isOrdered: true);
-            if (name is not null || next.Ref is not HeapObject item || !seen.Add(item)) continue;
-            foreach (Value part in PartsOf(item)) waiting.Push(part);
+            digest = PlainData.Combine(
+                digest,
+                name is null ? next.Bits + 1 : PlainData.HashString(name, 0),
+                isOrdered: true
+            );
+            if (name is not null || next.Ref is not HeapObject item || !seen.Add(item))
+                continue;
+            foreach (Value part in PartsOf(item))
+                waiting.Push(part);
         }
         return digest;
     }
@@ -100,21 +169,35 @@ internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeR
     public bool IsImmutable(Value value)
     {
         var seen = new HashSet<HeapObject>();
-        for (var waiting = new Stack<Value>([value]); waiting.TryPop(out Value next);)
+        for (var waiting = new Stack<Value>([value]); waiting.TryPop(out Value next); )
         {
             runner.Charge(1 + (next.Object?.Class.Mro.Length ?? 0) / 4);
-            if (next.Ref is not HeapObject { Mark: not HeapObject.Shared } item || !seen.Add(item) || IsAtomic(item)) continue;
+            if (next.Ref is not HeapObject { Mark: not HeapObject.Shared } item || !seen.Add(item) || IsAtomic(item))
+                continue;
             IEnumerable<Value>? parts = item switch
             {
-                TupleObject or SetObject { IsFrozen: true } or BoundMethod or InstanceObject { Payload.IsBound: true } => PartsOf(item),
-                InstanceObject when item.Class.FindUserMember("__dataclass_params__").Ref is InstanceObject options && options.GetAttribute("frozen") is { IsBoolean: true, Bits: 1 } => PartsOf(item),
+                TupleObject
+                or SetObject { IsFrozen: true }
+                or BoundMethod
+                or InstanceObject { Payload.IsBound: true } => PartsOf(item),
+                InstanceObject
+                    when item.Class.FindUserMember("__dataclass_params__").Ref is InstanceObject options
+                        && options.GetAttribute("frozen") is { IsBoolean: true, Bits: 1 } => PartsOf(item),
                 InstanceObject { Class: { Module: "functools", Name: "partial" } } partial =>
-                    [partial.GetAttribute("func"), partial.GetAttribute("args"), .. Named(partial.GetAttribute("keywords").Ref as DictObject).Select(entry => entry.Value)],
-                FunctionObject function when !AssignsCaptures(function.Body) => function.Cells.Select(cell => cell.Content),
+                [
+                    partial.GetAttribute("func"),
+                    partial.GetAttribute("args"),
+                    .. Named(partial.GetAttribute("keywords").Ref as DictObject).Select(entry => entry.Value),
+                ],
+                FunctionObject function when !AssignsCaptures(function.Body) => function.Cells.Select(cell =>
+                    cell.Content
+                ),
                 _ => null,
             };
-            if (parts is null) return false;
-            foreach (Value part in parts) waiting.Push(part);
+            if (parts is null)
+                return false;
+            foreach (Value part in parts)
+                waiting.Push(part);
         }
         return true;
     }
@@ -129,13 +212,16 @@ internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeR
                 _parts.AddRange(list.Items);
                 break;
             // The order of a set's items depends on its history, which is no difference in content.
-            case SetObject set when Enumerable.Range(0, set.End).Where(set.IsAt).Select(set.KeyAt).ToArray() is var keys && keys.All(key => key.Ref is not HeapObject):
+            case SetObject set
+                when Enumerable.Range(0, set.End).Where(set.IsAt).Select(set.KeyAt).ToArray() is var keys
+                    && keys.All(key => key.Ref is not HeapObject):
                 runner.Charge(keys.Sum(key => 64L + (key.String?.Length ?? 0)) / 256 * int.Log2(keys.Length + 1));
                 _parts.AddRange(keys.OrderBy(key => key.String, StringComparer.Ordinal).ThenBy(key => key.Bits));
                 break;
             case HashTable table:
                 for (int index = 0; index < table.End; index++)
-                    if (table.IsAt(index)) _parts.AddRange(table.KeyAt(index), table is DictObject dict ? dict.ItemAt(index) : default);
+                    if (table.IsAt(index))
+                        _parts.AddRange(table.KeyAt(index), table is DictObject dict ? dict.ItemAt(index) : default);
                 break;
             case InstanceObject instance:
                 _parts.Add(instance.Payload);
@@ -144,16 +230,27 @@ internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeR
                 _parts.AddRange([type.QualifiedName, .. type.Bases.Select(parent => (Value)parent)]);
                 break;
             case FunctionObject function:
-                _parts.AddRange([(long)link.FingerprintOf(function.Body), function.Defaults, function.KeywordDefaults ?? default(Value), .. function.Cells.Select(cell => (Value)cell)]);
+                _parts.AddRange([
+                    (long)link.FingerprintOf(function.Body),
+                    function.Defaults,
+                    function.KeywordDefaults ?? default(Value),
+                    .. function.Cells.Select(cell => (Value)cell),
+                ]);
                 break;
             default:
-                if (item is TupleObject) _parts.Add(item.Class.FindUserMember("_fields"));
+                if (item is TupleObject)
+                    _parts.Add(item.Class.FindUserMember("_fields"));
                 item.Visit(this);
                 break;
         }
         foreach ((string name, Value value) in AttributesOf(item))
-            if (name is not ("__firstlineno__" or "__module__")) _parts.AddRange(name, value);
-        runner.Charge(_parts.Count + item.Class.Mro.Length / 4 + (((item as HashTable)?.End ?? 0) + (item.Attributes?.End ?? 0)) / 16);
+            if (name is not ("__firstlineno__" or "__module__"))
+                _parts.AddRange(name, value);
+        runner.Charge(
+            _parts.Count
+                + item.Class.Mro.Length / 4
+                + (((item as HashTable)?.End ?? 0) + (item.Attributes?.End ?? 0)) / 16
+        );
         return _parts;
     }
 
@@ -169,7 +266,8 @@ internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeR
 
     public override void Visit(ref bool field) => _parts.Add(field);
 
-    public override void Visit([NotNullIfNotNull(nameof(field))] ref string? field) => _parts.Add(field ?? default(Value));
+    public override void Visit([NotNullIfNotNull(nameof(field))] ref string? field) =>
+        _parts.Add(field ?? default(Value));
 
     public override void Visit([NotNullIfNotNull(nameof(field))] ref byte[]? field)
     {
@@ -185,13 +283,30 @@ internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeR
 
     public override void VisitTracedFunction(ref int number) { }
 
-    private static int CountOf(HeapObject item) => (item as ListObject)?.Count ?? (item as HashTable)?.Count ?? (item as BytesObject)?.Bytes.Length ?? 0;
+    private static int CountOf(HeapObject item) =>
+        (item as ListObject)?.Count ?? (item as HashTable)?.Count ?? (item as BytesObject)?.Bytes.Length ?? 0;
 
     private static bool IsAtomic(HeapObject item) =>
-        item is ClassObject or ModuleObject or BigIntegerObject or BytesObject or ComplexObject or FunctionObject { Cells.Length: 0 } or FunctionObject { Attributes.Count: > 0 }
-        || IsEnumMember(item) || (item.Class.IsBuiltIn ? ImmutableTypes.Contains(item.Class.Name) : ImmutableModules.Contains(item.Class.Module));
+        item
+            is ClassObject
+                or ModuleObject
+                or BigIntegerObject
+                or BytesObject
+                or ComplexObject
+                or FunctionObject { Cells.Length: 0 }
+                or FunctionObject { Attributes.Count: > 0 }
+        || IsEnumMember(item)
+        || (
+            item.Class.IsBuiltIn
+                ? ImmutableTypes.Contains(item.Class.Name)
+                : ImmutableModules.Contains(item.Class.Module)
+        );
 
-    private bool AssignsCaptures(FunctionBody body) => _assignsCaptures.TryGetValue(body, out bool known) ? known
-        : _assignsCaptures[body] = Array.Exists(EncodedInstruction.AllOf(body), instruction =>
-            instruction.Opcode == Vm.Isa.Opcode.Setcell && (uint)(instruction.A - body.FirstCell) < (uint)body.Code.Captures.Length);
+    private bool AssignsCaptures(FunctionBody body) =>
+        _assignsCaptures.TryGetValue(body, out bool known)
+            ? known
+            : _assignsCaptures[body] = Array.Exists(EncodedInstruction.AllOf(body), instruction =>
+                instruction.Opcode == Vm.Isa.Opcode.Setcell
+                && (uint)(instruction.A - body.FirstCell) < (uint)body.Code.Captures.Length
+            );
 }

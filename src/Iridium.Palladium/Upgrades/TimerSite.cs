@@ -16,26 +16,48 @@ internal sealed record TimerSite(string Target, string Code, ArraySegment<int> R
     {
         foreach (FunctionBody function in program.Functions.Take(program.Own.Functions))
         {
-            if (program.Modules[function.Code.Module].IsLibrary || function.Code.Kind.HasFlag(FunctionKind.Module)) continue;
+            if (program.Modules[function.Code.Module].IsLibrary || function.Code.Kind.HasFlag(FunctionKind.Module))
+                continue;
             EncodedInstruction[] code = EncodedInstruction.AllOf(function);
-            var reads = code.Index().Where(one => one.Item.Opcode == Opcode.Getglobal).DistinctBy(one => one.Item.D).ToArray();
+            var reads = code.Index()
+                .Where(one => one.Item.Opcode == Opcode.Getglobal)
+                .DistinctBy(one => one.Item.D)
+                .ToArray();
             (int[] places, int[] slots) = ([.. reads.Select(one => one.Index)], [.. reads.Select(one => one.Item.D)]);
             for (int start = 0; start + 1 < code.Length; start++)
             {
-                if (code[start].Opcode is not (Opcode.Getglobal or Opcode.Method) || OperandOf(program, code[start]) is not ("send" or "schedule")
-                    || code[start + 1].Opcode != Opcode.Getglobal) continue;
-                EncodedInstruction[] arguments = [.. code.Skip(start + 1).Take(MaxInstructions).TakeWhile(one => one.Opcode is not (Opcode.Callv or Opcode.Callx) || one.A != code[start].A)];
+                if (
+                    code[start].Opcode is not (Opcode.Getglobal or Opcode.Method)
+                    || OperandOf(program, code[start]) is not ("send" or "schedule")
+                    || code[start + 1].Opcode != Opcode.Getglobal
+                )
+                    continue;
+                EncodedInstruction[] arguments =
+                [
+                    .. code.Skip(start + 1)
+                        .Take(MaxInstructions)
+                        .TakeWhile(one => one.Opcode is not (Opcode.Callv or Opcode.Callx) || one.A != code[start].A),
+                ];
                 yield return new TimerSite(
-                    OperandOf(program, arguments[0]), string.Join(' ', arguments.Select(one => $"{one.Opcode}:{OperandOf(program, one)}")),
-                    new ArraySegment<int>(slots, 0, Array.BinarySearch(places, start + 1 + arguments.Length) is var end && end < 0 ? ~end : end));
+                    OperandOf(program, arguments[0]),
+                    string.Join(' ', arguments.Select(one => $"{one.Opcode}:{OperandOf(program, one)}")),
+                    new ArraySegment<int>(
+                        slots,
+                        0,
+                        Array.BinarySearch(places, start + 1 + arguments.Length) is var end && end < 0 ? ~end : end
+                    )
+                );
             }
         }
     }
 
-    private static string OperandOf(ProgramCode program, EncodedInstruction instruction) => instruction.KindOfD switch
-    {
-        OperandKind.Global => program.Globals[instruction.D].Name,
-        OperandKind.Constant => program.Constants[instruction.D] is var constant && constant.String is { } text ? WaitingTasks.Shorten(text) : $"{constant.Bits}",
-        _ => instruction.Opcode is Opcode.Int or Opcode.Addiv ? $"{instruction.D}" : "",
-    };
+    private static string OperandOf(ProgramCode program, EncodedInstruction instruction) =>
+        instruction.KindOfD switch
+        {
+            OperandKind.Global => program.Globals[instruction.D].Name,
+            OperandKind.Constant => program.Constants[instruction.D] is var constant && constant.String is { } text
+                ? WaitingTasks.Shorten(text)
+                : $"{constant.Bits}",
+            _ => instruction.Opcode is Opcode.Int or Opcode.Addiv ? $"{instruction.D}" : "",
+        };
 }

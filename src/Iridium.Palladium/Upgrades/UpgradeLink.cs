@@ -6,20 +6,26 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Upgrades;
 
 /// <summary>
-/// Everything about an upgrade that depends only on the two images. Its <see cref="Working"/> image is the new version with all old
-/// code appended, so that migrations can use objects of removed classes. It is cached and thread-safe.
+/// Everything about an upgrade that depends only on the two images. Its <see cref="Working"/> image is the new version
+/// with all old code appended, so that migrations can use objects of removed classes. It is cached and thread-safe.
 /// </summary>
 internal sealed class UpgradeLink
 {
-    /// <summary>Ends the slot name of a removed variable whose name the new version uses for something else, such as a built-in.</summary>
+    /// <summary>
+    /// Ends the slot name of a removed variable whose name the new version uses for something else, such as a built-in.
+    /// </summary>
     private const char Shadowed = '\'';
 
     private const int MaxCached = 32;
 
-    private static readonly ConditionalWeakTable<VerifiedImage, ConcurrentDictionary<(ProgramCode, int), UpgradeLink>> Known = [];
+    private static readonly ConditionalWeakTable<
+        VerifiedImage,
+        ConcurrentDictionary<(ProgramCode, int), UpgradeLink>
+    > Known = [];
 
     private readonly ConcurrentDictionary<string, Relocation> _linked = [];
-    private readonly UInt128[] _oldPrints, _newPrints;
+    private readonly UInt128[] _oldPrints,
+        _newPrints;
     private readonly VerifiedImage _version;
     private readonly HashSet<int> _changed;
 
@@ -28,21 +34,49 @@ internal sealed class UpgradeLink
         ProgramCode fresh = version.Values!;
         (_version, Old, New) = (version, VersionFacts.Of(old), VersionFacts.Of(fresh));
         int[] modules = Array.ConvertAll(old.Modules, module => fresh.ModulesByName.GetValueOrDefault(module.Name, -1));
-        string[] names = [.. old.Globals.Select((global, slot) => NameInWorkingImage(global.Name, slot, fresh.SlotOf(modules[global.Module], global.Name.TrimEnd(Shadowed)), old))];
+        string[] names =
+        [
+            .. old.Globals.Select(
+                (global, slot) =>
+                    NameInWorkingImage(
+                        global.Name,
+                        slot,
+                        fresh.SlotOf(modules[global.Module], global.Name.TrimEnd(Shadowed)),
+                        old
+                    )
+            ),
+        ];
         int[] globals = [.. old.Globals.Select((global, slot) => fresh.SlotOf(modules[global.Module], names[slot]))];
         _oldPrints = new Fingerprints(old, slot => names[slot]).ComputeAll();
         _newPrints = new Fingerprints(fresh, slot => fresh.Globals[slot].Name).ComputeAll();
         int[] functions = MatchFunctions();
-        HasSameCode = old.Own.Functions == fresh.Functions.Length && functions.Take(old.Own.Functions).All(number => number >= 0);
-        var linker = new ImageLinker(new Relocation(old, version, functions, globals, modules), slot => names[slot], oldVersion);
-        for (int module = 0; module < modules.Length; module++) linker.KeepModule(module, canBeImported: old.HasTopLevelCode(module));
-        for (int slot = 0; slot < globals.Length; slot++) linker.KeepGlobal(slot);
-        for (int function = 0; function < functions.Length; function++) linker.KeepFunction(function);
+        HasSameCode =
+            old.Own.Functions == fresh.Functions.Length && functions.Take(old.Own.Functions).All(number => number >= 0);
+        var linker = new ImageLinker(
+            new Relocation(old, version, functions, globals, modules),
+            slot => names[slot],
+            oldVersion
+        );
+        for (int module = 0; module < modules.Length; module++)
+            linker.KeepModule(module, canBeImported: old.HasTopLevelCode(module));
+        for (int slot = 0; slot < globals.Length; slot++)
+            linker.KeepGlobal(slot);
+        for (int function = 0; function < functions.Length; function++)
+            linker.KeepFunction(function);
         Working = linker.Link();
-        ILookup<(string, string), UInt128> before = CodeByName(old, _oldPrints), after = CodeByName(fresh, _newPrints);
-        _changed = [.. after.Where(group => !group.SequenceEqual(before[group.Key])).Select(group => fresh.SlotOf(fresh.ModulesByName[group.Key.Item1], group.Key.Item2))];
+        ILookup<(string, string), UInt128> before = CodeByName(old, _oldPrints),
+            after = CodeByName(fresh, _newPrints);
+        _changed =
+        [
+            .. after
+                .Where(group => !group.SequenceEqual(before[group.Key]))
+                .Select(group => fresh.SlotOf(fresh.ModulesByName[group.Key.Item1], group.Key.Item2)),
+        ];
         OldSlots = Enumerable.Range(0, globals.Length).ToLookup(slot => Working.Globals[slot]);
-        Order = [.. New.BindingOrder.Union(Enumerable.Range(0, Working.To.Globals.Length)).OrderByDescending(IsLibrary)];
+        Order =
+        [
+            .. New.BindingOrder.Union(Enumerable.Range(0, Working.To.Globals.Length)).OrderByDescending(IsLibrary),
+        ];
     }
 
     /// <summary>The facts of the old image, by its own slots.</summary>
@@ -56,7 +90,9 @@ internal sealed class UpgradeLink
     /// <summary>The old image's slots for each slot of the working image.</summary>
     public ILookup<int, int> OldSlots { get; }
 
-    /// <summary>The slots of the working image: the library's first, then in the order in which the new version binds them.</summary>
+    /// <summary>
+    /// The slots of the working image: the library's first, then in the order in which the new version binds them.
+    /// </summary>
     public int[] Order { get; }
 
     /// <summary>Whether the versions differ at most in comments and layout.</summary>
@@ -69,8 +105,10 @@ internal sealed class UpgradeLink
     public static UpgradeLink Of(VerifiedImage old, VerifiedImage version, int oldVersion)
     {
         var links = Known.GetOrCreateValue(version);
-        if (links.Count > MaxCached) links.Clear();
-        // Two loads of one image have distinct constants, which a relocation finds by identity. So the key is the object, not its hash.
+        if (links.Count > MaxCached)
+            links.Clear();
+        // Two loads of one image have distinct constants, which a relocation finds by identity. So the key is the
+        // object, not its hash.
         return links.GetOrAdd((old.Values!, oldVersion), _ => new UpgradeLink(old.Values!, version, oldVersion));
     }
 
@@ -84,48 +122,85 @@ internal sealed class UpgradeLink
     /// <summary>Returns the name of a variable with its module's, by which a program's records refer to it.</summary>
     public string KeyOf(int slot) => $"{Working.To.Modules[Working.To.Globals[slot].Module].Name}.{NameOf(slot)}";
 
-    /// <summary>Returns the fingerprint of a function of the old image or of the new version's part of the working image.</summary>
-    public UInt128 FingerprintOf(FunctionBody function) => function.Program != Working.To
-        ? _oldPrints[function.Number] : _newPrints.ElementAtOrDefault(function.Number);
+    /// <summary>
+    /// Returns the fingerprint of a function of the old image or of the new version's part of the working image.
+    /// </summary>
+    public UInt128 FingerprintOf(FunctionBody function) =>
+        function.Program != Working.To ? _oldPrints[function.Number] : _newPrints.ElementAtOrDefault(function.Number);
 
-    /// <summary>Links the new version with a part of the old code. Without any, the result is the version's own image.</summary>
+    /// <summary>
+    /// Links the new version with a part of the old code. Without any, the result is the version's own image.
+    /// </summary>
     public Relocation Link(SortedSet<int> functions, SortedSet<int> globals, SortedSet<int> modules)
     {
-        if (_linked.Count > MaxCached) _linked.Clear();
-        return _linked.GetOrAdd($"{string.Join(',', functions)};{string.Join(',', globals)};{string.Join(',', modules)}", _ =>
-        {
-            ProgramCode working = Working.To;
-            var start = new Relocation(working, _version, Own(working.Functions.Length, working.Own.Functions), Own(working.Globals.Length, working.Own.Globals),
-                Own(working.Modules.Length, working.Own.Modules));
-            if (functions.Count + globals.Count + modules.Count == 0) return start;
-            var linker = new ImageLinker(start, slot => working.Globals[slot].Name, oldVersion: 0);
-            foreach (int module in modules) linker.KeepModule(module, canBeImported: functions.Contains(working.Modules[module].Main));
-            foreach (int slot in globals) linker.KeepGlobal(slot);
-            foreach (int function in functions) linker.KeepFunction(function);
-            return linker.Link();
-        });
+        if (_linked.Count > MaxCached)
+            _linked.Clear();
+        return _linked.GetOrAdd(
+            $"{string.Join(',', functions)};{string.Join(',', globals)};{string.Join(',', modules)}",
+            _ =>
+            {
+                ProgramCode working = Working.To;
+                var start = new Relocation(
+                    working,
+                    _version,
+                    Own(working.Functions.Length, working.Own.Functions),
+                    Own(working.Globals.Length, working.Own.Globals),
+                    Own(working.Modules.Length, working.Own.Modules)
+                );
+                if (functions.Count + globals.Count + modules.Count == 0)
+                    return start;
+                var linker = new ImageLinker(start, slot => working.Globals[slot].Name, oldVersion: 0);
+                foreach (int module in modules)
+                    linker.KeepModule(module, canBeImported: functions.Contains(working.Modules[module].Main));
+                foreach (int slot in globals)
+                    linker.KeepGlobal(slot);
+                foreach (int function in functions)
+                    linker.KeepFunction(function);
+                return linker.Link();
+            }
+        );
 
-        static int[] Own(int length, int own) => [.. Enumerable.Range(0, length).Select(number => number < own ? number : -1)];
+        static int[] Own(int length, int own) =>
+            [.. Enumerable.Range(0, length).Select(number => number < own ? number : -1)];
     }
 
-    private static ILookup<(string, string), UInt128> CodeByName(ProgramCode program, UInt128[] prints) => program.Functions.Take(program.Own.Functions)
-        .ToLookup(function => (program.Modules[function.Code.Module].Name, function.Code.QualifiedName.Split('.')[0]), function => prints[function.Number]);
+    private static ILookup<(string, string), UInt128> CodeByName(ProgramCode program, UInt128[] prints) =>
+        program
+            .Functions.Take(program.Own.Functions)
+            .ToLookup(
+                function => (program.Modules[function.Code.Module].Name, function.Code.QualifiedName.Split('.')[0]),
+                function => prints[function.Number]
+            );
 
     private string NameInWorkingImage(string name, int oldSlot, int newSlot, ProgramCode old)
     {
         string plain = name.TrimEnd(Shadowed);
-        if (newSlot < 0) return name;
+        if (newSlot < 0)
+            return name;
         bool wasBound = oldSlot >= old.Own.Globals || Old.Has(oldSlot, SlotUse.Bound | SlotUse.Rebound);
-        return !wasBound || New.Has(newSlot, SlotUse.Bound | SlotUse.Rebound) || plain.StartsWith("__", StringComparison.Ordinal)
-            || old.Modules[old.Globals[oldSlot].Module].IsLibrary ? plain : plain + Shadowed;
+        return
+            !wasBound
+            || New.Has(newSlot, SlotUse.Bound | SlotUse.Rebound)
+            || plain.StartsWith("__", StringComparison.Ordinal)
+            || old.Modules[old.Globals[oldSlot].Module].IsLibrary
+            ? plain
+            : plain + Shadowed;
     }
 
-    /// <summary>Identical functions, such as two equal lambdas, are matched in order, so that each keeps its own source line.</summary>
+    /// <summary>
+    /// Identical functions, such as two equal lambdas, are matched in order, so that each keeps its own source line.
+    /// </summary>
     private int[] MatchFunctions()
     {
-        Dictionary<UInt128, int[]> candidates = Enumerable.Range(0, _newPrints.Length).GroupBy(number => _newPrints[number]).ToDictionary(group => group.Key, group => group.ToArray());
+        Dictionary<UInt128, int[]> candidates = Enumerable
+            .Range(0, _newPrints.Length)
+            .GroupBy(number => _newPrints[number])
+            .ToDictionary(group => group.Key, group => group.ToArray());
         var seen = new Dictionary<UInt128, int>();
-        return Array.ConvertAll(_oldPrints, print => candidates.TryGetValue(print, out int[]? same)
-            ? same[Math.Min((seen[print] = seen.GetValueOrDefault(print) + 1) - 1, same.Length - 1)] : -1);
+        return Array.ConvertAll(_oldPrints, print =>
+            candidates.TryGetValue(print, out int[]? same)
+                ? same[Math.Min((seen[print] = seen.GetValueOrDefault(print) + 1) - 1, same.Length - 1)]
+                : -1
+        );
     }
 }

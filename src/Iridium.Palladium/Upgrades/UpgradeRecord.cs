@@ -2,7 +2,10 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;
 
-/// <summary>What a program remembers of its earlier upgrades. It is part of the program's state, and takes no space while it is empty.</summary>
+/// <summary>
+/// What a program remembers of its earlier upgrades. It is part of the program's state, and takes no space while it is
+/// empty.
+/// </summary>
 internal sealed class UpgradeRecord
 {
     /// <summary>Holds the values for <c>old</c> during an upgrade, so that they are copied and counted.</summary>
@@ -12,16 +15,27 @@ internal sealed class UpgradeRecord
 
     private readonly Dictionary<string, Value>[] _tables;
 
-    public UpgradeRecord(ValueMachine machine) => _tables = Array.ConvertAll(
-        Names, name => Structure.Named(machine.Singletons?.Get(name).Ref as DictObject).ToDictionary(entry => entry.Name, entry => entry.Value));
+    public UpgradeRecord(ValueMachine machine) =>
+        _tables = Array.ConvertAll(Names, name =>
+            Structure
+                .Named(machine.Singletons?.Get(name).Ref as DictObject)
+                .ToDictionary(entry => entry.Name, entry => entry.Value)
+        );
 
-    /// <summary>The migrations that count as done although the current version does not have them. The values mean nothing.</summary>
+    /// <summary>
+    /// The migrations that count as done although the current version does not have them. The values mean nothing.
+    /// </summary>
     public Dictionary<string, Value> Migrations => _tables[0];
 
-    /// <summary>The changed variables that the current version does not bind, by <see cref="UpgradeLink.KeyOf"/>.</summary>
+    /// <summary>
+    /// The changed variables that the current version does not bind, by <see cref="UpgradeLink.KeyOf"/>.
+    /// </summary>
     public Dictionary<string, Value> SetAside => _tables[1];
 
-    /// <summary>For each removed name that was not state and is kept for old code: True for a definition, or else the digest of its value.</summary>
+    /// <summary>
+    /// For each removed name that was not state and is kept for old code: True for a definition, or else the digest of
+    /// its value.
+    /// </summary>
     public Dictionary<string, Value> Retained => _tables[2];
 
     public static bool Owns(string singleton) => singleton == OldVariables || Names.Contains(singleton);
@@ -31,12 +45,19 @@ internal sealed class UpgradeRecord
         var meter = Meter.Unlimited();
         meter.Seed = machine.Meter.Seed;
         var singletons = new DictObject(meter);
-        foreach ((string name, Value value) in Structure.Named(machine.Singletons).Where(entry => !Owns(entry.Name) && entry.Name != ValueMachine.CacheName))
+        foreach (
+            (string name, Value value) in Structure
+                .Named(machine.Singletons)
+                .Where(entry => !Owns(entry.Name) && entry.Name != ValueMachine.CacheName)
+        )
             singletons.Set(meter, name, value);
-        foreach ((string name, Dictionary<string, Value> table) in Names.Zip(_tables).Where(pair => pair.Second.Count > 0))
+        foreach (
+            (string name, Dictionary<string, Value> table) in Names.Zip(_tables).Where(pair => pair.Second.Count > 0)
+        )
         {
             var dict = new DictObject(meter);
-            foreach ((string key, Value value) in table) dict.Set(meter, key, value);
+            foreach ((string key, Value value) in table)
+                dict.Set(meter, key, value);
             singletons.Set(meter, name, dict);
         }
         machine.Singletons = singletons.Count > 0 ? singletons : null;

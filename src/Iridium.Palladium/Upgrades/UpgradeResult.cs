@@ -7,9 +7,9 @@ namespace Iridium.Palladium.Upgrades;
 internal abstract record UpgradeResult(long FuelUsed)
 {
     /// <param name="Machine">
-    /// The upgraded program, with the old machine's id, limits, fuel and pending request. Its image is <see cref="UpgradeRequest.Version"/>
-    /// itself unless old code was retained. In that case it is a linked image, which must be stored with the snapshot; instances that
-    /// retain the same code get the same one.
+    /// The upgraded program, with the old machine's id, limits, fuel and pending request. Its image is
+    /// <see cref="UpgradeRequest.Version"/> itself unless old code was retained. In that case it is a linked image,
+    /// which must be stored with the snapshot; instances that retain the same code get the same one.
     /// </param>
     public sealed record Upgraded(Machine Machine, UpgradeReport Report, long FuelUsed) : UpgradeResult(FuelUsed);
 

@@ -23,7 +23,10 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
     private readonly TimeSpan _began = ThreadBackstop.ThreadTime;
     private readonly List<VmEffect> _discarded = [];
 
-    /// <summary>The random numbers that the new top-level code got. The old one gets the same, so that only an edit makes the two differ.</summary>
+    /// <summary>
+    /// The random numbers that the new top-level code got. The old one gets the same, so that only an edit makes the
+    /// two differ.
+    /// </summary>
     private readonly Queue<HostReply> _random = [];
     private long _fuelEnd;
     private long _checkedAt;
@@ -40,29 +43,50 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
     public Action<HostCallRequest, UpgradeStep>? Observer { get; set; }
 
     /// <summary>The value of <c>__name__</c> in the main module while it is initialized.</summary>
-    public string MainName => request.Machine.Values!.PeekVariable("__name__").String is { } name and not "__main__" ? name
-        : Path.GetFileNameWithoutExtension(request.Version.Values!.Modules[0].File) is var stem and not "__main__" ? stem : "main";
+    public string MainName =>
+        request.Machine.Values!.PeekVariable("__name__").String is { } name and not "__main__" ? name
+        : Path.GetFileNameWithoutExtension(request.Version.Values!.Modules[0].File) is var stem and not "__main__"
+            ? stem
+        : "main";
 
     /// <summary>Gives the next step its own fuel.</summary>
     public void BeginStep() => _fuelEnd = FuelUsed + Math.Min(request.Fuel, long.MaxValue / 4);
 
-    /// <summary>For the objects that the merge creates. They may take twice the memory limit, because this meter cannot recount.</summary>
+    /// <summary>
+    /// For the objects that the merge creates. They may take twice the memory limit, because this meter cannot recount.
+    /// </summary>
     public Meter Meter => field ??= new Meter(2L * request.Machine.Limits.HeapBytes, seed: 0);
 
-    /// <summary>Charges for work that the upgrade does natively, and for what has been charged to <see cref="Meter"/>.</summary>
+    /// <summary>
+    /// Charges for work that the upgrade does natively, and for what has been charged to <see cref="Meter"/>.
+    /// </summary>
     public void Charge(long fuel)
     {
         if ((FuelUsed += fuel + Meter.TakeDebt()) > _fuelEnd)
-            throw new UpgradeRejection($"Merging the state needs more than {request.Fuel:N0} fuel. Raise the limit for a call, or reduce the state.");
+            throw new UpgradeRejection(
+                $"Merging the state needs more than {request.Fuel:N0} fuel. "
+                    + $"Raise the limit for a call, or reduce the state."
+            );
         // Reading the thread's clock takes as long as dozens of charges.
-        if (_checkedAt == (_checkedAt = Environment.TickCount64)) return;
+        if (_checkedAt == (_checkedAt = Environment.TickCount64))
+            return;
         request.CancellationToken.ThrowIfCancellationRequested();
-        // The backstop for work that is charged too little. Copying the heap is not charged, and takes time in proportion to it.
-        if (ThreadBackstop.ThreadTime - _began > BaseTime + TimeSpan.FromMicroseconds(2 * FuelUsed + request.Machine.Values!.Meter.Used / 8))
-            throw new UpgradeRejection("Merging the state takes much longer than its fuel allows. Reduce the state, and please report this as a bug in Iridium.");
+        // The backstop for work that is charged too little. Copying the heap is not charged, and takes time in
+        // proportion to it.
+        if (
+            ThreadBackstop.ThreadTime - _began
+            > BaseTime + TimeSpan.FromMicroseconds(2 * FuelUsed + request.Machine.Values!.Meter.Used / 8)
+        )
+            throw new UpgradeRejection(
+                "Merging the state takes much longer than its fuel allows. "
+                    + "Reduce the state, and please report this as a bug in Iridium."
+            );
     }
 
-    /// <summary>Like <see cref="Structure.Named"/>, and charges for each entry and for hashing its name. Many objects can share one dict.</summary>
+    /// <summary>
+    /// Like <see cref="Structure.Named"/>, and charges for each entry and for hashing its name. Many objects can share
+    /// one dict.
+    /// </summary>
     public IEnumerable<(string Name, Value Value)> Named(DictObject? dict)
     {
         Charge(dict?.End ?? 0);
@@ -78,13 +102,19 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
     {
         var machine = new Machine(image, request.Machine.Limits) { Id = request.Machine.Id };
         machine.Values!.Meter.Seed = request.Machine.Values!.Meter.Seed;
-        if (request.Module.Length > 0) machine.Values.StartAt(request.Module);
-        else machine.Values.SetVariable("__name__", MainName);
+        if (request.Module.Length > 0)
+            machine.Values.StartAt(request.Module);
+        else
+            machine.Values.SetVariable("__name__", MainName);
         return machine;
     }
 
-    /// <summary>Runs the top-level code, and then imports the modules that the program has imported from its functions.</summary>
-    /// <exception cref="UpgradeRejection">The code failed, exceeded a limit, or did what an upgrade does not allow.</exception>
+    /// <summary>
+    /// Runs the top-level code, and then imports the modules that the program has imported from its functions.
+    /// </summary>
+    /// <exception cref="UpgradeRejection">
+    /// The code failed, exceeded a limit, or did what an upgrade does not allow.
+    /// </exception>
     public void Initialize(Machine machine, UpgradeStep step)
     {
         const string What = "The top-level code";
@@ -93,13 +123,23 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
         ValueMachine values = machine.Values!;
         foreach (ModuleObject module in request.Machine.Values!.Modules.OfType<ModuleObject>())
         {
-            if (values.Program.ModulesByName.GetValueOrDefault(module.Name) is > 1 and var number && number < values.Program.Own.Modules && values.Modules[number] is null)
+            if (
+                values.Program.ModulesByName.GetValueOrDefault(module.Name) is > 1 and var number
+                && number < values.Program.Own.Modules
+                && values.Modules[number] is null
+            )
                 Call(machine, step, What, values.BeginImport(number));
         }
     }
 
     /// <inheritdoc cref="Initialize" path="/exception"/>
-    public Value Call(Machine machine, UpgradeStep step, string what, Value callee, params ReadOnlySpan<Value> arguments)
+    public Value Call(
+        Machine machine,
+        UpgradeStep step,
+        string what,
+        Value callee,
+        params ReadOnlySpan<Value> arguments
+    )
     {
         machine.Begin(callee, arguments);
         Finish(machine, step, what);
@@ -113,41 +153,76 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
         while (true)
         {
             request.CancellationToken.ThrowIfCancellationRequested();
-            if (FuelUsed >= _fuelEnd) throw Exceeded(machine, what, $"{request.Fuel:N0} fuel");
-            RunResult result = Interpreter.Instance.Run(machine, Math.Min(machine.Limits.SliceFuel, _fuelEnd - FuelUsed), _discarded);
+            if (FuelUsed >= _fuelEnd)
+                throw Exceeded(machine, what, $"{request.Fuel:N0} fuel");
+            RunResult result = Interpreter.Instance.Run(
+                machine,
+                Math.Min(machine.Limits.SliceFuel, _fuelEnd - FuelUsed),
+                _discarded
+            );
             FuelUsed += Math.Max(1, result.FuelUsed);
             _discarded.Clear();
-            if (result.Stop == Stop.Halted && machine.Values.Result.IsBound) return;
-            if (result.Ended) throw Failure(machine, what);
-            if (machine.PendingRequest is { } pending) Complete(machine, pending, step, what);
+            if (result.Stop == Stop.Halted && machine.Values.Result.IsBound)
+                return;
+            if (result.Ended)
+                throw Failure(machine, what);
+            if (machine.PendingRequest is { } pending)
+                Complete(machine, pending, step, what);
         }
     }
 
-    private UpgradeRejection Failure(Machine machine, string what) => machine.State switch
-    {
-        { Stop: Stop.Halted } => new UpgradeRejection($"{what} calls sys.exit(). {Guards}"),
-        _ when machine.State.Fault == Fault.HeapLimit || machine.Values!.IsOutOfMemory => Exceeded(machine, what, $"{request.Machine.Limits.HeapBytes:N0} bytes of memory"),
-        { Fault: Fault.OutputLimit } => Exceeded(machine, what, $"{machine.Limits.OutputBytes:N0} bytes of output"),
-        { Stop: Stop.Crashed } => Exceeded(machine, what, $"{machine.Limits.InstructionFuel:N0} fuel for one operation"),
-        _ => new UpgradeRejection($"{what} raised {PythonTraceback.MessageOf(machine)}{Place(machine)}.", PythonTraceback.Of(machine) ?? ""),
-    };
+    private UpgradeRejection Failure(Machine machine, string what) =>
+        machine.State switch
+        {
+            { Stop: Stop.Halted } => new UpgradeRejection($"{what} calls sys.exit(). {Guards}"),
+            _ when machine.State.Fault == Fault.HeapLimit || machine.Values!.IsOutOfMemory => Exceeded(
+                machine,
+                what,
+                $"{request.Machine.Limits.HeapBytes:N0} bytes of memory"
+            ),
+            { Fault: Fault.OutputLimit } => Exceeded(machine, what, $"{machine.Limits.OutputBytes:N0} bytes of output"),
+            { Stop: Stop.Crashed } => Exceeded(
+                machine,
+                what,
+                $"{machine.Limits.InstructionFuel:N0} fuel for one operation"
+            ),
+            _ => new UpgradeRejection(
+                $"{what} raised {PythonTraceback.MessageOf(machine)}{Place(machine)}.",
+                PythonTraceback.Of(machine) ?? ""
+            ),
+        };
 
     private static UpgradeRejection Exceeded(Machine machine, string what, string limit) =>
         new($"{what} was aborted{Place(machine)}: it needs more than {limit}. Make it do less, or raise the limit.");
 
     private static string Place(Machine machine) =>
-        (machine.Values!.Uncaught is { } raised ? machine.Values.TraceOf(raised) : machine.Values.TraceCalls()).LastOrDefault() is { } line ? $" at {line.File}:{line.Position.Line}" : "";
+        (
+            machine.Values!.Uncaught is { } raised ? machine.Values.TraceOf(raised) : machine.Values.TraceCalls()
+        ).LastOrDefault()
+            is { } line
+            ? $" at {line.File}:{line.Position.Line}"
+            : "";
 
     private void Complete(Machine machine, HostRequest pending, UpgradeStep step, string what)
     {
-        if (pending.Kind == HostRequestKind.Line) throw Forbidden("reads input()");
+        if (pending.Kind == HostRequestKind.Line)
+            throw Forbidden("reads input()");
         if (pending.Kind != HostRequestKind.Function)
         {
-            if (pending.Kind != HostRequestKind.Argument) EntropyObserver?.Invoke(machine.Values!);
+            if (pending.Kind != HostRequestKind.Argument)
+                EntropyObserver?.Invoke(machine.Values!);
             bool isRandom = pending.Kind == HostRequestKind.Random;
-            HostReply reply = isRandom && step == UpgradeStep.OldTopLevel && _random.TryDequeue(out HostReply? same) ? same : request.Host.Read(pending);
-            if (isRandom && step == UpgradeStep.TopLevel) _random.Enqueue(reply);
-            machine.Reply(reply is HostReply.Milliseconds time ? new HostReply.Milliseconds(Math.Max(0, time.Value + ClockOffset)) : reply);
+            HostReply reply =
+                isRandom && step == UpgradeStep.OldTopLevel && _random.TryDequeue(out HostReply? same)
+                    ? same
+                    : request.Host.Read(pending);
+            if (isRandom && step == UpgradeStep.TopLevel)
+                _random.Enqueue(reply);
+            machine.Reply(
+                reply is HostReply.Milliseconds time
+                    ? new HostReply.Milliseconds(Math.Max(0, time.Value + ClockOffset))
+                    : reply
+            );
             return;
         }
         FuelUsed += 200;
@@ -165,18 +240,28 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
             HostCallRequest.Start { Name: "" } => "calls start() without a name",
             _ => null,
         };
-        if (action is not null) throw Forbidden(action);
+        if (action is not null)
+            throw Forbidden(action);
         Observer?.Invoke(call, step);
-        calls.CompleteHostCall(call switch
-        {
-            HostCallRequest.Invalid invalid => invalid.Error,
-            // The loop asks again after the upgrade, and memory bounds what a migration can create.
-            LoopRequest.ReadLimit => HostResultData.Of((Value)long.MaxValue),
-            LoopRequest or HostCallRequest.End => HostResultData.None,
-            _ => request.Host.ResultOf(call, step),
-        });
+        calls.CompleteHostCall(
+            call switch
+            {
+                HostCallRequest.Invalid invalid => invalid.Error,
+                // The loop asks again after the upgrade, and memory bounds what a migration can create.
+                LoopRequest.ReadLimit => HostResultData.Of((Value)long.MaxValue),
+                LoopRequest or HostCallRequest.End => HostResultData.None,
+                _ => request.Host.ResultOf(call, step),
+            }
+        );
 
-        UpgradeRejection Forbidden(string action) => new($"{what} {action}{Place(machine)}, which is not allowed during an upgrade. "
-            + (step == UpgradeStep.Migration ? "Do it in a timer or task that the migration creates; `if not upgrading():` skips it." : Guards));
+        UpgradeRejection Forbidden(string action) =>
+            new(
+                $"{what} {action}{Place(machine)}, which is not allowed during an upgrade. "
+                    + (
+                        step == UpgradeStep.Migration
+                            ? "Do it in a timer or task that the migration creates; `if not upgrading():` skips it."
+                            : Guards
+                    )
+            );
     }
 }

@@ -7,8 +7,9 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Upgrades;
 
 /// <summary>
-/// Upgrades a program to a new version and keeps its state, by the rules in docs/upgrades.md. It initializes both versions, merges the
-/// heaps into a machine of the working image, runs the migrations there, checks the result, and drops the old code that nothing reaches.
+/// Upgrades a program to a new version and keeps its state, by the rules in docs/upgrades.md. It initializes both
+/// versions, merges the heaps into a machine of the working image, runs the migrations there, checks the result, and
+/// drops the old code that nothing reaches.
 /// </summary>
 internal sealed class Upgrader
 {
@@ -20,9 +21,13 @@ internal sealed class Upgrader
     private Upgrader(UpgradeRequest request, UpgradeRunner runner)
     {
         (_request, _runner) = (request, runner);
-        if (request.Machine.Values is null || request.Version.Values is not { } version) throw new UpgradeRejection("Only Python programs can be upgraded.");
+        if (request.Machine.Values is null || request.Version.Values is not { } version)
+            throw new UpgradeRejection("Only Python programs can be upgraded.");
         if (request.Module.Length > 0 && !version.ModulesByName.ContainsKey(request.Module))
-            throw new UpgradeRejection($"The program runs the module '{request.Module}', which the new version does not have. Keep the module, or end the program first.");
+            throw new UpgradeRejection(
+                $"The program runs the module '{request.Module}', which the new version does not have. "
+                    + $"Keep the module, or end the program first."
+            );
         _link = UpgradeLink.Of(request.Machine.Image, request.Version, request.OldVersionNumber);
         _report = new ReportBuilder(_link, request.Module.Length > 0 ? request.Module : version.Modules[0].Name);
     }
@@ -45,14 +50,26 @@ internal sealed class Upgrader
         {
             return new UpgradeResult.Rejected(rejection.Message, rejection.Traceback, runner.FuelUsed);
         }
-        catch (Exception exceeded) when (Meter.FaultOf(exceeded) is not null || exceeded is InsufficientExecutionStackException)
+        catch (Exception exceeded)
+            when (Meter.FaultOf(exceeded) is not null || exceeded is InsufficientExecutionStackException)
         {
-            return new UpgradeResult.Rejected("Merging the state exceeds the program's limits. Raise them, or reduce the state.", "", runner.FuelUsed);
+            return new UpgradeResult.Rejected(
+                "Merging the state exceeds the program's limits. Raise them, or reduce the state.",
+                "",
+                runner.FuelUsed
+            );
         }
-        catch (Exception failure) when (failure is ImageException or InvalidDataException or ProgramError || ValueInterpreter.IsNativeFault(failure))
+        catch (Exception failure)
+            when (failure is ImageException or InvalidDataException or ProgramError
+                || ValueInterpreter.IsNativeFault(failure)
+            )
         {
             // A program can put its classes and library modules into any state, and that must not fail its host.
-            return new UpgradeResult.Rejected($"The state cannot be merged into the new version: {failure.Message}", failure.ToString(), runner.FuelUsed);
+            return new UpgradeResult.Rejected(
+                $"The state cannot be merged into the new version: {failure.Message}",
+                failure.ToString(),
+                runner.FuelUsed
+            );
         }
     }
 
@@ -61,9 +78,13 @@ internal sealed class Upgrader
     {
         try
         {
-            if (old.Values is not null && version.Values is not null) UpgradeLink.Of(old, version, oldVersionNumber);
+            if (old.Values is not null && version.Values is not null)
+                UpgradeLink.Of(old, version, oldVersionNumber);
         }
-        catch (Exception failure) when (failure is ImageException or InsufficientExecutionStackException || ValueInterpreter.IsNativeFault(failure))
+        catch (Exception failure)
+            when (failure is ImageException or InsufficientExecutionStackException
+                || ValueInterpreter.IsNativeFault(failure)
+            )
         {
             // The upgrade meets the same failure, and reports it.
         }
@@ -71,7 +92,9 @@ internal sealed class Upgrader
 
     /// <summary>Returns the names of a version's migrations, in the order in which they run.</summary>
     public static ImmutableArray<string> MigrationsOf(VerifiedImage version) =>
-        version.Values is { } program ? [.. VersionFacts.Of(program).Migrations.Select(migration => migration.Name)] : [];
+        version.Values is { } program
+            ? [.. VersionFacts.Of(program).Migrations.Select(migration => migration.Name)]
+            : [];
 
     private Machine Upgrade()
     {
@@ -80,13 +103,22 @@ internal sealed class Upgrader
         Machine fresh = _runner.Create(_link.Working.Image);
         _runner.Initialize(fresh, UpgradeStep.TopLevel);
         var structure = new Structure(Live, _link, _runner);
-        var heaps = new HeapMerge(Live, fresh.Values!, new Baseline(_request, _link, _runner, structure), _link, structure);
+        var heaps = new HeapMerge(
+            Live,
+            fresh.Values!,
+            new Baseline(_request, _link, _runner, structure),
+            _link,
+            structure
+        );
         effects.CompareTopLevels(fresh, heaps.Baseline.Machine);
         var record = new UpgradeRecord(Live);
         (int Module, string Name)[] pending = MigrationRunner.FindPending(heaps.Fresh, _link, record);
         DictObject before = ListVariables(record, isNeeded: pending.Length > 0);
 
-        (var variables, var classes) = (new VariableMerger(heaps, record, _report, _runner.Meter), new ClassMerger(heaps, _report, _runner));
+        (var variables, var classes) = (
+            new VariableMerger(heaps, record, _report, _runner.Meter),
+            new ClassMerger(heaps, _report, _runner)
+        );
         classes.MapFlags(fresh);
         heaps.MergeMachineState(_runner.MainName);
         variables.MergeState();
@@ -96,14 +128,35 @@ internal sealed class Upgrader
         record.WriteTo(heaps.Fresh);
         heaps.Fresh.Singletons = WithEntry(heaps.Fresh.Singletons, before);
 
-        var transfer = new HeapTransfer(Live, heaps.Fresh, _link.Working) { FindReplacement = item => classes.Convert(heaps.FindReplacement(item) ?? item) };
+        var transfer = new HeapTransfer(Live, heaps.Fresh, _link.Working)
+        {
+            FindReplacement = item => classes.Convert(heaps.FindReplacement(item) ?? item),
+        };
         transfer.RelocatedExceptions.UnionWith(heaps.FreshObjects.OfType<ExceptionObject>());
         // A migration needs room for the old and the new form of the state.
         Vm.Isa.Limits limits = _request.Machine.Limits;
-        Machine merged = transfer.Run(limits with { HeapBytes = (int)Math.Min(int.MaxValue, 2L * limits.HeapBytes) }, _request.Machine.Id);
-        var program = new MergedProgram(_request, merged, _link, _runner, _report, new ClassChanges(heaps, classes, transfer, _runner));
-        Dictionary<string, Value> old = Structure.Named((DictObject)transfer.CopyOf(before)!).ToDictionary(entry => entry.Name, entry => entry.Value);
-        program.Repair(transfer.Copies, [.. heaps.FreshObjects.OfType<HashTable>().Select(transfer.CopyOf).OfType<HeapObject>()]);
+        Machine merged = transfer.Run(
+            limits with
+            {
+                HeapBytes = (int)Math.Min(int.MaxValue, 2L * limits.HeapBytes),
+            },
+            _request.Machine.Id
+        );
+        var program = new MergedProgram(
+            _request,
+            merged,
+            _link,
+            _runner,
+            _report,
+            new ClassChanges(heaps, classes, transfer, _runner)
+        );
+        Dictionary<string, Value> old = Structure
+            .Named((DictObject)transfer.CopyOf(before)!)
+            .ToDictionary(entry => entry.Name, entry => entry.Value);
+        program.Repair(
+            transfer.Copies,
+            [.. heaps.FreshObjects.OfType<HashTable>().Select(transfer.CopyOf).OfType<HeapObject>()]
+        );
         program.Migrate(pending, old);
         return program.Finish(variables, heaps, effects);
     }
@@ -113,11 +166,17 @@ internal sealed class Upgrader
     {
         var meter = Meter.Unlimited();
         var variables = new DictObject(meter);
-        if (!isNeeded) return variables;
-        foreach ((string key, Value value) in record.SetAside) variables.Set(meter, key, value);
+        if (!isNeeded)
+            return variables;
+        foreach ((string key, Value value) in record.SetAside)
+            variables.Set(meter, key, value);
         foreach ((int slot, int target) in _link.Working.Globals.Index())
         {
-            if (Live.Globals[slot].IsBound && !_link.IsLibrary(target) && !VariableMerger.IsSpecial(_link.NameOf(target)))
+            if (
+                Live.Globals[slot].IsBound
+                && !_link.IsLibrary(target)
+                && !VariableMerger.IsSpecial(_link.NameOf(target))
+            )
                 variables.Set(meter, _link.KeyOf(target), GrowingString.Peek(Live.Globals[slot], _runner.Meter));
         }
         return variables;

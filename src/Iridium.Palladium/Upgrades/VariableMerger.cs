@@ -3,13 +3,20 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;
 
-/// <summary>A variable of the program that the new version does not bind. It stays in its slot until the migrations have run.</summary>
+/// <summary>
+/// A variable of the program that the new version does not bind. It stays in its slot until the migrations have run.
+/// </summary>
 /// <param name="Slot">Its slot in the working image.</param>
-/// <param name="Origin">The entry for <see cref="UpgradeRecord.Retained"/>; unbound if the program has changed the variable.</param>
+/// <param name="Origin">
+/// The entry for <see cref="UpgradeRecord.Retained"/>; unbound if the program has changed the variable.
+/// </param>
 /// <param name="IsNew">Whether this upgrade removed it, and not an earlier one.</param>
 internal sealed record RemovedVariable(int Slot, Value Origin, bool IsNew);
 
-/// <summary>Decides for each module variable whether it gets the new value or keeps the program's, and stores the result in the fresh machine.</summary>
+/// <summary>
+/// Decides for each module variable whether it gets the new value or keeps the program's, and stores the result in the
+/// fresh machine.
+/// </summary>
 internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, ReportBuilder report, Meter strings)
 {
     private readonly Value[] _initial = [.. heaps.Fresh.Globals];
@@ -34,23 +41,33 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
 
     private Value[] Merged => heaps.Fresh.Globals;
 
-    public static bool IsSpecial(string name) => name.StartsWith("__", StringComparison.Ordinal) && name.EndsWith("__", StringComparison.Ordinal);
+    public static bool IsSpecial(string name) =>
+        name.StartsWith("__", StringComparison.Ordinal) && name.EndsWith("__", StringComparison.Ordinal);
 
-    /// <summary>Decides everything except whether a constant keeps its old object, which depends on all state being known.</summary>
+    /// <summary>
+    /// Decides everything except whether a constant keeps its old object, which depends on all state being known.
+    /// </summary>
     public void MergeState()
     {
         foreach (int slot in Link.Order)
-            if (_initial[slot].Ref is HeapObject item && !Link.New.Has(slot, SlotUse.Imported)) _owners.TryAdd(item, slot);
+            if (_initial[slot].Ref is HeapObject item && !Link.New.Has(slot, SlotUse.Imported))
+                _owners.TryAdd(item, slot);
         foreach (int slot in Link.Order)
         {
             int old = Link.OldSlots[slot].OrderByDescending(one => heaps.Live.Globals[one].IsBound).FirstOrDefault(-1);
             Value live = old < 0 ? default : heaps.Live.Globals[old];
-            if (Link.NameOf(slot) == "__name__" && live.IsBound) Merged[slot] = GrowingString.Peek(live, strings);
-            else if (Link.IsLibrary(slot)) MergeLibraryVariable(slot, old, live);
-            else if (IsSpecial(Link.NameOf(slot)) && !Link.Old.Has(old, SlotUse.Rebound | SlotUse.Defined)) Merged[slot] = _initial[slot].IsBound ? _initial[slot] : live;
-            else if (!Link.New.Binds(slot) && !_initial[slot].IsBound) Remove(slot, old, live);
-            else if (Link.New.Has(slot, SlotUse.Defined | SlotUse.Imported) && _initial[slot].IsBound) MergeDefinition(slot, old, live);
-            else MergeVariable(slot, old, live);
+            if (Link.NameOf(slot) == "__name__" && live.IsBound)
+                Merged[slot] = GrowingString.Peek(live, strings);
+            else if (Link.IsLibrary(slot))
+                MergeLibraryVariable(slot, old, live);
+            else if (IsSpecial(Link.NameOf(slot)) && !Link.Old.Has(old, SlotUse.Rebound | SlotUse.Defined))
+                Merged[slot] = _initial[slot].IsBound ? _initial[slot] : live;
+            else if (!Link.New.Binds(slot) && !_initial[slot].IsBound)
+                Remove(slot, old, live);
+            else if (Link.New.Has(slot, SlotUse.Defined | SlotUse.Imported) && _initial[slot].IsBound)
+                MergeDefinition(slot, old, live);
+            else
+                MergeVariable(slot, old, live);
         }
     }
 
@@ -59,40 +76,74 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
         foreach ((int slot, int old) in _constants)
         {
             (Value live, Value fresh) = (heaps.Live.Globals[old], _initial[slot]);
-            if (heaps.KeepIfEqual(live, fresh)) Merged[slot] = GrowingString.Peek(live, strings);
-            else if (!Link.IsLibrary(slot)) ReportChange(slot, old, live, fresh);
+            if (heaps.KeepIfEqual(live, fresh))
+                Merged[slot] = GrowingString.Peek(live, strings);
+            else if (!Link.IsLibrary(slot))
+                ReportChange(slot, old, live, fresh);
         }
     }
 
     private void ReportChange(int slot, int old, Value live, Value fresh)
     {
-        if (live.Ref is FunctionObject function && fresh.Ref is FunctionObject && IsOwner(slot) && heaps.Definitions.Find(function) is null) heaps.Definitions.Add(function, fresh);
-        (string name, string before, string after) = (report.NameOf(slot), heaps.Baseline.Values.Globals[old] is { IsBound: true } initial ? heaps.Preview(initial) : "", heaps.Preview(fresh));
-        if (fresh.Ref is not (FunctionObject or ClassObject)) ChangedConstants.Add(slot);
+        if (
+            live.Ref is FunctionObject function
+            && fresh.Ref is FunctionObject
+            && IsOwner(slot)
+            && heaps.Definitions.Find(function) is null
+        )
+            heaps.Definitions.Add(function, fresh);
+        (string name, string before, string after) = (
+            report.NameOf(slot),
+            heaps.Baseline.Values.Globals[old] is { IsBound: true } initial ? heaps.Preview(initial) : "",
+            heaps.Preview(fresh)
+        );
+        if (fresh.Ref is not (FunctionObject or ClassObject))
+            ChangedConstants.Add(slot);
         report.Changed.Add(before == after || before.Length == 0 ? name : $"{name} {before} -> {after}");
         if (Link.New.Has(slot, SlotUse.Mutated) || Link.Old.Has(old, SlotUse.Mutated))
-            report.Warnings.Add($"the constant `{name}` changed, but a function assigns its items; instances where that has happened keep their own");
+            report.Warnings.Add(
+                $"the constant `{name}` changed, but a function assigns its items; instances where that has "
+                    + $"happened keep their own"
+            );
     }
 
-    private bool IsOwner(int slot) => _initial[slot].Ref is HeapObject item && _owners.GetValueOrDefault(item, -1) == slot;
+    private bool IsOwner(int slot) =>
+        _initial[slot].Ref is HeapObject item && _owners.GetValueOrDefault(item, -1) == slot;
 
-    private bool IsRebound(int slot, int old) => Link.New.Has(slot, SlotUse.Rebound) || Link.Old.Has(old, SlotUse.Rebound);
+    private bool IsRebound(int slot, int old) =>
+        Link.New.Has(slot, SlotUse.Rebound) || Link.Old.Has(old, SlotUse.Rebound);
 
     private bool IsRetained(int old) => old >= heaps.Live.Program.Own.Globals;
 
-    private bool WasDefinition(int slot, int old) => IsRetained(old) ? record.Retained.GetValueOrDefault(Link.KeyOf(slot)).IsBoolean
-        : Link.Old.Has(old, SlotUse.Defined | SlotUse.Imported);
+    private bool WasDefinition(int slot, int old) =>
+        IsRetained(old)
+            ? record.Retained.GetValueOrDefault(Link.KeyOf(slot)).IsBoolean
+            : Link.Old.Has(old, SlotUse.Defined | SlotUse.Imported);
 
-    private bool IsUnchanged(int slot, int old) => !IsRetained(old) ? heaps.Baseline.IsUnchanged(old)
-        : record.Retained.GetValueOrDefault(Link.KeyOf(slot)) is { IsInteger: true } digest && digest.Bits == heaps.Structure.Digest(heaps.Live.Globals[old]);
+    private bool IsUnchanged(int slot, int old) =>
+        !IsRetained(old)
+            ? heaps.Baseline.IsUnchanged(old)
+            : record.Retained.GetValueOrDefault(Link.KeyOf(slot)) is { IsInteger: true } digest
+                && digest.Bits == heaps.Structure.Digest(heaps.Live.Globals[old]);
 
     private void Remove(int slot, int old, Value live)
     {
         Merged[slot] = GrowingString.Peek(live, strings);
         // The host, or another module, gave the program a variable that neither version binds.
-        if (live.IsBound && slot < Link.Working.To.Own.Globals && !IsRetained(old) && !Link.Old.Has(old, SlotUse.Bound | SlotUse.Rebound)) return;
-        Value origin = !live.IsBound ? default : WasDefinition(slot, old) ? true : IsUnchanged(slot, old) ? heaps.Structure.Digest(live) : default(Value);
-        if (live.IsBound || Link.New.Has(slot, SlotUse.Rebound)) Removed.Add(new RemovedVariable(slot, origin, !IsRetained(old)));
+        if (
+            live.IsBound
+            && slot < Link.Working.To.Own.Globals
+            && !IsRetained(old)
+            && !Link.Old.Has(old, SlotUse.Bound | SlotUse.Rebound)
+        )
+            return;
+        Value origin =
+            !live.IsBound ? default
+            : WasDefinition(slot, old) ? true
+            : IsUnchanged(slot, old) ? heaps.Structure.Digest(live)
+            : default(Value);
+        if (live.IsBound || Link.New.Has(slot, SlotUse.Rebound))
+            Removed.Add(new RemovedVariable(slot, origin, !IsRetained(old)));
         if (live.IsBound && !IsRetained(old) && !Link.Old.Has(old, SlotUse.Imported))
             report.Removed.Add(Link.Old.Has(old, SlotUse.Defined) ? report.Describe(slot, live) : report.NameOf(slot));
     }
@@ -100,7 +151,12 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
     private void MergeDefinition(int slot, int old, Value live)
     {
         // Numbers and strings have no identity by which an import of a kept variable could be recognized.
-        if (Link.New.SourceOfImport(slot) is >= 0 and var source && _state.Contains(source) && !Link.New.Has(source, SlotUse.Rebound) && _initial[slot].Ref is not HeapObject)
+        if (
+            Link.New.SourceOfImport(slot) is >= 0 and var source
+            && _state.Contains(source)
+            && !Link.New.Has(source, SlotUse.Rebound)
+            && _initial[slot].Ref is not HeapObject
+        )
         {
             Merged[slot] = Merged[source];
             _state.Add(slot);
@@ -110,12 +166,22 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
             record.SetAside[Link.KeyOf(slot)] = live;
             Displaced.Add(Link.KeyOf(slot));
         }
-        if (!Link.New.Has(slot, SlotUse.Defined)) return;
-        if (!live.IsBound || IsRetained(old)) report.Added.Add(report.Describe(slot, _initial[slot]));
-        else if (Link.HasChanged(slot) || heaps.Baseline.Values.Globals[old] is { IsBound: true } before && !heaps.Baseline.IsVolatile(old)
-            && !heaps.HasSameSurroundings(before, _initial[slot], _owners.ContainsKey))
+        if (!Link.New.Has(slot, SlotUse.Defined))
+            return;
+        if (!live.IsBound || IsRetained(old))
+            report.Added.Add(report.Describe(slot, _initial[slot]));
+        else if (
+            Link.HasChanged(slot)
+            || heaps.Baseline.Values.Globals[old] is { IsBound: true } before
+                && !heaps.Baseline.IsVolatile(old)
+                && !heaps.HasSameSurroundings(before, _initial[slot], _owners.ContainsKey)
+        )
             report.Changed.Add(report.Describe(slot, _initial[slot]));
-        if (live.Ref is not (null or ClassObject) && heaps.Baseline.Values.Globals[old] is { IsBound: true } defined && !heaps.Baseline.CarriesNoState(live, defined))
+        if (
+            live.Ref is not (null or ClassObject)
+            && heaps.Baseline.Values.Globals[old] is { IsBound: true } defined
+            && !heaps.Baseline.CarriesNoState(live, defined)
+        )
             report.Warnings.Add($"the cache, counter or other values that {report.NameOf(slot)}() carries start again");
     }
 
@@ -124,13 +190,17 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
         Value fresh = _initial[slot];
         // A variable is also back if its name has stood for a definition or an import meanwhile.
         Value setAside = default;
-        bool returns = (!live.IsBound || WasDefinition(slot, old)) && record.SetAside.Remove(Link.KeyOf(slot), out setAside);
-        if (returns) live = setAside;
+        bool returns =
+            (!live.IsBound || WasDefinition(slot, old)) && record.SetAside.Remove(Link.KeyOf(slot), out setAside);
+        if (returns)
+            live = setAside;
         if (!live.IsBound)
         {
             // A function has deleted the variable.
-            if (Link.Old.Has(old, SlotUse.Rebound) && heaps.Baseline.Values.Globals[old].IsBound) Merged[slot] = default;
-            else if (fresh.IsBound) report.Added.Add($"{report.NameOf(slot)} = {heaps.Preview(fresh)}");
+            if (Link.Old.Has(old, SlotUse.Rebound) && heaps.Baseline.Values.Globals[old].IsBound)
+                Merged[slot] = default;
+            else if (fresh.IsBound)
+                report.Added.Add($"{report.NameOf(slot)} = {heaps.Preview(fresh)}");
             NoteNewValue(slot);
         }
         else if (fresh.IsBound && !returns && IsConstant(slot, old, live))
@@ -141,27 +211,43 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
         else
         {
             KeepState(slot, old, live);
-            if (!Link.New.Has(slot, SlotUse.Defined | SlotUse.Imported)) report.Kept.Add(report.NameOf(slot));
-            else if (Link.HasChanged(slot)) report.Warnings.Add($"{report.Describe(slot, live)} keeps its old code, because an upgrade does not run the statement that defines it");
+            if (!Link.New.Has(slot, SlotUse.Defined | SlotUse.Imported))
+                report.Kept.Add(report.NameOf(slot));
+            else if (Link.HasChanged(slot))
+                report.Warnings.Add(
+                    $"{report.Describe(slot, live)} keeps its old code, because an upgrade does not run the "
+                        + $"statement that defines it"
+                );
             WarnIfInitialValueChanged(slot, old);
         }
     }
 
     private bool IsConstant(int slot, int old, Value live)
     {
-        if (WasDefinition(slot, old) && live.Ref is FunctionObject or ClassObject or ModuleObject or NativeFunction) return !IsRebound(slot, old);
+        if (WasDefinition(slot, old) && live.Ref is FunctionObject or ClassObject or ModuleObject or NativeFunction)
+            return !IsRebound(slot, old);
         string name = Link.NameOf(slot);
-        bool isDeclared = name.Any(char.IsUpper) && !name.Any(char.IsLower) || Link.New.Has(slot, SlotUse.Final) || Link.Old.Has(old, SlotUse.Final);
+        bool isDeclared =
+            name.Any(char.IsUpper) && !name.Any(char.IsLower)
+            || Link.New.Has(slot, SlotUse.Final)
+            || Link.Old.Has(old, SlotUse.Final);
         return !IsRebound(slot, old) && IsUnchanged(slot, old) && (isDeclared || heaps.Structure.IsImmutable(live));
     }
 
     private void NoteNewValue(int slot)
     {
-        for (var waiting = new Stack<Value>([_initial[slot]]); waiting.TryPop(out Value next);)
+        for (var waiting = new Stack<Value>([_initial[slot]]); waiting.TryPop(out Value next); )
         {
-            if (next.Ref is not HeapObject item || item is ClassObject or FunctionObject or ModuleObject || !heaps.FreshObjects.Contains(item)
-                || _state.Contains(_owners.GetValueOrDefault(item, -1)) || !_insideNewValues.Add(item)) continue;
-            foreach (Value part in heaps.Structure.PartsOf(item)) waiting.Push(part);
+            if (
+                next.Ref is not HeapObject item
+                || item is ClassObject or FunctionObject or ModuleObject
+                || !heaps.FreshObjects.Contains(item)
+                || _state.Contains(_owners.GetValueOrDefault(item, -1))
+                || !_insideNewValues.Add(item)
+            )
+                continue;
+            foreach (Value part in heaps.Structure.PartsOf(item))
+                waiting.Push(part);
         }
     }
 
@@ -169,8 +255,17 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
     {
         Merged[slot] = GrowingString.Peek(live, strings);
         _state.Add(slot);
-        // After `plan = PLANS["free"]`, a function may rebind `plan`. Its current value must not replace the entry of the table.
-        if (!IsOwner(slot) || IsRebound(slot, old) && (_insideNewValues.Contains((HeapObject)_initial[slot].Ref!) || heaps.Structure.IsImmutable(_initial[slot]))) return;
+        // After `plan = PLANS["free"]`, a function may rebind `plan`. Its current value must not replace the entry of
+        // the table.
+        if (
+            !IsOwner(slot)
+            || IsRebound(slot, old)
+                && (
+                    _insideNewValues.Contains((HeapObject)_initial[slot].Ref!)
+                    || heaps.Structure.IsImmutable(_initial[slot])
+                )
+        )
+            return;
         KeepWithParts(_initial[slot], live, depth: Link.IsLibrary(slot) ? 1 : 3);
     }
 
@@ -178,51 +273,107 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
     private void KeepWithParts(Value fresh, Value live, int depth)
     {
         heaps.Keep(fresh, live);
-        if (depth == 0 || fresh.Ref is not (HeapObject item and (DictObject or InstanceObject)) || live.Ref?.GetType() != item.GetType()) return;
+        if (
+            depth == 0
+            || fresh.Ref is not (HeapObject item and (DictObject or InstanceObject))
+            || live.Ref?.GetType() != item.GetType()
+        )
+            return;
         heaps.Structure.Runner.Charge((item as DictObject ?? item.Attributes)?.End ?? 0);
-        foreach ((string name, Value part) in item is DictObject dict ? Structure.Named(dict) : Structure.AttributesOf(item))
+        foreach (
+            (string name, Value part) in item is DictObject dict ? Structure.Named(dict) : Structure.AttributesOf(item)
+        )
         {
             heaps.Structure.Runner.Charge(name.Length / 16);
-            if (part.Ref is not HeapObject inner || _owners.ContainsKey(inner) || _insideNewValues.Contains(inner) || heaps.Structure.IsImmutable(part)) continue;
-            KeepWithParts(part, live.Ref is DictObject kept ? kept.Get(name) : ((InstanceObject)live.Ref!).GetAttribute(name), depth - 1);
+            if (
+                part.Ref is not HeapObject inner
+                || _owners.ContainsKey(inner)
+                || _insideNewValues.Contains(inner)
+                || heaps.Structure.IsImmutable(part)
+            )
+                continue;
+            KeepWithParts(
+                part,
+                live.Ref is DictObject kept ? kept.Get(name) : ((InstanceObject)live.Ref!).GetAttribute(name),
+                depth - 1
+            );
         }
     }
 
     private void WarnIfInitialValueChanged(int slot, int old)
     {
-        Value before = old < 0 ? default : heaps.Baseline.Values.Globals[old], after = _initial[slot];
-        if (Link.HasSameCode || !before.IsBound || !after.IsBound || heaps.Baseline.IsVolatile(old)
-            || heaps.HasSameInitialValue(before, after, item => _owners.TryGetValue(item, out int owner) && (Link.IsLibrary(owner) || _state.Contains(owner)))) return;
+        Value before = old < 0 ? default : heaps.Baseline.Values.Globals[old],
+            after = _initial[slot];
+        if (
+            Link.HasSameCode
+            || !before.IsBound
+            || !after.IsBound
+            || heaps.Baseline.IsVolatile(old)
+            || heaps.HasSameInitialValue(before, after, item =>
+                _owners.TryGetValue(item, out int owner) && (Link.IsLibrary(owner) || _state.Contains(owner))
+            )
+        )
+            return;
         (string from, string to) = (heaps.Preview(before), heaps.Preview(after));
-        report.Warnings.Add($"the initial value of `{report.NameOf(slot)}` changed{(from == to ? "" : $" from {from} to {to}")}; existing instances keep theirs");
+        report.Warnings.Add(
+            $"the initial value of `{report.NameOf(slot)}` "
+                + $"changed{(from == to ? "" : $" from {from} to {to}")}; existing instances keep theirs"
+        );
     }
 
-    /// <summary>Library modules keep their state. A variable that the new version's tree shaking omits stays for old code.</summary>
+    /// <summary>
+    /// Library modules keep their state. A variable that the new version's tree shaking omits stays for old code.
+    /// </summary>
     private void MergeLibraryVariable(int slot, int old, Value live)
     {
         Value fresh = _initial[slot];
-        if (!live.IsBound || ValueMachine.AreSame(live, fresh) || live.Ref is HeapObject item && fresh.IsBound && heaps.Definitions.Find(item) == fresh.Ref) return;
-        if (!fresh.IsBound || Link.New.Has(slot, SlotUse.Imported)) Merged[slot] = GrowingString.Peek(live, strings);
-        else if (!IsRebound(slot, old) && heaps.Structure.IsImmutable(live) && heaps.Baseline.IsUnchanged(old)) _constants.Add((slot, old));
+        if (
+            !live.IsBound
+            || ValueMachine.AreSame(live, fresh)
+            || live.Ref is HeapObject item && fresh.IsBound && heaps.Definitions.Find(item) == fresh.Ref
+        )
+            return;
+        if (!fresh.IsBound || Link.New.Has(slot, SlotUse.Imported))
+            Merged[slot] = GrowingString.Peek(live, strings);
+        else if (!IsRebound(slot, old) && heaps.Structure.IsImmutable(live) && heaps.Baseline.IsUnchanged(old))
+            _constants.Add((slot, old));
         else
         {
             KeepState(slot, old, live);
-            if (live.Ref is DictObject table && fresh.Ref is DictObject more && !Link.KeyOf(slot).StartsWith($"{TasksModule.LoopModule}.", StringComparison.Ordinal))
+            if (
+                live.Ref is DictObject table
+                && fresh.Ref is DictObject more
+                && !Link.KeyOf(slot).StartsWith($"{TasksModule.LoopModule}.", StringComparison.Ordinal)
+            )
                 AddRegistrations(table, more);
         }
     }
 
-    /// <summary>A registry of the library, such as its loggers, also gets the entries that only the new top-level code made.</summary>
+    /// <summary>
+    /// A registry of the library, such as its loggers, also gets the entries that only the new top-level code made.
+    /// </summary>
     private void AddRegistrations(DictObject table, DictObject more)
     {
         var meter = Meter.Unlimited();
-        int[] missing = [.. Enumerable.Range(0, more.End).Where(index =>
-            more.IsAt(index) && more.KeyAt(index).Ref is not HeapObject && table.TryFind(meter, more.KeyAt(index), out int found) && found < 0)];
-        if (missing.Length == 0 || !table.Class.IsBuiltIn) return;
+        int[] missing =
+        [
+            .. Enumerable
+                .Range(0, more.End)
+                .Where(index =>
+                    more.IsAt(index)
+                    && more.KeyAt(index).Ref is not HeapObject
+                    && table.TryFind(meter, more.KeyAt(index), out int found)
+                    && found < 0
+                ),
+        ];
+        if (missing.Length == 0 || !table.Class.IsBuiltIn)
+            return;
         var both = new DictObject(heaps.Fresh.Meter);
         for (int index = 0; index < table.End; index++)
-            if (table.IsAt(index)) both.AddFrom(meter, table, index, table.ItemAt(index));
-        foreach (int index in missing) both.AddFrom(meter, more, index, more.ItemAt(index));
+            if (table.IsAt(index))
+                both.AddFrom(meter, table, index, table.ItemAt(index));
+        foreach (int index in missing)
+            both.AddFrom(meter, more, index, more.ItemAt(index));
         heaps.Rebuilt[table] = both;
     }
 }

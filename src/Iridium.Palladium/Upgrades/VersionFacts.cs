@@ -35,14 +35,29 @@ internal enum SlotUse
     PassedOn = 128,
 }
 
-/// <summary>What an image's code says about its variables and migrations, without running it. It is immutable and cached.</summary>
+/// <summary>
+/// What an image's code says about its variables and migrations, without running it. It is immutable and cached.
+/// </summary>
 internal sealed class VersionFacts
 {
     private static readonly ConditionalWeakTable<ProgramCode, VersionFacts> Known = [];
 
     private static readonly ConditionalWeakTable<ProgramCode, int[]> MigrationSlots = [];
 
-    private static readonly HashSet<string> Mutators = ["append", "extend", "insert", "add", "update", "setdefault", "pop", "popitem", "remove", "discard", "clear"];
+    private static readonly HashSet<string> Mutators =
+    [
+        "append",
+        "extend",
+        "insert",
+        "add",
+        "update",
+        "setdefault",
+        "pop",
+        "popitem",
+        "remove",
+        "discard",
+        "clear",
+    ];
 
     private readonly ProgramCode _program;
     private readonly SlotUse[] _uses;
@@ -56,16 +71,22 @@ internal sealed class VersionFacts
     private VersionFacts(ProgramCode program)
     {
         (_program, _uses) = (program, new SlotUse[program.Globals.Length]);
-        _sources = Array.ConvertAll(program.Modules, module => module is { IsLibrary: false, Source: not null } ? new ModuleNames(module) : null);
-        for (int module = 0; module < program.Own.Modules; module++) ReadModule(module);
+        _sources = Array.ConvertAll(program.Modules, module =>
+            module is { IsLibrary: false, Source: not null } ? new ModuleNames(module) : null
+        );
+        for (int module = 0; module < program.Own.Modules; module++)
+            ReadModule(module);
         foreach (FunctionBody function in program.Functions)
-            if ((function.Code.Kind & FunctionKind.Module) == 0) ReadFunction(function);
+            if ((function.Code.Kind & FunctionKind.Module) == 0)
+                ReadFunction(function);
     }
 
     /// <summary>The slots that top-level code binds, in the order in which it first does.</summary>
     public IReadOnlyList<int> BindingOrder => _bindingOrder;
 
-    /// <summary>The migrations in source order. Those of an imported module come before those of its importer.</summary>
+    /// <summary>
+    /// The migrations in source order. Those of an imported module come before those of its importer.
+    /// </summary>
     public IReadOnlyList<(int Module, string Name)> Migrations => _migrations;
 
     /// <summary>The attribute names that some function of the program assigns.</summary>
@@ -74,117 +95,204 @@ internal sealed class VersionFacts
     /// <summary>Where the program's functions set timers, by the function that each timer calls.</summary>
     public ILookup<string, TimerSite> TimerSites => field ??= TimerSite.FindAll(_program).ToLookup(site => site.Target);
 
-    public static VersionFacts Of(ProgramCode program) => Known.GetValue(program, static program => new VersionFacts(program));
+    public static VersionFacts Of(ProgramCode program) =>
+        Known.GetValue(program, static program => new VersionFacts(program));
 
-    /// <summary>Whether a slot holds a migration. Every call asks, so a program that does not mention the decorator is not analyzed.</summary>
-    public static bool IsMigration(ProgramCode program, int slot) => slot >= 0 && MigrationSlots.GetValue(program, static program =>
-        program.Constants.Any(constant => constant.String == "migration") ? [.. Of(program).Migrations.Select(one => program.SlotOf(one.Module, one.Name))] : []).Contains(slot);
+    /// <summary>
+    /// Whether a slot holds a migration. Every call asks, so a program that does not mention the decorator is not
+    /// analyzed.
+    /// </summary>
+    public static bool IsMigration(ProgramCode program, int slot) =>
+        slot >= 0
+        && MigrationSlots
+            .GetValue(program, static program =>
+                program.Constants.Any(constant => constant.String == "migration")
+                    ? [.. Of(program).Migrations.Select(one => program.SlotOf(one.Module, one.Name))]
+                    : []
+            )
+            .Contains(slot);
 
     /// <summary>Whether a slot has any of the given uses. A slot that the image lacks has none.</summary>
     public bool Has(int slot, SlotUse uses) => (uint)slot < (uint)_uses.Length && (_uses[slot] & uses) != 0;
 
     /// <summary>Whether the version has the variable. One that only migrations mention is theirs alone.</summary>
-    public bool Binds(int slot) => slot < _program.Own.Globals && (Has(slot, SlotUse.Bound) || Has(slot, SlotUse.Rebound) && Has(slot, SlotUse.Used));
+    public bool Binds(int slot) =>
+        slot < _program.Own.Globals
+        && (Has(slot, SlotUse.Bound) || Has(slot, SlotUse.Rebound) && Has(slot, SlotUse.Used));
 
     /// <summary>Returns the variable that <c>from module import name</c> copies into a slot, or -1.</summary>
-    public int SourceOfImport(int slot) => _imports.GetValueOrDefault(slot) is ({ } module, { } name) ? SlotOf(module, name) : -1;
+    public int SourceOfImport(int slot) =>
+        _imports.GetValueOrDefault(slot) is ({ } module, { } name) ? SlotOf(module, name) : -1;
 
-    public IReadOnlyList<int> AssignedBy(int module, string migration) => _assignedBy.GetValueOrDefault((module, migration)) ?? [];
+    public IReadOnlyList<int> AssignedBy(int module, string migration) =>
+        _assignedBy.GetValueOrDefault((module, migration)) ?? [];
 
     /// <summary>Returns the statement that defines a function, if the source is available.</summary>
     /// <remarks>The accessors of a property share a name, and are told apart by their parameters.</remarks>
     public Statement.Function? FindDefinition(FunctionCode code)
     {
-        if (code.Retained is not null || code.Module >= _program.Own.Modules) return null;
-        ImmutableArray<Statement> body = _sources[code.Module]?.Body ?? LibrarySources.Find(_program.Modules[code.Module].Name)?.Tree.Body ?? [];
+        if (code.Retained is not null || code.Module >= _program.Own.Modules)
+            return null;
+        ImmutableArray<Statement> body = _sources[code.Module]?.Body
+            ?? LibrarySources.Find(_program.Modules[code.Module].Name)?.Tree.Body
+            ?? [];
         Statement? found = null;
         foreach (string name in code.QualifiedName.Split('.').Where(part => part != "<locals>"))
         {
             Statement[] named = [.. Flatten(body).Where(statement => NameOf(statement) == name)];
-            found = named.LastOrDefault(statement => (statement as Statement.Function)?.Signature.Parameters.Length == code.Parameters.Length) ?? named.LastOrDefault();
-            body = found switch { Statement.Class type => type.Body, Statement.Function function => function.Body, _ => [] };
+            found = named.LastOrDefault(statement =>
+                (statement as Statement.Function)?.Signature.Parameters.Length == code.Parameters.Length
+            ) ?? named.LastOrDefault();
+            body = found switch
+            {
+                Statement.Class type => type.Body,
+                Statement.Function function => function.Body,
+                _ => [],
+            };
         }
         return found as Statement.Function;
     }
 
-    /// <summary>Returns the lines of the top-level assignment at a line, or of the <c>if</c> statement whose condition is there. For anything else, none.</summary>
+    /// <summary>
+    /// Returns the lines of the top-level assignment at a line, or of the <c>if</c> statement whose condition is there.
+    /// For anything else, none.
+    /// </summary>
     public (int First, int Last) LinesGovernedBy(int module, int line)
     {
-        if (_sources.ElementAtOrDefault(module) is not { } source) return (0, -1);
-        Statement? found = Flatten(source.Body, includesBlocks: true).LastOrDefault(statement => LinesOf(statement) is var (first, last) && first <= line && line <= last);
-        return found is Statement.Assignment or Statement.Annotation or Statement.Augmentation or Statement.If ? LinesOf(found) : (0, -1);
+        if (_sources.ElementAtOrDefault(module) is not { } source)
+            return (0, -1);
+        Statement? found = Flatten(source.Body, includesBlocks: true)
+            .LastOrDefault(statement => LinesOf(statement) is var (first, last) && first <= line && line <= last);
+        return found is Statement.Assignment or Statement.Annotation or Statement.Augmentation or Statement.If
+            ? LinesOf(found)
+            : (0, -1);
 
-        (int, int) LinesOf(Statement statement) => (source.Source.LineOf(statement.Span.Start),
-            source.Source.LineOf(Math.Max(statement.Span.Start, Flatten([statement], includesBlocks: true).Max(inner => inner.Span.End) - 1)));
+        (int, int) LinesOf(Statement statement) =>
+            (
+                source.Source.LineOf(statement.Span.Start),
+                source.Source.LineOf(
+                    Math.Max(
+                        statement.Span.Start,
+                        Flatten([statement], includesBlocks: true).Max(inner => inner.Span.End) - 1
+                    )
+                )
+            );
     }
 
     /// <summary>Recognizes <c>@migration</c> and <c>@iridium.migration</c>, under any name.</summary>
-    public static bool IsMigration(ModuleNames module, Statement.Function function) => function.Decorators.Any(decorator => decorator switch
-    {
-        Expression.Name name => module.Symbols.GetValueOrDefault(name.Id) is Symbol.Imported { Path: "iridium.migration" }
-            || name.Id == "migration" && module.Symbols.GetValueOrDefault(name.Id) is not Symbol.Defined,
-        Expression.Attribute { Value: Expression.Name owner, Id: "migration" } => module.Symbols.GetValueOrDefault(owner.Id) is not Symbol.Defined,
-        _ => false,
-    });
+    public static bool IsMigration(ModuleNames module, Statement.Function function) =>
+        function.Decorators.Any(decorator =>
+            decorator switch
+            {
+                Expression.Name name => module.Symbols.GetValueOrDefault(name.Id)
+                    is Symbol.Imported { Path: "iridium.migration" }
+                    || name.Id == "migration" && module.Symbols.GetValueOrDefault(name.Id) is not Symbol.Defined,
+                Expression.Attribute { Value: Expression.Name owner, Id: "migration" } =>
+                    module.Symbols.GetValueOrDefault(owner.Id) is not Symbol.Defined,
+                _ => false,
+            }
+        );
 
-    private static string? NameOf(Statement statement) => (statement as Statement.Function)?.Name ?? (statement as Statement.Class)?.Name;
+    private static string? NameOf(Statement statement) =>
+        (statement as Statement.Function)?.Name ?? (statement as Statement.Class)?.Name;
 
     /// <summary>Lists the statements of one scope, including those in its blocks.</summary>
     /// <param name="body">The scope's statements.</param>
     /// <param name="includesBlocks">Whether a statement with blocks is listed too, before their contents.</param>
-    private static IEnumerable<Statement> Flatten(IEnumerable<Statement> body, bool includesBlocks = false) => body.SelectMany(statement =>
-        BlocksOf(statement) is not { } inner ? [statement] : includesBlocks ? Flatten(inner, true).Prepend(statement) : Flatten(inner));
+    private static IEnumerable<Statement> Flatten(IEnumerable<Statement> body, bool includesBlocks = false) =>
+        body.SelectMany(statement =>
+            BlocksOf(statement) is not { } inner ? [statement]
+            : includesBlocks ? Flatten(inner, true).Prepend(statement)
+            : Flatten(inner)
+        );
 
-    private static IEnumerable<Statement>? BlocksOf(Statement statement) => statement switch
-    {
-        Statement.If branches => [.. branches.Branches.SelectMany(branch => branch.Body), .. branches.Else],
-        Statement.Try guarded => [.. guarded.Body, .. guarded.Handlers.SelectMany(handler => handler.Body), .. guarded.Else, .. guarded.Finally],
-        Statement.With with => with.Body,
-        Statement.For loop => loop.Body.Concat(loop.Else),
-        Statement.While loop => loop.Body.Concat(loop.Else),
-        Statement.Match match => match.Cases.SelectMany(one => one.Body),
-        _ => null,
-    };
+    private static IEnumerable<Statement>? BlocksOf(Statement statement) =>
+        statement switch
+        {
+            Statement.If branches => [.. branches.Branches.SelectMany(branch => branch.Body), .. branches.Else],
+            Statement.Try guarded =>
+            [
+                .. guarded.Body,
+                .. guarded.Handlers.SelectMany(handler => handler.Body),
+                .. guarded.Else,
+                .. guarded.Finally,
+            ],
+            Statement.With with => with.Body,
+            Statement.For loop => loop.Body.Concat(loop.Else),
+            Statement.While loop => loop.Body.Concat(loop.Else),
+            Statement.Match match => match.Cases.SelectMany(one => one.Body),
+            _ => null,
+        };
 
-    private static bool IsFinal(Expression hint) => hint switch
-    {
-        Expression.Name { Id: "Final" } or Expression.Attribute { Id: "Final" } => true,
-        Expression.Subscript subscript => IsFinal(subscript.Value),
-        Expression.Constant { Value: string text } => text.Split('[')[0].Split('.')[^1] == "Final",
-        _ => false,
-    };
+    private static bool IsFinal(Expression hint) =>
+        hint switch
+        {
+            Expression.Name { Id: "Final" } or Expression.Attribute { Id: "Final" } => true,
+            Expression.Subscript subscript => IsFinal(subscript.Value),
+            Expression.Constant { Value: string text } => text.Split('[')[0].Split('.')[^1] == "Final",
+            _ => false,
+        };
 
-    private int SlotOf(string module, string name) => _program.SlotOf(_program.ModulesByName.GetValueOrDefault(module, -1), name);
+    private int SlotOf(string module, string name) =>
+        _program.SlotOf(_program.ModulesByName.GetValueOrDefault(module, -1), name);
 
     private string TextOf(EncodedInstruction instruction) => _program.Constants[instruction.D].String ?? "";
 
     private void Note(int slot, SlotUse use)
     {
-        if (slot < 0) return;
-        if ((use & SlotUse.Bound) != 0 && !Has(slot, SlotUse.Bound)) _bindingOrder.Add(slot);
+        if (slot < 0)
+            return;
+        if ((use & SlotUse.Bound) != 0 && !Has(slot, SlotUse.Bound))
+            _bindingOrder.Add(slot);
         _uses[slot] |= use;
     }
 
     private void ReadModule(int module)
     {
         FunctionBody main = _program.Functions[_program.Modules[module].Main];
-        if (main.Code.Module != module || !_read.Add(module)) return;
+        if (main.Code.Module != module || !_read.Add(module))
+            return;
         RuntimeHelpers.EnsureSufficientExecutionStack();
         (string imported, EncodedInstruction previous) = ("", default);
         foreach (EncodedInstruction instruction in EncodedInstruction.AllOf(main))
         {
-            if (instruction.KindOfD == OperandKind.Global) Note(instruction.D, instruction.Opcode == Opcode.Setglobal ? SlotUse.Bound | SlotUse.Used : SlotUse.Used | SlotUse.PassedOn);
-            if (instruction.Opcode == Opcode.Import && _program.ModulesByName.TryGetValue(imported = TextOf(instruction), out int other)) ReadModule(other);
-            else if (instruction.Opcode == Opcode.Prelude && TextOf(instruction) == "import_all") ReadStarImport(module, imported);
+            if (instruction.KindOfD == OperandKind.Global)
+                Note(
+                    instruction.D,
+                    instruction.Opcode == Opcode.Setglobal
+                        ? SlotUse.Bound | SlotUse.Used
+                        : SlotUse.Used | SlotUse.PassedOn
+                );
+            if (
+                instruction.Opcode == Opcode.Import
+                && _program.ModulesByName.TryGetValue(imported = TextOf(instruction), out int other)
+            )
+                ReadModule(other);
+            else if (instruction.Opcode == Opcode.Prelude && TextOf(instruction) == "import_all")
+                ReadStarImport(module, imported);
             else if (instruction.Opcode == Opcode.Setglobal && previous.Opcode is Opcode.Import or Opcode.Importfrom)
                 NoteImport(instruction.D, imported, previous.Opcode == Opcode.Importfrom ? TextOf(previous) : null);
             previous = instruction;
         }
-        foreach (Statement statement in Flatten(_sources[module]?.Body ?? LibrarySources.Find(_program.Modules[module].Name)?.Tree.Body ?? []))
+        foreach (
+            Statement statement in Flatten(
+                _sources[module]?.Body ?? LibrarySources.Find(_program.Modules[module].Name)?.Tree.Body ?? []
+            )
+        )
         {
-            if (NameOf(statement) is { } name) Note(_program.SlotOf(module, name), SlotUse.Defined);
-            if (statement is Statement.Function function && _sources[module] is { } source && IsMigration(source, function)) _migrations.Add((module, function.Name));
-            if (statement is Statement.Annotation { Target: Expression.Name target } annotation && IsFinal(annotation.Type)) Note(_program.SlotOf(module, target.Id), SlotUse.Final);
+            if (NameOf(statement) is { } name)
+                Note(_program.SlotOf(module, name), SlotUse.Defined);
+            if (
+                statement is Statement.Function function
+                && _sources[module] is { } source
+                && IsMigration(source, function)
+            )
+                _migrations.Add((module, function.Name));
+            if (
+                statement is Statement.Annotation { Target: Expression.Name target } annotation
+                && IsFinal(annotation.Type)
+            )
+                Note(_program.SlotOf(module, target.Id), SlotUse.Final);
         }
     }
 
@@ -200,7 +308,12 @@ internal sealed class VersionFacts
         foreach ((string name, int slot) in _program.Modules[module].Globals)
         {
             // The module's own assignment to such a name makes it a variable.
-            if (!name.StartsWith('_') && Has(SlotOf(imported, name), SlotUse.Bound) && _sources[module]?.Symbols.ContainsKey(name) != true) NoteImport(slot, imported, name);
+            if (
+                !name.StartsWith('_')
+                && Has(SlotOf(imported, name), SlotUse.Bound)
+                && _sources[module]?.Symbols.ContainsKey(name) != true
+            )
+                NoteImport(slot, imported, name);
         }
     }
 
@@ -208,22 +321,29 @@ internal sealed class VersionFacts
     {
         (int Module, string) owner = (function.Code.Module, function.Code.QualifiedName.Split('.')[0]);
         bool isMigration = _migrations.Contains(owner);
-        // The global that each register was last loaded from. Branches are ignored, because an operand directly precedes its use.
+        // The global that each register was last loaded from. Branches are ignored, because an operand directly
+        // precedes its use.
         int[] loaded = [.. Enumerable.Repeat(-1, 256)];
         foreach (EncodedInstruction instruction in EncodedInstruction.AllOf(function))
         {
-            if (instruction.KindOfD == OperandKind.Global && !isMigration) Note(instruction.D, SlotUse.Used);
+            if (instruction.KindOfD == OperandKind.Global && !isMigration)
+                Note(instruction.D, SlotUse.Used);
             switch (instruction.Opcode)
             {
                 case Opcode.Setglobal or Opcode.Delglobal:
                     Note(instruction.D, SlotUse.Rebound);
-                    if (isMigration) (_assignedBy.GetValueOrDefault(owner) ?? (_assignedBy[owner] = [])).Add(instruction.D);
+                    if (isMigration)
+                        (_assignedBy.GetValueOrDefault(owner) ?? (_assignedBy[owner] = [])).Add(instruction.D);
                     break;
                 case Opcode.Setattr when !_program.Modules[owner.Module].IsLibrary:
                     AssignedAttributes.Add(TextOf(instruction));
                     if (_imports.GetValueOrDefault(loaded[instruction.A]) is ({ } module, var part))
-                        Note(SlotOf(part is null ? module : $"{module}.{part}", TextOf(instruction)), SlotUse.Rebound | SlotUse.Used);
-                    else Note(loaded[instruction.A], SlotUse.Mutated);
+                        Note(
+                            SlotOf(part is null ? module : $"{module}.{part}", TextOf(instruction)),
+                            SlotUse.Rebound | SlotUse.Used
+                        );
+                    else
+                        Note(loaded[instruction.A], SlotUse.Mutated);
                     break;
                 case Opcode.Setitem or Opcode.Delitem:
                     NoteMutation(loaded[instruction.A]);
@@ -232,7 +352,12 @@ internal sealed class VersionFacts
                     NoteMutation(loaded[instruction.B]);
                     break;
             }
-            loaded[instruction.A] = instruction.Opcode switch { Opcode.Getglobal => instruction.D, Opcode.Getitem => loaded[instruction.B], _ => -1 };
+            loaded[instruction.A] = instruction.Opcode switch
+            {
+                Opcode.Getglobal => instruction.D,
+                Opcode.Getitem => loaded[instruction.B],
+                _ => -1,
+            };
         }
     }
 

@@ -44,19 +44,23 @@ public static class Assembler
     /// Assembles source text. Invalid source is reported in the result and does not cause an exception.
     /// </summary>
     public static AssemblyResult Assemble(
-        string source, string fileName = "source", AssemblerOptions? options = null) =>
-        Continue(source, fileName, options ?? AssemblerOptions.Default, new AssemblyStart()).Finish();
+        string source,
+        string fileName = "source",
+        AssemblerOptions? options = null
+    ) => Continue(source, fileName, options ?? AssemblerOptions.Default, new AssemblyStart()).Finish();
 
     /// <summary>Assembles a file's raw bytes, which must be UTF-8.</summary>
     public static AssemblyResult Assemble(
-        ReadOnlySpan<byte> source, string fileName = "source", AssemblerOptions? options = null) =>
+        ReadOnlySpan<byte> source,
+        string fileName = "source",
+        AssemblerOptions? options = null
+    ) =>
         SourceEncoding.TryDecode(source, fileName, out string? text, out Diagnostic? error)
             ? Assemble(text, fileName, options)
             : new AssemblyResult(null, SymbolTable.Empty, [error], []);
 
     /// <summary>Assembles code to append to an existing program.</summary>
-    internal static AssemblyRun Continue(string source, string fileName, AssemblerOptions options,
-        AssemblyStart start)
+    internal static AssemblyRun Continue(string source, string fileName, AssemblerOptions options, AssemblyStart start)
     {
         var diagnostics = new DiagnosticList();
         var file = new SourceFile(fileName, source);

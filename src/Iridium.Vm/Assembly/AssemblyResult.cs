@@ -15,7 +15,11 @@ public readonly record struct SourceLine(int Address, string File, int Line);
 /// <param name="Diagnostics">The errors, in source order.</param>
 /// <param name="Lines">The source line of each instruction, in address order.</param>
 public sealed record AssemblyResult(
-    byte[]? Image, SymbolTable Symbols, ImmutableArray<Diagnostic> Diagnostics, ImmutableArray<SourceLine> Lines)
+    byte[]? Image,
+    SymbolTable Symbols,
+    ImmutableArray<Diagnostic> Diagnostics,
+    ImmutableArray<SourceLine> Lines
+)
 {
     /// <summary>Whether the source had no errors, so that <see cref="Image"/> is available.</summary>
     [MemberNotNullWhen(true, nameof(Image))]

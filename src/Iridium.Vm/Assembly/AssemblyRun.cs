@@ -27,8 +27,12 @@ internal sealed class AssemblyRun
     private sealed record Placed(Statement Statement, Instruction? Row, int Offset, bool InCode);
 
     public AssemblyRun(
-        IReadOnlyList<Statement> statements, Span end, DiagnosticList diagnostics, AssemblerOptions options,
-        AssemblyStart start)
+        IReadOnlyList<Statement> statements,
+        Span end,
+        DiagnosticList diagnostics,
+        AssemblerOptions options,
+        AssemblyStart start
+    )
     {
         _diagnostics = diagnostics;
         _start = start;
@@ -38,16 +42,26 @@ internal sealed class AssemblyRun
         // A constant can be used before its definition, so collect them all first.
         foreach (Statement.Constant constant in statements.OfType<Statement.Constant>())
             _scope.DeclareConstant(
-                constant.Name, constant.Value ?? new Expression.Literal(constant.Span, default), constant.Span);
-        if (start.Interactive) _scope.CodeStart = 0;
-        foreach (Statement statement in statements) Place(statement);
+                constant.Name,
+                constant.Value ?? new Expression.Literal(constant.Span, default),
+                constant.Span
+            );
+        if (start.Interactive)
+            _scope.CodeStart = 0;
+        foreach (Statement statement in statements)
+            Place(statement);
         CheckEnd(statements.Count > 0 ? statements[^1].Span : end);
         _scope.CodeStart ??= ImageFormat.HeaderBytes + _dataLength;
         int length = ImageFormat.HeaderBytes + _dataLength + _codeLength;
         if (length > options.Limits.ImageBytes && _placed.Count > 0)
-            Report(_placed[^1].Statement.Span, DiagnosticKind.TooLarge,
-                $"the image would have {length} bytes; the limit is {options.Limits.ImageBytes}");
-        else foreach (Placed placed in _placed) Write(placed);
+            Report(
+                _placed[^1].Statement.Span,
+                DiagnosticKind.TooLarge,
+                $"the image would have {length} bytes; the limit is {options.Limits.ImageBytes}"
+            );
+        else
+            foreach (Placed placed in _placed)
+                Write(placed);
     }
 
     /// <summary>The bytes added to the read-only section.</summary>
@@ -71,17 +85,28 @@ internal sealed class AssemblyRun
     }
 
     public ImmutableArray<Diagnostic> SortedDiagnostics() =>
-        [.. _diagnostics.OrderBy(d => d.File, StringComparer.Ordinal).ThenBy(d => d.Line).ThenBy(d =>
-            d.Column).Distinct()];
+        [
+            .. _diagnostics
+                .OrderBy(d => d.File, StringComparer.Ordinal)
+                .ThenBy(d => d.Line)
+                .ThenBy(d => d.Column)
+                .Distinct(),
+        ];
 
     private ImmutableArray<SourceLine> Lines()
     {
         var lines = ImmutableArray.CreateBuilder<SourceLine>();
         foreach (Placed placed in _placed)
         {
-            if (placed.Statement is not Statement.Operation { Span: var span }) continue;
-            lines.Add(new SourceLine(_scope.CodeStart!.Value + placed.Offset, span.File.Name,
-                span.File.Locate(span.Start).Line));
+            if (placed.Statement is not Statement.Operation { Span: var span })
+                continue;
+            lines.Add(
+                new SourceLine(
+                    _scope.CodeStart!.Value + placed.Offset,
+                    span.File.Name,
+                    span.File.Locate(span.Start).Line
+                )
+            );
         }
         return lines.ToImmutable();
     }
@@ -124,7 +149,8 @@ internal sealed class AssemblyRun
 
     private bool HasSection(Span span)
     {
-        if (_section is not null) return true;
+        if (_section is not null)
+            return true;
         if (!_reportedMissingSection)
             Report(span, DiagnosticKind.NoSection, "this is outside any section", "start one with .data or .code");
         _reportedMissingSection = true;
@@ -133,9 +159,10 @@ internal sealed class AssemblyRun
 
     private void PlaceLabel(Statement.Label label)
     {
-        if (!_start.Interactive
-            && !HasSection(label.Span)) _scope.DeclareLabel(label.Name, SymbolKind.Code, 0, label.Span);
-        else _waitingLabels.Add(label);
+        if (!_start.Interactive && !HasSection(label.Span))
+            _scope.DeclareLabel(label.Name, SymbolKind.Code, 0, label.Span);
+        else
+            _waitingLabels.Add(label);
     }
 
     /// <summary>
@@ -145,39 +172,49 @@ internal sealed class AssemblyRun
     {
         foreach (Statement.Label label in _waitingLabels)
             _scope.DeclareLabel(
-                label.Name, section, section == SymbolKind.Code ? _codeLength : _dataLength, label.Span);
+                label.Name,
+                section,
+                section == SymbolKind.Code ? _codeLength : _dataLength,
+                label.Span
+            );
         _waitingLabels.Clear();
     }
 
     private void CheckEnd(Span end)
     {
         ResolveLabels(_section ?? SymbolKind.Code);
-        if (_start.Interactive || HasBothSections) return;
+        if (_start.Interactive || HasBothSections)
+            return;
         string missing = (_sections.Contains(SymbolKind.Data), _sections.Contains(SymbolKind.Code)) switch
         {
             (false, false) => "a .data and a .code section",
             (false, true) => "a .data section",
             _ => "a .code section",
         };
-        Report(end, DiagnosticKind.MissingSection, $"the source is missing {missing}",
-            "a section can be empty, but both are required");
+        Report(
+            end,
+            DiagnosticKind.MissingSection,
+            $"the source is missing {missing}",
+            "a section can be empty, but both are required"
+        );
     }
 
     private void PlaceVersion(Statement.Directive directive)
     {
         // Value instructions cannot be mixed with others, including those that a REPL already has.
         int newest = _start.Interactive ? InstructionSet.NewestVersion : InstructionSet.ValueVersion;
-        if (directive.Arguments is [{ Syntax: OperandSyntax.Number } argument] &&
-            _scope.Evaluate(argument.Value, report: false) is { } value &&
-            value.Fits(0, newest))
+        if (
+            directive.Arguments is [{ Syntax: OperandSyntax.Number } argument]
+            && _scope.Evaluate(argument.Value, report: false) is { } value
+            && value.Fits(0, newest)
+        )
         {
             _requestedVersion = (int)value.Whole;
             _encoder.Require(_requestedVersion.Value);
         }
         else
         {
-            Report(directive.Span, DiagnosticKind.Version,
-                $".version needs a version from #0 to #{newest}");
+            Report(directive.Span, DiagnosticKind.Version, $".version needs a version from #0 to #{newest}");
         }
     }
 
@@ -185,11 +222,16 @@ internal sealed class AssemblyRun
     {
         if (!DataDirective.Names.Contains(directive.Name))
         {
-            Report(directive.Span, DiagnosticKind.UnknownDirective, $"there is no directive '{directive.Name}'",
-                Spelling.DidYouMean(_diagnostics, directive.Name, DataDirective.AllNames));
+            Report(
+                directive.Span,
+                DiagnosticKind.UnknownDirective,
+                $"there is no directive '{directive.Name}'",
+                Spelling.DidYouMean(_diagnostics, directive.Name, DataDirective.AllNames)
+            );
             return;
         }
-        if (!_start.Interactive && !HasSection(directive.Span)) return;
+        if (!_start.Interactive && !HasSection(directive.Span))
+            return;
         bool inCode = _section == SymbolKind.Code;
         if (inCode && directive.Name != ".byte")
         {
@@ -198,43 +240,62 @@ internal sealed class AssemblyRun
             return;
         }
         if (_waitingLabels.Count == 0 && directive.Name is ".asciiz" or ".integer")
-            Report(directive.Span, DiagnosticKind.ConstantWithoutLabel, "this constant has no label",
-                $"for example: name: {directive.Name} …");
+            Report(
+                directive.Span,
+                DiagnosticKind.ConstantWithoutLabel,
+                "this constant has no label",
+                $"for example: name: {directive.Name} …"
+            );
         SymbolKind section = inCode ? SymbolKind.Code : SymbolKind.Data;
         ResolveLabels(section);
         int length = _encoder.DataLength(directive);
         if (inCode && length % InstructionSet.WordBytes != 0)
         {
-            Report(directive.Span, DiagnosticKind.Operand,
-                $"the number of bytes in .code must be a multiple of {InstructionSet.WordBytes}, not {length}");
+            Report(
+                directive.Span,
+                DiagnosticKind.Operand,
+                $"the number of bytes in .code must be a multiple of {InstructionSet.WordBytes}, not {length}"
+            );
             length = 0;
         }
         _placed.Add(new Placed(directive, null, inCode ? _codeLength : _dataLength, inCode));
         // Far beyond the limit, the exact length no longer matters.
-        if (inCode) _codeLength += length;
-        else _dataLength = (int)Math.Min(int.MaxValue / 2, (long)_dataLength + length);
+        if (inCode)
+            _codeLength += length;
+        else
+            _dataLength = (int)Math.Min(int.MaxValue / 2, (long)_dataLength + length);
     }
 
     private void PlaceOperation(Statement.Operation operation)
     {
         if (!_start.Interactive)
         {
-            if (!HasSection(operation.Span)) return;
+            if (!HasSection(operation.Span))
+                return;
             if (_section == SymbolKind.Data)
-                Report(operation.Span, DiagnosticKind.WrongSection,
+                Report(
+                    operation.Span,
+                    DiagnosticKind.WrongSection,
                     $"{operation.Row.Name} belongs in the .code section",
-                    "start it with .code");
+                    "start it with .code"
+                );
         }
         ResolveLabels(SymbolKind.Code);
         Instruction row = _encoder.Choose(operation);
         bool isOfValues = row.Version == InstructionSet.ValueVersion;
         if (isOfValues != (_requestedVersion == InstructionSet.ValueVersion))
-            Report(operation.Span, DiagnosticKind.Version,
+            Report(
+                operation.Span,
+                DiagnosticKind.Version,
                 $"{row.Name} is {(isOfValues ? "a" : "no")} value instruction",
-                "a source that begins with .version #2 can use only value instructions");
+                "a source that begins with .version #2 can use only value instructions"
+            );
         else if (row.Version > _requestedVersion)
-            Report(operation.Span, DiagnosticKind.Version,
-                $"{row.Name} requires version {row.Version}, but this source specifies version {_requestedVersion}");
+            Report(
+                operation.Span,
+                DiagnosticKind.Version,
+                $"{row.Name} requires version {row.Version}, but this source specifies version {_requestedVersion}"
+            );
         _encoder.Require(row.Version);
         _placed.Add(new Placed(operation, row, _codeLength, InCode: true));
         _codeLength += _encoder.Words(operation, row) * InstructionSet.WordBytes;

@@ -64,7 +64,15 @@ public enum DiagnosticKind
 /// <param name="Message">The problem.</param>
 /// <param name="Hint">A suggested fix, or null.</param>
 public sealed record Diagnostic(
-    DiagnosticKind Kind, string File, int Line, int Column, int Length, string LineText, string Message, string? Hint)
+    DiagnosticKind Kind,
+    string File,
+    int Line,
+    int Column,
+    int Length,
+    string LineText,
+    string Message,
+    string? Hint
+)
 {
     /// <summary>For a longer line, only the part around the error is shown.</summary>
     private const int MaxCharactersShown = 400;
@@ -88,9 +96,11 @@ public sealed record Diagnostic(
         text.Append("  ").Append(number).Append(" | ").AppendLine(line);
         text.Append(' ', number.Length + 2).Append(" | ");
         // Keep tabs so that the caret lines up.
-        for (int i = 0; i < column && i < line.Length; i++) text.Append(line[i] == '\t' ? '\t' : ' ');
+        for (int i = 0; i < column && i < line.Length; i++)
+            text.Append(line[i] == '\t' ? '\t' : ' ');
         text.Append('^', Math.Max(1, Math.Min(Length, line.Length - column)));
-        if (Hint is not null) text.Append(' ').Append(Hint);
+        if (Hint is not null)
+            text.Append(' ').Append(Hint);
         return text.ToString().ReplaceLineEndings("\n");
     }
 
@@ -100,8 +110,15 @@ public sealed record Diagnostic(
     internal static Diagnostic At(Span span, DiagnosticKind kind, string message, string? hint = null)
     {
         (int line, int column) = span.File.Locate(span.Start);
-        return new(kind, span.File.Name, line, column, Math.Max(1, span.End - span.Start), span.File.Line(line),
+        return new(
+            kind,
+            span.File.Name,
+            line,
+            column,
+            Math.Max(1, span.End - span.Start),
+            span.File.Line(line),
             message,
-            hint);
+            hint
+        );
     }
 }

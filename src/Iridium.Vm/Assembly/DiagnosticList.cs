@@ -15,7 +15,8 @@ internal sealed class DiagnosticList : IReadOnlyCollection<Diagnostic>
 
     public void Add(Diagnostic diagnostic)
     {
-        if (Count < MaxCount) _diagnostics.Add(diagnostic);
+        if (Count < MaxCount)
+            _diagnostics.Add(diagnostic);
     }
 
     public IEnumerator<Diagnostic> GetEnumerator() => _diagnostics.GetEnumerator();

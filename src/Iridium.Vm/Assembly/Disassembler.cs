@@ -17,15 +17,16 @@ public static class Disassembler
     public static string ToText(VerifiedImage image)
     {
         var text = new StringBuilder();
-        if (image.Version > 0) text.Append($".version #{image.Version}\n");
+        if (image.Version > 0)
+            text.Append($".version #{image.Version}\n");
         text.Append(".data\n");
         WriteData(image.ReadOnlyBytes, text);
         text.Append(".code\n");
         ReadOnlySpan<byte> code = image.CodeBytes;
-        for (int at = 0; at < code.Length;)
+        for (int at = 0; at < code.Length; )
         {
             string line = Line(code[at..], image.Version, out int length);
-            text.Append(string.Create(CultureInfo.InvariantCulture, $"    {line,-32}; {image.CodeStart + at}\n"));
+            text.Append(string.Create(CultureInfo.InvariantCulture, $"    {line, -32}; {image.CodeStart + at}\n"));
             at += length;
         }
         return text.ToString();
@@ -35,7 +36,8 @@ public static class Disassembler
     public static string ToText(VerifiedImage image, int address)
     {
         int at = address - image.CodeStart;
-        return at >= 0 && at < image.CodeBytes.Length ? Line(image.CodeBytes.AsSpan(at), image.Version, out _)
+        return at >= 0 && at < image.CodeBytes.Length
+            ? Line(image.CodeBytes.AsSpan(at), image.Version, out _)
             : "(end)";
     }
 
@@ -43,21 +45,27 @@ public static class Disassembler
     /// Returns a listing with one instruction per line, including addresses and labels. <c>=&gt;</c> marks the pc, and
     /// a star marks a breakpoint.
     /// </summary>
-    public static string Listing(VerifiedImage image, SymbolTable? symbols = null, int? marked = null,
-        IReadOnlyCollection<int>? breakpoints = null)
+    public static string Listing(
+        VerifiedImage image,
+        SymbolTable? symbols = null,
+        int? marked = null,
+        IReadOnlyCollection<int>? breakpoints = null
+    )
     {
-        ILookup<double, string> labels = (symbols ?? SymbolTable.Empty).Symbols
-            .Where(symbol => symbol.Kind == SymbolKind.Code).ToLookup(symbol => symbol.Value, symbol => symbol.Name);
+        ILookup<double, string> labels = (symbols ?? SymbolTable.Empty)
+            .Symbols.Where(symbol => symbol.Kind == SymbolKind.Code)
+            .ToLookup(symbol => symbol.Value, symbol => symbol.Name);
         var text = new StringBuilder();
         ReadOnlySpan<byte> code = image.CodeBytes;
-        for (int at = 0; at < code.Length;)
+        for (int at = 0; at < code.Length; )
         {
             int address = image.CodeStart + at;
-            foreach (string label in labels[address]) text.Append(label).Append(":\n");
+            foreach (string label in labels[address])
+                text.Append(label).Append(":\n");
             string line = Line(code[at..], image.Version, out int length);
             string pointer = marked == address ? "=>" : "  ";
             string star = breakpoints?.Contains(address) == true ? "*" : " ";
-            text.Append(string.Create(CultureInfo.InvariantCulture, $"{pointer}{star}{address,6}  {line}\n"));
+            text.Append(string.Create(CultureInfo.InvariantCulture, $"{pointer}{star}{address, 6}  {line}\n"));
             at += length;
         }
         return text.ToString();
@@ -65,7 +73,7 @@ public static class Disassembler
 
     private static void WriteData(ReadOnlySpan<byte> data, StringBuilder text)
     {
-        for (int at = 0; at < data.Length;)
+        for (int at = 0; at < data.Length; )
         {
             int end = TextEnd(data, at);
             if (end > at)
@@ -86,7 +94,8 @@ public static class Disassembler
     private static int TextEnd(ReadOnlySpan<byte> data, int at)
     {
         int end = at;
-        while (end < data.Length && data[end] is >= 0x20 and < 0x7F or (byte)'\n') end++;
+        while (end < data.Length && data[end] is >= 0x20 and < 0x7F or (byte)'\n')
+            end++;
         return end - at >= 4 ? end : at;
     }
 
@@ -96,10 +105,12 @@ public static class Disassembler
     {
         Instruction? row = InstructionSet.Find(code[0], version);
         length = (row?.Form.Words ?? 1) * InstructionSet.WordBytes;
-        if (row is not null && length <= code.Length && TryWrite(row, code[..length]) is { } line) return line;
+        if (row is not null && length <= code.Length && TryWrite(row, code[..length]) is { } line)
+            return line;
         length = Math.Min(length, code.Length);
         var bytes = new StringBuilder(".byte");
-        foreach (byte part in code[..length]) bytes.Append($" #{part}");
+        foreach (byte part in code[..length])
+            bytes.Append($" #{part}");
         return bytes.ToString();
     }
 
@@ -113,7 +124,8 @@ public static class Disassembler
         foreach (Operand operand in row.Form.Operands)
         {
             long value = operand.Read(bytes);
-            if (value > operand.Maximum) return null;
+            if (value > operand.Maximum)
+                return null;
             operand.Write(same, value);
             switch (operand.Kind)
             {
@@ -123,7 +135,8 @@ public static class Disassembler
                 case OperandKind.Float:
                     double real = BitConverter.Int64BitsToDouble(value);
                     // NaNs and infinities have no literal.
-                    if (!double.IsFinite(real)) return null;
+                    if (!double.IsFinite(real))
+                        return null;
                     text.Append(" #").Append(RealText(real));
                     break;
                 default:

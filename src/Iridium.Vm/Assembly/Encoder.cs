@@ -26,8 +26,9 @@ internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
         {
             Opcode.Jmpe when label => InstructionSet.Get(Opcode.Djmpe),
             Opcode.Jmp when label => InstructionSet.Get(Opcode.Goto),
-            Opcode.Loadf64 when Early(operation) is { } value && !IsWhole16(value) =>
-                InstructionSet.Get(Opcode.Constf64),
+            Opcode.Loadf64 when Early(operation) is { } value && !IsWhole16(value) => InstructionSet.Get(
+                Opcode.Constf64
+            ),
             _ => operation.Row,
         };
     }
@@ -40,14 +41,16 @@ internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
 
     /// <summary>Returns the second operand if it can be evaluated before labels have addresses.</summary>
     private Number? Early(Statement.Operation operation) =>
-        operation.Arguments is [_, { Syntax: OperandSyntax.Number or OperandSyntax.Address } argument] &&
-        !argument.Value.Labels().Any()
+        operation.Arguments is [_, { Syntax: OperandSyntax.Number or OperandSyntax.Address } argument]
+        && !argument.Value.Labels().Any()
             ? scope.Evaluate(argument.Value, report: false)
             : null;
 
     private static bool IsWhole16(Number value) =>
-        value.IsReal ? value.Real is >= 0 and <= ushort.MaxValue && value.Real == Math.Floor(value.Real)
-            && !double.IsNegative(value.Real)
+        value.IsReal
+            ? value.Real is >= 0 and <= ushort.MaxValue
+                && value.Real == Math.Floor(value.Real)
+                && !double.IsNegative(value.Real)
             : value.Fits(0, ushort.MaxValue);
 
     public void WriteInstruction(Statement.Operation operation, Instruction row, List<byte> code)
@@ -58,7 +61,8 @@ internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
         bytes[0] = (byte)row.Opcode;
         if (CheckArguments(operation, row))
         {
-            if (row.Opcode == Opcode.Load && words == 2) WriteWideLoad(operation, bytes);
+            if (row.Opcode == Opcode.Load && words == 2)
+                WriteWideLoad(operation, bytes);
             else
                 for (int i = 0; i < row.Form.Operands.Count; i++)
                     WriteOperand(row, row.Form.Operands[i], operation.Arguments[i], bytes);
@@ -78,39 +82,50 @@ internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
                 _ => $"{operands.Count} operands",
             };
             string given = operation.Arguments.Count == 1 ? "is 1" : $"are {operation.Arguments.Count}";
-            Span where = operation.Arguments.Count > operands.Count
-                ? operation.Arguments[operands.Count].Span
-                : operation.Span;
-            Report(where, DiagnosticKind.Operand,
+            Span where =
+                operation.Arguments.Count > operands.Count ? operation.Arguments[operands.Count].Span : operation.Span;
+            Report(
+                where,
+                DiagnosticKind.Operand,
                 $"{operation.Row.Name} takes {takes}, here {given}",
-                $"write: {operation.Row.Syntax}");
+                $"write: {operation.Row.Syntax}"
+            );
             return false;
         }
         bool good = true;
         for (int i = 0; i < operands.Count; i++)
         {
-            if (Fits(operands[i].Kind, operation.Arguments[i].Syntax)) continue;
-            Report(operation.Arguments[i].Span, DiagnosticKind.Operand, operands[i].Kind switch
-            {
-                OperandKind.Register or OperandKind.FloatRegister => "expected a register",
-                OperandKind.CodeAddress => "expected a label",
-                OperandKind.DataOffset => "expected the label of a string",
-                _ => "expected a number",
-            }, $"write: {operation.Row.Syntax}");
+            if (Fits(operands[i].Kind, operation.Arguments[i].Syntax))
+                continue;
+            Report(
+                operation.Arguments[i].Span,
+                DiagnosticKind.Operand,
+                operands[i].Kind switch
+                {
+                    OperandKind.Register or OperandKind.FloatRegister => "expected a register",
+                    OperandKind.CodeAddress => "expected a label",
+                    OperandKind.DataOffset => "expected the label of a string",
+                    _ => "expected a number",
+                },
+                $"write: {operation.Row.Syntax}"
+            );
             good = false;
         }
         return good;
     }
 
     private static bool Fits(OperandKind kind, OperandSyntax syntax) =>
-        syntax == OperandSyntax.Broken ||
-        (kind is OperandKind.Register or OperandKind.FloatRegister
-            ? syntax == OperandSyntax.Register
-            : syntax is OperandSyntax.Number or OperandSyntax.Address);
+        syntax == OperandSyntax.Broken
+        || (
+            kind is OperandKind.Register or OperandKind.FloatRegister
+                ? syntax == OperandSyntax.Register
+                : syntax is OperandSyntax.Number or OperandSyntax.Address
+        );
 
     private void WriteWideLoad(Statement.Operation operation, Span<byte> bytes)
     {
-        if (scope.Evaluate(operation.Arguments[1].Value, report: true) is not { } number) return;
+        if (scope.Evaluate(operation.Arguments[1].Value, report: true) is not { } number)
+            return;
         if (!number.Fits(int.MinValue, uint.MaxValue))
         {
             Report(operation.Arguments[1].Span, DiagnosticKind.Range, $"{number} does not fit in 32 bits");
@@ -127,40 +142,51 @@ internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
 
     private void WriteOperand(Instruction row, Operand operand, Argument argument, Span<byte> bytes)
     {
-        if (scope.Evaluate(argument.Value, report: true) is not { } value) return;
+        if (scope.Evaluate(argument.Value, report: true) is not { } value)
+            return;
         if (operand.Kind == OperandKind.Float)
         {
             operand.Write(bytes, BitConverter.DoubleToInt64Bits(value.Real));
             return;
         }
-        if (argument.Value is Expression.Label label) CheckLabel(row, operand, label);
+        if (argument.Value is Expression.Label label)
+            CheckLabel(row, operand, label);
         if (operand.Kind == OperandKind.WholeFloat && value.IsReal && IsWhole16(value))
             value = Number.OfWhole((int)value.Real);
         if (value.IsReal)
             Report(argument.Span, DiagnosticKind.Range, "expected an integer");
         else if (!value.Fits(operand.Minimum, operand.Maximum))
-            Report(argument.Span, DiagnosticKind.Range,
+            Report(
+                argument.Span,
+                DiagnosticKind.Range,
                 $"{value} is out of range: {row.Name} takes {operand.Minimum} to {operand.Maximum}",
-                Wider(row));
-        else operand.Write(bytes, (long)value.Whole);
+                Wider(row)
+            );
+        else
+            operand.Write(bytes, (long)value.Whole);
     }
 
     /// <summary>Returns the variant of an instruction that has a larger range.</summary>
-    private static string? Wider(Instruction row) => row.Opcode switch
-    {
-        Opcode.Djmpe => "GOTOE has a larger range",
-        Opcode.Call => "CALLW has a larger range",
-        Opcode.Loop => "LOOPW has a larger range",
-        Opcode.Load => "LOADI32 takes any 32 bits",
-        _ => null,
-    };
+    private static string? Wider(Instruction row) =>
+        row.Opcode switch
+        {
+            Opcode.Djmpe => "GOTOE has a larger range",
+            Opcode.Call => "CALLW has a larger range",
+            Opcode.Loop => "LOOPW has a larger range",
+            Opcode.Load => "LOADI32 takes any 32 bits",
+            _ => null,
+        };
 
     private void CheckLabel(Instruction row, Operand operand, Expression.Label label)
     {
         SymbolKind? kind = scope.KindOf(label.Text);
         if (operand.Kind == OperandKind.Instruction)
-            Report(label.Span, DiagnosticKind.Operand, $"{row.Name} counts instructions from the start of its function",
-                $"write: #((@{label.Text} - @start) / 8)");
+            Report(
+                label.Span,
+                DiagnosticKind.Operand,
+                $"{row.Name} counts instructions from the start of its function",
+                $"write: #((@{label.Text} - @start) / 8)"
+            );
         if (operand.Kind == OperandKind.CodeAddress && kind == SymbolKind.Data)
             Report(label.Span, DiagnosticKind.Operand, $"'{label.Text}' is data: {row.Name} needs an instruction");
         if (operand.Kind == OperandKind.DataOffset && kind == SymbolKind.Code)
@@ -168,35 +194,41 @@ internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
     }
 
     /// <summary>Returns the number of bytes that a directive emits.</summary>
-    public int DataLength(Statement.Directive directive) => directive.Name switch
-    {
-        ".asciiz" => TextLength(directive) + 1,
-        ".ascii" => TextLength(directive),
-        ".integer" => 4 * directive.Arguments.Count,
-        ".float" => 8 * directive.Arguments.Count,
-        ".space" => Space(directive, report: false),
-        _ => directive.Arguments.Count,
-    };
+    public int DataLength(Statement.Directive directive) =>
+        directive.Name switch
+        {
+            ".asciiz" => TextLength(directive) + 1,
+            ".ascii" => TextLength(directive),
+            ".integer" => 4 * directive.Arguments.Count,
+            ".float" => 8 * directive.Arguments.Count,
+            ".space" => Space(directive, report: false),
+            _ => directive.Arguments.Count,
+        };
 
     private static int TextLength(Statement.Directive directive) =>
-        directive.Arguments.Where(argument => argument.Syntax == OperandSyntax.String)
+        directive
+            .Arguments.Where(argument => argument.Syntax == OperandSyntax.String)
             .Sum(argument => Encoding.UTF8.GetByteCount(argument.Text));
 
     public void WriteData(Statement.Directive directive, List<byte> bytes)
     {
         bool takesString = directive.Name is ".asciiz" or ".ascii";
         bool single = directive.Name is ".asciiz" or ".ascii" or ".space";
-        if (directive.Arguments.Any(argument => argument.Syntax == OperandSyntax.Broken)) return;
+        if (directive.Arguments.Any(argument => argument.Syntax == OperandSyntax.Broken))
+            return;
         Argument? wrong = directive.Arguments.FirstOrDefault(argument =>
             takesString
                 ? argument.Syntax != OperandSyntax.String
-                : argument.Syntax is OperandSyntax.String or OperandSyntax.Register);
+                : argument.Syntax is OperandSyntax.String or OperandSyntax.Register
+        );
         if (wrong is not null || directive.Arguments.Count == 0 || (single && directive.Arguments.Count > 1))
         {
-            Report((wrong ?? directive.Arguments.Skip(1).FirstOrDefault())?.Span ?? directive.Span,
+            Report(
+                (wrong ?? directive.Arguments.Skip(1).FirstOrDefault())?.Span ?? directive.Span,
                 DiagnosticKind.Operand,
                 $"{directive.Name} needs {(takesString ? "one string" : single ? "one number" : "numbers")}",
-                $"for example: {DataDirective.Example(directive.Name)}");
+                $"for example: {DataDirective.Example(directive.Name)}"
+            );
             bytes.AddRange(new byte[DataLength(directive)]);
             return;
         }
@@ -204,7 +236,8 @@ internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
         {
             case ".asciiz" or ".ascii":
                 bytes.AddRange(Encoding.UTF8.GetBytes(directive.Arguments[0].Text));
-                if (directive.Name == ".asciiz") bytes.Add(0);
+                if (directive.Name == ".asciiz")
+                    bytes.Add(0);
                 break;
             case ".space":
                 bytes.AddRange(new byte[Space(directive, report: true)]);
@@ -226,22 +259,30 @@ internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
 
     private int Space(Statement.Directive directive, bool report)
     {
-        if (directive.Arguments is not [{ Syntax: OperandSyntax.Number } argument]) return 0;
+        if (directive.Arguments is not [{ Syntax: OperandSyntax.Number } argument])
+            return 0;
         if (scope.Evaluate(argument.Value, report: false) is { } value && value.Fits(0, Limits.MaxImageBytes))
             return (int)value.Whole;
         if (report)
-            Report(argument.Span, DiagnosticKind.Range, ".space needs a number of bytes that is known at this point",
-                $"from 0 to {Limits.MaxImageBytes}");
+            Report(
+                argument.Span,
+                DiagnosticKind.Range,
+                ".space needs a number of bytes that is known at this point",
+                $"from 0 to {Limits.MaxImageBytes}"
+            );
         return 0;
     }
 
     private long WholeIn(Argument argument, long minimum, long maximum)
     {
-        if (scope.Evaluate(argument.Value, report: true) is not { } value) return 0;
-        if (value.IsReal) Report(argument.Span, DiagnosticKind.Range, "expected an integer");
+        if (scope.Evaluate(argument.Value, report: true) is not { } value)
+            return 0;
+        if (value.IsReal)
+            Report(argument.Span, DiagnosticKind.Range, "expected an integer");
         else if (!value.Fits(minimum, maximum))
             Report(argument.Span, DiagnosticKind.Range, $"{value} is out of range: {minimum} to {maximum}");
-        else return (long)value.Whole;
+        else
+            return (long)value.Whole;
         return 0;
     }
 }

@@ -16,11 +16,12 @@ internal abstract record Expression(Span Span)
     public sealed record Binary(Span Span, string Sign, Expression Left, Expression Right) : Expression(Span);
 
     /// <summary>Returns the labels that the expression refers to.</summary>
-    public IEnumerable<Label> Labels() => this switch
-    {
-        Label label => [label],
-        Unary unary => unary.Inner.Labels(),
-        Binary binary => binary.Left.Labels().Concat(binary.Right.Labels()),
-        _ => [],
-    };
+    public IEnumerable<Label> Labels() =>
+        this switch
+        {
+            Label label => [label],
+            Unary unary => unary.Inner.Labels(),
+            Binary binary => binary.Left.Labels().Concat(binary.Right.Labels()),
+            _ => [],
+        };
 }

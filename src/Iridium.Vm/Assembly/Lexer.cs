@@ -18,16 +18,23 @@ internal sealed class Lexer(SourceFile file, DiagnosticList diagnostics)
     private List<Token> Tokenize()
     {
         // Skip a Unix shebang line.
-        if (_text.StartsWith("#!", StringComparison.Ordinal)) SkipComment();
+        if (_text.StartsWith("#!", StringComparison.Ordinal))
+            SkipComment();
         while (_at < _text.Length)
         {
             char c = Current;
-            if (char.IsWhiteSpace(c) || c == SourceFile.ByteOrderMark) _at++;
-            else if (c == ';') SkipComment();
-            else if (IsWordPart(c)) ScanWord();
-            else if (c == '.' && _at + 1 < _text.Length && IsWordPart(_text[_at + 1])) ScanDirective();
-            else if (c is '\'' or '"') ScanString(c);
-            else ScanOperator(c);
+            if (char.IsWhiteSpace(c) || c == SourceFile.ByteOrderMark)
+                _at++;
+            else if (c == ';')
+                SkipComment();
+            else if (IsWordPart(c))
+                ScanWord();
+            else if (c == '.' && _at + 1 < _text.Length && IsWordPart(_text[_at + 1]))
+                ScanDirective();
+            else if (c is '\'' or '"')
+                ScanString(c);
+            else
+                ScanOperator(c);
         }
         _tokens.Add(new Token(TokenKind.End, "", new Span(file, _text.Length, _text.Length)));
         return _tokens;
@@ -45,7 +52,8 @@ internal sealed class Lexer(SourceFile file, DiagnosticList diagnostics)
 
     private void SkipComment()
     {
-        while (_at < _text.Length && !IsLineEnd(Current)) _at++;
+        while (_at < _text.Length && !IsLineEnd(Current))
+            _at++;
     }
 
     private void ScanWord()
@@ -53,46 +61,61 @@ internal sealed class Lexer(SourceFile file, DiagnosticList diagnostics)
         int start = _at;
         bool number = char.IsAsciiDigit(Current);
         bool hexadecimal = number && Current == '0' && _at + 1 < _text.Length && _text[_at + 1] is 'x' or 'X';
-        while (IsWordPart(Current)) _at++;
+        while (IsWordPart(Current))
+            _at++;
         if (number && !hexadecimal)
         {
             if (Current == '.' && _at + 1 < _text.Length && char.IsAsciiDigit(_text[_at + 1]))
             {
                 _at++;
-                while (IsWordPart(Current)) _at++;
+                while (IsWordPart(Current))
+                    _at++;
             }
             // The sign of an exponent, as in 1.5e-3. The word must be a number up to the e.
-            bool exponent = _text[_at - 1] is 'e' or 'E' &&
-                double.TryParse(_text.AsSpan(start, _at - 1 - start), NumberStyles.Float,
-                    CultureInfo.InvariantCulture, out _);
+            bool exponent =
+                _text[_at - 1] is 'e' or 'E'
+                && double.TryParse(
+                    _text.AsSpan(start, _at - 1 - start),
+                    NumberStyles.Float,
+                    CultureInfo.InvariantCulture,
+                    out _
+                );
             if (exponent && Current is '+' or '-' && _at + 1 < _text.Length && char.IsAsciiDigit(_text[_at + 1]))
             {
                 _at++;
-                while (IsWordPart(Current)) _at++;
+                while (IsWordPart(Current))
+                    _at++;
             }
         }
         string word = _text[start.._at];
         int colon = _at;
-        while (colon < _text.Length && _text[colon] is ' ' or '\t') colon++;
+        while (colon < _text.Length && _text[colon] is ' ' or '\t')
+            colon++;
         bool declares = colon < _text.Length && _text[colon] == ':';
         Token? sign = SignBefore(start);
         Add(declares && sign is null ? TokenKind.Label : TokenKind.Word, word, start);
-        if (!declares) return;
+        if (!declares)
+            return;
         _at = colon + 1;
-        if (sign is null) return;
+        if (sign is null)
+            return;
         string prefix = sign.Value.Text is "@" or "#" or "$" ? sign.Value.Text : "";
         Report(colon, "a ':' is used only to declare a label", $"write {prefix}{word}");
     }
 
     /// <summary>Returns the prefix that makes the following word part of an operand, or null.</summary>
     private Token? SignBefore(int start) =>
-        _tokens.Count > 0 && _tokens[^1] is { Kind: TokenKind.Operator, Text: not ("," or ")") } sign &&
-        sign.Span.End == start ? sign : null;
+        _tokens.Count > 0
+        && _tokens[^1] is { Kind: TokenKind.Operator, Text: not ("," or ")") } sign
+        && sign.Span.End == start
+            ? sign
+            : null;
 
     private void ScanDirective()
     {
         int start = _at++;
-        while (IsWordPart(Current)) _at++;
+        while (IsWordPart(Current))
+            _at++;
         Add(TokenKind.Directive, _text[start.._at], start);
     }
 
@@ -102,11 +125,15 @@ internal sealed class Lexer(SourceFile file, DiagnosticList diagnostics)
         var text = new StringBuilder();
         while (_at < _text.Length && Current != quote && !IsLineEnd(Current))
         {
-            if (Current == '\\') ScanEscape(text);
-            else text.Append(_text[_at++]);
+            if (Current == '\\')
+                ScanEscape(text);
+            else
+                text.Append(_text[_at++]);
         }
-        if (Current == quote && _at < _text.Length) _at++;
-        else Report(start, "unterminated string", $"close it with {quote}");
+        if (Current == quote && _at < _text.Length)
+            _at++;
+        else
+            Report(start, "unterminated string", $"close it with {quote}");
         Add(TokenKind.String, text.ToString(), start);
     }
 
@@ -114,20 +141,36 @@ internal sealed class Lexer(SourceFile file, DiagnosticList diagnostics)
     {
         int start = _at++;
         char c = Current;
-        if (_at < _text.Length && !IsLineEnd(c)) _at++;
+        if (_at < _text.Length && !IsLineEnd(c))
+            _at++;
         switch (c)
         {
-            case 'n': text.Append('\n'); return;
-            case 'r': text.Append('\r'); return;
-            case 't': text.Append('\t'); return;
-            case '0': text.Append('\0'); return;
-            case 'e': text.Append('\u001b'); return;
-            case '\\' or '\'' or '"': text.Append(c); return;
-            case 'x' when TryScanHexadecimal(2, out int code): text.Append((char)code); return;
+            case 'n':
+                text.Append('\n');
+                return;
+            case 'r':
+                text.Append('\r');
+                return;
+            case 't':
+                text.Append('\t');
+                return;
+            case '0':
+                text.Append('\0');
+                return;
+            case 'e':
+                text.Append('\u001b');
+                return;
+            case '\\' or '\'' or '"':
+                text.Append(c);
+                return;
+            case 'x' when TryScanHexadecimal(2, out int code):
+                text.Append((char)code);
+                return;
             case 'u' when Current == '{':
                 _at++;
                 bool whole = TryScanHexadecimal(6, out int scalar) && Current == '}';
-                if (whole) _at++;
+                if (whole)
+                    _at++;
                 if (whole && Rune.TryCreate(scalar, out Rune rune))
                 {
                     text.Append(rune.ToString());
@@ -135,8 +178,11 @@ internal sealed class Lexer(SourceFile file, DiagnosticList diagnostics)
                 }
                 break;
         }
-        Report(start, $"{_text[start.._at]} is not a valid escape",
-            @"there are \n \r \t \0 \e \\ \' \"" \x41 and \u{1F600}");
+        Report(
+            start,
+            $"{_text[start.._at]} is not a valid escape",
+            @"there are \n \r \t \0 \e \\ \' \"" \x41 and \u{1F600}"
+        );
     }
 
     private bool TryScanHexadecimal(int digits, out int value)
@@ -151,13 +197,35 @@ internal sealed class Lexer(SourceFile file, DiagnosticList diagnostics)
     private void ScanOperator(char c)
     {
         int start = _at++;
-        if (c is '<' or '>' && Current == c) _at++;
+        if (c is '<' or '>' && Current == c)
+            _at++;
         string sign = _text[start.._at];
-        if (sign is "$" or "#" or "@" or "," or "(" or ")" or "+" or "-" or "*" or "/" or "%" or "&" or "|" or "^" or
-            "~"
-            or "<<" or ">>") Add(TokenKind.Operator, sign, start);
+        if (
+            sign
+            is "$"
+                or "#"
+                or "@"
+                or ","
+                or "("
+                or ")"
+                or "+"
+                or "-"
+                or "*"
+                or "/"
+                or "%"
+                or "&"
+                or "|"
+                or "^"
+                or "~"
+                or "<<"
+                or ">>"
+        )
+            Add(TokenKind.Operator, sign, start);
         else
-            Report(start, $"'{(char.IsControl(c) ? $"\\u{(int)c:x4}" : sign)}' is not valid here",
-                c == ':' ? "a label is letters, digits and _, then ':'" : null);
+            Report(
+                start,
+                $"'{(char.IsControl(c) ? $"\\u{(int)c:x4}" : sign)}' is not valid here",
+                c == ':' ? "a label is letters, digits and _, then ':'" : null
+            );
     }
 }

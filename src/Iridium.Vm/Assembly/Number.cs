@@ -39,7 +39,8 @@ internal readonly record struct Number
     /// </summary>
     public static Number? Parse(string word)
     {
-        if (!char.IsAsciiDigit(word[0])) return null;
+        if (!char.IsAsciiDigit(word[0]))
+            return null;
         string digits = word.Replace("_", "");
         (string prefix, NumberStyles style) = digits switch
         {
@@ -49,11 +50,16 @@ internal readonly record struct Number
         };
         // The leading zero prevents the first digit from being read as a sign bit.
         string whole = $"0{digits.AsSpan(prefix.Length).TrimStart('0')}";
-        if (digits.Length > prefix.Length && whole.Length <= MaxDigits &&
-            BigInteger.TryParse(whole, style, CultureInfo.InvariantCulture, out BigInteger value))
+        if (
+            digits.Length > prefix.Length
+            && whole.Length <= MaxDigits
+            && BigInteger.TryParse(whole, style, CultureInfo.InvariantCulture, out BigInteger value)
+        )
             return OfWhole(value);
-        if (prefix.Length > 0 && whole.AsSpan().ContainsAnyExcept("0123456789abcdefABCDEF")) return null;
-        if (prefix.Length > 0) return whole.Length > MaxDigits ? Largest : null;
+        if (prefix.Length > 0 && whole.AsSpan().ContainsAnyExcept("0123456789abcdefABCDEF"))
+            return null;
+        if (prefix.Length > 0)
+            return whole.Length > MaxDigits ? Largest : null;
         const NumberStyles Decimal = NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent;
         return double.TryParse(digits, Decimal, CultureInfo.InvariantCulture, out double real) ? OfReal(real) : null;
     }
@@ -97,11 +103,13 @@ internal readonly record struct Number
     public override string ToString()
     {
         const int ShownBits = 128;
-        return IsReal ? Real.ToString("R", CultureInfo.InvariantCulture)
+        return IsReal
+            ? Real.ToString("R", CultureInfo.InvariantCulture)
             : Whole.ToString(Whole.GetBitLength() > ShownBits ? "E5" : "D", CultureInfo.InvariantCulture);
     }
 
-    private static double ToReal(BigInteger whole) => whole >= long.MinValue && whole <= long.MaxValue
-        ? (long)whole
-        : double.Parse(whole.ToString(CultureInfo.InvariantCulture), CultureInfo.InvariantCulture);
+    private static double ToReal(BigInteger whole) =>
+        whole >= long.MinValue && whole <= long.MaxValue
+            ? (long)whole
+            : double.Parse(whole.ToString(CultureInfo.InvariantCulture), CultureInfo.InvariantCulture);
 }

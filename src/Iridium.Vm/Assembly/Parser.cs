@@ -7,8 +7,7 @@ namespace Iridium.Vm.Assembly;
 /// Parses tokens into statements. After an error it skips to the next statement, so that one mistake does not hide
 /// another.
 /// </summary>
-internal sealed class Parser(
-    IReadOnlyList<Token> tokens, IEnumerable<string> macroNames, DiagnosticList diagnostics)
+internal sealed class Parser(IReadOnlyList<Token> tokens, IEnumerable<string> macroNames, DiagnosticList diagnostics)
 {
     /// <summary>The maximum number of operators and numbers in one operand, which bounds the recursion depth.</summary>
     private const int MaxParts = 200;
@@ -20,10 +19,14 @@ internal sealed class Parser(
     private HashSet<string>? _labels;
 
     public static List<Statement> Parse(
-        IReadOnlyList<Token> tokens, IEnumerable<string> macroNames, DiagnosticList diagnostics)
+        IReadOnlyList<Token> tokens,
+        IEnumerable<string> macroNames,
+        DiagnosticList diagnostics
+    )
     {
         var parser = new Parser(tokens, macroNames, diagnostics);
-        while (parser.Current.Kind != TokenKind.End) parser.ParseStatement();
+        while (parser.Current.Kind != TokenKind.End)
+            parser.ParseStatement();
         return parser._statements;
     }
 
@@ -34,8 +37,8 @@ internal sealed class Parser(
 
     private bool AtOperand => Current.Kind == TokenKind.String || Current.Is("$") || Current.Is("#") || Current.Is("@");
 
-    private void Report(Span span, string message, string? hint = null,
-        DiagnosticKind kind = DiagnosticKind.Syntax) => diagnostics.Add(Diagnostic.At(span, kind, message, hint));
+    private void Report(Span span, string message, string? hint = null, DiagnosticKind kind = DiagnosticKind.Syntax) =>
+        diagnostics.Add(Diagnostic.At(span, kind, message, hint));
 
     private void ParseStatement()
     {
@@ -53,25 +56,36 @@ internal sealed class Parser(
                 _statements.Add(new Statement.Directive(token.Text.ToLowerInvariant(), ParseArguments(), token.Span));
                 break;
             case TokenKind.Word when InstructionSet.Find(token.Text) is { } row:
-                if (row.Version == InstructionSet.ValueVersion) _lastRegister = ValueForm.NoRegister;
+                if (row.Version == InstructionSet.ValueVersion)
+                    _lastRegister = ValueForm.NoRegister;
                 List<Argument> arguments = ParseArguments();
-                if (arguments.Count < row.Form.Operands.Count) ParseBareLabel(token, arguments);
+                if (arguments.Count < row.Form.Operands.Count)
+                    ParseBareLabel(token, arguments);
                 _statements.Add(new Statement.Operation(row, arguments, token.Span));
                 break;
             case TokenKind.Word:
-                Report(token.Span, $"there is no instruction '{token.Text}'",
+                Report(
+                    token.Span,
+                    $"there is no instruction '{token.Text}'",
                     Labels.Contains(token.Text)
                         ? $"the label is written @{token.Text}"
                         : Spelling.DidYouMean(
-                            diagnostics, token.Text, InstructionSet.Table.Select(row => row.Name).Concat(macroNames)),
-                    DiagnosticKind.UnknownInstruction);
+                            diagnostics,
+                            token.Text,
+                            InstructionSet.Table.Select(row => row.Name).Concat(macroNames)
+                        ),
+                    DiagnosticKind.UnknownInstruction
+                );
                 ParseArguments();
                 break;
             default:
                 _at--;
-                Report(token.Span, AtOperand
-                    ? "an operand without an instruction before it"
-                    : $"'{token.Text}' does not start a statement");
+                Report(
+                    token.Span,
+                    AtOperand
+                        ? "an operand without an instruction before it"
+                        : $"'{token.Text}' does not start a statement"
+                );
                 _at++;
                 SkipToStatement();
                 break;
@@ -90,8 +104,10 @@ internal sealed class Parser(
 
     private void SkipToStatement()
     {
-        while (Current.Kind is TokenKind.Operator or TokenKind.String
-            || (Current.Kind == TokenKind.Word && FollowsPrefix)) _at++;
+        while (
+            Current.Kind is TokenKind.Operator or TokenKind.String || (Current.Kind == TokenKind.Word && FollowsPrefix)
+        )
+            _at++;
     }
 
     /// <summary>Whether the word belongs to the <c>$</c>, <c>#</c> or <c>@</c> immediately before it.</summary>
@@ -109,7 +125,8 @@ internal sealed class Parser(
         Token name = tokens[_at++];
         IReadOnlyList<Argument> arguments = ParseArguments();
         bool good = arguments is [{ Syntax: OperandSyntax.Number or OperandSyntax.Address }];
-        if (!good) Report(name.Span, $".equ {name.Text} needs one value", $"for example: .equ {name.Text} #100");
+        if (!good)
+            Report(name.Span, $".equ {name.Text} needs one value", $"for example: .equ {name.Text} #100");
         _statements.Add(new Statement.Constant(name.Text, good ? arguments[0].Value : null, name.Span));
     }
 
@@ -119,9 +136,11 @@ internal sealed class Parser(
         while (AtOperand)
         {
             arguments.Add(ParseArgument());
-            if (!Current.Is(",")) continue;
+            if (!Current.Is(","))
+                continue;
             _at++;
-            if (!AtOperand) Report(tokens[_at - 1].Span, "expected an operand after the comma");
+            if (!AtOperand)
+                Report(tokens[_at - 1].Span, "expected an operand after the comma");
         }
         return arguments;
     }
@@ -134,13 +153,18 @@ internal sealed class Parser(
             return new(OperandSyntax.String, new Expression.Literal(first.Span, default), first.Text, first.Span);
         if (Current.Kind == TokenKind.End || !Current.Touches(first))
         {
-            Report(first.Span, $"expected a value directly after '{first.Text}'", first.Text switch
-            {
-                "$" => "a register: $0 to $31",
-                "#" => "a number: #12",
-                _ => "a label: @name",
-            });
-            if (Current.Kind == TokenKind.Word && Number.Parse(Current.Text) is not null) _at++;
+            Report(
+                first.Span,
+                $"expected a value directly after '{first.Text}'",
+                first.Text switch
+                {
+                    "$" => "a register: $0 to $31",
+                    "#" => "a number: #12",
+                    _ => "a label: @name",
+                }
+            );
+            if (Current.Kind == TokenKind.Word && Number.Parse(Current.Text) is not null)
+                _at++;
             return Broken(first);
         }
         Expression? value = first.Text switch
@@ -169,21 +193,26 @@ internal sealed class Parser(
     private Expression? ParseRegister(Token sign)
     {
         Token number = Current;
-        if (number.Kind == TokenKind.Word && Number.Parse(number.Text) is { } value &&
-            value.Fits(0, _lastRegister))
+        if (number.Kind == TokenKind.Word && Number.Parse(number.Text) is { } value && value.Fits(0, _lastRegister))
         {
             _at++;
             return new Expression.Literal(number.Span, value);
         }
-        if (number.Kind is TokenKind.Word or TokenKind.Label) _at++;
-        Report(sign.Span.To(number.Span), $"there is no register ${number.Text}",
-            $"registers are $0 to ${_lastRegister}", DiagnosticKind.Operand);
+        if (number.Kind is TokenKind.Word or TokenKind.Label)
+            _at++;
+        Report(
+            sign.Span.To(number.Span),
+            $"there is no register ${number.Text}",
+            $"registers are $0 to ${_lastRegister}",
+            DiagnosticKind.Operand
+        );
         return new Expression.Literal(number.Span, default);
     }
 
     private Expression? ParseAddress(Token sign)
     {
-        if (Current.Is("(")) return ParsePrimary();
+        if (Current.Is("("))
+            return ParsePrimary();
         if (Current.Kind is not TokenKind.Word)
         {
             Report(sign.Span, "expected a label after '@'", "for example: @start");
@@ -199,7 +228,8 @@ internal sealed class Parser(
         while (left is not null && (Current.Is("+") || Current.Is("-")) && Current.Touches(tokens[_at - 1]))
         {
             Token op = tokens[_at++];
-            if (ParsePrimary() is not { } right) return null;
+            if (ParsePrimary() is not { } right)
+                return null;
             left = new Expression.Binary(sign.Span.To(tokens[_at - 1].Span), op.Text, left, right);
         }
         return left;
@@ -210,10 +240,12 @@ internal sealed class Parser(
         Token token = Current;
         if (++_parts > MaxParts)
         {
-            if (_parts == MaxParts + 1) Report(token.Span, $"this operand has more than {MaxParts} parts");
+            if (_parts == MaxParts + 1)
+                Report(token.Span, $"this operand has more than {MaxParts} parts");
             return null;
         }
-        if (token.Kind != TokenKind.End) _at++;
+        if (token.Kind != TokenKind.End)
+            _at++;
         switch (token)
         {
             case { Kind: TokenKind.Word } when Number.Parse(token.Text) is { } number:
@@ -236,7 +268,8 @@ internal sealed class Parser(
                     : null;
             case { Kind: TokenKind.Operator, Text: "(" }:
                 Expression? whole = ParseLevel(0);
-                if (whole is null) return null;
+                if (whole is null)
+                    return null;
                 if (Current.Is(")"))
                 {
                     _at++;
@@ -245,7 +278,8 @@ internal sealed class Parser(
                 Report(token.Span, "this parenthesis is not closed");
                 return null;
             default:
-                if (token.Kind != TokenKind.End) _at--;
+                if (token.Kind != TokenKind.End)
+                    _at--;
                 Report(token.Span, "expected a number", "for example: #12, #0x1F, #'a', #(2*SIZE)");
                 return null;
         }
@@ -254,21 +288,32 @@ internal sealed class Parser(
     private Expression.Literal ParseCharacter(Token token)
     {
         Rune[] runes = [.. token.Text.EnumerateRunes()];
-        if (runes.Length != 1) Report(token.Span, "a character literal must be one character", "for example: #'a'");
+        if (runes.Length != 1)
+            Report(token.Span, "a character literal must be one character", "for example: #'a'");
         return new Expression.Literal(token.Span, Number.OfWhole(runes.Length > 0 ? runes[0].Value : 0));
     }
 
     // Lowest precedence first.
-    private static readonly string[][] Levels = [["|"], ["^"], ["&"], ["<<", ">>"], ["+", "-"], ["*", "/", "%"]];
+    private static readonly string[][] Levels =
+    [
+        ["|"],
+        ["^"],
+        ["&"],
+        ["<<", ">>"],
+        ["+", "-"],
+        ["*", "/", "%"],
+    ];
 
     private Expression? ParseLevel(int level)
     {
-        if (level == Levels.Length) return ParsePrimary();
+        if (level == Levels.Length)
+            return ParsePrimary();
         Expression? left = ParseLevel(level + 1);
         while (left is not null && Current.Kind == TokenKind.Operator && Levels[level].Contains(Current.Text))
         {
             Token op = tokens[_at++];
-            if (ParseLevel(level + 1) is not { } right) return null;
+            if (ParseLevel(level + 1) is not { } right)
+                return null;
             left = new Expression.Binary(left.Span.To(right.Span), op.Text, left, right);
         }
         return left;

@@ -48,18 +48,23 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
 
     private void Expand(List<Token> tokens, int depth)
     {
-        for (int at = 0; at < tokens.Count && tokens[at].Kind != TokenKind.End;)
+        for (int at = 0; at < tokens.Count && tokens[at].Kind != TokenKind.End; )
         {
             Token token = tokens[at];
-            if (IsDirective(token, ".include")) at = Include(tokens, at, depth);
-            else if (IsDirective(token, ".macro")) at = Define(tokens, at);
+            if (IsDirective(token, ".include"))
+                at = Include(tokens, at, depth);
+            else if (IsDirective(token, ".macro"))
+                at = Define(tokens, at);
             else if (IsDirective(token, ".endmacro"))
             {
                 Report(token.Span, DiagnosticKind.Macro, "no macro is open here");
                 at++;
             }
-            else if (token.Kind == TokenKind.Word && _macros.TryGetValue(token.Text, out Macro? macro)
-                && !IsPartOfOperand(tokens, at))
+            else if (
+                token.Kind == TokenKind.Word
+                && _macros.TryGetValue(token.Text, out Macro? macro)
+                && !IsPartOfOperand(tokens, at)
+            )
                 at = Use(macro, tokens, at, depth);
             else
             {
@@ -72,25 +77,33 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
     /// <summary>Expands the replacement for a macro or include, unless that exceeds a limit.</summary>
     private void Expand(Token cause, IEnumerable<Token> replacement, int depth)
     {
-        if (_gaveUp) return;
+        if (_gaveUp)
+            return;
         bool isOutermost = _outermost is null;
         _outermost ??= cause;
         int length = _output.Count;
         List<Token> tokens = [.. replacement.Take(MaxTokens - _added + 1)];
         _added += tokens.Count;
-        if (_added <= MaxTokens) Expand([.. tokens, End(cause)], depth + 1);
+        if (_added <= MaxTokens)
+            Expand([.. tokens, End(cause)], depth + 1);
         else
-            GiveUp(_outermost.Value, DiagnosticKind.TooLarge,
-                $"'{_outermost.Value.Text}' expands to more than {MaxTokens} tokens");
-        if (!isOutermost) return;
+            GiveUp(
+                _outermost.Value,
+                DiagnosticKind.TooLarge,
+                $"'{_outermost.Value.Text}' expands to more than {MaxTokens} tokens"
+            );
+        if (!isOutermost)
+            return;
         _outermost = null;
         // A partial expansion would only cause misleading errors.
-        if (_gaveUp) _output.RemoveRange(length, _output.Count - length);
+        if (_gaveUp)
+            _output.RemoveRange(length, _output.Count - length);
     }
 
     private void GiveUp(Token token, DiagnosticKind kind, string message)
     {
-        if (!_gaveUp) Report(token.Span, kind, message);
+        if (!_gaveUp)
+            Report(token.Span, kind, message);
         _gaveUp = true;
     }
 
@@ -98,31 +111,39 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
         token.Kind == TokenKind.Directive && token.Text.Equals(name, StringComparison.OrdinalIgnoreCase);
 
     private static bool IsPartOfOperand(List<Token> tokens, int at) =>
-        at > 0 && tokens[at - 1].Kind == TokenKind.Operator && !tokens[at - 1].Is(")") ||
-        at > 0 && IsDirective(tokens[at - 1], ".equ");
+        at > 0 && tokens[at - 1].Kind == TokenKind.Operator && !tokens[at - 1].Is(")")
+        || at > 0 && IsDirective(tokens[at - 1], ".equ");
 
     private int Include(List<Token> tokens, int at, int depth)
     {
         Token directive = tokens[at++];
         if (tokens[at].Kind != TokenKind.String)
         {
-            Report(directive.Span, DiagnosticKind.Include, ".include needs a path",
-                "for example: .include 'text.iasm'");
+            Report(
+                directive.Span,
+                DiagnosticKind.Include,
+                ".include needs a path",
+                "for example: .include 'text.iasm'"
+            );
             return at;
         }
         Token path = tokens[at++];
-        IncludedSource? source = depth < MaxNesting
-            ? resolver?.Invoke(path.Text, directive.Span.File.Name)
-            : null;
+        IncludedSource? source = depth < MaxNesting ? resolver?.Invoke(path.Text, directive.Span.File.Name) : null;
         if (depth >= MaxNesting)
             GiveUp(path, DiagnosticKind.Include, $"'{path.Text}' is included too deeply; does it include itself?");
         else if (resolver is null)
             Report(path.Span, DiagnosticKind.Include, "no other source can be included here");
         else if (source is null)
-            Report(path.Span, DiagnosticKind.Include, $"there is no source '{path.Text}'",
-                "paths are relative to the including file");
-        else if (source.Error is not null) diagnostics.Add(source.Error);
-        else Expand(path, Lexer.Tokenize(new SourceFile(source.Name, source.Text), diagnostics), depth);
+            Report(
+                path.Span,
+                DiagnosticKind.Include,
+                $"there is no source '{path.Text}'",
+                "paths are relative to the including file"
+            );
+        else if (source.Error is not null)
+            diagnostics.Add(source.Error);
+        else
+            Expand(path, Lexer.Tokenize(new SourceFile(source.Name, source.Text), diagnostics), depth);
         return at;
     }
 
@@ -130,12 +151,15 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
     {
         Token directive = tokens[at++];
         var header = new List<Token>();
-        while (tokens[at].Kind == TokenKind.Word && tokens[at].IsOnLineOf(directive)) header.Add(tokens[at++]);
+        while (tokens[at].Kind == TokenKind.Word && tokens[at].IsOnLineOf(directive))
+            header.Add(tokens[at++]);
         int start = at;
-        while (tokens[at].Kind != TokenKind.End && !IsDirective(tokens[at], ".endmacro")) at++;
+        while (tokens[at].Kind != TokenKind.End && !IsDirective(tokens[at], ".endmacro"))
+            at++;
         List<Token> body = tokens[start..at];
         bool closed = tokens[at].Kind != TokenKind.End;
-        if (closed) at++;
+        if (closed)
+            at++;
         if (header.Count == 0)
         {
             Report(directive.Span, DiagnosticKind.Macro, ".macro needs a name", "for example: .macro SWAP a b");
@@ -157,8 +181,10 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
     {
         Token name = tokens[at++];
         var arguments = new List<List<Token>>();
-        while (tokens[at].Kind == TokenKind.String
-            || (tokens[at].Kind == TokenKind.Operator && tokens[at].Text is "$" or "#" or "@"))
+        while (
+            tokens[at].Kind == TokenKind.String
+            || (tokens[at].Kind == TokenKind.Operator && tokens[at].Text is "$" or "#" or "@")
+        )
         {
             int end = OperandEnd(tokens, at);
             arguments.Add(tokens[at..end]);
@@ -167,13 +193,17 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
         if (arguments.Count != macro.Parameters.Length)
         {
             string parameters = string.Join(' ', macro.Parameters.Prepend(macro.Name));
-            Report(name.Span, DiagnosticKind.Macro,
+            Report(
+                name.Span,
+                DiagnosticKind.Macro,
                 $"macro '{macro.Name}' takes {macro.Parameters.Length} operands, here are {arguments.Count}",
-                $"write: {parameters}");
+                $"write: {parameters}"
+            );
         }
         else if (depth >= MaxNesting)
             GiveUp(name, DiagnosticKind.Macro, $"macro '{macro.Name}' is nested too deeply; is it recursive?");
-        else Expand(name, Substitute(macro, arguments, ++_uses), depth);
+        else
+            Expand(name, Substitute(macro, arguments, ++_uses), depth);
         return at;
     }
 
@@ -185,11 +215,16 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
         int open = 0;
         bool text = tokens[at].Kind == TokenKind.String;
         int end = at + 1;
-        while (!text && tokens[end].Kind is TokenKind.Word or TokenKind.Operator or TokenKind.String &&
-            (open > 0 || (tokens[end].Touches(tokens[end - 1]) && !tokens[end].Is(","))))
+        while (
+            !text
+            && tokens[end].Kind is TokenKind.Word or TokenKind.Operator or TokenKind.String
+            && (open > 0 || (tokens[end].Touches(tokens[end - 1]) && !tokens[end].Is(",")))
+        )
         {
-            if (tokens[end].Is("(")) open++;
-            if (tokens[end].Is(")")) open--;
+            if (tokens[end].Is("("))
+                open++;
+            if (tokens[end].Is(")"))
+                open--;
             end++;
         }
         return end;
@@ -204,12 +239,17 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
             int parameter = reference ? Array.IndexOf(macro.Parameters, macro.Body[at + 1].Text) : -1;
             if (parameter >= 0)
             {
-                foreach (Token given in arguments[parameter]) yield return given;
+                foreach (Token given in arguments[parameter])
+                    yield return given;
                 at++;
                 continue;
             }
-            bool own = macro.Labels.Contains(token.Text) && (token.Kind == TokenKind.Label ||
-                (token.Kind == TokenKind.Word && at > 0 && macro.Body[at - 1].Is("@")));
+            bool own =
+                macro.Labels.Contains(token.Text)
+                && (
+                    token.Kind == TokenKind.Label
+                    || (token.Kind == TokenKind.Word && at > 0 && macro.Body[at - 1].Is("@"))
+                );
             yield return own ? token with { Text = $"{token.Text}.{use}" } : token;
         }
     }

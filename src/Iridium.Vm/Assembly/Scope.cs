@@ -37,7 +37,8 @@ internal sealed class Scope(DiagnosticList diagnostics, Scope? earlier = null)
     {
         foreach ((string name, Definition definition) in later._definitions.OrderBy(pair => pair.Value.Order))
         {
-            if (later.Look(definition, default, name, report: false) is not { } value) continue;
+            if (later.Look(definition, default, name, report: false) is not { } value)
+                continue;
             _definitions[name] = definition with
             {
                 Order = _declared++,
@@ -67,17 +68,18 @@ internal sealed class Scope(DiagnosticList diagnostics, Scope? earlier = null)
         if (_depth == MaxNesting)
         {
             if (report)
-                diagnostics.Add(Diagnostic.At(expression.Span, DiagnosticKind.Syntax,
-                    "constants are nested too deeply"));
+                diagnostics.Add(
+                    Diagnostic.At(expression.Span, DiagnosticKind.Syntax, "constants are nested too deeply")
+                );
             return null;
         }
         _depth++;
         Number? value = EvaluateInside(expression, report);
         _depth--;
-        if (value is not { IsTooLarge: true }) return value;
+        if (value is not { IsTooLarge: true })
+            return value;
         if (report)
-            diagnostics.Add(Diagnostic.At(
-                expression.Span, DiagnosticKind.Range, "this number is too large"));
+            diagnostics.Add(Diagnostic.At(expression.Span, DiagnosticKind.Range, "this number is too large"));
         return null;
     }
 
@@ -92,7 +94,8 @@ internal sealed class Scope(DiagnosticList diagnostics, Scope? earlier = null)
             case Expression.Label label:
                 return LookUp(label.Text, label.Span, report, label: true);
             case Expression.Unary unary:
-                if (Evaluate(unary.Inner, report) is not { } inner) return null;
+                if (Evaluate(unary.Inner, report) is not { } inner)
+                    return null;
                 return unary.Sign switch
                 {
                     "-" when inner.IsReal => Number.OfReal(-inner.Real),
@@ -104,7 +107,8 @@ internal sealed class Scope(DiagnosticList diagnostics, Scope? earlier = null)
             case Expression.Binary binary:
                 Number? left = Evaluate(binary.Left, report);
                 Number? right = Evaluate(binary.Right, report);
-                if (left is null || right is null) return null;
+                if (left is null || right is null)
+                    return null;
                 return Number.Combine(binary.Sign, left.Value, right.Value) ?? InvalidOperation(binary.Span, report);
             default:
                 return null;
@@ -114,8 +118,14 @@ internal sealed class Scope(DiagnosticList diagnostics, Scope? earlier = null)
     private void Declare(string name, Definition definition, Span span)
     {
         if (!_definitions.TryAdd(name, definition))
-            diagnostics.Add(Diagnostic.At(span, DiagnosticKind.SymbolAlreadyDeclared,
-                $"symbol '{name}' is already declared", "give one of them another name"));
+            diagnostics.Add(
+                Diagnostic.At(
+                    span,
+                    DiagnosticKind.SymbolAlreadyDeclared,
+                    $"symbol '{name}' is already declared",
+                    "give one of them another name"
+                )
+            );
     }
 
     private Definition? Find(string name) =>
@@ -123,13 +133,19 @@ internal sealed class Scope(DiagnosticList diagnostics, Scope? earlier = null)
 
     private Number? LookUp(string name, Span span, bool report, bool label)
     {
-        if (Find(name) is { } definition) return Look(definition, span, name, report);
+        if (Find(name) is { } definition)
+            return Look(definition, span, name, report);
         if (report)
         {
             string prefix = label ? "@" : "#";
-            diagnostics.Add(Diagnostic.At(span, DiagnosticKind.UnknownSymbol,
-                label ? $"there is no label '{name}'" : $"there is no constant '{name}'",
-                Spelling.DidYouMean(diagnostics, name, Names, prefix)));
+            diagnostics.Add(
+                Diagnostic.At(
+                    span,
+                    DiagnosticKind.UnknownSymbol,
+                    label ? $"there is no label '{name}'" : $"there is no constant '{name}'",
+                    Spelling.DidYouMean(diagnostics, name, Names, prefix)
+                )
+            );
         }
         return null;
     }
@@ -138,12 +154,14 @@ internal sealed class Scope(DiagnosticList diagnostics, Scope? earlier = null)
     {
         if (definition.Kind == SymbolKind.Code)
             return CodeStart is { } start ? Number.OfWhole(start + definition.Place) : null;
-        if (definition.Kind == SymbolKind.Data) return Number.OfWhole(definition.Place);
+        if (definition.Kind == SymbolKind.Data)
+            return Number.OfWhole(definition.Place);
         if (definition.IsBeingEvaluated)
         {
             if (report)
-                diagnostics.Add(Diagnostic.At(span, DiagnosticKind.Syntax,
-                    $"constant '{name}' is defined in terms of itself"));
+                diagnostics.Add(
+                    Diagnostic.At(span, DiagnosticKind.Syntax, $"constant '{name}' is defined in terms of itself")
+                );
             return null;
         }
         definition.IsBeingEvaluated = true;
@@ -155,8 +173,14 @@ internal sealed class Scope(DiagnosticList diagnostics, Scope? earlier = null)
     private Number? InvalidOperation(Span span, bool report)
     {
         if (report)
-            diagnostics.Add(Diagnostic.At(span, DiagnosticKind.Range, "this has no value",
-                "division by zero, a negative shift, or a bitwise operation on a float"));
+            diagnostics.Add(
+                Diagnostic.At(
+                    span,
+                    DiagnosticKind.Range,
+                    "this has no value",
+                    "division by zero, a negative shift, or a bitwise operation on a float"
+                )
+            );
         return null;
     }
 }

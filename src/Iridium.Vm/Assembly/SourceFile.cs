@@ -13,7 +13,8 @@ internal sealed class SourceFile
         Name = name;
         Text = text.StartsWith(ByteOrderMark) ? text[1..] : text;
         for (int i = 0; i < Text.Length; i++)
-            if (Text[i] == '\n' || (Text[i] == '\r' && !Text.AsSpan(i + 1).StartsWith('\n'))) _lineStarts.Add(i + 1);
+            if (Text[i] == '\n' || (Text[i] == '\r' && !Text.AsSpan(i + 1).StartsWith('\n')))
+                _lineStarts.Add(i + 1);
     }
 
     public string Name { get; }
@@ -32,7 +33,8 @@ internal sealed class SourceFile
     public string Line(int line)
     {
         // A long line with many errors is copied once.
-        if (_lastLine is { } last && last.Number == line) return last.Text;
+        if (_lastLine is { } last && last.Number == line)
+            return last.Text;
         int start = _lineStarts[line - 1];
         int end = line < _lineStarts.Count ? _lineStarts[line] : Text.Length;
         string text = Text[start..end].TrimEnd('\r', '\n');

@@ -10,14 +10,19 @@ public static class Spelling
     /// <returns>Null if no known word is close enough.</returns>
     public static string? Nearest(string word, IEnumerable<string> known)
     {
-        int allowed = word.Length <= 3 ? 1 : word.Length <= 6 ? 2 : 3;
+        int allowed =
+            word.Length <= 3 ? 1
+            : word.Length <= 6 ? 2
+            : 3;
         string? best = null;
         int bestDistance = allowed + 1;
         foreach (string candidate in known)
         {
-            if (Math.Abs(candidate.Length - word.Length) >= bestDistance) continue;
+            if (Math.Abs(candidate.Length - word.Length) >= bestDistance)
+                continue;
             int distance = Distance(word.ToUpperInvariant(), candidate.ToUpperInvariant());
-            if (distance >= bestDistance) continue;
+            if (distance >= bestDistance)
+                continue;
             best = candidate;
             bestDistance = distance;
         }
@@ -30,7 +35,11 @@ public static class Spelling
     private const int MaxWordLength = 100;
 
     internal static string? DidYouMean(
-        DiagnosticList diagnostics, string word, IEnumerable<string> known, string prefix = "") =>
+        DiagnosticList diagnostics,
+        string word,
+        IEnumerable<string> known,
+        string prefix = ""
+    ) =>
         diagnostics.Count < MaxSuggestions && word.Length <= MaxWordLength && Nearest(word, known) is { } nearest
             ? $"did you mean {prefix}{nearest}?"
             : null;
@@ -41,8 +50,10 @@ public static class Spelling
     private static int Distance(string from, string to)
     {
         int[,] steps = new int[from.Length + 1, to.Length + 1];
-        for (int i = 0; i <= from.Length; i++) steps[i, 0] = i;
-        for (int j = 0; j <= to.Length; j++) steps[0, j] = j;
+        for (int i = 0; i <= from.Length; i++)
+            steps[i, 0] = i;
+        for (int j = 0; j <= to.Length; j++)
+            steps[0, j] = j;
         for (int i = 1; i <= from.Length; i++)
         {
             for (int j = 1; j <= to.Length; j++)

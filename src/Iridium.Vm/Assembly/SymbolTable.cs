@@ -23,12 +23,13 @@ public enum SymbolKind
 public sealed record Symbol(string Name, SymbolKind Kind, double Value)
 {
     /// <summary>Formats the symbol for a listing.</summary>
-    public string ToText() => Kind switch
-    {
-        SymbolKind.Code => $"{Name}: instruction at {Value.ToString(CultureInfo.InvariantCulture)}",
-        SymbolKind.Data => $"{Name}: data at {Value.ToString(CultureInfo.InvariantCulture)}",
-        _ => $"{Name}: constant {Value.ToString(CultureInfo.InvariantCulture)}",
-    };
+    public string ToText() =>
+        Kind switch
+        {
+            SymbolKind.Code => $"{Name}: instruction at {Value.ToString(CultureInfo.InvariantCulture)}",
+            SymbolKind.Data => $"{Name}: data at {Value.ToString(CultureInfo.InvariantCulture)}",
+            _ => $"{Name}: constant {Value.ToString(CultureInfo.InvariantCulture)}",
+        };
 }
 
 /// <summary>The symbols of a source.</summary>

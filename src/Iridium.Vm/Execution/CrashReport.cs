@@ -99,17 +99,25 @@ public sealed record CrashReport
     {
         var text = new StringBuilder();
         text.Append(CultureInfo.InvariantCulture, $"The program {Result.ToText()}\n");
-        if (Traceback is not null) return text.Append(Traceback).ToString();
+        if (Traceback is not null)
+            return text.Append(Traceback).ToString();
         text.Append(CultureInfo.InvariantCulture, $"  at {Address}: {Instruction}");
-        if (Source is { } source) text.Append(CultureInfo.InvariantCulture, $"  ({source.File}:{source.Line})");
-        text.Append(CultureInfo.InvariantCulture,
-            $"\n  after {FuelUsed} instructions, equal flag {(EqualFlag ? "set" : "clear")}");
+        if (Source is { } source)
+            text.Append(CultureInfo.InvariantCulture, $"  ({source.File}:{source.Line})");
+        text.Append(
+            CultureInfo.InvariantCulture,
+            $"\n  after {FuelUsed} instructions, equal flag {(EqualFlag ? "set" : "clear")}"
+        );
         text.Append(CultureInfo.InvariantCulture, $", remainder {Remainder}, loop counter {LoopCounter}\n");
-        text.Append(CultureInfo.InvariantCulture,
-            $"  heap {HeapBytes} bytes, stack {StackDepth} slots, frame at {BasePointer}");
-        if (!StackTop.IsEmpty) text.Append(", top first: ").AppendJoin(' ', StackTop);
+        text.Append(
+            CultureInfo.InvariantCulture,
+            $"  heap {HeapBytes} bytes, stack {StackDepth} slots, frame at {BasePointer}"
+        );
+        if (!StackTop.IsEmpty)
+            text.Append(", top first: ").AppendJoin(' ', StackTop);
         text.Append('\n').Append(RegisterText(Registers, FloatRegisters));
-        foreach (VmEvent happened in Events) text.Append("  ").Append(happened.ToText()).Append('\n');
+        foreach (VmEvent happened in Events)
+            text.Append("  ").Append(happened.ToText()).Append('\n');
         return text.ToString();
     }
 
@@ -118,10 +126,13 @@ public sealed record CrashReport
     {
         var shown = new List<string>();
         for (int i = 0; i < registers.Length; i++)
-            if (registers[i] != 0) shown.Add(string.Create(CultureInfo.InvariantCulture, $"${i}={registers[i]}"));
+            if (registers[i] != 0)
+                shown.Add(string.Create(CultureInfo.InvariantCulture, $"${i}={registers[i]}"));
         for (int i = 0; i < floats.Length; i++)
-            if (floats[i] != 0) shown.Add(string.Create(CultureInfo.InvariantCulture, $"f${i}={floats[i]:R}"));
-        if (shown.Count == 0) return "  all registers are 0\n";
+            if (floats[i] != 0)
+                shown.Add(string.Create(CultureInfo.InvariantCulture, $"f${i}={floats[i]:R}"));
+        if (shown.Count == 0)
+            return "  all registers are 0\n";
         return string.Concat(shown.Chunk(8).Select(line => $"  {string.Join(' ', line)}\n"));
     }
 

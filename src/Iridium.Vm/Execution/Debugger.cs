@@ -15,7 +15,7 @@ public sealed record TraceEntry(int Address, string Instruction, string Changes)
 {
     /// <summary>Formats the entry as one line.</summary>
     public string ToText() =>
-        string.Create(CultureInfo.InvariantCulture, $"{Address,8}  {Instruction,-32}  {Changes}").TrimEnd();
+        string.Create(CultureInfo.InvariantCulture, $"{Address, 8}  {Instruction, -32}  {Changes}").TrimEnd();
 }
 
 /// <summary>
@@ -63,8 +63,7 @@ public sealed class Debugger : IEngine
         RunResult result = machine.State;
         while (used < fuel && machine.OutputBytes < output)
         {
-            if (_breakpoints.Contains(machine.ProgramCounter) && _isAtBreakpoint != machine
-                && !machine.State.Ended)
+            if (_breakpoints.Contains(machine.ProgramCounter) && _isAtBreakpoint != machine && !machine.State.Ended)
             {
                 _isAtBreakpoint = machine;
                 return machine.Last = new RunResult(Stop.Breakpoint, Fault.None, 0, used);
@@ -72,7 +71,8 @@ public sealed class Debugger : IEngine
             _isAtBreakpoint = null;
             result = StepOnce(machine, effects);
             used += result.FuelUsed;
-            if (result.Stop != Stop.OutOfFuel) break;
+            if (result.Stop != Stop.OutOfFuel)
+                break;
         }
         return result with { FuelUsed = used };
     }
@@ -99,10 +99,14 @@ public sealed class Debugger : IEngine
         Value[] values = machine.Values?.CurrentRegisters ?? [];
         int? depth = machine.Values?.Depth;
         RunResult result = Interpreter.Step(machine, 1, effects);
-        if (_trace.Count == _traceLength) _trace.Dequeue();
-        string changes = machine.Values is null ? Changes(machine, integers, floats, flag)
-            : machine.Values.Depth == depth ? Changes(values, machine.Values.CurrentRegisters) : "";
-        if (result.Ended) changes = $"{changes} {result.ToText()}".TrimStart();
+        if (_trace.Count == _traceLength)
+            _trace.Dequeue();
+        string changes =
+            machine.Values is null ? Changes(machine, integers, floats, flag)
+            : machine.Values.Depth == depth ? Changes(values, machine.Values.CurrentRegisters)
+            : "";
+        if (result.Ended)
+            changes = $"{changes} {result.ToText()}".TrimStart();
         _trace.Enqueue(new TraceEntry(address, Disassembler.ToText(machine.Image, address), changes));
         return result;
     }
@@ -117,7 +121,8 @@ public sealed class Debugger : IEngine
             if (!machine.FloatRegisters[register].Equals(floats[register]))
                 text.Append(CultureInfo.InvariantCulture, $" f${register}={machine.FloatRegisters[register]:R}");
         }
-        if (machine.EqualFlag != flag) text.Append(flag ? " flag clear" : " flag set");
+        if (machine.EqualFlag != flag)
+            text.Append(flag ? " flag clear" : " flag set");
         return text.ToString().TrimStart();
     }
 
@@ -127,7 +132,8 @@ public sealed class Debugger : IEngine
         for (int register = 0; register < Math.Min(before.Length, after.Length); register++)
         {
             Value value = after[register];
-            if (ValueMachine.AreSame(before[register], value)) continue;
+            if (ValueMachine.AreSame(before[register], value))
+                continue;
             // An object's contents can be arbitrarily large, or cyclic.
             bool isShort = value.Ref is not (HeapObject or string { Length: > 40 });
             text.Append(CultureInfo.InvariantCulture, $" ${register}=");

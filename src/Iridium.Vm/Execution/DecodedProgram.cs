@@ -45,9 +45,9 @@ internal sealed class DecodedProgram(int codeStart, byte[] data)
 
     /// <summary>The JIT's state for this program. If two threads race to create it, the first wins.</summary>
     public CompiledProgram Compiled =>
-        Volatile.Read(ref _compiled) ??
-        Interlocked.CompareExchange(ref _compiled, new CompiledProgram(Grows ? Copy() : this), null) ??
-        _compiled;
+        Volatile.Read(ref _compiled)
+        ?? Interlocked.CompareExchange(ref _compiled, new CompiledProgram(Grows ? Copy() : this), null)
+        ?? _compiled;
 
     /// <summary>Whether <see cref="Compiled"/> was accessed since the program last grew.</summary>
     public bool HasCompiled => Volatile.Read(ref _compiled) is not null;
@@ -64,8 +64,12 @@ internal sealed class DecodedProgram(int codeStart, byte[] data)
     {
         uint offset = (uint)address - (uint)CodeStart;
         uint index = offset / InstructionSet.WordBytes;
-        return offset % InstructionSet.WordBytes == 0 && index < (uint)Words.Length &&
-            Words[index].Code != Operation.Extension ? (int)index : -1;
+        return
+            offset % InstructionSet.WordBytes == 0
+            && index < (uint)Words.Length
+            && Words[index].Code != Operation.Extension
+            ? (int)index
+            : -1;
     }
 
     /// <summary>Makes room for more words and moves the sentinel after them.</summary>
@@ -100,16 +104,21 @@ internal sealed class DecodedProgram(int codeStart, byte[] data)
     public List<(int Index, Decoded Jump)> TakeOpenJumps()
     {
         List<(int Index, Decoded Jump)> jumps = OpenJumps;
-        if (jumps.Count > 0) OpenJumps = [];
+        if (jumps.Count > 0)
+            OpenJumps = [];
         return jumps;
     }
 
     /// <summary>Returns a copy for a compiler that runs while the program grows.</summary>
-    private DecodedProgram Copy() => new(CodeStart, Data[..DataLength])
-    {
-        Words = Words[..(Length + 1)], FusedWords = FusedWords[..(Length + 1)], Constants = Constants,
-        UsesFloats = UsesFloats, Length = Length,
-    };
+    private DecodedProgram Copy() =>
+        new(CodeStart, Data[..DataLength])
+        {
+            Words = Words[..(Length + 1)],
+            FusedWords = FusedWords[..(Length + 1)],
+            Constants = Constants,
+            UsesFloats = UsesFloats,
+            Length = Length,
+        };
 
     /// <summary>Allocates the exact size at first, then doubles.</summary>
     private Decoded[] Enlarge(Decoded[] words)

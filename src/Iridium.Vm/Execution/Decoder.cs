@@ -23,7 +23,7 @@ internal static class Decoder
         int start = program.Length;
         program.Grow(code.Length / InstructionSet.WordBytes);
         (Decoded[] words, int length) = (program.Words, program.Length);
-        for (int index = start; index < length;)
+        for (int index = start; index < length; )
         {
             ReadOnlySpan<byte> rest = code[((index - start) * InstructionSet.WordBytes)..];
             Instruction? row = InstructionSet.Find(rest[0], version);
@@ -36,13 +36,14 @@ internal static class Decoder
             }
             words[index] = DecodeOne(row, rest, program);
             words[index].F = (byte)taken;
-            program.UsesFloats |= row is not null
-                && row.Form.Operands.Any(operand => operand.Kind == OperandKind.FloatRegister);
+            program.UsesFloats |=
+                row is not null && row.Form.Operands.Any(operand => operand.Kind == OperandKind.FloatRegister);
             for (int extension = 1; extension < taken; extension++)
                 words[index + extension].Code = Operation.Extension;
             index += taken;
         }
-        for (int index = start; index < length; index++) ResolveTarget(program, index);
+        for (int index = start; index < length; index++)
+            ResolveTarget(program, index);
         Fuser.Fuse(program, start, length);
         foreach ((int index, Decoded jump) in program.TakeOpenJumps())
         {
@@ -54,8 +55,16 @@ internal static class Decoder
 
     private static Decoded DecodeOne(Instruction? row, ReadOnlySpan<byte> bytes, DecodedProgram program)
     {
-        if (row is null) return new Decoded { Code = (ushort)Opcode.Igl };
-        var word = new Decoded { Code = bytes[0], A = bytes[1], B = bytes[2], C = bytes[3], Target = -1 };
+        if (row is null)
+            return new Decoded { Code = (ushort)Opcode.Igl };
+        var word = new Decoded
+        {
+            Code = bytes[0],
+            A = bytes[1],
+            B = bytes[2],
+            C = bytes[3],
+            Target = -1,
+        };
         foreach (Operand operand in row.Form.Operands)
         {
             long value = operand.Read(bytes);
@@ -73,8 +82,10 @@ internal static class Decoder
                     break;
             }
         }
-        if (row.Opcode is Opcode.Shl or Opcode.Shr) word.Value = word.Value == 0 ? 16 : word.Value % 32;
-        if (row.Opcode is Opcode.Shru) word.Value %= 32;
+        if (row.Opcode is Opcode.Shl or Opcode.Shr)
+            word.Value = word.Value == 0 ? 16 : word.Value % 32;
+        if (row.Opcode is Opcode.Shru)
+            word.Value %= 32;
         return word;
     }
 
@@ -111,9 +122,12 @@ internal static class Decoder
         word.Target = program.IndexOf(word.Value);
         // Store the distance in bytes of decoded words, so that the jump is a single addition.
         word.Value = (word.Target - index) * Unsafe.SizeOf<Decoded>();
-        if (word.Target > index) word.Code = ahead;
-        if (word.Target >= 0) return;
+        if (word.Target > index)
+            word.Code = ahead;
+        if (word.Target >= 0)
+            return;
         word.Code = bad;
-        if (program.Grows && jump.Value > program.AddressOf(program.Length)) program.OpenJumps.Add((index, jump));
+        if (program.Grows && jump.Value > program.AddressOf(program.Length))
+            program.OpenJumps.Add((index, jump));
     }
 }

@@ -52,22 +52,23 @@ public enum Fault
 public static class Faults
 {
     /// <summary>Describes a fault for display.</summary>
-    public static string ToText(this Fault fault) => fault switch
-    {
-        Fault.None => "no fault",
-        Fault.Image => "not an Iridium image",
-        Fault.DivideByZero => "division by zero",
-        Fault.DivideOverflow => "the smallest number divided by -1 does not fit in 32 bits",
-        Fault.HeapBounds => "heap access out of bounds",
-        Fault.ReadOnlyBounds => "read-only data access out of bounds",
-        Fault.StackOverflow => "stack overflow",
-        Fault.StackUnderflow => "stack underflow",
-        Fault.JumpTarget => "jump to an address that is not an instruction",
-        Fault.Register => "register number over 31",
-        Fault.NegativeAllocation => "allocation of a negative number of bytes",
-        Fault.HeapLimit => "heap limit reached",
-        Fault.OutputLimit => "output limit reached",
-        Fault.WorkLimit => "one operation needs more fuel than its limit allows",
-        _ => throw new ArgumentOutOfRangeException(nameof(fault), fault, null),
-    };
+    public static string ToText(this Fault fault) =>
+        fault switch
+        {
+            Fault.None => "no fault",
+            Fault.Image => "not an Iridium image",
+            Fault.DivideByZero => "division by zero",
+            Fault.DivideOverflow => "the smallest number divided by -1 does not fit in 32 bits",
+            Fault.HeapBounds => "heap access out of bounds",
+            Fault.ReadOnlyBounds => "read-only data access out of bounds",
+            Fault.StackOverflow => "stack overflow",
+            Fault.StackUnderflow => "stack underflow",
+            Fault.JumpTarget => "jump to an address that is not an instruction",
+            Fault.Register => "register number over 31",
+            Fault.NegativeAllocation => "allocation of a negative number of bytes",
+            Fault.HeapLimit => "heap limit reached",
+            Fault.OutputLimit => "output limit reached",
+            Fault.WorkLimit => "one operation needs more fuel than its limit allows",
+            _ => throw new ArgumentOutOfRangeException(nameof(fault), fault, null),
+        };
 }

@@ -16,8 +16,9 @@ public enum HostRequestKind
     Argument,
 
     /// <summary>
-    /// The time in milliseconds since 1970-01-01 UTC. Reply with <see cref="HostReply.Milliseconds"/>. If <see cref="HostRequest.Index"/> is 1,
-    /// the program measures an interval: the reply may count from any fixed point, and should never decrease.
+    /// The time in milliseconds since 1970-01-01 UTC. Reply with <see cref="HostReply.Milliseconds"/>. If
+    /// <see cref="HostRequest.Index"/> is 1, the program measures an interval: the reply may count from any fixed
+    /// point, and should never decrease.
     /// </summary>
     Clock,
 
@@ -34,7 +35,8 @@ public enum HostRequestKind
 /// <summary>The request of a machine that stopped with <see cref="Stop.Waiting"/>.</summary>
 /// <param name="Kind">The kind of request.</param>
 /// <param name="Index">
-/// For an argument, its index. For a line, 1 if the program wants the line ending. For the clock, 1 if it is the monotonic one. Otherwise 0.
+/// For an argument, its index. For a line, 1 if the program wants the line ending. For the clock, 1 if it is the
+/// monotonic one. Otherwise 0.
 /// </param>
 /// <param name="Bytes">The maximum number of bytes that the program accepts. Longer text is truncated.</param>
 public readonly record struct HostRequest(HostRequestKind Kind, int Index, int Bytes)
@@ -52,9 +54,7 @@ public readonly record struct HostRequest(HostRequestKind Kind, int Index, int B
 /// </summary>
 public abstract record HostReply
 {
-    private HostReply()
-    {
-    }
+    private HostReply() { }
 
     /// <summary>An argument, or a line without its line ending.</summary>
     /// <param name="Value">The text.</param>

@@ -44,8 +44,15 @@ public sealed partial class Interpreter
 
     /// <summary>Writes the loop's locals back to the machine and records how the slice ended.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static void Leave(Machine machine, ref Decoded op, int depth, long budget, Stop stop,
-        Fault fault = Fault.None, int code = 0)
+    private static void Leave(
+        Machine machine,
+        ref Decoded op,
+        int depth,
+        long budget,
+        Stop stop,
+        Fault fault = Fault.None,
+        int code = 0
+    )
     {
         int index = IndexOf(machine, ref op);
         long used = machine.SliceFuel - (budget - index);
@@ -53,13 +60,16 @@ public sealed partial class Interpreter
         machine.Depth = depth;
         machine.Fuel += used;
         machine.Last = new RunResult(stop, fault, code, used);
-        if (machine.Last.Ended) machine.EndOutput(machine.SliceEffects!);
+        if (machine.Last.Ended)
+            machine.EndOutput(machine.SliceEffects!);
     }
 
     internal static Fault Divide(Machine machine, int dividend, int divisor, ref int quotient)
     {
-        if (divisor == 0) return Fault.DivideByZero;
-        if (divisor == -1 && dividend == int.MinValue) return Fault.DivideOverflow;
+        if (divisor == 0)
+            return Fault.DivideByZero;
+        if (divisor == -1 && dividend == int.MinValue)
+            return Fault.DivideOverflow;
         int result = dividend / divisor;
         machine.RemainderValue = dividend - result * divisor;
         quotient = result;
@@ -68,8 +78,7 @@ public sealed partial class Interpreter
 
     internal static void DivideUnsigned(Machine machine, ref int r, in Decoded op)
     {
-        (uint quotient, uint remainder) =
-            Math.DivRem((uint)Unsafe.Add(ref r, op.A), (uint)Unsafe.Add(ref r, op.B));
+        (uint quotient, uint remainder) = Math.DivRem((uint)Unsafe.Add(ref r, op.A), (uint)Unsafe.Add(ref r, op.B));
         machine.RemainderValue = (int)remainder;
         Unsafe.Add(ref r, op.C) = (int)quotient;
     }
@@ -87,7 +96,8 @@ public sealed partial class Interpreter
     internal static Fault PrintText(Machine machine, int offset, List<VmEffect> effects)
     {
         ReadOnlySpan<byte> data = machine.Program.Data.AsSpan(0, machine.Program.DataLength);
-        if (offset >= data.Length) return Fault.ReadOnlyBounds;
+        if (offset >= data.Length)
+            return Fault.ReadOnlyBounds;
         int length = data[offset..].IndexOf((byte)0);
         return length < 0 ? Fault.ReadOnlyBounds : machine.Print(data.Slice(offset, length), effects);
     }
@@ -96,8 +106,10 @@ public sealed partial class Interpreter
     {
         Span<byte> text = stackalloc byte[16];
         int length;
-        if (opcode == Opcode.Prti) value.TryFormat(text, out length, default, CultureInfo.InvariantCulture);
-        else length = (Rune.TryCreate(value, out Rune rune) ? rune : Rune.ReplacementChar).EncodeToUtf8(text);
+        if (opcode == Opcode.Prti)
+            value.TryFormat(text, out length, default, CultureInfo.InvariantCulture);
+        else
+            length = (Rune.TryCreate(value, out Rune rune) ? rune : Rune.ReplacementChar).EncodeToUtf8(text);
         return machine.Print(text[..length], effects);
     }
 
@@ -132,9 +144,10 @@ public sealed partial class Interpreter
     internal static bool TryRequestAgain(Machine machine)
     {
         ref Decoded op = ref machine.Program.Words[machine.Index];
-        if ((Opcode)op.Code is Opcode.Clock) machine.EnsureFloats();
-        return (Opcode)op.Code is Opcode.Readln or Opcode.Arg or Opcode.Clock or Opcode.Random &&
-            TryRequest(machine, ref MemoryMarshal.GetArrayDataReference(machine.EnsureIntegers()), in op);
+        if ((Opcode)op.Code is Opcode.Clock)
+            machine.EnsureFloats();
+        return (Opcode)op.Code is Opcode.Readln or Opcode.Arg or Opcode.Clock or Opcode.Random
+            && TryRequest(machine, ref MemoryMarshal.GetArrayDataReference(machine.EnsureIntegers()), in op);
     }
 
     [DoesNotReturn]

@@ -29,18 +29,21 @@ public sealed partial class Interpreter
     private readonly struct Sum : IArithmetic, IFloatArithmetic
     {
         public static int Of(int a, int b) => a + b;
+
         public static double Of(double a, double b) => a + b;
     }
 
     private readonly struct Difference : IArithmetic, IFloatArithmetic
     {
         public static int Of(int a, int b) => a - b;
+
         public static double Of(double a, double b) => a - b;
     }
 
     private readonly struct Product : IArithmetic, IFloatArithmetic
     {
         public static int Of(int a, int b) => a * b;
+
         public static double Of(double a, double b) => a * b;
     }
 
@@ -87,24 +90,28 @@ public sealed partial class Interpreter
     private readonly struct AtLeast : IComparison, IFloatComparison
     {
         public static bool Of(int a, int b) => a >= b;
+
         public static bool Of(double a, double b) => a >= b;
     }
 
     private readonly struct AtMost : IComparison, IFloatComparison
     {
         public static bool Of(int a, int b) => a <= b;
+
         public static bool Of(double a, double b) => a <= b;
     }
 
     private readonly struct Less : IComparison, IFloatComparison
     {
         public static bool Of(int a, int b) => a < b;
+
         public static bool Of(double a, double b) => a < b;
     }
 
     private readonly struct Greater : IComparison, IFloatComparison
     {
         public static bool Of(int a, int b) => a > b;
+
         public static bool Of(double a, double b) => a > b;
     }
 

@@ -54,9 +54,14 @@ public sealed partial class Interpreter
                     Unsafe.Add(ref r, op.C) = Unsafe.Add(ref r, op.A) * Unsafe.Add(ref r, op.B);
                     break;
                 case (int)Opcode.Div:
-                    fault = Divide(machine, Unsafe.Add(ref r, op.A), Unsafe.Add(ref r, op.B),
-                        ref Unsafe.Add(ref r, op.C));
-                    if (fault != Fault.None) goto Crash;
+                    fault = Divide(
+                        machine,
+                        Unsafe.Add(ref r, op.A),
+                        Unsafe.Add(ref r, op.B),
+                        ref Unsafe.Add(ref r, op.C)
+                    );
+                    if (fault != Fault.None)
+                        goto Crash;
                     break;
                 case (int)Opcode.Hlt:
                     Leave(machine, ref op, depth, budget - 1, Stop.Halted);
@@ -65,12 +70,10 @@ public sealed partial class Interpreter
                     address = Unsafe.Add(ref r, op.A);
                     goto Jump;
                 case (int)Opcode.Jmpf:
-                    address = machine.Program.AddressOf(IndexOf(machine, ref op)) + 2 +
-                        Unsafe.Add(ref r, op.A);
+                    address = machine.Program.AddressOf(IndexOf(machine, ref op)) + 2 + Unsafe.Add(ref r, op.A);
                     goto Jump;
                 case (int)Opcode.Jmpb:
-                    address = machine.Program.AddressOf(IndexOf(machine, ref op)) + 2 -
-                        Unsafe.Add(ref r, op.A);
+                    address = machine.Program.AddressOf(IndexOf(machine, ref op)) + 2 - Unsafe.Add(ref r, op.A);
                     goto Jump;
                 case (int)Opcode.Eq:
                     machine.Flag = Unsafe.Add(ref r, op.A) == Unsafe.Add(ref r, op.B);
@@ -91,14 +94,16 @@ public sealed partial class Interpreter
                     machine.Flag = Unsafe.Add(ref r, op.A) > Unsafe.Add(ref r, op.B);
                     break;
                 case (int)Opcode.Jmpe:
-                    if (!machine.Flag) break;
+                    if (!machine.Flag)
+                        break;
                     address = Unsafe.Add(ref r, op.A);
                     goto Jump;
                 case (int)Opcode.Nop:
                     break;
                 case (int)Opcode.Aloc:
                     fault = machine.Allocate(Unsafe.Add(ref r, op.A));
-                    if (fault != Fault.None) goto Crash;
+                    if (fault != Fault.None)
+                        goto Crash;
                     break;
                 case (int)Opcode.Inc:
                     Unsafe.Add(ref r, op.A)++;
@@ -107,10 +112,12 @@ public sealed partial class Interpreter
                     Unsafe.Add(ref r, op.A)--;
                     break;
                 case (int)Opcode.Djmpe:
-                    if (!machine.Flag) break;
+                    if (!machine.Flag)
+                        break;
                     goto Back;
                 case Operation.DjmpeAhead:
-                    if (!machine.Flag) break;
+                    if (!machine.Flag)
+                        break;
                     goto Ahead;
                 case (int)Opcode.Prts:
                     fault = PrintText(machine, op.Value, machine.SliceEffects!);
@@ -173,29 +180,35 @@ public sealed partial class Interpreter
                     machine.Counter = (uint)op.Value;
                     break;
                 case (int)Opcode.Loop:
-                    if (machine.Counter == 0) break;
+                    if (machine.Counter == 0)
+                        break;
                     machine.Counter--;
                     goto Back;
                 case Operation.LoopAhead:
-                    if (machine.Counter == 0) break;
+                    if (machine.Counter == 0)
+                        break;
                     machine.Counter--;
                     goto Ahead;
                 case (int)Opcode.Loadm:
                     address = Unsafe.Add(ref r, op.A);
-                    if ((ulong)(uint)address + 4 > (ulong)machine.HeapTop) goto Touch;
+                    if ((ulong)(uint)address + 4 > (ulong)machine.HeapTop)
+                        goto Touch;
                     Unsafe.Add(ref r, op.B) = Unsafe.ReadUnaligned<int>(ref HeapAt(machine, address));
                     break;
                 case (int)Opcode.Setm:
                     address = Unsafe.Add(ref r, op.A);
-                    if ((ulong)(uint)address + 4 > (ulong)machine.HeapTop) goto Touch;
+                    if ((ulong)(uint)address + 4 > (ulong)machine.HeapTop)
+                        goto Touch;
                     Unsafe.WriteUnaligned(ref HeapAt(machine, address), Unsafe.Add(ref r, op.B));
                     break;
                 case (int)Opcode.Push:
-                    if (depth == machine.StackArray.Length && !machine.TryReserve(depth, 1)) goto StackOverflow;
+                    if (depth == machine.StackArray.Length && !machine.TryReserve(depth, 1))
+                        goto StackOverflow;
                     Slot(machine, depth++) = Unsafe.Add(ref r, op.A);
                     break;
                 case (int)Opcode.Pop:
-                    if (depth == 0) goto StackUnderflow;
+                    if (depth == 0)
+                        goto StackUnderflow;
                     Unsafe.Add(ref r, op.A) = Slot(machine, --depth);
                     break;
                 case (int)Opcode.Call:
@@ -224,32 +237,38 @@ public sealed partial class Interpreter
                     break;
                 case (int)Opcode.Ldb:
                     address = Unsafe.Add(ref r, op.A) + op.Value;
-                    if ((ulong)(uint)address + 1 > (ulong)machine.HeapTop) goto Touch;
+                    if ((ulong)(uint)address + 1 > (ulong)machine.HeapTop)
+                        goto Touch;
                     Unsafe.Add(ref r, op.B) = HeapAt(machine, address);
                     break;
                 case (int)Opcode.Stb:
                     address = Unsafe.Add(ref r, op.A) + op.Value;
-                    if ((ulong)(uint)address + 1 > (ulong)machine.HeapTop) goto Touch;
+                    if ((ulong)(uint)address + 1 > (ulong)machine.HeapTop)
+                        goto Touch;
                     HeapAt(machine, address) = (byte)Unsafe.Add(ref r, op.B);
                     break;
                 case (int)Opcode.Ldw:
                     address = Unsafe.Add(ref r, op.A) + op.Value;
-                    if ((ulong)(uint)address + 4 > (ulong)machine.HeapTop) goto Touch;
+                    if ((ulong)(uint)address + 4 > (ulong)machine.HeapTop)
+                        goto Touch;
                     Unsafe.Add(ref r, op.B) = Unsafe.ReadUnaligned<int>(ref HeapAt(machine, address));
                     break;
                 case (int)Opcode.Stw:
                     address = Unsafe.Add(ref r, op.A) + op.Value;
-                    if ((ulong)(uint)address + 4 > (ulong)machine.HeapTop) goto Touch;
+                    if ((ulong)(uint)address + 4 > (ulong)machine.HeapTop)
+                        goto Touch;
                     Unsafe.WriteUnaligned(ref HeapAt(machine, address), Unsafe.Add(ref r, op.B));
                     break;
                 case (int)Opcode.Ldf:
                     address = Unsafe.Add(ref r, op.A) + op.Value;
-                    if ((ulong)(uint)address + 8 > (ulong)machine.HeapTop) goto Touch;
+                    if ((ulong)(uint)address + 8 > (ulong)machine.HeapTop)
+                        goto Touch;
                     Unsafe.Add(ref f, op.B) = Unsafe.ReadUnaligned<double>(ref HeapAt(machine, address));
                     break;
                 case (int)Opcode.Stf:
                     address = Unsafe.Add(ref r, op.A) + op.Value;
-                    if ((ulong)(uint)address + 8 > (ulong)machine.HeapTop) goto Touch;
+                    if ((ulong)(uint)address + 8 > (ulong)machine.HeapTop)
+                        goto Touch;
                     Unsafe.WriteUnaligned(ref HeapAt(machine, address), Unsafe.Add(ref f, op.B));
                     break;
                 case (int)Opcode.Goto:
@@ -257,23 +276,28 @@ public sealed partial class Interpreter
                 case Operation.GotoAhead:
                     goto Ahead;
                 case (int)Opcode.Gotone:
-                    if (machine.Flag) break;
+                    if (machine.Flag)
+                        break;
                     goto Back;
                 case Operation.GotoneAhead:
-                    if (machine.Flag) break;
+                    if (machine.Flag)
+                        break;
                     goto Ahead;
                 case (int)Opcode.Callr:
                     target = machine.Program.IndexOf(Unsafe.Add(ref r, op.A));
-                    if (target < 0) goto JumpTarget;
+                    if (target < 0)
+                        goto JumpTarget;
                     goto Call;
                 case (int)Opcode.Lds:
                     address = machine.FrameBase + op.Value;
-                    if ((uint)address >= (uint)depth) goto StackUnderflow;
+                    if ((uint)address >= (uint)depth)
+                        goto StackUnderflow;
                     Unsafe.Add(ref r, op.A) = Slot(machine, address);
                     break;
                 case (int)Opcode.Sts:
                     address = machine.FrameBase + op.Value;
-                    if ((uint)address >= (uint)depth) goto StackUnderflow;
+                    if ((uint)address >= (uint)depth)
+                        goto StackUnderflow;
                     Slot(machine, address) = Unsafe.Add(ref r, op.A);
                     break;
                 case (int)Opcode.Enter:
@@ -283,32 +307,36 @@ public sealed partial class Interpreter
                     depth += op.Value;
                     break;
                 case (int)Opcode.Drop:
-                    if (depth < op.Value) goto StackUnderflow;
+                    if (depth < op.Value)
+                        goto StackUnderflow;
                     depth -= op.Value;
                     break;
                 case (int)Opcode.Retn:
                     target = op.Value;
                     goto Return;
                 case (int)Opcode.Pushf:
-                    if (depth + 2 > machine.StackArray.Length && !machine.TryReserve(depth, 2)) goto StackOverflow;
+                    if (depth + 2 > machine.StackArray.Length && !machine.TryReserve(depth, 2))
+                        goto StackOverflow;
                     PushFloat(machine.StackArray, depth, Unsafe.Add(ref f, op.A));
                     depth += 2;
                     break;
                 case (int)Opcode.Popf:
-                    if (depth < 2) goto StackUnderflow;
+                    if (depth < 2)
+                        goto StackUnderflow;
                     depth -= 2;
                     Unsafe.Add(ref f, op.A) = PopFloat(machine.StackArray, depth);
                     break;
                 case (int)Opcode.Mulh:
-                    Unsafe.Add(ref r, op.C) =
-                        (int)(((long)Unsafe.Add(ref r, op.A) * Unsafe.Add(ref r, op.B)) >> 32);
+                    Unsafe.Add(ref r, op.C) = (int)(((long)Unsafe.Add(ref r, op.A) * Unsafe.Add(ref r, op.B)) >> 32);
                     break;
                 case (int)Opcode.Mulhu:
-                    Unsafe.Add(ref r, op.C) =
-                        (int)(((ulong)(uint)Unsafe.Add(ref r, op.A) * (uint)Unsafe.Add(ref r, op.B)) >> 32);
+                    Unsafe.Add(ref r, op.C) = (int)(
+                        ((ulong)(uint)Unsafe.Add(ref r, op.A) * (uint)Unsafe.Add(ref r, op.B)) >> 32
+                    );
                     break;
                 case (int)Opcode.Divu:
-                    if (Unsafe.Add(ref r, op.B) == 0) goto DivideByZero;
+                    if (Unsafe.Add(ref r, op.B) == 0)
+                        goto DivideByZero;
                     DivideUnsigned(machine, ref r, in op);
                     break;
                 case (int)Opcode.Ltu:
@@ -329,36 +357,38 @@ public sealed partial class Interpreter
                 case (int)Opcode.Prtm:
                     address = Unsafe.Add(ref r, op.A);
                     target = Unsafe.Add(ref r, op.B);
-                    if (!machine.IsInHeap(address, target)) goto HeapBounds;
+                    if (!machine.IsInHeap(address, target))
+                        goto HeapBounds;
                     fault = machine.Print(machine.EnsureHeap().Slice(address, target), machine.SliceEffects!);
                     goto Printed;
                 case (int)Opcode.Readln or (int)Opcode.Arg or (int)Opcode.Clock or (int)Opcode.Random:
-                    if (!TryRequest(machine, ref r, in op)) goto HeapBounds;
+                    if (!TryRequest(machine, ref r, in op))
+                        goto HeapBounds;
                     Leave(machine, ref op, depth, budget - 1, Stop.Waiting);
                     return;
                 case (int)Opcode.Ldrb:
                     address = Unsafe.Add(ref r, op.A) + op.Value;
-                    if (!IsInData(machine, address, 1)) goto ReadOnlyBounds;
+                    if (!IsInData(machine, address, 1))
+                        goto ReadOnlyBounds;
                     Unsafe.Add(ref r, op.B) = machine.Program.Data[address];
                     break;
                 case (int)Opcode.Ldrw:
                     address = Unsafe.Add(ref r, op.A) + op.Value;
-                    if (!IsInData(machine, address, 4)) goto ReadOnlyBounds;
-                    Unsafe.Add(ref r, op.B) =
-                        Unsafe.ReadUnaligned<int>(ref machine.Program.Data[address]);
+                    if (!IsInData(machine, address, 4))
+                        goto ReadOnlyBounds;
+                    Unsafe.Add(ref r, op.B) = Unsafe.ReadUnaligned<int>(ref machine.Program.Data[address]);
                     break;
                 case (int)Opcode.Ldrf:
                     address = Unsafe.Add(ref r, op.A) + op.Value;
-                    if (!IsInData(machine, address, 8)) goto ReadOnlyBounds;
-                    Unsafe.Add(ref f, op.B) =
-                        Unsafe.ReadUnaligned<double>(ref machine.Program.Data[address]);
+                    if (!IsInData(machine, address, 8))
+                        goto ReadOnlyBounds;
+                    Unsafe.Add(ref f, op.B) = Unsafe.ReadUnaligned<double>(ref machine.Program.Data[address]);
                     break;
                 case (int)Opcode.Heap:
                     Unsafe.Add(ref r, op.A) = machine.HeapLength;
                     break;
                 case (int)Opcode.Exit:
-                    Leave(machine, ref op, depth, budget - 1, Stop.Halted,
-                        code: Unsafe.Add(ref r, op.A));
+                    Leave(machine, ref op, depth, budget - 1, Stop.Halted, code: Unsafe.Add(ref r, op.A));
                     return;
                 case (int)Opcode.Sqrtf64:
                     Unsafe.Add(ref f, op.B) = Math.Sqrt(Unsafe.Add(ref f, op.A));
@@ -392,197 +422,431 @@ public sealed partial class Interpreter
                     fault = Fault.Register;
                     goto Crash;
                 case Operation.BadDjmpe:
-                    if (!machine.Flag) break;
+                    if (!machine.Flag)
+                        break;
                     goto JumpTarget;
                 case Operation.BadLoop:
-                    if (machine.Counter == 0) break;
+                    if (machine.Counter == 0)
+                        break;
                     goto JumpTarget;
                 case Operation.BadCall or Operation.BadGoto:
                     goto JumpTarget;
                 case Operation.BadGotone:
-                    if (machine.Flag) break;
+                    if (machine.Flag)
+                        break;
                     goto JumpTarget;
 
                 // Fused operations, in the order of Operation. The type arguments name the fused instructions.
-                case Operation.FusedBack + 0: holds = Holds<Equal>(ref r, in op); goto BackIfFused2;
-                case Operation.FusedBack + 1: holds = Holds<NotEqual>(ref r, in op); goto BackIfFused2;
-                case Operation.FusedBack + 2: holds = Holds<AtLeast>(ref r, in op); goto BackIfFused2;
-                case Operation.FusedBack + 3: holds = Holds<AtMost>(ref r, in op); goto BackIfFused2;
-                case Operation.FusedBack + 4: holds = Holds<Less>(ref r, in op); goto BackIfFused2;
-                case Operation.FusedBack + 5: holds = Holds<Greater>(ref r, in op); goto BackIfFused2;
-                case Operation.FusedAhead + 0: holds = Holds<Equal>(ref r, in op); goto AheadIfFused2;
-                case Operation.FusedAhead + 1: holds = Holds<NotEqual>(ref r, in op); goto AheadIfFused2;
-                case Operation.FusedAhead + 2: holds = Holds<AtLeast>(ref r, in op); goto AheadIfFused2;
-                case Operation.FusedAhead + 3: holds = Holds<AtMost>(ref r, in op); goto AheadIfFused2;
-                case Operation.FusedAhead + 4: holds = Holds<Less>(ref r, in op); goto AheadIfFused2;
-                case Operation.FusedAhead + 5: holds = Holds<Greater>(ref r, in op); goto AheadIfFused2;
-                case Operation.FusedFloatBack + 0: holds = FloatsHold<Near>(ref f, in op); goto BackIfFused2;
-                case Operation.FusedFloatBack + 1: holds = FloatsHold<NotNear>(ref f, in op); goto BackIfFused2;
-                case Operation.FusedFloatBack + 2: holds = FloatsHold<Greater>(ref f, in op); goto BackIfFused2;
-                case Operation.FusedFloatBack + 3: holds = FloatsHold<AtLeast>(ref f, in op); goto BackIfFused2;
-                case Operation.FusedFloatBack + 4: holds = FloatsHold<Less>(ref f, in op); goto BackIfFused2;
-                case Operation.FusedFloatBack + 5: holds = FloatsHold<AtMost>(ref f, in op); goto BackIfFused2;
-                case Operation.FusedFloatAhead + 0: holds = FloatsHold<Near>(ref f, in op); goto AheadIfFused2;
-                case Operation.FusedFloatAhead + 1: holds = FloatsHold<NotNear>(ref f, in op); goto AheadIfFused2;
-                case Operation.FusedFloatAhead + 2: holds = FloatsHold<Greater>(ref f, in op); goto AheadIfFused2;
-                case Operation.FusedFloatAhead + 3: holds = FloatsHold<AtLeast>(ref f, in op); goto AheadIfFused2;
-                case Operation.FusedFloatAhead + 4: holds = FloatsHold<Less>(ref f, in op); goto AheadIfFused2;
-                case Operation.FusedFloatAhead + 5: holds = FloatsHold<AtMost>(ref f, in op); goto AheadIfFused2;
-                case Operation.FusedStepBack + 0: holds = StepHolds<Equal>(ref r, in op); goto BackIfFused3;
-                case Operation.FusedStepBack + 1: holds = StepHolds<NotEqual>(ref r, in op); goto BackIfFused3;
-                case Operation.FusedStepBack + 2: holds = StepHolds<AtLeast>(ref r, in op); goto BackIfFused3;
-                case Operation.FusedStepBack + 3: holds = StepHolds<AtMost>(ref r, in op); goto BackIfFused3;
-                case Operation.FusedStepBack + 4: holds = StepHolds<Less>(ref r, in op); goto BackIfFused3;
-                case Operation.FusedStepBack + 5: holds = StepHolds<Greater>(ref r, in op); goto BackIfFused3;
-                case Operation.FusedAddBack + 0: holds = SumHolds<Equal>(ref r, in op); goto BackIfFused3;
-                case Operation.FusedAddBack + 1: holds = SumHolds<NotEqual>(ref r, in op); goto BackIfFused3;
-                case Operation.FusedAddBack + 2: holds = SumHolds<AtLeast>(ref r, in op); goto BackIfFused3;
-                case Operation.FusedAddBack + 3: holds = SumHolds<AtMost>(ref r, in op); goto BackIfFused3;
-                case Operation.FusedAddBack + 4: holds = SumHolds<Less>(ref r, in op); goto BackIfFused3;
-                case Operation.FusedAddBack + 5: holds = SumHolds<Greater>(ref r, in op); goto BackIfFused3;
-                case Operation.Chain + 0: Chain<Sum, Sum>(ref r, in op); goto Next2;
-                case Operation.Chain + 1: Chain<Sum, Difference>(ref r, in op); goto Next2;
-                case Operation.Chain + 2: Chain<Sum, Product>(ref r, in op); goto Next2;
-                case Operation.Chain + 3: Chain<Sum, Both>(ref r, in op); goto Next2;
-                case Operation.Chain + 4: Chain<Sum, Either>(ref r, in op); goto Next2;
-                case Operation.Chain + 5: Chain<Sum, OneOf>(ref r, in op); goto Next2;
-                case Operation.Chain + 6: Chain<Difference, Sum>(ref r, in op); goto Next2;
-                case Operation.Chain + 7: Chain<Difference, Difference>(ref r, in op); goto Next2;
-                case Operation.Chain + 8: Chain<Difference, Product>(ref r, in op); goto Next2;
-                case Operation.Chain + 9: Chain<Difference, Both>(ref r, in op); goto Next2;
-                case Operation.Chain + 10: Chain<Difference, Either>(ref r, in op); goto Next2;
-                case Operation.Chain + 11: Chain<Difference, OneOf>(ref r, in op); goto Next2;
-                case Operation.Chain + 12: Chain<Product, Sum>(ref r, in op); goto Next2;
-                case Operation.Chain + 13: Chain<Product, Difference>(ref r, in op); goto Next2;
-                case Operation.Chain + 14: Chain<Product, Product>(ref r, in op); goto Next2;
-                case Operation.Chain + 15: Chain<Product, Both>(ref r, in op); goto Next2;
-                case Operation.Chain + 16: Chain<Product, Either>(ref r, in op); goto Next2;
-                case Operation.Chain + 17: Chain<Product, OneOf>(ref r, in op); goto Next2;
-                case Operation.Chain + 18: Chain<Both, Sum>(ref r, in op); goto Next2;
-                case Operation.Chain + 19: Chain<Both, Difference>(ref r, in op); goto Next2;
-                case Operation.Chain + 20: Chain<Both, Product>(ref r, in op); goto Next2;
-                case Operation.Chain + 21: Chain<Both, Both>(ref r, in op); goto Next2;
-                case Operation.Chain + 22: Chain<Both, Either>(ref r, in op); goto Next2;
-                case Operation.Chain + 23: Chain<Both, OneOf>(ref r, in op); goto Next2;
-                case Operation.Chain + 24: Chain<Either, Sum>(ref r, in op); goto Next2;
-                case Operation.Chain + 25: Chain<Either, Difference>(ref r, in op); goto Next2;
-                case Operation.Chain + 26: Chain<Either, Product>(ref r, in op); goto Next2;
-                case Operation.Chain + 27: Chain<Either, Both>(ref r, in op); goto Next2;
-                case Operation.Chain + 28: Chain<Either, Either>(ref r, in op); goto Next2;
-                case Operation.Chain + 29: Chain<Either, OneOf>(ref r, in op); goto Next2;
-                case Operation.Chain + 30: Chain<OneOf, Sum>(ref r, in op); goto Next2;
-                case Operation.Chain + 31: Chain<OneOf, Difference>(ref r, in op); goto Next2;
-                case Operation.Chain + 32: Chain<OneOf, Product>(ref r, in op); goto Next2;
-                case Operation.Chain + 33: Chain<OneOf, Both>(ref r, in op); goto Next2;
-                case Operation.Chain + 34: Chain<OneOf, Either>(ref r, in op); goto Next2;
-                case Operation.Chain + 35: Chain<OneOf, OneOf>(ref r, in op); goto Next2;
-                case Operation.ChainShift + 0: ChainShift<Sum, Left>(ref r, in op); goto Next2;
-                case Operation.ChainShift + 1: ChainShift<Sum, Right>(ref r, in op); goto Next2;
-                case Operation.ChainShift + 2: ChainShift<Difference, Left>(ref r, in op); goto Next2;
-                case Operation.ChainShift + 3: ChainShift<Difference, Right>(ref r, in op); goto Next2;
-                case Operation.ChainShift + 4: ChainShift<Product, Left>(ref r, in op); goto Next2;
-                case Operation.ChainShift + 5: ChainShift<Product, Right>(ref r, in op); goto Next2;
-                case Operation.ChainShift + 6: ChainShift<Both, Left>(ref r, in op); goto Next2;
-                case Operation.ChainShift + 7: ChainShift<Both, Right>(ref r, in op); goto Next2;
-                case Operation.ChainShift + 8: ChainShift<Either, Left>(ref r, in op); goto Next2;
-                case Operation.ChainShift + 9: ChainShift<Either, Right>(ref r, in op); goto Next2;
-                case Operation.ChainShift + 10: ChainShift<OneOf, Left>(ref r, in op); goto Next2;
-                case Operation.ChainShift + 11: ChainShift<OneOf, Right>(ref r, in op); goto Next2;
-                case Operation.FloatPair + 0: FloatPair<Sum, Sum>(ref f, in op); goto Next2;
-                case Operation.FloatPair + 1: FloatPair<Sum, Difference>(ref f, in op); goto Next2;
-                case Operation.FloatPair + 2: FloatPair<Sum, Product>(ref f, in op); goto Next2;
-                case Operation.FloatPair + 3: FloatPair<Sum, Quotient>(ref f, in op); goto Next2;
-                case Operation.FloatPair + 4: FloatPair<Difference, Sum>(ref f, in op); goto Next2;
-                case Operation.FloatPair + 5: FloatPair<Difference, Difference>(ref f, in op); goto Next2;
-                case Operation.FloatPair + 6: FloatPair<Difference, Product>(ref f, in op); goto Next2;
-                case Operation.FloatPair + 7: FloatPair<Difference, Quotient>(ref f, in op); goto Next2;
-                case Operation.FloatPair + 8: FloatPair<Product, Sum>(ref f, in op); goto Next2;
-                case Operation.FloatPair + 9: FloatPair<Product, Difference>(ref f, in op); goto Next2;
-                case Operation.FloatPair + 10: FloatPair<Product, Product>(ref f, in op); goto Next2;
-                case Operation.FloatPair + 11: FloatPair<Product, Quotient>(ref f, in op); goto Next2;
-                case Operation.FloatPair + 12: FloatPair<Quotient, Sum>(ref f, in op); goto Next2;
-                case Operation.FloatPair + 13: FloatPair<Quotient, Difference>(ref f, in op); goto Next2;
-                case Operation.FloatPair + 14: FloatPair<Quotient, Product>(ref f, in op); goto Next2;
-                case Operation.FloatPair + 15: FloatPair<Quotient, Quotient>(ref f, in op); goto Next2;
-                case Operation.FusedReturn + 0: holds = Holds<Equal>(ref r, in op); goto ReturnIfFused2;
-                case Operation.FusedReturn + 1: holds = Holds<NotEqual>(ref r, in op); goto ReturnIfFused2;
-                case Operation.FusedReturn + 2: holds = Holds<AtLeast>(ref r, in op); goto ReturnIfFused2;
-                case Operation.FusedReturn + 3: holds = Holds<AtMost>(ref r, in op); goto ReturnIfFused2;
-                case Operation.FusedReturn + 4: holds = Holds<Less>(ref r, in op); goto ReturnIfFused2;
-                case Operation.FusedReturn + 5: holds = Holds<Greater>(ref r, in op); goto ReturnIfFused2;
+                case Operation.FusedBack + 0:
+                    holds = Holds<Equal>(ref r, in op);
+                    goto BackIfFused2;
+                case Operation.FusedBack + 1:
+                    holds = Holds<NotEqual>(ref r, in op);
+                    goto BackIfFused2;
+                case Operation.FusedBack + 2:
+                    holds = Holds<AtLeast>(ref r, in op);
+                    goto BackIfFused2;
+                case Operation.FusedBack + 3:
+                    holds = Holds<AtMost>(ref r, in op);
+                    goto BackIfFused2;
+                case Operation.FusedBack + 4:
+                    holds = Holds<Less>(ref r, in op);
+                    goto BackIfFused2;
+                case Operation.FusedBack + 5:
+                    holds = Holds<Greater>(ref r, in op);
+                    goto BackIfFused2;
+                case Operation.FusedAhead + 0:
+                    holds = Holds<Equal>(ref r, in op);
+                    goto AheadIfFused2;
+                case Operation.FusedAhead + 1:
+                    holds = Holds<NotEqual>(ref r, in op);
+                    goto AheadIfFused2;
+                case Operation.FusedAhead + 2:
+                    holds = Holds<AtLeast>(ref r, in op);
+                    goto AheadIfFused2;
+                case Operation.FusedAhead + 3:
+                    holds = Holds<AtMost>(ref r, in op);
+                    goto AheadIfFused2;
+                case Operation.FusedAhead + 4:
+                    holds = Holds<Less>(ref r, in op);
+                    goto AheadIfFused2;
+                case Operation.FusedAhead + 5:
+                    holds = Holds<Greater>(ref r, in op);
+                    goto AheadIfFused2;
+                case Operation.FusedFloatBack + 0:
+                    holds = FloatsHold<Near>(ref f, in op);
+                    goto BackIfFused2;
+                case Operation.FusedFloatBack + 1:
+                    holds = FloatsHold<NotNear>(ref f, in op);
+                    goto BackIfFused2;
+                case Operation.FusedFloatBack + 2:
+                    holds = FloatsHold<Greater>(ref f, in op);
+                    goto BackIfFused2;
+                case Operation.FusedFloatBack + 3:
+                    holds = FloatsHold<AtLeast>(ref f, in op);
+                    goto BackIfFused2;
+                case Operation.FusedFloatBack + 4:
+                    holds = FloatsHold<Less>(ref f, in op);
+                    goto BackIfFused2;
+                case Operation.FusedFloatBack + 5:
+                    holds = FloatsHold<AtMost>(ref f, in op);
+                    goto BackIfFused2;
+                case Operation.FusedFloatAhead + 0:
+                    holds = FloatsHold<Near>(ref f, in op);
+                    goto AheadIfFused2;
+                case Operation.FusedFloatAhead + 1:
+                    holds = FloatsHold<NotNear>(ref f, in op);
+                    goto AheadIfFused2;
+                case Operation.FusedFloatAhead + 2:
+                    holds = FloatsHold<Greater>(ref f, in op);
+                    goto AheadIfFused2;
+                case Operation.FusedFloatAhead + 3:
+                    holds = FloatsHold<AtLeast>(ref f, in op);
+                    goto AheadIfFused2;
+                case Operation.FusedFloatAhead + 4:
+                    holds = FloatsHold<Less>(ref f, in op);
+                    goto AheadIfFused2;
+                case Operation.FusedFloatAhead + 5:
+                    holds = FloatsHold<AtMost>(ref f, in op);
+                    goto AheadIfFused2;
+                case Operation.FusedStepBack + 0:
+                    holds = StepHolds<Equal>(ref r, in op);
+                    goto BackIfFused3;
+                case Operation.FusedStepBack + 1:
+                    holds = StepHolds<NotEqual>(ref r, in op);
+                    goto BackIfFused3;
+                case Operation.FusedStepBack + 2:
+                    holds = StepHolds<AtLeast>(ref r, in op);
+                    goto BackIfFused3;
+                case Operation.FusedStepBack + 3:
+                    holds = StepHolds<AtMost>(ref r, in op);
+                    goto BackIfFused3;
+                case Operation.FusedStepBack + 4:
+                    holds = StepHolds<Less>(ref r, in op);
+                    goto BackIfFused3;
+                case Operation.FusedStepBack + 5:
+                    holds = StepHolds<Greater>(ref r, in op);
+                    goto BackIfFused3;
+                case Operation.FusedAddBack + 0:
+                    holds = SumHolds<Equal>(ref r, in op);
+                    goto BackIfFused3;
+                case Operation.FusedAddBack + 1:
+                    holds = SumHolds<NotEqual>(ref r, in op);
+                    goto BackIfFused3;
+                case Operation.FusedAddBack + 2:
+                    holds = SumHolds<AtLeast>(ref r, in op);
+                    goto BackIfFused3;
+                case Operation.FusedAddBack + 3:
+                    holds = SumHolds<AtMost>(ref r, in op);
+                    goto BackIfFused3;
+                case Operation.FusedAddBack + 4:
+                    holds = SumHolds<Less>(ref r, in op);
+                    goto BackIfFused3;
+                case Operation.FusedAddBack + 5:
+                    holds = SumHolds<Greater>(ref r, in op);
+                    goto BackIfFused3;
+                case Operation.Chain + 0:
+                    Chain<Sum, Sum>(ref r, in op);
+                    goto Next2;
+                case Operation.Chain + 1:
+                    Chain<Sum, Difference>(ref r, in op);
+                    goto Next2;
+                case Operation.Chain + 2:
+                    Chain<Sum, Product>(ref r, in op);
+                    goto Next2;
+                case Operation.Chain + 3:
+                    Chain<Sum, Both>(ref r, in op);
+                    goto Next2;
+                case Operation.Chain + 4:
+                    Chain<Sum, Either>(ref r, in op);
+                    goto Next2;
+                case Operation.Chain + 5:
+                    Chain<Sum, OneOf>(ref r, in op);
+                    goto Next2;
+                case Operation.Chain + 6:
+                    Chain<Difference, Sum>(ref r, in op);
+                    goto Next2;
+                case Operation.Chain + 7:
+                    Chain<Difference, Difference>(ref r, in op);
+                    goto Next2;
+                case Operation.Chain + 8:
+                    Chain<Difference, Product>(ref r, in op);
+                    goto Next2;
+                case Operation.Chain + 9:
+                    Chain<Difference, Both>(ref r, in op);
+                    goto Next2;
+                case Operation.Chain + 10:
+                    Chain<Difference, Either>(ref r, in op);
+                    goto Next2;
+                case Operation.Chain + 11:
+                    Chain<Difference, OneOf>(ref r, in op);
+                    goto Next2;
+                case Operation.Chain + 12:
+                    Chain<Product, Sum>(ref r, in op);
+                    goto Next2;
+                case Operation.Chain + 13:
+                    Chain<Product, Difference>(ref r, in op);
+                    goto Next2;
+                case Operation.Chain + 14:
+                    Chain<Product, Product>(ref r, in op);
+                    goto Next2;
+                case Operation.Chain + 15:
+                    Chain<Product, Both>(ref r, in op);
+                    goto Next2;
+                case Operation.Chain + 16:
+                    Chain<Product, Either>(ref r, in op);
+                    goto Next2;
+                case Operation.Chain + 17:
+                    Chain<Product, OneOf>(ref r, in op);
+                    goto Next2;
+                case Operation.Chain + 18:
+                    Chain<Both, Sum>(ref r, in op);
+                    goto Next2;
+                case Operation.Chain + 19:
+                    Chain<Both, Difference>(ref r, in op);
+                    goto Next2;
+                case Operation.Chain + 20:
+                    Chain<Both, Product>(ref r, in op);
+                    goto Next2;
+                case Operation.Chain + 21:
+                    Chain<Both, Both>(ref r, in op);
+                    goto Next2;
+                case Operation.Chain + 22:
+                    Chain<Both, Either>(ref r, in op);
+                    goto Next2;
+                case Operation.Chain + 23:
+                    Chain<Both, OneOf>(ref r, in op);
+                    goto Next2;
+                case Operation.Chain + 24:
+                    Chain<Either, Sum>(ref r, in op);
+                    goto Next2;
+                case Operation.Chain + 25:
+                    Chain<Either, Difference>(ref r, in op);
+                    goto Next2;
+                case Operation.Chain + 26:
+                    Chain<Either, Product>(ref r, in op);
+                    goto Next2;
+                case Operation.Chain + 27:
+                    Chain<Either, Both>(ref r, in op);
+                    goto Next2;
+                case Operation.Chain + 28:
+                    Chain<Either, Either>(ref r, in op);
+                    goto Next2;
+                case Operation.Chain + 29:
+                    Chain<Either, OneOf>(ref r, in op);
+                    goto Next2;
+                case Operation.Chain + 30:
+                    Chain<OneOf, Sum>(ref r, in op);
+                    goto Next2;
+                case Operation.Chain + 31:
+                    Chain<OneOf, Difference>(ref r, in op);
+                    goto Next2;
+                case Operation.Chain + 32:
+                    Chain<OneOf, Product>(ref r, in op);
+                    goto Next2;
+                case Operation.Chain + 33:
+                    Chain<OneOf, Both>(ref r, in op);
+                    goto Next2;
+                case Operation.Chain + 34:
+                    Chain<OneOf, Either>(ref r, in op);
+                    goto Next2;
+                case Operation.Chain + 35:
+                    Chain<OneOf, OneOf>(ref r, in op);
+                    goto Next2;
+                case Operation.ChainShift + 0:
+                    ChainShift<Sum, Left>(ref r, in op);
+                    goto Next2;
+                case Operation.ChainShift + 1:
+                    ChainShift<Sum, Right>(ref r, in op);
+                    goto Next2;
+                case Operation.ChainShift + 2:
+                    ChainShift<Difference, Left>(ref r, in op);
+                    goto Next2;
+                case Operation.ChainShift + 3:
+                    ChainShift<Difference, Right>(ref r, in op);
+                    goto Next2;
+                case Operation.ChainShift + 4:
+                    ChainShift<Product, Left>(ref r, in op);
+                    goto Next2;
+                case Operation.ChainShift + 5:
+                    ChainShift<Product, Right>(ref r, in op);
+                    goto Next2;
+                case Operation.ChainShift + 6:
+                    ChainShift<Both, Left>(ref r, in op);
+                    goto Next2;
+                case Operation.ChainShift + 7:
+                    ChainShift<Both, Right>(ref r, in op);
+                    goto Next2;
+                case Operation.ChainShift + 8:
+                    ChainShift<Either, Left>(ref r, in op);
+                    goto Next2;
+                case Operation.ChainShift + 9:
+                    ChainShift<Either, Right>(ref r, in op);
+                    goto Next2;
+                case Operation.ChainShift + 10:
+                    ChainShift<OneOf, Left>(ref r, in op);
+                    goto Next2;
+                case Operation.ChainShift + 11:
+                    ChainShift<OneOf, Right>(ref r, in op);
+                    goto Next2;
+                case Operation.FloatPair + 0:
+                    FloatPair<Sum, Sum>(ref f, in op);
+                    goto Next2;
+                case Operation.FloatPair + 1:
+                    FloatPair<Sum, Difference>(ref f, in op);
+                    goto Next2;
+                case Operation.FloatPair + 2:
+                    FloatPair<Sum, Product>(ref f, in op);
+                    goto Next2;
+                case Operation.FloatPair + 3:
+                    FloatPair<Sum, Quotient>(ref f, in op);
+                    goto Next2;
+                case Operation.FloatPair + 4:
+                    FloatPair<Difference, Sum>(ref f, in op);
+                    goto Next2;
+                case Operation.FloatPair + 5:
+                    FloatPair<Difference, Difference>(ref f, in op);
+                    goto Next2;
+                case Operation.FloatPair + 6:
+                    FloatPair<Difference, Product>(ref f, in op);
+                    goto Next2;
+                case Operation.FloatPair + 7:
+                    FloatPair<Difference, Quotient>(ref f, in op);
+                    goto Next2;
+                case Operation.FloatPair + 8:
+                    FloatPair<Product, Sum>(ref f, in op);
+                    goto Next2;
+                case Operation.FloatPair + 9:
+                    FloatPair<Product, Difference>(ref f, in op);
+                    goto Next2;
+                case Operation.FloatPair + 10:
+                    FloatPair<Product, Product>(ref f, in op);
+                    goto Next2;
+                case Operation.FloatPair + 11:
+                    FloatPair<Product, Quotient>(ref f, in op);
+                    goto Next2;
+                case Operation.FloatPair + 12:
+                    FloatPair<Quotient, Sum>(ref f, in op);
+                    goto Next2;
+                case Operation.FloatPair + 13:
+                    FloatPair<Quotient, Difference>(ref f, in op);
+                    goto Next2;
+                case Operation.FloatPair + 14:
+                    FloatPair<Quotient, Product>(ref f, in op);
+                    goto Next2;
+                case Operation.FloatPair + 15:
+                    FloatPair<Quotient, Quotient>(ref f, in op);
+                    goto Next2;
+                case Operation.FusedReturn + 0:
+                    holds = Holds<Equal>(ref r, in op);
+                    goto ReturnIfFused2;
+                case Operation.FusedReturn + 1:
+                    holds = Holds<NotEqual>(ref r, in op);
+                    goto ReturnIfFused2;
+                case Operation.FusedReturn + 2:
+                    holds = Holds<AtLeast>(ref r, in op);
+                    goto ReturnIfFused2;
+                case Operation.FusedReturn + 3:
+                    holds = Holds<AtMost>(ref r, in op);
+                    goto ReturnIfFused2;
+                case Operation.FusedReturn + 4:
+                    holds = Holds<Less>(ref r, in op);
+                    goto ReturnIfFused2;
+                case Operation.FusedReturn + 5:
+                    holds = Holds<Greater>(ref r, in op);
+                    goto ReturnIfFused2;
                 case Operation.FusedStoreBack + 0:
-                    if ((ulong)(uint)Unsafe.Add(ref r, op.A) + 4 > (ulong)machine.HeapTop) goto Touch;
+                    if ((ulong)(uint)Unsafe.Add(ref r, op.A) + 4 > (ulong)machine.HeapTop)
+                        goto Touch;
                     holds = StoreHolds<Equal>(machine, ref r, in op);
                     goto BackIfFused4;
                 case Operation.FusedStoreBack + 1:
-                    if ((ulong)(uint)Unsafe.Add(ref r, op.A) + 4 > (ulong)machine.HeapTop) goto Touch;
+                    if ((ulong)(uint)Unsafe.Add(ref r, op.A) + 4 > (ulong)machine.HeapTop)
+                        goto Touch;
                     holds = StoreHolds<NotEqual>(machine, ref r, in op);
                     goto BackIfFused4;
                 case Operation.FusedStoreBack + 2:
-                    if ((ulong)(uint)Unsafe.Add(ref r, op.A) + 4 > (ulong)machine.HeapTop) goto Touch;
+                    if ((ulong)(uint)Unsafe.Add(ref r, op.A) + 4 > (ulong)machine.HeapTop)
+                        goto Touch;
                     holds = StoreHolds<AtLeast>(machine, ref r, in op);
                     goto BackIfFused4;
                 case Operation.FusedStoreBack + 3:
-                    if ((ulong)(uint)Unsafe.Add(ref r, op.A) + 4 > (ulong)machine.HeapTop) goto Touch;
+                    if ((ulong)(uint)Unsafe.Add(ref r, op.A) + 4 > (ulong)machine.HeapTop)
+                        goto Touch;
                     holds = StoreHolds<AtMost>(machine, ref r, in op);
                     goto BackIfFused4;
                 case Operation.FusedStoreBack + 4:
-                    if ((ulong)(uint)Unsafe.Add(ref r, op.A) + 4 > (ulong)machine.HeapTop) goto Touch;
+                    if ((ulong)(uint)Unsafe.Add(ref r, op.A) + 4 > (ulong)machine.HeapTop)
+                        goto Touch;
                     holds = StoreHolds<Less>(machine, ref r, in op);
                     goto BackIfFused4;
                 case Operation.FusedStoreBack + 5:
-                    if ((ulong)(uint)Unsafe.Add(ref r, op.A) + 4 > (ulong)machine.HeapTop) goto Touch;
+                    if ((ulong)(uint)Unsafe.Add(ref r, op.A) + 4 > (ulong)machine.HeapTop)
+                        goto Touch;
                     holds = StoreHolds<Greater>(machine, ref r, in op);
                     goto BackIfFused4;
                 case Operation.PushStepCall:
-                    if (depth == machine.StackArray.Length && !machine.TryReserve(depth, 1)) goto StackOverflow;
-                    Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(machine.StackArray), (uint)depth++) =
-                        Unsafe.Add(ref r, op.A);
+                    if (depth == machine.StackArray.Length && !machine.TryReserve(depth, 1))
+                        goto StackOverflow;
+                    Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(machine.StackArray), (uint)depth++) = Unsafe.Add(
+                        ref r,
+                        op.A
+                    );
                     Unsafe.Add(ref r, op.B) += (sbyte)op.C;
                     op = ref Unsafe.Add(ref op, 2);
                     goto CallDirect;
                 case Operation.PopPushCall + 0:
-                    if (depth == 0) goto StackUnderflow;
+                    if (depth == 0)
+                        goto StackUnderflow;
                     PopPush<Sum>(machine, ref r, in op, depth);
                     op = ref Unsafe.Add(ref op, 3);
                     goto CallDirect;
                 case Operation.PopPushCall + 1:
-                    if (depth == 0) goto StackUnderflow;
+                    if (depth == 0)
+                        goto StackUnderflow;
                     PopPush<Difference>(machine, ref r, in op, depth);
                     op = ref Unsafe.Add(ref op, 3);
                     goto CallDirect;
                 case Operation.PopReturn + 0:
-                    if (depth == 0) goto StackUnderflow;
+                    if (depth == 0)
+                        goto StackUnderflow;
                     PopInto<Sum>(machine, ref r, in op, --depth);
                     op = ref Unsafe.Add(ref op, 2);
                     goto ReturnPlain;
                 case Operation.PopReturn + 1:
-                    if (depth == 0) goto StackUnderflow;
+                    if (depth == 0)
+                        goto StackUnderflow;
                     PopInto<Difference>(machine, ref r, in op, --depth);
                     op = ref Unsafe.Add(ref op, 2);
                     goto ReturnPlain;
                 case Operation.FusedLoadAhead + 0:
-                    if ((ulong)(uint)Unsafe.Add(ref r, op.C) + 4 > (ulong)machine.HeapTop) goto Touch;
+                    if ((ulong)(uint)Unsafe.Add(ref r, op.C) + 4 > (ulong)machine.HeapTop)
+                        goto Touch;
                     holds = LoadHolds<Equal>(machine, ref r, in op);
                     goto AheadIfFused3;
                 case Operation.FusedLoadAhead + 1:
-                    if ((ulong)(uint)Unsafe.Add(ref r, op.C) + 4 > (ulong)machine.HeapTop) goto Touch;
+                    if ((ulong)(uint)Unsafe.Add(ref r, op.C) + 4 > (ulong)machine.HeapTop)
+                        goto Touch;
                     holds = LoadHolds<NotEqual>(machine, ref r, in op);
                     goto AheadIfFused3;
                 case Operation.FusedLoadAhead + 2:
-                    if ((ulong)(uint)Unsafe.Add(ref r, op.C) + 4 > (ulong)machine.HeapTop) goto Touch;
+                    if ((ulong)(uint)Unsafe.Add(ref r, op.C) + 4 > (ulong)machine.HeapTop)
+                        goto Touch;
                     holds = LoadHolds<AtLeast>(machine, ref r, in op);
                     goto AheadIfFused3;
                 case Operation.FusedLoadAhead + 3:
-                    if ((ulong)(uint)Unsafe.Add(ref r, op.C) + 4 > (ulong)machine.HeapTop) goto Touch;
+                    if ((ulong)(uint)Unsafe.Add(ref r, op.C) + 4 > (ulong)machine.HeapTop)
+                        goto Touch;
                     holds = LoadHolds<AtMost>(machine, ref r, in op);
                     goto AheadIfFused3;
                 case Operation.FusedLoadAhead + 4:
-                    if ((ulong)(uint)Unsafe.Add(ref r, op.C) + 4 > (ulong)machine.HeapTop) goto Touch;
+                    if ((ulong)(uint)Unsafe.Add(ref r, op.C) + 4 > (ulong)machine.HeapTop)
+                        goto Touch;
                     holds = LoadHolds<Less>(machine, ref r, in op);
                     goto AheadIfFused3;
                 case Operation.FusedLoadAhead + 5:
-                    if ((ulong)(uint)Unsafe.Add(ref r, op.C) + 4 > (ulong)machine.HeapTop) goto Touch;
+                    if ((ulong)(uint)Unsafe.Add(ref r, op.C) + 4 > (ulong)machine.HeapTop)
+                        goto Touch;
                     holds = LoadHolds<Greater>(machine, ref r, in op);
                     goto AheadIfFused3;
 
@@ -593,11 +857,11 @@ public sealed partial class Interpreter
             op = ref Unsafe.Add(ref op, 1);
             continue;
 
-        Next2:
+            Next2:
             op = ref Unsafe.Add(ref op, 2);
             continue;
 
-        ReturnIfFused2:
+            ReturnIfFused2:
             machine.Flag = holds;
             if (!holds)
             {
@@ -607,44 +871,51 @@ public sealed partial class Interpreter
             budget += (op.Value >> WordShift) - 2;
             op = ref Unsafe.AddByteOffset(ref op, op.Value);
 
-        ReturnPlain:
+            ReturnPlain:
             target = 0;
 
-        Return:
+            Return:
             // Check the slots above the return address, because the program might have popped the frame itself.
             address = machine.FrameBase;
-            if (address > depth || address < 2 + target) goto StackUnderflow;
+            if (address > depth || address < 2 + target)
+                goto StackUnderflow;
             ref int saved = ref Unsafe.Add(
-                ref MemoryMarshal.GetArrayDataReference(machine.StackArray), (uint)(address - 2));
+                ref MemoryMarshal.GetArrayDataReference(machine.StackArray),
+                (uint)(address - 2)
+            );
             offset = (uint)saved - (uint)machine.Program.CodeStart;
             Decoded[] words = machine.SliceWords;
             if (offset % InstructionSet.WordBytes != 0 || offset / InstructionSet.WordBytes >= (uint)words.Length)
                 goto JumpTarget;
             ref Decoded site = ref Unsafe.Add(
-                ref MemoryMarshal.GetArrayDataReference(words), offset / InstructionSet.WordBytes);
-            if (site.Code == Operation.Extension) goto JumpTarget;
+                ref MemoryMarshal.GetArrayDataReference(words),
+                offset / InstructionSet.WordBytes
+            );
+            if (site.Code == Operation.Extension)
+                goto JumpTarget;
             machine.FrameBase = Unsafe.Add(ref saved, 1);
             depth = address - 2 - target;
             target = (int)(offset / InstructionSet.WordBytes);
             // A return's Target holds its own index.
             budget += target - op.Target - 1;
             op = ref site;
-            if (budget > target) continue;
+            if (budget > target)
+                continue;
             Leave(machine, ref op, depth, budget, Stop.OutOfFuel);
             return;
 
-        CallDirect:
-            if (depth + 2 > machine.StackArray.Length && !machine.TryReserve(depth, 2)) goto StackOverflow;
+            CallDirect:
+            if (depth + 2 > machine.StackArray.Length && !machine.TryReserve(depth, 2))
+                goto StackOverflow;
             // Calls are frequent, and the loop is too long for .NET to inline a helper method, so this is written out.
-            ref int frame = ref Unsafe.Add(
-                ref MemoryMarshal.GetArrayDataReference(machine.StackArray), (uint)depth);
+            ref int frame = ref Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(machine.StackArray), (uint)depth);
             target = op.Target - (op.Value >> WordShift) + 1;
             frame = machine.Program.CodeStart + target * InstructionSet.WordBytes;
             Unsafe.Add(ref frame, 1) = machine.FrameBase;
             machine.FrameBase = depth += 2;
             goto Back;
 
-        AheadIfFused3:
+            AheadIfFused3:
             machine.Flag = holds;
             if (!holds)
             {
@@ -655,7 +926,7 @@ public sealed partial class Interpreter
             op = ref Unsafe.AddByteOffset(ref op, op.Value);
             continue;
 
-        BackIfFused4:
+            BackIfFused4:
             machine.Flag = holds;
             if (holds)
             {
@@ -665,7 +936,7 @@ public sealed partial class Interpreter
             op = ref Unsafe.Add(ref op, 4);
             continue;
 
-        AheadIfFused2:
+            AheadIfFused2:
             machine.Flag = holds;
             if (!holds)
             {
@@ -676,12 +947,12 @@ public sealed partial class Interpreter
             op = ref Unsafe.AddByteOffset(ref op, op.Value);
             continue;
 
-        Ahead:
+            Ahead:
             budget += (op.Value >> WordShift) - 1;
             op = ref Unsafe.AddByteOffset(ref op, op.Value);
             continue;
 
-        BackIfFused3:
+            BackIfFused3:
             machine.Flag = holds;
             if (holds)
             {
@@ -691,7 +962,7 @@ public sealed partial class Interpreter
             op = ref Unsafe.Add(ref op, 3);
             continue;
 
-        BackIfFused2:
+            BackIfFused2:
             machine.Flag = holds;
             if (holds)
             {
@@ -701,64 +972,71 @@ public sealed partial class Interpreter
             op = ref Unsafe.Add(ref op, 2);
             continue;
 
-        Back:
+            Back:
             budget += (op.Value >> WordShift) - 1;
 
-        Move:
+            Move:
             target = op.Target;
             op = ref Unsafe.AddByteOffset(ref op, op.Value);
-            if (budget > target) continue;
+            if (budget > target)
+                continue;
             Leave(machine, ref op, depth, budget, Stop.OutOfFuel);
             return;
 
-        Jump:
+            Jump:
             target = machine.Program.IndexOf(address);
-            if (target < 0) goto JumpTarget;
+            if (target < 0)
+                goto JumpTarget;
 
-        Arrive:
+            Arrive:
             address = target - IndexOf(machine, ref op);
             budget += address - 1;
             op = ref Unsafe.Add(ref op, address);
-            if (budget > target) continue;
+            if (budget > target)
+                continue;
             Leave(machine, ref op, depth, budget, Stop.OutOfFuel);
             return;
 
-        Call:
-            if (depth + 2 > machine.StackArray.Length && !machine.TryReserve(depth, 2)) goto StackOverflow;
+            Call:
+            if (depth + 2 > machine.StackArray.Length && !machine.TryReserve(depth, 2))
+                goto StackOverflow;
             depth = PushFrame(machine, depth, machine.Program.AddressOf(IndexOf(machine, ref op) + 1));
             goto Arrive;
 
-        Printed:
-            if (fault != Fault.None) goto Crash;
+            Printed:
+            if (fault != Fault.None)
+                goto Crash;
             op = ref Unsafe.Add(ref op, 1);
-            if (machine.Output < machine.SliceOutputEnd) continue;
+            if (machine.Output < machine.SliceOutputEnd)
+                continue;
             Leave(machine, ref op, depth, budget, Stop.OutOfFuel);
             return;
 
-        Touch:
+            Touch:
             // The access is beyond the allocated heap: either the rest is not allocated yet, or it is out of bounds.
-            if (machine.HeapTop == machine.HeapLength) goto HeapBounds;
+            if (machine.HeapTop == machine.HeapLength)
+                goto HeapBounds;
             machine.EnsureHeap();
             continue;
 
-        DivideByZero:
+            DivideByZero:
             fault = Fault.DivideByZero;
             goto Crash;
-        HeapBounds:
+            HeapBounds:
             fault = Fault.HeapBounds;
             goto Crash;
-        ReadOnlyBounds:
+            ReadOnlyBounds:
             fault = Fault.ReadOnlyBounds;
             goto Crash;
-        StackOverflow:
+            StackOverflow:
             fault = Fault.StackOverflow;
             goto Crash;
-        StackUnderflow:
+            StackUnderflow:
             fault = Fault.StackUnderflow;
             goto Crash;
-        JumpTarget:
+            JumpTarget:
             fault = Fault.JumpTarget;
-        Crash:
+            Crash:
             Leave(machine, ref op, depth, budget - 1, Stop.Crashed, fault, (int)fault);
             return;
         }

@@ -20,15 +20,14 @@ public sealed partial class Interpreter : IEngine
     /// <summary>The shared interpreter. It is stateless and thread-safe.</summary>
     public static Interpreter Instance { get; } = new();
 
-    private Interpreter()
-    {
-    }
+    private Interpreter() { }
 
     /// <inheritdoc/>
     public RunResult Run(Machine machine, long fuel, List<VmEffect> effects)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(fuel, 1);
-        if (machine.Last.Ended || machine.Last.Stop == Stop.Waiting) return machine.Last with { FuelUsed = 0 };
+        if (machine.Last.Ended || machine.Last.Stop == Stop.Waiting)
+            return machine.Last with { FuelUsed = 0 };
         return machine.Values is null
             ? Continue(machine, fuel, effects, machine.Output + machine.Limits.SliceOutputBytes)
             : ValueInterpreter.Run(machine, fuel, effects);
@@ -46,7 +45,8 @@ public sealed partial class Interpreter : IEngine
         where TMode : struct, IMode
     {
         machine.EnsureIntegers();
-        if (machine.Program.UsesFloats) machine.EnsureFloats();
+        if (machine.Program.UsesFloats)
+            machine.EnsureFloats();
         machine.SliceFuel = fuel;
         machine.SliceWords = TMode.WordsOf(machine.Program);
         machine.SliceEffects = effects;
@@ -60,7 +60,8 @@ public sealed partial class Interpreter : IEngine
     public static RunResult Step(Machine machine, long instructions, List<VmEffect> effects)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(instructions, 1);
-        if (machine.Last.Ended || machine.Last.Stop == Stop.Waiting) return machine.Last with { FuelUsed = 0 };
+        if (machine.Last.Ended || machine.Last.Stop == Stop.Waiting)
+            return machine.Last with { FuelUsed = 0 };
         RunResult result = default;
         long used = 0;
         if (machine.Values is not null)

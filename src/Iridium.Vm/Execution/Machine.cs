@@ -48,7 +48,8 @@ public sealed class Machine
         : this(image.Program, limits ?? Limits.Default)
     {
         _image = image;
-        if (image.Values is { } values) Values = new ValueMachine(values, Limits);
+        if (image.Values is { } values)
+            Values = new ValueMachine(values, Limits);
     }
 
     /// <summary>Creates a machine for a growing program.</summary>
@@ -90,8 +91,8 @@ public sealed class Machine
     public Limits Limits { get; }
 
     /// <summary>
-    /// Watches the slices of a Python program for work that was not charged; null for none. It can be changed between slices. Leave
-    /// it null during a replay. When it trips, the engine throws a <see cref="HostFailureException"/>.
+    /// Watches the slices of a Python program for work that was not charged; null for none. It can be changed between
+    /// slices. Leave it null during a replay. When it trips, the engine throws a <see cref="HostFailureException"/>.
     /// </summary>
     public IBackstop? Backstop { get; set; }
 
@@ -212,7 +213,8 @@ public sealed class Machine
     /// <returns>False if the program has another version or has ended.</returns>
     public bool Interrupt()
     {
-        if (Values is null || Last.Ended) return false;
+        if (Values is null || Last.Ended)
+            return false;
         ValueInterpreter.Interrupt(this);
         return true;
     }
@@ -303,7 +305,8 @@ public sealed class Machine
     internal bool TryReserve(int depth, int slots)
     {
         long wanted = (long)depth + slots;
-        if (wanted > Limits.StackSlots) return false;
+        if (wanted > Limits.StackSlots)
+            return false;
         if (wanted > StackArray.Length)
         {
             long doubled = Math.Max(Math.Max(wanted, 16), 2L * StackArray.Length);
@@ -316,31 +319,35 @@ public sealed class Machine
     /// <summary>ALOC. The bytes are allocated on first access.</summary>
     internal Fault Allocate(int bytes)
     {
-        if (bytes < 0) return Fault.NegativeAllocation;
+        if (bytes < 0)
+            return Fault.NegativeAllocation;
         long wanted = (long)HeapLength + bytes;
-        if (wanted > Limits.HeapBytes) return Fault.HeapLimit;
+        if (wanted > Limits.HeapBytes)
+            return Fault.HeapLimit;
         HeapLength = (int)wanted;
         return Fault.None;
     }
 
-    internal bool IsInHeap(int address, int bytes) =>
-        address >= 0 && bytes >= 0 && (long)address + bytes <= HeapLength;
+    internal bool IsInHeap(int address, int bytes) => address >= 0 && bytes >= 0 && (long)address + bytes <= HeapLength;
 
     /// <summary>Adds a print effect if the output limit allows it. An incomplete character is buffered.</summary>
     internal Fault Print(ReadOnlySpan<byte> utf8, List<VmEffect> effects)
     {
-        if (utf8.Length > Limits.OutputBytes - Output) return Fault.OutputLimit;
+        if (utf8.Length > Limits.OutputBytes - Output)
+            return Fault.OutputLimit;
         Output += utf8.Length;
         string text = Partial.Append(utf8, out PartialCharacter left);
         Partial = left;
-        if (text.Length > 0) effects.Add(new VmEffect.Print(text));
+        if (text.Length > 0)
+            effects.Add(new VmEffect.Print(text));
         return Fault.None;
     }
 
     /// <summary>Ends the output. An incomplete character is emitted as U+FFFD.</summary>
     internal void EndOutput(List<VmEffect> effects)
     {
-        if (Partial != default) effects.Add(new VmEffect.Print("\uFFFD"));
+        if (Partial != default)
+            effects.Add(new VmEffect.Print("\uFFFD"));
         Partial = default;
     }
 

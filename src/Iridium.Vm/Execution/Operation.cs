@@ -16,22 +16,31 @@ internal static class Operation
     public const ushort Extension = 103;
 
     /// <summary>A direct jump whose target is not an instruction. It faults if it is taken.</summary>
-    public const ushort BadDjmpe = 104, BadLoop = 105, BadCall = 106, BadGoto = 107, BadGotone = 108;
+    public const ushort BadDjmpe = 104,
+        BadLoop = 105,
+        BadCall = 106,
+        BadGoto = 107,
+        BadGotone = 108;
 
     /// <summary>PRTS of an unterminated string.</summary>
     public const ushort BadString = 109;
 
     /// <summary>Forward jumps, which need no fuel check.</summary>
-    public const ushort DjmpeAhead = 110, GotoAhead = 111, GotoneAhead = 112, LoopAhead = 113;
+    public const ushort DjmpeAhead = 110,
+        GotoAhead = 111,
+        GotoneAhead = 112,
+        LoopAhead = 113;
 
     // Fused operations. The words after the first are unchanged, because they can be jump targets. Each kind has one
     // operation per comparison, in the order of the instruction table.
 
     /// <summary>EQ … GT and DJMPE, backward and forward.</summary>
-    public const ushort FusedBack = 114, FusedAhead = 120;
+    public const ushort FusedBack = 114,
+        FusedAhead = 120;
 
     /// <summary>EQF64 … LTEF64 and DJMPE.</summary>
-    public const ushort FusedFloatBack = 126, FusedFloatAhead = 132;
+    public const ushort FusedFloatBack = 126,
+        FusedFloatAhead = 132;
 
     /// <summary>INC, DEC or ADDI of one register, EQ … GT, and a backward DJMPE: a loop tail.</summary>
     public const ushort FusedStepBack = 138;
@@ -42,7 +51,8 @@ internal static class Operation
     /// <summary>
     /// ADD SUB MUL AND OR XOR twice, the second with the result of the first; then SHL or SHR of that result.
     /// </summary>
-    public const ushort Chain = 150, ChainShift = 186;
+    public const ushort Chain = 150,
+        ChainShift = 186;
 
     /// <summary>ADDF64 … DIVF64 twice.</summary>
     public const ushort FloatPair = 198;
@@ -57,7 +67,8 @@ internal static class Operation
     public const ushort PushStepCall = 226;
 
     /// <summary>POP, PUSH, ADD or SUB, CALL; and POP, ADD or SUB, RET.</summary>
-    public const ushort PopPushCall = 227, PopReturn = 229;
+    public const ushort PopPushCall = 227,
+        PopReturn = 229;
 
     /// <summary>LOADM, EQ … GT of the loaded value, and a forward DJMPE.</summary>
     public const ushort FusedLoadAhead = 231;

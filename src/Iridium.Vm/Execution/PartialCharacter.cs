@@ -37,7 +37,8 @@ internal readonly record struct PartialCharacter(uint Bits)
         }
         int cut = IncompleteLength(utf8);
         uint rest = 0;
-        for (int index = utf8.Length - 1; index >= utf8.Length - cut; index--) rest = (rest << 8) | utf8[index];
+        for (int index = utf8.Length - 1; index >= utf8.Length - cut; index--)
+            rest = (rest << 8) | utf8[index];
         left = new PartialCharacter(rest);
         return Encoding.UTF8.GetString(utf8[..^cut]);
     }
@@ -45,16 +46,19 @@ internal readonly record struct PartialCharacter(uint Bits)
     private int CopyTo(Span<byte> to)
     {
         int length = 0;
-        for (uint rest = Bits; rest != 0; rest >>= 8) to[length++] = (byte)rest;
+        for (uint rest = Bits; rest != 0; rest >>= 8)
+            to[length++] = (byte)rest;
         return length;
     }
 
     /// <summary>Returns the number of trailing bytes that form an incomplete character.</summary>
     private static int IncompleteLength(ReadOnlySpan<byte> utf8)
     {
-        if (utf8.IsEmpty || utf8[^1] <= 0x7F) return 0;
+        if (utf8.IsEmpty || utf8[^1] <= 0x7F)
+            return 0;
         for (int length = 1; length <= Math.Min(MaxBytes, utf8.Length); length++)
-            if (Rune.DecodeFromUtf8(utf8[^length..], out _, out _) == OperationStatus.NeedMoreData) return length;
+            if (Rune.DecodeFromUtf8(utf8[^length..], out _, out _) == OperationStatus.NeedMoreData)
+                return length;
         return 0;
     }
 }

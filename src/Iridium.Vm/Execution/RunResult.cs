@@ -43,16 +43,17 @@ public readonly record struct RunResult(Stop Stop, Fault Fault, int Code, long F
     public bool Ended => Stop is Stop.Halted or Stop.RanOff or Stop.Illegal or Stop.Crashed or Stop.Raised;
 
     /// <summary>Describes the result for display.</summary>
-    public string ToText() => Stop switch
-    {
-        Stop.OutOfFuel => "running",
-        Stop.Waiting => "waiting for input",
-        Stop.Halted => $"stopped with code {Code}",
-        Stop.RanOff => $"ran past its last instruction, code {Code}",
-        Stop.Illegal => $"executed an illegal instruction, code {Code}",
-        Stop.Crashed => $"crashed with code {Code}: {Fault.ToText()}",
-        Stop.Raised => $"raised an exception, code {Code}",
-        Stop.Breakpoint => "paused at a breakpoint",
-        _ => throw new ArgumentOutOfRangeException(nameof(Stop), Stop, null),
-    };
+    public string ToText() =>
+        Stop switch
+        {
+            Stop.OutOfFuel => "running",
+            Stop.Waiting => "waiting for input",
+            Stop.Halted => $"stopped with code {Code}",
+            Stop.RanOff => $"ran past its last instruction, code {Code}",
+            Stop.Illegal => $"executed an illegal instruction, code {Code}",
+            Stop.Crashed => $"crashed with code {Code}: {Fault.ToText()}",
+            Stop.Raised => $"raised an exception, code {Code}",
+            Stop.Breakpoint => "paused at a breakpoint",
+            _ => throw new ArgumentOutOfRangeException(nameof(Stop), Stop, null),
+        };
 }

@@ -46,18 +46,19 @@ public sealed record RestoreResult(Machine? Machine, SnapshotError Error)
     public bool Succeeded => Machine is not null;
 
     /// <summary>Describes the result for display.</summary>
-    public string ToText() => Error switch
-    {
-        SnapshotError.None => "restored",
-        SnapshotError.Length => "the snapshot is truncated or has trailing bytes",
-        SnapshotError.Magic => "this is not a snapshot of an Iridium machine",
-        SnapshotError.Version => "the snapshot has an unsupported format version",
-        SnapshotError.Checksum => "the snapshot's checksum does not match its bytes",
-        SnapshotError.Program => "the snapshot belongs to another program",
-        SnapshotError.Limits => "the snapshot needs more heap or stack than the limits allow",
-        SnapshotError.State => "the snapshot describes an invalid state",
-        _ => throw new ArgumentOutOfRangeException(nameof(Error), Error, null),
-    };
+    public string ToText() =>
+        Error switch
+        {
+            SnapshotError.None => "restored",
+            SnapshotError.Length => "the snapshot is truncated or has trailing bytes",
+            SnapshotError.Magic => "this is not a snapshot of an Iridium machine",
+            SnapshotError.Version => "the snapshot has an unsupported format version",
+            SnapshotError.Checksum => "the snapshot's checksum does not match its bytes",
+            SnapshotError.Program => "the snapshot belongs to another program",
+            SnapshotError.Limits => "the snapshot needs more heap or stack than the limits allow",
+            SnapshotError.State => "the snapshot describes an invalid state",
+            _ => throw new ArgumentOutOfRangeException(nameof(Error), Error, null),
+        };
 }
 
 /// <summary>
@@ -84,7 +85,8 @@ public static class Snapshot
     /// <summary>Serializes the state of a machine that is not currently running a slice.</summary>
     public static byte[] Take(Machine machine)
     {
-        if (machine.Values is not null) return ValueSnapshot.Take(machine);
+        if (machine.Values is not null)
+            return ValueSnapshot.Take(machine);
         ReadOnlySpan<byte> heap = machine.HeapArray.AsSpan(0, Math.Min(machine.HeapArray.Length, machine.HeapLength));
         heap = heap[..(heap.LastIndexOfAnyExcept((byte)0) + 1)];
         ReadOnlySpan<byte> stack = MemoryMarshal.AsBytes(machine.Stack);
@@ -128,13 +130,15 @@ public static class Snapshot
     /// <param name="limits">The limits of the new machine.</param>
     public static RestoreResult Restore(ReadOnlySpan<byte> bytes, VerifiedImage image, Limits? limits = null)
     {
-        if (image.Values is not null) return ValueSnapshot.Restore(bytes.ToArray(), image, limits);
+        if (image.Values is not null)
+            return ValueSnapshot.Restore(bytes.ToArray(), image, limits);
         var machine = new Machine(image, limits)
         {
             Id = bytes.Length >= FixedBytes ? new Guid(bytes.Slice(40, 16)) : default,
         };
         SnapshotError reject = Check(bytes, machine);
-        if (reject == SnapshotError.None && !TryFill(machine, bytes)) reject = SnapshotError.State;
+        if (reject == SnapshotError.None && !TryFill(machine, bytes))
+            reject = SnapshotError.State;
         return new RestoreResult(reject == SnapshotError.None ? machine : null, reject);
     }
 
@@ -145,18 +149,32 @@ public static class Snapshot
 
     private static SnapshotError Check(ReadOnlySpan<byte> bytes, Machine machine)
     {
-        if (!bytes.StartsWith(Magic)) return SnapshotError.Magic;
-        if (bytes.Length < FixedBytes + ChecksumBytes) return SnapshotError.Length;
-        if (bytes[4] != FormatVersion) return SnapshotError.Version;
+        if (!bytes.StartsWith(Magic))
+            return SnapshotError.Magic;
+        if (bytes.Length < FixedBytes + ChecksumBytes)
+            return SnapshotError.Length;
+        if (bytes[4] != FormatVersion)
+            return SnapshotError.Version;
         if (Checksum(bytes[..^ChecksumBytes]) != (uint)Read(bytes, bytes.Length - ChecksumBytes))
             return SnapshotError.Checksum;
-        if (!machine.Image.Hash.Span.SequenceEqual(bytes.Slice(8, 32))) return SnapshotError.Program;
-        (int heap, int heapStored, int stack, int floats) =
-            (Read(bytes, 92), Read(bytes, 96), Read(bytes, 100), Read(bytes, 104));
-        if (heap < 0 || heapStored < 0 || heapStored > heap || stack < 0
-            || floats is not 0 and not InstructionSet.RegisterCount)
+        if (!machine.Image.Hash.Span.SequenceEqual(bytes.Slice(8, 32)))
+            return SnapshotError.Program;
+        (int heap, int heapStored, int stack, int floats) = (
+            Read(bytes, 92),
+            Read(bytes, 96),
+            Read(bytes, 100),
+            Read(bytes, 104)
+        );
+        if (
+            heap < 0
+            || heapStored < 0
+            || heapStored > heap
+            || stack < 0
+            || floats is not 0 and not InstructionSet.RegisterCount
+        )
             return SnapshotError.State;
-        if (heap > machine.Limits.HeapBytes || stack > machine.Limits.StackSlots) return SnapshotError.Limits;
+        if (heap > machine.Limits.HeapBytes || stack > machine.Limits.StackSlots)
+            return SnapshotError.Limits;
         return bytes.Length == FixedBytes + 8L * floats + 4L * stack + heapStored + ChecksumBytes
             ? SnapshotError.None
             : SnapshotError.Length;
@@ -178,26 +196,34 @@ public static class Snapshot
         int floats = 8 * Read(bytes, 104);
         int stack = 4 * machine.Depth;
         int heap = Read(bytes, 96);
-        bytes.Slice(RegistersAt, 4 * InstructionSet.RegisterCount).CopyTo(
-            MemoryMarshal.AsBytes(machine.EnsureIntegers().AsSpan()));
+        bytes
+            .Slice(RegistersAt, 4 * InstructionSet.RegisterCount)
+            .CopyTo(MemoryMarshal.AsBytes(machine.EnsureIntegers().AsSpan()));
         if (floats > 0)
             bytes.Slice(FixedBytes, floats).CopyTo(MemoryMarshal.AsBytes(machine.EnsureFloats().AsSpan()));
         machine.StackArray = new int[machine.Depth];
         bytes.Slice(FixedBytes + floats, stack).CopyTo(MemoryMarshal.AsBytes(machine.StackArray.AsSpan()));
-        if (heap > 0) bytes.Slice(FixedBytes + floats + stack, heap).CopyTo(machine.EnsureHeap());
-        return bytes[5] <= 1 && machine.Partial.IsValid && machine.Index >= 0 && machine.Fuel >= 0 && machine.Output >= 0 &&
-            machine.Output <= machine.Limits.OutputBytes && IsConsistent(machine.Last) &&
-            (machine.Last.Stop != Stop.Waiting || Interpreter.TryRequestAgain(machine));
+        if (heap > 0)
+            bytes.Slice(FixedBytes + floats + stack, heap).CopyTo(machine.EnsureHeap());
+        return bytes[5] <= 1
+            && machine.Partial.IsValid
+            && machine.Index >= 0
+            && machine.Fuel >= 0
+            && machine.Output >= 0
+            && machine.Output <= machine.Limits.OutputBytes
+            && IsConsistent(machine.Last)
+            && (machine.Last.Stop != Stop.Waiting || Interpreter.TryRequestAgain(machine));
     }
 
-    private static bool IsConsistent(RunResult last) => last.Stop switch
-    {
-        Stop.OutOfFuel or Stop.Waiting or Stop.Breakpoint => last is { Fault: Fault.None, Code: 0 },
-        Stop.Halted => last.Fault == Fault.None,
-        Stop.RanOff or Stop.Illegal => last is { Fault: Fault.None, Code: 1 },
-        Stop.Crashed => Enum.IsDefined(last.Fault) && last.Fault != Fault.None && last.Code == (int)last.Fault,
-        _ => false,
-    };
+    private static bool IsConsistent(RunResult last) =>
+        last.Stop switch
+        {
+            Stop.OutOfFuel or Stop.Waiting or Stop.Breakpoint => last is { Fault: Fault.None, Code: 0 },
+            Stop.Halted => last.Fault == Fault.None,
+            Stop.RanOff or Stop.Illegal => last is { Fault: Fault.None, Code: 1 },
+            Stop.Crashed => Enum.IsDefined(last.Fault) && last.Fault != Fault.None && last.Code == (int)last.Fault,
+            _ => false,
+        };
 
     /// <summary>CRC-32C, which common processors compute at eight bytes per instruction.</summary>
     internal static uint Checksum(ReadOnlySpan<byte> bytes)
@@ -208,7 +234,8 @@ public static class Snapshot
             sum = BitOperations.Crc32C(sum, BinaryPrimitives.ReadUInt64LittleEndian(bytes));
             bytes = bytes[sizeof(ulong)..];
         }
-        foreach (byte rest in bytes) sum = BitOperations.Crc32C(sum, rest);
+        foreach (byte rest in bytes)
+            sum = BitOperations.Crc32C(sum, rest);
         return ~sum;
     }
 }

@@ -23,13 +23,11 @@ public enum VmEventKind
 public sealed record VmEvent(Guid Id, DateTimeOffset Time, VmEventKind Kind, int Code)
 {
     /// <summary>Creates the event for the start of a program.</summary>
-    public static VmEvent Started(Machine machine, DateTimeOffset time) =>
-        new(machine.Id, time, VmEventKind.Start, 0);
+    public static VmEvent Started(Machine machine, DateTimeOffset time) => new(machine.Id, time, VmEventKind.Start, 0);
 
     /// <summary>Creates the event for a result that ended a program.</summary>
     public static VmEvent Ended(Machine machine, RunResult result, DateTimeOffset time) =>
-        new(machine.Id, time,
-            result.Stop == Stop.Crashed ? VmEventKind.Crash : VmEventKind.GracefulStop, result.Code);
+        new(machine.Id, time, result.Stop == Stop.Crashed ? VmEventKind.Crash : VmEventKind.GracefulStop, result.Code);
 
     /// <summary>Formats the event as one line, with its time in UTC.</summary>
     public string ToText()

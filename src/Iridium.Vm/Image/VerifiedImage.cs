@@ -16,8 +16,13 @@ public sealed class VerifiedImage
     private DecodedProgram? _program;
 
     private VerifiedImage(
-        int version, byte[] data, byte[] code, int codeStart, ImmutableArray<ImageError> findings,
-        ProgramCode? values = null)
+        int version,
+        byte[] data,
+        byte[] code,
+        int codeStart,
+        ImmutableArray<ImageError> findings,
+        ProgramCode? values = null
+    )
     {
         Version = version;
         ReadOnlyBytes = data;
@@ -59,10 +64,13 @@ public sealed class VerifiedImage
 
     /// <summary>Decoded on first run. If two threads race, the first wins.</summary>
     internal DecodedProgram Program =>
-        Volatile.Read(ref _program) ??
-        Interlocked.CompareExchange(
-            ref _program, Decoder.Decode(Values is null ? CodeBytes : [], ReadOnlyBytes, CodeStart, Version), null) ??
-        _program;
+        Volatile.Read(ref _program)
+        ?? Interlocked.CompareExchange(
+            ref _program,
+            Decoder.Decode(Values is null ? CodeBytes : [], ReadOnlyBytes, CodeStart, Version),
+            null
+        )
+        ?? _program;
 
     /// <summary>The decoded code of a version 2 image; otherwise null.</summary>
     internal ProgramCode? Values { get; }
@@ -74,12 +82,17 @@ public sealed class VerifiedImage
     /// <param name="only">The name of one module, an empty string for the main module, or null for all modules.</param>
     public ReadOnlyMemory<byte> SourceHash(string? only = null)
     {
-        ModuleCode[] own = Array.FindAll(
-            Values?.Modules[..Values.Own.Modules] ?? [], module => !module.IsLibrary && !module.File.EndsWith(".pyi", StringComparison.Ordinal));
-        if (only is not null) own = [.. own.Where(module => only.Length == 0 || module.Name == only).Take(1)];
-        if (own.Length == 0 || own.Any(module => module.Source is null)) return Hash;
+        ModuleCode[] own = Array.FindAll(Values?.Modules[..Values.Own.Modules] ?? [], module =>
+            !module.IsLibrary && !module.File.EndsWith(".pyi", StringComparison.Ordinal)
+        );
+        if (only is not null)
+            own = [.. own.Where(module => only.Length == 0 || module.Name == only).Take(1)];
+        if (own.Length == 0 || own.Any(module => module.Source is null))
+            return Hash;
         IEnumerable<string> sources = own.Select(module => $"{module.Source!.Length} {module.Source}");
-        return SHA256.HashData(System.Text.Encoding.UTF8.GetBytes(string.Concat(sources.Order(StringComparer.Ordinal))));
+        return SHA256.HashData(
+            System.Text.Encoding.UTF8.GetBytes(string.Concat(sources.Order(StringComparer.Ordinal)))
+        );
     }
 
     /// <summary>Returns the whole image, including the header.</summary>
@@ -93,25 +106,45 @@ public sealed class VerifiedImage
     /// <param name="readOnlyData">The read-only section, if any.</param>
     /// <param name="version">The instruction set version.</param>
     public static VerifiedImage FromCode(
-        ReadOnlySpan<byte> code, ReadOnlySpan<byte> readOnlyData = default, int version = 0)
+        ReadOnlySpan<byte> code,
+        ReadOnlySpan<byte> readOnlyData = default,
+        int version = 0
+    )
     {
         if (code.Length % InstructionSet.WordBytes != 0)
-            throw new ArgumentException($"The code has {code.Length} bytes, which is not a multiple of 4.", nameof(code));
+            throw new ArgumentException(
+                $"The code has {code.Length} bytes, which is not a multiple of 4.",
+                nameof(code)
+            );
         return new VerifiedImage(version, readOnlyData.ToArray(), code.ToArray(), codeStart: 0, []);
     }
 
     internal static VerifiedImage Create(
-        int version, ReadOnlySpan<byte> data, ReadOnlySpan<byte> code, ImmutableArray<ImageError> findings) =>
-        new(version, data.ToArray(), code.ToArray(), ImageFormat.HeaderBytes + data.Length, findings);
+        int version,
+        ReadOnlySpan<byte> data,
+        ReadOnlySpan<byte> code,
+        ImmutableArray<ImageError> findings
+    ) => new(version, data.ToArray(), code.ToArray(), ImageFormat.HeaderBytes + data.Length, findings);
 
     internal static VerifiedImage Create(ReadOnlySpan<byte> data, ReadOnlySpan<byte> code, ProgramCode values) =>
-        new(InstructionSet.ValueVersion, data.ToArray(), code.ToArray(), ImageFormat.HeaderBytes + data.Length, [], values);
+        new(
+            InstructionSet.ValueVersion,
+            data.ToArray(),
+            code.ToArray(),
+            ImageFormat.HeaderBytes + data.Length,
+            [],
+            values
+        );
 
     /// <summary>Returns the address of a value instruction. Each takes two words.</summary>
     internal int AddressOf(int instruction) => CodeStart + instruction * 2 * InstructionSet.WordBytes;
 
-    internal bool HasInstructionAt(int address) => address >= CodeStart && address < CodeEnd && (Values is null
-        ? Program.IndexOf(address) >= 0 : (address - CodeStart) % (2 * InstructionSet.WordBytes) == 0);
+    internal bool HasInstructionAt(int address) =>
+        address >= CodeStart
+        && address < CodeEnd
+        && (
+            Values is null ? Program.IndexOf(address) >= 0 : (address - CodeStart) % (2 * InstructionSet.WordBytes) == 0
+        );
 
     private byte[] ComputeHash()
     {

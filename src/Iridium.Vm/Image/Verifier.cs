@@ -35,12 +35,14 @@ public static class Verifier
     public static VerificationResult Verify(ReadOnlyMemory<byte> image, Limits? limits = null, ILibrary? library = null)
     {
         ReadOnlySpan<byte> bytes = image.Span;
-        if (CheckHeader(bytes, limits ?? Limits.Default) is { } reject) return new VerificationResult(null, reject);
+        if (CheckHeader(bytes, limits ?? Limits.Default) is { } reject)
+            return new VerificationResult(null, reject);
         int version = bytes[ImageFormat.VersionOffset];
         int dataLength = (int)BinaryPrimitives.ReadUInt32LittleEndian(bytes[ImageFormat.ReadOnlyLengthOffset..]);
         ReadOnlySpan<byte> data = bytes.Slice(ImageFormat.HeaderBytes, dataLength);
         ReadOnlySpan<byte> code = bytes[(ImageFormat.HeaderBytes + dataLength)..];
-        if (version == InstructionSet.ValueVersion) return VerifyValues(bytes, data, code, library);
+        if (version == InstructionSet.ValueVersion)
+            return VerifyValues(bytes, data, code, library);
         ImmutableArray<ImageError> findings = CheckCode(version, data, code, ImageFormat.HeaderBytes + dataLength);
         return version > 0 && findings.Length > 0
             ? new VerificationResult(null, findings[0])
@@ -48,14 +50,27 @@ public static class Verifier
     }
 
     private static VerificationResult VerifyValues(
-        ReadOnlySpan<byte> image, ReadOnlySpan<byte> data, ReadOnlySpan<byte> code, ILibrary? library)
+        ReadOnlySpan<byte> image,
+        ReadOnlySpan<byte> data,
+        ReadOnlySpan<byte> code,
+        ILibrary? library
+    )
     {
         if (library is null)
-            return new VerificationResult(null, new ImageError(ImageErrorKind.Version, ImageFormat.VersionOffset,
-                "The image has version 2, which requires a library. Pass one to the verifier."));
+            return new VerificationResult(
+                null,
+                new ImageError(
+                    ImageErrorKind.Version,
+                    ImageFormat.VersionOffset,
+                    "The image has version 2, which requires a library. Pass one to the verifier."
+                )
+            );
         try
         {
-            return new VerificationResult(VerifiedImage.Create(data, code, ImageLoader.Load(data.ToArray(), code, library)), null);
+            return new VerificationResult(
+                VerifiedImage.Create(data, code, ImageLoader.Load(data.ToArray(), code, library)),
+                null
+            );
         }
         catch (ImageException wrong)
         {
@@ -67,36 +82,62 @@ public static class Verifier
     private static ImageError? CheckHeader(ReadOnlySpan<byte> image, Limits limits)
     {
         if (!image.StartsWith(ImageFormat.Magic[..Math.Min(image.Length, ImageFormat.Magic.Length)]) || image.IsEmpty)
-            return new(ImageErrorKind.Magic, 0,
-                "This is not an Iridium image: it does not start with the bytes 'EPIE'.");
+            return new(
+                ImageErrorKind.Magic,
+                0,
+                "This is not an Iridium image: it does not start with the bytes 'EPIE'."
+            );
         if (image.Length < ImageFormat.HeaderBytes)
-            return new(ImageErrorKind.TooShort, image.Length,
-                $"The image is truncated: it has {image.Length} bytes, but its header alone takes {ImageFormat.HeaderBytes}.");
+            return new(
+                ImageErrorKind.TooShort,
+                image.Length,
+                $"The image is truncated: it has {image.Length} bytes, but its header alone takes "
+                    + $"{ImageFormat.HeaderBytes}."
+            );
         if (image.Length > limits.ImageBytes)
-            return new(ImageErrorKind.TooLong, limits.ImageBytes,
-                $"The image has {image.Length} bytes; the limit is {limits.ImageBytes}.");
+            return new(
+                ImageErrorKind.TooLong,
+                limits.ImageBytes,
+                $"The image has {image.Length} bytes; the limit is {limits.ImageBytes}."
+            );
         int version = image[ImageFormat.VersionOffset];
         if (version > InstructionSet.ValueVersion)
-            return new(ImageErrorKind.Version, ImageFormat.VersionOffset,
-                $"The image has version {version}; this machine runs versions 0 to {InstructionSet.ValueVersion}.");
+            return new(
+                ImageErrorKind.Version,
+                ImageFormat.VersionOffset,
+                $"The image has version {version}; this machine runs versions 0 to {InstructionSet.ValueVersion}."
+            );
         const int Reserved = ImageFormat.VersionOffset + 1;
         int dirty = image[Reserved..ImageFormat.ReadOnlyLengthOffset].IndexOfAnyExcept((byte)0);
         if (dirty >= 0)
-            return new(ImageErrorKind.Reserved, Reserved + dirty,
-                $"Byte {Reserved + dirty} of the header is reserved and must be zero.");
+            return new(
+                ImageErrorKind.Reserved,
+                Reserved + dirty,
+                $"Byte {Reserved + dirty} of the header is reserved and must be zero."
+            );
         uint dataLength = BinaryPrimitives.ReadUInt32LittleEndian(image[ImageFormat.ReadOnlyLengthOffset..]);
         int rest = image.Length - ImageFormat.HeaderBytes;
         if (dataLength > rest)
-            return new(ImageErrorKind.ReadOnlyLength, ImageFormat.ReadOnlyLengthOffset,
-                $"The read-only section should have {dataLength} bytes, but only {rest} follow the header.");
+            return new(
+                ImageErrorKind.ReadOnlyLength,
+                ImageFormat.ReadOnlyLengthOffset,
+                $"The read-only section should have {dataLength} bytes, but only {rest} follow the header."
+            );
         return (rest - (int)dataLength) % InstructionSet.WordBytes == 0
             ? null
-            : new(ImageErrorKind.CodeLength, image.Length,
-                $"The code has {rest - (int)dataLength} bytes, which is not a whole number of 4-byte instructions.");
+            : new(
+                ImageErrorKind.CodeLength,
+                image.Length,
+                $"The code has {rest - (int)dataLength} bytes, which is not a whole number of 4-byte instructions."
+            );
     }
 
     private static ImmutableArray<ImageError> CheckCode(
-        int version, ReadOnlySpan<byte> data, ReadOnlySpan<byte> code, int codeStart)
+        int version,
+        ReadOnlySpan<byte> data,
+        ReadOnlySpan<byte> code,
+        int codeStart
+    )
     {
         var findings = ImmutableArray.CreateBuilder<ImageError>();
         bool[] starts = new bool[code.Length / InstructionSet.WordBytes + 1];
@@ -105,14 +146,19 @@ public static class Verifier
             starts[at / InstructionSet.WordBytes] = true;
         starts[^1] = true;
         int lastNul = data.LastIndexOf((byte)0);
-        for (at = 0; at < code.Length && findings.Count < MaxWarnings;)
+        for (at = 0; at < code.Length && findings.Count < MaxWarnings; )
         {
             int words = Words(code, at, version);
             int length = words * InstructionSet.WordBytes;
             if (at + length > code.Length)
             {
-                findings.Add(new(ImageErrorKind.TruncatedInstruction, codeStart + at,
-                    $"The instruction at {codeStart + at} takes {length} bytes, but only {code.Length - at} remain."));
+                findings.Add(
+                    new(
+                        ImageErrorKind.TruncatedInstruction,
+                        codeStart + at,
+                        $"The instruction at {codeStart + at} takes {length} bytes, but only {code.Length - at} remain."
+                    )
+                );
                 break;
             }
             ReadOnlySpan<byte> one = code.Slice(at, length);
@@ -127,31 +173,52 @@ public static class Verifier
         InstructionSet.Find(code[at], version)?.Form.Words ?? 1;
 
     private static ImageError? CheckInstruction(
-        int version, ReadOnlySpan<byte> bytes, int address, bool[] starts, int codeStart, int lastNul)
+        int version,
+        ReadOnlySpan<byte> bytes,
+        int address,
+        bool[] starts,
+        int codeStart,
+        int lastNul
+    )
     {
         if (InstructionSet.Find(bytes[0], version) is not { } row)
-            return new(ImageErrorKind.UnknownInstruction, address,
-                $"The instruction at {address} has opcode {bytes[0]}, which version {version} does not have.");
+            return new(
+                ImageErrorKind.UnknownInstruction,
+                address,
+                $"The instruction at {address} has opcode {bytes[0]}, which version {version} does not have."
+            );
         foreach (Operand operand in row.Form.Operands)
         {
             long value = operand.Read(bytes);
             switch (operand.Kind)
             {
                 case OperandKind.Register or OperandKind.FloatRegister when value > operand.Maximum:
-                    return new(ImageErrorKind.Register, address,
-                        $"{row.Name} at {address} names register {value}; there are $0 to ${operand.Maximum}.");
+                    return new(
+                        ImageErrorKind.Register,
+                        address,
+                        $"{row.Name} at {address} names register {value}; there are $0 to ${operand.Maximum}."
+                    );
                 case OperandKind.CodeAddress when !IsInstruction(value - codeStart, starts):
-                    return new(ImageErrorKind.Target, address,
-                        $"{row.Name} at {address} goes to {value}, where no instruction starts.");
+                    return new(
+                        ImageErrorKind.Target,
+                        address,
+                        $"{row.Name} at {address} goes to {value}, where no instruction starts."
+                    );
                 case OperandKind.DataOffset when value > lastNul:
-                    return new(ImageErrorKind.String, address,
-                        $"{row.Name} at {address} prints the string at {value}, which is not terminated within the data.");
+                    return new(
+                        ImageErrorKind.String,
+                        address,
+                        $"{row.Name} at {address} prints the string at {value}, which is not terminated within "
+                            + $"the data."
+                    );
             }
         }
         return null;
     }
 
     private static bool IsInstruction(long offset, bool[] starts) =>
-        offset >= 0 && offset % InstructionSet.WordBytes == 0 &&
-        offset / InstructionSet.WordBytes < starts.Length && starts[offset / InstructionSet.WordBytes];
+        offset >= 0
+        && offset % InstructionSet.WordBytes == 0
+        && offset / InstructionSet.WordBytes < starts.Length
+        && starts[offset / InstructionSet.WordBytes];
 }

@@ -58,13 +58,24 @@ public sealed class InteractiveProgram
     public AppendResult Append(string source, string fileName = "line", SourceResolver? include = null)
     {
         int address = _code.WrittenCount;
-        AssemblyRun run = Assembler.Continue(source, fileName, _options with { Include = include ?? _options.Include },
+        AssemblyRun run = Assembler.Continue(
+            source,
+            fileName,
+            _options with
+            {
+                Include = include ?? _options.Include,
+            },
             new AssemblyStart
             {
-                Interactive = true, Names = _names, DataLength = _data.WrittenCount, CodeLength = address,
-            });
+                Interactive = true,
+                Names = _names,
+                DataLength = _data.WrittenCount,
+                CodeLength = address,
+            }
+        );
         ImmutableArray<Diagnostic> diagnostics = run.SortedDiagnostics();
-        if (!diagnostics.IsEmpty) return new AppendResult(diagnostics, address, 0);
+        if (!diagnostics.IsEmpty)
+            return new AppendResult(diagnostics, address, 0);
         _names.Adopt(run.Names);
         _symbols = null;
         _code.Write(run.Code);
@@ -72,8 +83,10 @@ public sealed class InteractiveProgram
         MemoryMarshal.TryGetArray(_data.WrittenMemory, out ArraySegment<byte> data);
         _decoded.SetData(data);
         Decoder.Append(_decoded, run.Code, InstructionSet.NewestVersion);
-        if (run.HasBothSections && run.Code.Length > 0) Machine.Reset();
-        else RecoverFromCrash();
+        if (run.HasBothSections && run.Code.Length > 0)
+            Machine.Reset();
+        else
+            RecoverFromCrash();
         Machine.Start(_decoded, address);
         return new AppendResult([], address, run.Code.Length);
     }
@@ -114,7 +127,9 @@ public sealed class InteractiveProgram
     /// <summary>Frees what a crashed line filled up, so that the next line does not crash too.</summary>
     private void RecoverFromCrash()
     {
-        if (Machine.State.Fault == Fault.HeapLimit) Machine.ClearMemory();
-        else if (Machine.State.Stop == Stop.Crashed) Machine.ClearStack();
+        if (Machine.State.Fault == Fault.HeapLimit)
+            Machine.ClearMemory();
+        else if (Machine.State.Stop == Stop.Crashed)
+            Machine.ClearStack();
     }
 }

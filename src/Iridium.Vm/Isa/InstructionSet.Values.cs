@@ -2,6 +2,7 @@ namespace Iridium.Vm.Isa;
 
 public static partial class InstructionSet
 {
+    // csharpier-ignore
     /// <summary>
     /// The instructions of image version 2, which has no others. a, b and c are registers in the current frame, and D
     /// is a number. Constants, globals and functions are identified by their indexes in the image.

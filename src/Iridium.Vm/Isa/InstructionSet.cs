@@ -25,12 +25,13 @@ public sealed class Instruction
     /// <summary>The assembly syntax, for example <c>ADD $r1 $r2 $r3</c>.</summary>
     public string Syntax => string.Join(' ', Form.Operands.Select(Written).Prepend(Name));
 
-    private static string Written(Operand operand) => operand.Kind switch
-    {
-        OperandKind.Register or OperandKind.FloatRegister => "$" + operand.Name,
-        OperandKind.CodeAddress or OperandKind.DataOffset => "@" + operand.Name,
-        _ => "#" + operand.Name,
-    };
+    private static string Written(Operand operand) =>
+        operand.Kind switch
+        {
+            OperandKind.Register or OperandKind.FloatRegister => "$" + operand.Name,
+            OperandKind.CodeAddress or OperandKind.DataOffset => "@" + operand.Name,
+            _ => "#" + operand.Name,
+        };
 }
 
 /// <summary>
@@ -54,6 +55,7 @@ public static partial class InstructionSet
     /// <summary>The image version whose instructions operate on dynamically typed values.</summary>
     public const int ValueVersion = 2;
 
+    // csharpier-ignore
     /// <summary>The instructions of all image versions.</summary>
     public static IReadOnlyList<Instruction> Table { get; } =
     [
@@ -169,8 +171,10 @@ public static partial class InstructionSet
 
     private static readonly Instruction?[] ByOpcode = Index();
 
-    private static readonly FrozenDictionary<string, Instruction> ByName =
-        Table.ToFrozenDictionary(row => row.Name, StringComparer.OrdinalIgnoreCase);
+    private static readonly FrozenDictionary<string, Instruction> ByName = Table.ToFrozenDictionary(
+        row => row.Name,
+        StringComparer.OrdinalIgnoreCase
+    );
 
     /// <summary>Returns the instruction for an opcode, or null if the image version does not have it.</summary>
     internal static Instruction? Find(byte opcode, int version = NewestVersion) =>
@@ -184,7 +188,8 @@ public static partial class InstructionSet
     private static Instruction?[] Index()
     {
         var rows = new Instruction?[256];
-        foreach (Instruction row in Table) rows[(int)row.Opcode] = row;
+        foreach (Instruction row in Table)
+            rows[(int)row.Opcode] = row;
         return rows;
     }
 }

@@ -10,10 +10,15 @@ public sealed record Limits
     public static Limits Default { get; } = new();
 
     /// <summary>Very small limits, for tests that need to reach them quickly.</summary>
-    internal static Limits Tiny { get; } = new()
-    {
-        HeapBytes = 128, StackSlots = 16, OutputBytes = 256, SliceOutputBytes = 64, ImageBytes = 4096,
-    };
+    internal static Limits Tiny { get; } =
+        new()
+        {
+            HeapBytes = 128,
+            StackSlots = 16,
+            OutputBytes = 256,
+            SliceOutputBytes = 64,
+            ImageBytes = 4096,
+        };
 
     /// <summary>The initial heap size in bytes. The heap is allocated on first use.</summary>
     public const int InitialHeapBytes = 64;
@@ -51,9 +56,10 @@ public sealed record Limits
     public int SliceFuel { get; init; } = 20_000;
 
     /// <summary>
-    /// Fuel that one instruction of a Python program may cost; more is <see cref="Execution.Fault.WorkLimit"/>. A slice cannot end
-    /// inside an instruction such as <c>a == b</c>, so this bounds how far a slice overruns its fuel. Set it no higher than the
-    /// fuel of a whole call. A lower value shortens the longest slice, but rejects single operations on large data.
+    /// Fuel that one instruction of a Python program may cost; more is <see cref="Execution.Fault.WorkLimit"/>. A slice
+    /// cannot end inside an instruction such as <c>a == b</c>, so this bounds how far a slice overruns its fuel. Set it
+    /// no higher than the fuel of a whole call. A lower value shortens the longest slice, but rejects single operations
+    /// on large data.
     /// </summary>
     public long InstructionFuel { get; init; } = DefaultInstructionFuel;
 

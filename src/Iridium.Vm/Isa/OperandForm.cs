@@ -65,7 +65,8 @@ internal sealed record Operand(OperandKind Kind, string Name, int Offset, int By
     public long Read(ReadOnlySpan<byte> instruction)
     {
         ulong bits = 0;
-        foreach (byte part in instruction.Slice(Offset, Bytes)) bits = (bits << 8) | part;
+        foreach (byte part in instruction.Slice(Offset, Bytes))
+            bits = (bits << 8) | part;
         int unused = 64 - 8 * Bytes;
         return IsSigned ? (long)(bits << unused) >> unused : (long)bits;
     }
@@ -73,7 +74,8 @@ internal sealed record Operand(OperandKind Kind, string Name, int Offset, int By
     /// <summary>Writes a value that is in range.</summary>
     public void Write(Span<byte> instruction, long value)
     {
-        for (int i = Bytes - 1; i >= 0; i--, value >>= 8) instruction[Offset + i] = (byte)value;
+        for (int i = Bytes - 1; i >= 0; i--, value >>= 8)
+            instruction[Offset + i] = (byte)value;
     }
 }
 
@@ -105,47 +107,120 @@ internal sealed class OperandForm
     public static readonly OperandForm RF = new("r, f", 1, Operand.Register(1, "r"), Operand.Float(2, "f"));
     public static readonly OperandForm FR = new("f, r", 1, Operand.Float(1, "f"), Operand.Register(2, "r"));
 
-    public static readonly OperandForm RRR = new("r1, r2, r3", 1,
-        Operand.Register(1, "r1"), Operand.Register(2, "r2"), Operand.Register(3, "r3"));
+    public static readonly OperandForm RRR = new(
+        "r1, r2, r3",
+        1,
+        Operand.Register(1, "r1"),
+        Operand.Register(2, "r2"),
+        Operand.Register(3, "r3")
+    );
 
-    public static readonly OperandForm FFF = new("f1, f2, f3", 1,
-        Operand.Float(1, "f1"), Operand.Float(2, "f2"), Operand.Float(3, "f3"));
+    public static readonly OperandForm FFF = new(
+        "f1, f2, f3",
+        1,
+        Operand.Float(1, "f1"),
+        Operand.Float(2, "f2"),
+        Operand.Float(3, "f3")
+    );
 
-    public static readonly OperandForm RegisterNumber16 = new("r, imm16 (b2 b3)", 1,
-        Operand.Register(1, "r"), Operand.Unsigned(2, 2, "imm16"));
+    public static readonly OperandForm RegisterNumber16 = new(
+        "r, imm16 (b2 b3)",
+        1,
+        Operand.Register(1, "r"),
+        Operand.Unsigned(2, 2, "imm16")
+    );
 
-    public static readonly OperandForm FloatNumber16 = new("f, imm16 (b2 b3)", 1,
-        Operand.Float(1, "f"), Operand.Unsigned(2, 2, "imm16") with { Kind = OperandKind.WholeFloat });
+    public static readonly OperandForm FloatNumber16 = new(
+        "f, imm16 (b2 b3)",
+        1,
+        Operand.Float(1, "f"),
+        Operand.Unsigned(2, 2, "imm16") with
+        {
+            Kind = OperandKind.WholeFloat,
+        }
+    );
 
     public static readonly OperandForm Number16 = new("imm16 (b1 b2)", 1, Operand.Unsigned(1, 2, "imm16"));
 
-    public static readonly OperandForm Target16 = new("imm16 (b1 b2)", 1,
-        Operand.Unsigned(1, 2, "target") with { Kind = OperandKind.CodeAddress });
+    public static readonly OperandForm Target16 = new(
+        "imm16 (b1 b2)",
+        1,
+        Operand.Unsigned(1, 2, "target") with
+        {
+            Kind = OperandKind.CodeAddress,
+        }
+    );
 
-    public static readonly OperandForm String16 = new("imm16 (b1 b2)", 1,
-        Operand.Unsigned(1, 2, "text") with { Kind = OperandKind.DataOffset });
+    public static readonly OperandForm String16 = new(
+        "imm16 (b1 b2)",
+        1,
+        Operand.Unsigned(1, 2, "text") with
+        {
+            Kind = OperandKind.DataOffset,
+        }
+    );
 
-    public static readonly OperandForm RegisterBits = new("r, bits (b2)", 1,
-        Operand.Register(1, "r"), Operand.Unsigned(2, 1, "bits"));
+    public static readonly OperandForm RegisterBits = new(
+        "r, bits (b2)",
+        1,
+        Operand.Register(1, "r"),
+        Operand.Unsigned(2, 1, "bits")
+    );
 
-    public static readonly OperandForm Target24 = new("imm24 (b1 b2 b3)", 1,
-        Operand.Unsigned(1, 3, "target") with { Kind = OperandKind.CodeAddress });
+    public static readonly OperandForm Target24 = new(
+        "imm24 (b1 b2 b3)",
+        1,
+        Operand.Unsigned(1, 3, "target") with
+        {
+            Kind = OperandKind.CodeAddress,
+        }
+    );
 
-    public static readonly OperandForm RegisterSlot = new("r, s16 (b2 b3)", 1,
-        Operand.Register(1, "r"), Operand.Signed(2, 2, "slot"));
+    public static readonly OperandForm RegisterSlot = new(
+        "r, s16 (b2 b3)",
+        1,
+        Operand.Register(1, "r"),
+        Operand.Signed(2, 2, "slot")
+    );
 
-    public static readonly OperandForm RegisterRegisterOffset = new("r1, r2, offset (b3)", 1,
-        Operand.Register(1, "r1"), Operand.Register(2, "r2"), Operand.Unsigned(3, 1, "offset"));
+    public static readonly OperandForm RegisterRegisterOffset = new(
+        "r1, r2, offset (b3)",
+        1,
+        Operand.Register(1, "r1"),
+        Operand.Register(2, "r2"),
+        Operand.Unsigned(3, 1, "offset")
+    );
 
-    public static readonly OperandForm RegisterFloatOffset = new("r, f, offset (b3)", 1,
-        Operand.Register(1, "r"), Operand.Float(2, "f"), Operand.Unsigned(3, 1, "offset"));
+    public static readonly OperandForm RegisterFloatOffset = new(
+        "r, f, offset (b3)",
+        1,
+        Operand.Register(1, "r"),
+        Operand.Float(2, "f"),
+        Operand.Unsigned(3, 1, "offset")
+    );
 
-    public static readonly OperandForm RegisterRegisterSigned8 = new("r1, r2, s8 (b3)", 1,
-        Operand.Register(1, "r1"), Operand.Register(2, "r2"), Operand.Signed(3, 1, "s8"));
+    public static readonly OperandForm RegisterRegisterSigned8 = new(
+        "r1, r2, s8 (b3)",
+        1,
+        Operand.Register(1, "r1"),
+        Operand.Register(2, "r2"),
+        Operand.Signed(3, 1, "s8")
+    );
 
-    public static readonly OperandForm RegisterNumber32 = new("r, imm32 (word 1)", 2,
-        Operand.Register(1, "r"), Operand.Signed(4, 4, "imm32") with { Maximum = uint.MaxValue });
+    public static readonly OperandForm RegisterNumber32 = new(
+        "r, imm32 (word 1)",
+        2,
+        Operand.Register(1, "r"),
+        Operand.Signed(4, 4, "imm32") with
+        {
+            Maximum = uint.MaxValue,
+        }
+    );
 
-    public static readonly OperandForm FloatNumber64 = new("f, imm64 (words 1, 2)", 3, Operand.Float(1, "f"),
-        new Operand(OperandKind.Float, "imm64", 4, 8, long.MinValue, long.MaxValue));
+    public static readonly OperandForm FloatNumber64 = new(
+        "f, imm64 (words 1, 2)",
+        3,
+        Operand.Float(1, "f"),
+        new Operand(OperandKind.Float, "imm64", 4, 8, long.MinValue, long.MaxValue)
+    );
 }

@@ -13,19 +13,25 @@ internal static class Reference
         var text = new StringBuilder("| fault | code | when |\n|---|---|---|\n");
         foreach (Fault fault in Enum.GetValues<Fault>())
         {
-            if (fault == Fault.None) continue;
+            if (fault == Fault.None)
+                continue;
             text.Append(CultureInfo.InvariantCulture, $"| `{fault}` | {(int)fault} | {fault.ToText()} |\n");
         }
         for (int version = 0; version <= InstructionSet.ValueVersion; version++)
         {
-            text.Append(CultureInfo.InvariantCulture,
-                $"\nImage version {version}:\n\n| op | name | bytes | effect |\n|---|---|---|---|\n");
+            text.Append(
+                CultureInfo.InvariantCulture,
+                $"\nImage version {version}:\n\n| op | name | bytes | effect |\n|---|---|---|---|\n"
+            );
             foreach (Instruction row in InstructionSet.Table)
             {
-                if (row.Version != version) continue;
+                if (row.Version != version)
+                    continue;
                 string effect = row.Effect.Replace("|", @"\|");
-                text.Append(CultureInfo.InvariantCulture,
-                    $"| {(int)row.Opcode} | `{row.Syntax}` | {row.Form.Name} | {effect} |\n");
+                text.Append(
+                    CultureInfo.InvariantCulture,
+                    $"| {(int)row.Opcode} | `{row.Syntax}` | {row.Form.Name} | {effect} |\n"
+                );
             }
         }
         return text.ToString();

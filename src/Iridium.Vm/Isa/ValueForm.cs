@@ -26,7 +26,13 @@ internal static class ValueForm
     public static readonly OperandForm OptionalA = Form("a or 255", RegisterA with { Maximum = NoRegister });
     public static readonly OperandForm AB = Form("a, b", RegisterA, RegisterB);
     public static readonly OperandForm ABC = Form("a, b, c", RegisterA, RegisterB, RegisterC);
-    public static readonly OperandForm ABCFlag = Form("a, b, c, D (1: augmented)", RegisterA, RegisterB, RegisterC, NumberD);
+    public static readonly OperandForm ABCFlag = Form(
+        "a, b, c, D (1: augmented)",
+        RegisterA,
+        RegisterB,
+        RegisterC,
+        NumberD
+    );
     public static readonly OperandForm AD = Form("a, D", RegisterA, NumberD);
     public static readonly OperandForm ABD = Form("a, b, D", RegisterA, RegisterB, NumberD);
     public static readonly OperandForm ABFlag = Form("a, b, c (flag)", RegisterA, RegisterB, FlagC);
@@ -37,26 +43,49 @@ internal static class ValueForm
     public static readonly OperandForm AConstant = Form("a, constant D", RegisterA, ConstantD);
     public static readonly OperandForm ABConstant = Form("a, b, constant D", RegisterA, RegisterB, ConstantD);
 
-    public static readonly OperandForm ABFlagConstant =
-        Form("a, b, c (flag), constant D", RegisterA, RegisterB, FlagC, ConstantD);
+    public static readonly OperandForm ABFlagConstant = Form(
+        "a, b, c (flag), constant D",
+        RegisterA,
+        RegisterB,
+        FlagC,
+        ConstantD
+    );
 
-    public static readonly OperandForm AOptionalConstant = Form("a, b or 255, constant D", RegisterA, MaybeB, ConstantD);
+    public static readonly OperandForm AOptionalConstant = Form(
+        "a, b or 255, constant D",
+        RegisterA,
+        MaybeB,
+        ConstantD
+    );
 
-    public static readonly OperandForm ACountFlagConstant =
-        Form("a, b (count), c (flag), constant D or -1", RegisterA, CountB, FlagC, ConstantD);
+    public static readonly OperandForm ACountFlagConstant = Form(
+        "a, b (count), c (flag), constant D or -1",
+        RegisterA,
+        CountB,
+        FlagC,
+        ConstantD
+    );
 
     public static readonly OperandForm Global = Form("global D", GlobalD);
     public static readonly OperandForm AGlobal = Form("a, global D", RegisterA, GlobalD);
 
-    public static readonly OperandForm AOptional2Function =
-        Form("a, b or 255, c or 255, function D", RegisterA, MaybeB, MaybeC, FunctionD);
+    public static readonly OperandForm AOptional2Function = Form(
+        "a, b or 255, c or 255, function D",
+        RegisterA,
+        MaybeB,
+        MaybeC,
+        FunctionD
+    );
 
     public static readonly OperandForm Target = Form("target D", TargetD);
     public static readonly OperandForm ATarget = Form("a, target D", RegisterA, TargetD);
     public static readonly OperandForm ABTarget = Form("a, b, target D", RegisterA, RegisterB, TargetD);
 
     private static Operand Register(int offset, string name) =>
-        Operand.Register(offset, name) with { Maximum = NoRegister - 1 };
+        Operand.Register(offset, name) with
+        {
+            Maximum = NoRegister - 1,
+        };
 
     private static OperandForm Form(string name, params Operand[] operands) => new(name, 2, operands);
 }

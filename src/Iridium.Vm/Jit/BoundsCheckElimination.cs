@@ -18,8 +18,10 @@ internal sealed record BoundsCheckElimination(byte Address, byte Limit, bool Inc
     public static BoundsCheckElimination? Find(RegionGraph graph, int head, int jump)
     {
         int compare = head;
-        while (compare < jump && graph.Next(compare) != jump) compare = graph.Next(compare);
-        if (compare >= jump || !graph.IsFusedWithNext(compare)) return null;
+        while (compare < jump && graph.Next(compare) != jump)
+            compare = graph.Next(compare);
+        if (compare >= jump || !graph.IsFusedWithNext(compare))
+            return null;
         ref Decoded last = ref graph[compare];
         bool taken = graph.FlowOf(jump) == Flow.JumpIf;
         (byte address, byte limit, bool inclusive)? continuesWhile = ((Opcode)last.Code, taken) switch
@@ -30,7 +32,8 @@ internal sealed record BoundsCheckElimination(byte Address, byte Limit, bool Inc
             (Opcode.Gte, true) or (Opcode.Lt, false) => (last.B, last.A, true),
             _ => null,
         };
-        if (continuesWhile is not { } condition || condition.address == condition.limit) return null;
+        if (continuesWhile is not { } condition || condition.address == condition.limit)
+            return null;
         int reach = ReachOf(graph, head, compare, condition.address, condition.limit);
         return reach > 0 ? new(condition.address, condition.limit, condition.inclusive, reach) : null;
     }
@@ -43,33 +46,39 @@ internal sealed record BoundsCheckElimination(byte Address, byte Limit, bool Inc
         {
             ref Decoded word = ref graph[index];
             uint writes = RegisterUse.Of(in word).Writes;
-            if ((writes >> limit & 1) != 0) return 0;
+            if ((writes >> limit & 1) != 0)
+                return 0;
             if ((writes >> address & 1) != 0)
             {
-                if (stepped || !IsStep(in word, address)) return 0;
+                if (stepped || !IsStep(in word, address))
+                    return 0;
                 stepped = true;
             }
-            if (graph.FlowOf(index) == Flow.Straight && (Opcode)word.Code != Opcode.Sete) continue;
+            if (graph.FlowOf(index) == Flow.Straight && (Opcode)word.Code != Opcode.Sete)
+                continue;
             int bytes = BytesOf((Opcode)word.Code);
-            if (bytes == 0 || stepped || word.A != address) return 0;
+            if (bytes == 0 || stepped || word.A != address)
+                return 0;
             reach = Math.Max(reach, word.Value + bytes);
         }
         return stepped ? reach : 0;
     }
 
-    private static bool IsStep(in Decoded word, byte register) => (Opcode)word.Code switch
-    {
-        Opcode.Inc or Opcode.Dec => true,
-        Opcode.Addi => word.A == register,
-        Opcode.Add => word.A == register ^ word.B == register,
-        _ => false,
-    };
+    private static bool IsStep(in Decoded word, byte register) =>
+        (Opcode)word.Code switch
+        {
+            Opcode.Inc or Opcode.Dec => true,
+            Opcode.Addi => word.A == register,
+            Opcode.Add => word.A == register ^ word.B == register,
+            _ => false,
+        };
 
-    private static int BytesOf(Opcode opcode) => opcode switch
-    {
-        Opcode.Ldb or Opcode.Stb => 1,
-        Opcode.Loadm or Opcode.Setm or Opcode.Ldw or Opcode.Stw => 4,
-        Opcode.Ldf or Opcode.Stf => 8,
-        _ => 0,
-    };
+    private static int BytesOf(Opcode opcode) =>
+        opcode switch
+        {
+            Opcode.Ldb or Opcode.Stb => 1,
+            Opcode.Loadm or Opcode.Setm or Opcode.Ldw or Opcode.Stw => 4,
+            Opcode.Ldf or Opcode.Stf => 8,
+            _ => 0,
+        };
 }

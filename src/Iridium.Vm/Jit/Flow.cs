@@ -16,12 +16,18 @@ internal enum Flow
     Compare,
 
     /// <summary>Direct jumps.</summary>
-    Jump, JumpIf, JumpIfNot, Loop,
+    Jump,
+    JumpIf,
+    JumpIfNot,
+    Loop,
 
-    Call, CallRegister, Return,
+    Call,
+    CallRegister,
+    Return,
 
     /// <summary>JMP, JMPF, JMPB; and JMPE.</summary>
-    RegisterJump, RegisterJumpIf,
+    RegisterJump,
+    RegisterJumpIf,
 
     /// <summary>
     /// Always exits to the interpreter: instructions that end the program, print, call the host or grow the heap.
@@ -31,41 +37,65 @@ internal enum Flow
 
 internal static class Flows
 {
-    public static Flow Of(in Decoded word) => word.Code switch
-    {
-        Operation.DjmpeAhead => Flow.JumpIf,
-        Operation.GotoAhead => Flow.Jump,
-        Operation.GotoneAhead => Flow.JumpIfNot,
-        Operation.LoopAhead => Flow.Loop,
-        > (ushort)Opcode.Igl => Flow.Leave,
-        _ => Of((Opcode)word.Code),
-    };
+    public static Flow Of(in Decoded word) =>
+        word.Code switch
+        {
+            Operation.DjmpeAhead => Flow.JumpIf,
+            Operation.GotoAhead => Flow.Jump,
+            Operation.GotoneAhead => Flow.JumpIfNot,
+            Operation.LoopAhead => Flow.Loop,
+            > (ushort)Opcode.Igl => Flow.Leave,
+            _ => Of((Opcode)word.Code),
+        };
 
-    private static Flow Of(Opcode opcode) => opcode switch
-    {
-        Opcode.Djmpe => Flow.JumpIf,
-        Opcode.Goto => Flow.Jump,
-        Opcode.Gotone => Flow.JumpIfNot,
-        Opcode.Loop => Flow.Loop,
-        Opcode.Call => Flow.Call,
-        Opcode.Callr => Flow.CallRegister,
-        Opcode.Ret or Opcode.Retn => Flow.Return,
-        Opcode.Jmp or Opcode.Jmpf or Opcode.Jmpb => Flow.RegisterJump,
-        Opcode.Jmpe => Flow.RegisterJumpIf,
-        >= Opcode.Eq and <= Opcode.Gt or >= Opcode.Eqf64 and <= Opcode.Ltef64 or Opcode.Ltu or Opcode.Gtu =>
-            Flow.Compare,
-        Opcode.Div or Opcode.Divu or Opcode.Loadm or Opcode.Setm or Opcode.Push or Opcode.Pop or
-            >= Opcode.Ldb and <= Opcode.Stf or >= Opcode.Lds and <= Opcode.Drop or Opcode.Pushf or Opcode.Popf or
-            >= Opcode.Ldrb and <= Opcode.Ldrf => Flow.Guarded,
-        Opcode.Hlt or Opcode.Igl or Opcode.Exit or Opcode.Aloc or Opcode.Prts or
-            >= Opcode.Prti and <= Opcode.Random => Flow.Leave,
-        _ => Flow.Straight,
-    };
+    private static Flow Of(Opcode opcode) =>
+        opcode switch
+        {
+            Opcode.Djmpe => Flow.JumpIf,
+            Opcode.Goto => Flow.Jump,
+            Opcode.Gotone => Flow.JumpIfNot,
+            Opcode.Loop => Flow.Loop,
+            Opcode.Call => Flow.Call,
+            Opcode.Callr => Flow.CallRegister,
+            Opcode.Ret or Opcode.Retn => Flow.Return,
+            Opcode.Jmp or Opcode.Jmpf or Opcode.Jmpb => Flow.RegisterJump,
+            Opcode.Jmpe => Flow.RegisterJumpIf,
+            >= Opcode.Eq and <= Opcode.Gt or >= Opcode.Eqf64 and <= Opcode.Ltef64 or Opcode.Ltu or Opcode.Gtu =>
+                Flow.Compare,
+            Opcode.Div
+            or Opcode.Divu
+            or Opcode.Loadm
+            or Opcode.Setm
+            or Opcode.Push
+            or Opcode.Pop
+            or >= Opcode.Ldb
+            and <= Opcode.Stf
+            or >= Opcode.Lds
+            and <= Opcode.Drop
+            or Opcode.Pushf
+            or Opcode.Popf
+            or >= Opcode.Ldrb
+            and <= Opcode.Ldrf => Flow.Guarded,
+            Opcode.Hlt
+            or Opcode.Igl
+            or Opcode.Exit
+            or Opcode.Aloc
+            or Opcode.Prts
+            or >= Opcode.Prti
+            and <= Opcode.Random => Flow.Leave,
+            _ => Flow.Straight,
+        };
 
     public static bool EndsBlock(Flow flow) => flow > Flow.Compare;
 
     /// <summary>Whether the next word may follow.</summary>
     public static bool FallsThrough(Flow flow) =>
-        flow is Flow.Straight or Flow.Guarded or Flow.Compare or Flow.JumpIf or Flow.JumpIfNot or Flow.Loop or
-            Flow.RegisterJumpIf;
+        flow
+            is Flow.Straight
+                or Flow.Guarded
+                or Flow.Compare
+                or Flow.JumpIf
+                or Flow.JumpIfNot
+                or Flow.Loop
+                or Flow.RegisterJumpIf;
 }

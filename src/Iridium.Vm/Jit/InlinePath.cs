@@ -24,8 +24,11 @@ internal abstract record InlinePath
         public static Instruction Of(int index, int words, VirtualStack after, int dipped, InlinePath next) =>
             new(index, next)
             {
-                Fuel = words + next.Fuel, Words = words + next.Words, Grown = Math.Max(after.Count, next.Grown),
-                SlotsBelow = Math.Max(dipped, next.SlotsBelow), Dropped = next.Dropped,
+                Fuel = words + next.Fuel,
+                Words = words + next.Words,
+                Grown = Math.Max(after.Count, next.Grown),
+                SlotsBelow = Math.Max(dipped, next.SlotsBelow),
+                Dropped = next.Dropped,
             };
     }
 
@@ -36,12 +39,15 @@ internal abstract record InlinePath
         /// <returns>Null if the two paths drop different numbers of slots.</returns>
         public static Branch? Of(int compare, int jump, InlinePath taken, InlinePath not)
         {
-            if (taken.Dropped is { } one && not.Dropped is { } other && one != other) return null;
+            if (taken.Dropped is { } one && not.Dropped is { } other && one != other)
+                return null;
             int words = compare == jump ? 1 : 2;
             return new(compare, jump, taken, not)
             {
-                Fuel = words + Math.Max(taken.Fuel, not.Fuel), Words = words + taken.Words + not.Words,
-                Grown = Math.Max(taken.Grown, not.Grown), SlotsBelow = Math.Max(taken.SlotsBelow, not.SlotsBelow),
+                Fuel = words + Math.Max(taken.Fuel, not.Fuel),
+                Words = words + taken.Words + not.Words,
+                Grown = Math.Max(taken.Grown, not.Grown),
+                SlotsBelow = Math.Max(taken.SlotsBelow, not.SlotsBelow),
                 Dropped = taken.Dropped ?? not.Dropped,
             };
         }
@@ -50,19 +56,28 @@ internal abstract record InlinePath
     /// <summary>A nested inlined call, and the path after it returns.</summary>
     public sealed record Call(int Index, InlinePath Function, InlinePath After) : InlinePath
     {
-        public static Call Of(int index, InlinePath function, InlinePath after) => new(index, function, after)
-        {
-            Fuel = 1 + function.Fuel + after.Fuel, Words = 1 + function.Words + after.Words,
-            Grown = Math.Max(function.Grown, after.Grown), SlotsBelow = Math.Max(function.SlotsBelow, after.SlotsBelow),
-            Dropped = after.Dropped,
-        };
+        public static Call Of(int index, InlinePath function, InlinePath after) =>
+            new(index, function, after)
+            {
+                Fuel = 1 + function.Fuel + after.Fuel,
+                Words = 1 + function.Words + after.Words,
+                Grown = Math.Max(function.Grown, after.Grown),
+                SlotsBelow = Math.Max(function.SlotsBelow, after.SlotsBelow),
+                Dropped = after.Dropped,
+            };
     }
 
     /// <summary>The function returns.</summary>
     public sealed record Return : InlinePath
     {
         public static Return Of(int dropped, int dipped) =>
-            new() { Fuel = 1, Words = 1, Dropped = dropped, SlotsBelow = dipped };
+            new()
+            {
+                Fuel = 1,
+                Words = 1,
+                Dropped = dropped,
+                SlotsBelow = dipped,
+            };
     }
 
     /// <summary>

@@ -40,7 +40,8 @@ internal sealed class Inliner
             var inliner = new Inliner(graph, isAllowed, levels, maxWords);
             VirtualStack stack = VirtualStack.Empty.Call(graph.AddressOf(graph.Next(call)));
             InlinePath? path = inliner.FindFrom(graph[call].Target, stack, 1, 0);
-            if (inliner._visited <= maxWords && path is not null) return path;
+            if (inliner._visited <= maxWords && path is not null)
+                return path;
         }
         return null;
     }
@@ -48,8 +49,10 @@ internal sealed class Inliner
     /// <returns>Null if no short path from here returns.</returns>
     private InlinePath? FindFrom(int index, VirtualStack stack, int level, int length)
     {
-        if (length >= MaxPathLength || ++_visited > _maxWords) return null;
-        if (!_graph.IsInside(index) || !_isAllowed(index)) return null;
+        if (length >= MaxPathLength || ++_visited > _maxWords)
+            return null;
+        if (!_graph.IsInside(index) || !_isAllowed(index))
+            return null;
         int next = _graph.Next(index);
         int words = next - index;
         switch (_graph.FlowOf(index))
@@ -67,10 +70,11 @@ internal sealed class Inliner
             case Flow.Call when level < _levels:
                 return FindCall(index, stack, level, length + 1);
             case Flow.Straight or Flow.Compare or Flow.Guarded:
-                return After(index, stack, out int dipped) is { } after &&
-                    FindFrom(next, after, level, length + words) is { } rest
-                        ? InlinePath.Instruction.Of(index, words, after, dipped, rest)
-                        : null;
+                return
+                    After(index, stack, out int dipped) is { } after
+                    && FindFrom(next, after, level, length + words) is { } rest
+                    ? InlinePath.Instruction.Of(index, words, after, dipped, rest)
+                    : null;
             default:
                 return null;
         }
@@ -78,21 +82,27 @@ internal sealed class Inliner
 
     private InlinePath? FindBranch(int compare, int jump, VirtualStack stack, int level, int length)
     {
-        if (_graph.FlowOf(jump) == Flow.RegisterJumpIf || _graph[jump].Target <= jump) return null;
+        if (_graph.FlowOf(jump) == Flow.RegisterJumpIf || _graph[jump].Target <= jump)
+            return null;
         (int target, int next) = (_graph[jump].Target, _graph.Next(jump));
         InlinePath? taken = FindFrom(target, stack, level, length);
         InlinePath? not = FindFrom(next, stack, level, length);
         return taken is null && not is null
             ? null
-            : InlinePath.Branch.Of(compare, jump, taken ?? InlinePath.SideExit.Of(target, stack),
-                not ?? InlinePath.SideExit.Of(next, stack));
+            : InlinePath.Branch.Of(
+                compare,
+                jump,
+                taken ?? InlinePath.SideExit.Of(target, stack),
+                not ?? InlinePath.SideExit.Of(next, stack)
+            );
     }
 
     private InlinePath? FindCall(int call, VirtualStack stack, int level, int length)
     {
         int site = _graph.Next(call);
         InlinePath? function = FindFrom(_graph[call].Target, stack.Call(_graph.AddressOf(site)), level + 1, 0);
-        if (function?.Dropped is not { } dropped || stack.Pop(dropped) is not { } after) return null;
+        if (function?.Dropped is not { } dropped || stack.Pop(dropped) is not { } after)
+            return null;
         return FindFrom(site, after, level, length) is { } rest ? InlinePath.Call.Of(call, function, rest) : null;
     }
 
@@ -121,7 +131,8 @@ internal sealed class Inliner
                 dipped = Math.Max(0, -(stack.Frame + word.Value));
                 return stack.IsAccessible(word.Value) ? stack : null;
             case Opcode.Enter when word.Value <= MaxLocals:
-                for (int slot = 0; slot < word.Value; slot++) stack = stack.Push();
+                for (int slot = 0; slot < word.Value; slot++)
+                    stack = stack.Push();
                 return stack;
             case Opcode.Enter or Opcode.Pushf or Opcode.Popf:
                 return null;

@@ -54,9 +54,12 @@ public sealed class JitEngine : IEngine
     public RunResult Run(Machine machine, long fuel, List<VmEffect> effects)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(fuel, 1);
-        if (!Compiles) return Interpreter.Instance.Run(machine, fuel, effects);
-        if (machine.Last.Ended || machine.Last.Stop == Stop.Waiting) return machine.Last with { FuelUsed = 0 };
-        if (machine.Values is not null) return ValueInterpreter.Run(machine, fuel, effects, _hotBodies);
+        if (!Compiles)
+            return Interpreter.Instance.Run(machine, fuel, effects);
+        if (machine.Last.Ended || machine.Last.Stop == Stop.Waiting)
+            return machine.Last with { FuelUsed = 0 };
+        if (machine.Values is not null)
+            return ValueInterpreter.Run(machine, fuel, effects, _hotBodies);
         long outputEnd = machine.Output + machine.Limits.SliceOutputBytes;
         if (IsCold(machine.Program))
         {
@@ -67,26 +70,36 @@ public sealed class JitEngine : IEngine
         CompiledProgram program = machine.Program.Compiled;
         long left = fuel;
         machine.EnsureIntegers();
-        if (program.Program.UsesFloats) machine.EnsureFloats();
+        if (program.Program.UsesFloats)
+            machine.EnsureFloats();
         bool mayEnd = false;
         while (true)
         {
             int region = program.RegionOf(machine.Index);
-            if (program.At(region) is { } compiled && machine.Index < program.Program.Length &&
-                compiled.Entries[machine.Index - compiled.Start] is >= 0 and short entry && left > 0)
+            if (
+                program.At(region) is { } compiled
+                && machine.Index < program.Program.Length
+                && compiled.Entries[machine.Index - compiled.Start] is >= 0 and short entry
+                && left > 0
+            )
             {
                 mayEnd = Enter(machine, program, region, compiled, entry, ref left);
-                if (mayEnd && left <= 0) break;
-                if (mayEnd) continue;
+                if (mayEnd && left <= 0)
+                    break;
+                if (mayEnd)
+                    continue;
             }
             // The interpreter takes over, at least until the next point where a slice can end.
             long max = program.HasCode ? ColdFuel : long.MaxValue;
             long cold = Math.Min(left, program.At(region) is null ? max : 1);
             RunResult result = Interpreter.Continue(machine, cold, effects, outputEnd);
             left -= result.FuelUsed;
-            if (program.Heat(region, result.FuelUsed, _hotFuel)) CompileLater(program, region);
-            if (result.Stop != Stop.OutOfFuel) return machine.Last = result with { FuelUsed = fuel - left };
-            if (left <= 0 || machine.Output >= outputEnd) break;
+            if (program.Heat(region, result.FuelUsed, _hotFuel))
+                CompileLater(program, region);
+            if (result.Stop != Stop.OutOfFuel)
+                return machine.Last = result with { FuelUsed = fuel - left };
+            if (left <= 0 || machine.Output >= outputEnd)
+                break;
         }
         return machine.Last = new RunResult(Stop.OutOfFuel, Fault.None, 0, fuel - left);
     }
@@ -122,20 +135,33 @@ public sealed class JitEngine : IEngine
 
     /// <returns>Whether a slice can end at the exit point.</returns>
     private bool Enter(
-        Machine machine, CompiledProgram program, int region, CompiledRegion compiled, short entry, ref long left)
+        Machine machine,
+        CompiledProgram program,
+        int region,
+        CompiledRegion compiled,
+        short entry,
+        ref long left
+    )
     {
         // Compiled code cannot grow the stack; with too few free slots it would return for every push.
         if (compiled.UsesStack && machine.Depth + ReservedSlots > machine.StackArray.Length)
             machine.TryReserve(machine.Depth, ReservedSlots);
-        long now = compiled.Code(machine, ref MemoryMarshal.GetArrayDataReference(machine.IntegerFile),
-            ref MemoryMarshal.GetArrayDataReference(machine.FloatFile), left, entry);
+        long now = compiled.Code(
+            machine,
+            ref MemoryMarshal.GetArrayDataReference(machine.IntegerFile),
+            ref MemoryMarshal.GetArrayDataReference(machine.FloatFile),
+            left,
+            entry
+        );
         if (now == CompiledRegion.GuardFailed)
         {
-            if (compiled.CountGuardFailure()) CompileLater(program, region, speculates: false);
+            if (compiled.CountGuardFailure())
+                CompileLater(program, region, speculates: false);
             return false;
         }
         bool mayEnd = machine.Index < 0;
-        if (mayEnd) machine.Index = ~machine.Index;
+        if (mayEnd)
+            machine.Index = ~machine.Index;
         machine.Fuel += left - now;
         left = now;
         return mayEnd;

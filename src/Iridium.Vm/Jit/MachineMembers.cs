@@ -40,7 +40,8 @@ internal static class MachineMembers
         typeof(MachineMembers).GetMethod(name, BindingFlags.Static | BindingFlags.NonPublic)!;
 
     private static MethodInfo First(Type element) =>
-        typeof(MemoryMarshal).GetMethods()
+        typeof(MemoryMarshal)
+            .GetMethods()
             .Single(method => method.Name == nameof(MemoryMarshal.GetArrayDataReference) && method.IsGenericMethod)
             .MakeGenericMethod(element);
 }

@@ -73,13 +73,15 @@ internal sealed partial class RegionCompiler
             _flagState = taken == FlagState.Set ? FlagState.Clear : FlagState.Set;
             int after = _graph.Next(jump);
             FallInto(after);
-            if (_graph.IsInside(after)) _il.Emit(OpCodes.Br, LabelOf(after));
+            if (_graph.IsInside(after))
+                _il.Emit(OpCodes.Br, LabelOf(after));
         }
     }
 
     private void Continue(int head, FlagState flag)
     {
-        if (_graph.IsFlagLive(head)) SetFlag(flag);
+        if (_graph.IsFlagLive(head))
+            SetFlag(flag);
         _il.Emit(OpCodes.Br, LabelOf(head));
     }
 
@@ -96,7 +98,8 @@ internal sealed partial class RegionCompiler
     private void LoadHeapAddress()
     {
         _il.Emit(OpCodes.Ldloc, _heapAddress!);
-        if (!_deferred.Steps.TryGetValue(_elimination!.Address, out int step)) return;
+        if (!_deferred.Steps.TryGetValue(_elimination!.Address, out int step))
+            return;
         _il.Emit(OpCodes.Ldc_I8, (long)step);
         _il.Emit(OpCodes.Add);
     }

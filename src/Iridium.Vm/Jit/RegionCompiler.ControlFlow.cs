@@ -25,7 +25,8 @@ internal sealed partial class RegionCompiler
             _il.Emit(OpCodes.Br, ExitAt(index, CurrentScope, _flagState, charged: false));
             return;
         }
-        if (_flagState != FlagState.InLocal && _graph.IsFlagLive(index)) SetFlag(_flagState);
+        if (_flagState != FlagState.InLocal && _graph.IsFlagLive(index))
+            SetFlag(_flagState);
         ChangeScope(CurrentScope, ScopeOf(index));
     }
 
@@ -34,7 +35,8 @@ internal sealed partial class RegionCompiler
 
     private void AddFuel(long fuel)
     {
-        if (fuel == 0 || !_checksFuel) return;
+        if (fuel == 0 || !_checksFuel)
+            return;
         _il.Emit(OpCodes.Ldarg_3);
         _il.Emit(OpCodes.Ldc_I8, fuel);
         _il.Emit(OpCodes.Add);
@@ -59,7 +61,8 @@ internal sealed partial class RegionCompiler
             _il.Emit(OpCodes.Br, ExitAt(target, CurrentScope, flag, charges));
             return;
         }
-        if (flag != FlagState.InLocal && _graph.IsFlagLive(target)) SetFlag(flag);
+        if (flag != FlagState.InLocal && _graph.IsFlagLive(target))
+            SetFlag(flag);
         ChangeScope(CurrentScope, ScopeOf(target));
         if (!charges && _graph.FlowOf(target) == Flow.Return)
         {
@@ -121,8 +124,10 @@ internal sealed partial class RegionCompiler
         FlagState taken = flow == Flow.JumpIfNot ? FlagState.Clear : FlagState.Set;
         _current = jump;
         _flagState = taken;
-        if (flow == Flow.RegisterJumpIf) WriteRegisterJump(jump);
-        else GoTo(jump, _graph[jump].Target, _graph[jump].Target <= jump, taken);
+        if (flow == Flow.RegisterJumpIf)
+            WriteRegisterJump(jump);
+        else
+            GoTo(jump, _graph[jump].Target, _graph[jump].Target <= jump, taken);
         _il.MarkLabel(not);
         _flagState = taken == FlagState.Set ? FlagState.Clear : FlagState.Set;
     }
@@ -136,10 +141,13 @@ internal sealed partial class RegionCompiler
             GoTo(index, targets[0], charges: true, _flagState);
             return;
         }
-        if ((Opcode)word.Code is Opcode.Jmpf or Opcode.Jmpb) _il.Emit(OpCodes.Ldc_I4, _graph.AddressOf(index) + 2);
+        if ((Opcode)word.Code is Opcode.Jmpf or Opcode.Jmpb)
+            _il.Emit(OpCodes.Ldc_I4, _graph.AddressOf(index) + 2);
         LoadRegister(word.A);
-        if ((Opcode)word.Code == Opcode.Jmpf) _il.Emit(OpCodes.Add);
-        if ((Opcode)word.Code == Opcode.Jmpb) _il.Emit(OpCodes.Sub);
+        if ((Opcode)word.Code == Opcode.Jmpf)
+            _il.Emit(OpCodes.Add);
+        if ((Opcode)word.Code == Opcode.Jmpb)
+            _il.Emit(OpCodes.Sub);
         _il.Emit(OpCodes.Stloc, _address);
         GoToAddress(index, targets);
     }
@@ -196,7 +204,8 @@ internal sealed partial class RegionCompiler
         bool register = _graph.FlowOf(index) == Flow.CallRegister;
         int[] targets = register ? _graph.TargetsOf(index) : [_graph[index].Target];
         CheckStack(index);
-        if (!register) WriteInlinedCall(index);
+        if (!register)
+            WriteInlinedCall(index);
         Label known = _il.DefineLabel();
         if (register && !_graph.IsCertain(index))
         {
@@ -212,8 +221,10 @@ internal sealed partial class RegionCompiler
         }
         _il.MarkLabel(known);
         PushFrame(index);
-        if (!register || _graph.IsCertain(index)) GoTo(index, targets[0], charges: true, _flagState);
-        else GoToAddress(index, targets);
+        if (!register || _graph.IsCertain(index))
+            GoTo(index, targets[0], charges: true, _flagState);
+        else
+            GoToAddress(index, targets);
     }
 
     private void WriteReturn(int index)
@@ -241,27 +252,28 @@ internal sealed partial class RegionCompiler
         });
     }
 
-    private static OpCode BranchUnless(Opcode compare, bool wanted) => (compare, wanted) switch
-    {
-        (Opcode.Eq, true) or (Opcode.Neq, false) => OpCodes.Bne_Un,
-        (Opcode.Eq, false) or (Opcode.Neq, true) => OpCodes.Beq,
-        (Opcode.Gte, true) => OpCodes.Blt,
-        (Opcode.Lte, true) => OpCodes.Bgt,
-        (Opcode.Lt, true) => OpCodes.Bge,
-        (Opcode.Gt, true) => OpCodes.Ble,
-        (Opcode.Ltu, true) => OpCodes.Bge_Un,
-        (Opcode.Gtu, true) => OpCodes.Ble_Un,
-        (Opcode.Ltu, false) => OpCodes.Blt_Un,
-        (Opcode.Gtu, false) => OpCodes.Bgt_Un,
-        // Use unordered branches for floats, because a NaN makes every comparison false.
-        (Opcode.Gtf64 or Opcode.Neqf64, true) => OpCodes.Ble_Un,
-        (Opcode.Gtef64, true) => OpCodes.Blt_Un,
-        (Opcode.Ltf64 or Opcode.Eqf64, true) => OpCodes.Bge_Un,
-        (Opcode.Ltef64, true) => OpCodes.Bgt_Un,
-        (Opcode.Gte or Opcode.Gtef64, false) => OpCodes.Bge,
-        (Opcode.Lte or Opcode.Ltef64, false) => OpCodes.Ble,
-        (Opcode.Lt or Opcode.Ltf64 or Opcode.Eqf64, false) => OpCodes.Blt,
-        (Opcode.Gt or Opcode.Gtf64 or Opcode.Neqf64, false) => OpCodes.Bgt,
-        _ => throw new System.Diagnostics.UnreachableException($"{compare} is not a comparison"),
-    };
+    private static OpCode BranchUnless(Opcode compare, bool wanted) =>
+        (compare, wanted) switch
+        {
+            (Opcode.Eq, true) or (Opcode.Neq, false) => OpCodes.Bne_Un,
+            (Opcode.Eq, false) or (Opcode.Neq, true) => OpCodes.Beq,
+            (Opcode.Gte, true) => OpCodes.Blt,
+            (Opcode.Lte, true) => OpCodes.Bgt,
+            (Opcode.Lt, true) => OpCodes.Bge,
+            (Opcode.Gt, true) => OpCodes.Ble,
+            (Opcode.Ltu, true) => OpCodes.Bge_Un,
+            (Opcode.Gtu, true) => OpCodes.Ble_Un,
+            (Opcode.Ltu, false) => OpCodes.Blt_Un,
+            (Opcode.Gtu, false) => OpCodes.Bgt_Un,
+            // Use unordered branches for floats, because a NaN makes every comparison false.
+            (Opcode.Gtf64 or Opcode.Neqf64, true) => OpCodes.Ble_Un,
+            (Opcode.Gtef64, true) => OpCodes.Blt_Un,
+            (Opcode.Ltf64 or Opcode.Eqf64, true) => OpCodes.Bge_Un,
+            (Opcode.Ltef64, true) => OpCodes.Bgt_Un,
+            (Opcode.Gte or Opcode.Gtef64, false) => OpCodes.Bge,
+            (Opcode.Lte or Opcode.Ltef64, false) => OpCodes.Ble,
+            (Opcode.Lt or Opcode.Ltf64 or Opcode.Eqf64, false) => OpCodes.Blt,
+            (Opcode.Gt or Opcode.Gtf64 or Opcode.Neqf64, false) => OpCodes.Bgt,
+            _ => throw new System.Diagnostics.UnreachableException($"{compare} is not a comparison"),
+        };
 }

@@ -20,9 +20,11 @@ internal sealed partial class RegionCompiler
     {
         int site = _graph.Next(call);
         RegisterCachingScope? scope = ScopeOf(call);
-        if (!_graph.IsInside(site) || ScopeOf(site) != scope) return;
+        if (!_graph.IsInside(site) || ScopeOf(site) != scope)
+            return;
         int maxWords = MaxRepeated - _repeated;
-        if (Inliner.Find(_graph, call, index => ScopeOf(index) == scope, maxWords) is not { } path) return;
+        if (Inliner.Find(_graph, call, index => ScopeOf(index) == scope, maxWords) is not { } path)
+            return;
         _repeated += path.Words;
         (FlagState flag, int room) = (_flagState, _room);
         Label plain = _il.DefineLabel();
@@ -36,7 +38,8 @@ internal sealed partial class RegionCompiler
         {
             _il.MarkLabel(returned.Label);
             _flagState = returned.Flag;
-            if (path.Dropped > 0) ChangeDepth(-path.Dropped.Value);
+            if (path.Dropped > 0)
+                ChangeDepth(-path.Dropped.Value);
             ContinueAt(site, returned.Spent);
         }
         (_current, _flagState, _room) = (call, flag, room);
@@ -51,7 +54,8 @@ internal sealed partial class RegionCompiler
             _il.Emit(OpCodes.Ldc_I8, (long)path.SlotsBelow);
             _il.Emit(OpCodes.Blt, plain);
         }
-        if (path.Grown <= _room) return;
+        if (path.Grown <= _room)
+            return;
         _il.Emit(OpCodes.Ldloc, _depth);
         _il.Emit(OpCodes.Ldloc, _stackRoom);
         _il.Emit(OpCodes.Ldc_I8, (long)path.Grown - SlotsRequested);
@@ -110,8 +114,10 @@ internal sealed partial class RegionCompiler
         {
             _il.MarkLabel(returns[number].Label);
             AddFuel(returns[0].Spent - returns[number].Spent);
-            if (!agree && returns[number].Flag != FlagState.InLocal) SetFlag(returns[number].Flag);
-            if (number > 0) _il.Emit(OpCodes.Br, together);
+            if (!agree && returns[number].Flag != FlagState.InLocal)
+                SetFlag(returns[number].Flag);
+            if (number > 0)
+                _il.Emit(OpCodes.Br, together);
         }
         _il.MarkLabel(together);
         _flagState = agree ? returns[0].Flag : FlagState.InLocal;
@@ -154,8 +160,10 @@ internal sealed partial class RegionCompiler
                 WriteSlotStore(word.A, stack.Frame + word.Value);
                 break;
             default:
-                if (_graph.FlowOf(index) == Flow.Compare) WriteCompare(index);
-                else if (_graph.FlowOf(index) != Flow.Jump) WriteStraight(index, ref word);
+                if (_graph.FlowOf(index) == Flow.Compare)
+                    WriteCompare(index);
+                else if (_graph.FlowOf(index) != Flow.Jump)
+                    WriteStraight(index, ref word);
                 break;
         }
         _virtualStack = VirtualStack.Empty;
@@ -164,15 +172,15 @@ internal sealed partial class RegionCompiler
     }
 
     private void WriteSlotLoad(byte register, int slot) => Store(register, () =>
-    {
-        if (slot >= 0)
         {
-            _il.Emit(OpCodes.Ldloc, SlotLocal(slot));
-            return;
-        }
-        StackAddress(() => _il.Emit(OpCodes.Ldloc, _depth), slot);
-        _il.Emit(OpCodes.Ldind_I4);
-    });
+            if (slot >= 0)
+            {
+                _il.Emit(OpCodes.Ldloc, SlotLocal(slot));
+                return;
+            }
+            StackAddress(() => _il.Emit(OpCodes.Ldloc, _depth), slot);
+            _il.Emit(OpCodes.Ldind_I4);
+        });
 
     private void WriteSlotStore(byte register, int slot)
     {
@@ -190,14 +198,16 @@ internal sealed partial class RegionCompiler
     /// <summary>The local that holds the value of a slot above the depth.</summary>
     private LocalBuilder SlotLocal(int slot)
     {
-        while (_slotLocals.Count <= slot) _slotLocals.Add(_il.DeclareLocal(typeof(int)));
+        while (_slotLocals.Count <= slot)
+            _slotLocals.Add(_il.DeclareLocal(typeof(int)));
         return _slotLocals[slot];
     }
 
     /// <summary>Stores the virtual stack in the real one.</summary>
     private void Materialize(VirtualStack stack)
     {
-        if (stack.Count == 0) return;
+        if (stack.Count == 0)
+            return;
         for (int slot = 0; slot < stack.Count; slot++)
         {
             (SlotKind kind, int number) = stack.Slots[slot];
@@ -242,7 +252,8 @@ internal sealed partial class RegionCompiler
             _il.Emit(BranchUnless((Opcode)_graph[compare].Code, wanted), not);
             return;
         }
-        if (_flagState != FlagState.InLocal) SetFlag(_flagState);
+        if (_flagState != FlagState.InLocal)
+            SetFlag(_flagState);
         _il.Emit(OpCodes.Ldloc, _flag);
         _il.Emit(wanted ? OpCodes.Brfalse : OpCodes.Brtrue, not);
     }
@@ -250,7 +261,8 @@ internal sealed partial class RegionCompiler
     private void ContinueAt(int index, int spent)
     {
         AddFuel(Shift(index) - Shift(_inlinedCall) - spent);
-        if (_flagState != FlagState.InLocal && _graph.IsFlagLive(index)) SetFlag(_flagState);
+        if (_flagState != FlagState.InLocal && _graph.IsFlagLive(index))
+            SetFlag(_flagState);
         if (!_graph.IsInside(index))
         {
             _il.Emit(OpCodes.Br, ExitAt(index, CurrentScope, _flagState, charged: false));

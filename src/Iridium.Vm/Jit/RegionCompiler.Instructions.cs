@@ -58,25 +58,64 @@ internal sealed partial class RegionCompiler
         switch ((Opcode)word.Code)
         {
             // The guard has checked that the register already holds the constant.
-            case Opcode.Load or Opcode.Loadi32 or Opcode.Lui when _constants.Has(a): break;
-            case Opcode.Load or Opcode.Loadi32: Store(a, () => Number(value)); break;
-            case Opcode.Add or Opcode.Sub or Opcode.Inc or Opcode.Dec or Opcode.Addi when TryStep(ref word): break;
-            case Opcode.Add: Store(c, () => Binary(a, b, OpCodes.Add)); break;
-            case Opcode.Sub: Store(c, () => Binary(a, b, OpCodes.Sub)); break;
-            case Opcode.Mul: Store(c, () => Binary(a, b, OpCodes.Mul)); break;
-            case Opcode.And: Store(c, () => Binary(a, b, OpCodes.And)); break;
-            case Opcode.Or: Store(c, () => Binary(a, b, OpCodes.Or)); break;
-            case Opcode.Xor: Store(c, () => Binary(a, b, OpCodes.Xor)); break;
-            case Opcode.Div or Opcode.Divu: WriteDivide(a, b, c, signed: (Opcode)word.Code == Opcode.Div); break;
-            case Opcode.Nop: break;
-            case Opcode.Inc: Store(a, () => WithNumber(a, 1, OpCodes.Add)); break;
-            case Opcode.Dec: Store(a, () => WithNumber(a, 1, OpCodes.Sub)); break;
-            case Opcode.Shl: Store(a, () => WithNumber(a, value, OpCodes.Shl)); break;
-            case Opcode.Shr: Store(a, () => WithNumber(a, value, OpCodes.Shr)); break;
-            case Opcode.Shru: Store(a, () => WithNumber(a, value, OpCodes.Shr_Un)); break;
-            case Opcode.Addi: Store(b, () => WithNumber(a, value, OpCodes.Add)); break;
-            case Opcode.Not: Store(b, () => { LoadRegister(a); _il.Emit(OpCodes.Not); }); break;
-            case Opcode.Mov: Store(b, () => LoadRegister(a)); break;
+            case Opcode.Load or Opcode.Loadi32 or Opcode.Lui when _constants.Has(a):
+                break;
+            case Opcode.Load or Opcode.Loadi32:
+                Store(a, () => Number(value));
+                break;
+            case Opcode.Add or Opcode.Sub or Opcode.Inc or Opcode.Dec or Opcode.Addi when TryStep(ref word):
+                break;
+            case Opcode.Add:
+                Store(c, () => Binary(a, b, OpCodes.Add));
+                break;
+            case Opcode.Sub:
+                Store(c, () => Binary(a, b, OpCodes.Sub));
+                break;
+            case Opcode.Mul:
+                Store(c, () => Binary(a, b, OpCodes.Mul));
+                break;
+            case Opcode.And:
+                Store(c, () => Binary(a, b, OpCodes.And));
+                break;
+            case Opcode.Or:
+                Store(c, () => Binary(a, b, OpCodes.Or));
+                break;
+            case Opcode.Xor:
+                Store(c, () => Binary(a, b, OpCodes.Xor));
+                break;
+            case Opcode.Div or Opcode.Divu:
+                WriteDivide(a, b, c, signed: (Opcode)word.Code == Opcode.Div);
+                break;
+            case Opcode.Nop:
+                break;
+            case Opcode.Inc:
+                Store(a, () => WithNumber(a, 1, OpCodes.Add));
+                break;
+            case Opcode.Dec:
+                Store(a, () => WithNumber(a, 1, OpCodes.Sub));
+                break;
+            case Opcode.Shl:
+                Store(a, () => WithNumber(a, value, OpCodes.Shl));
+                break;
+            case Opcode.Shr:
+                Store(a, () => WithNumber(a, value, OpCodes.Shr));
+                break;
+            case Opcode.Shru:
+                Store(a, () => WithNumber(a, value, OpCodes.Shr_Un));
+                break;
+            case Opcode.Addi:
+                Store(b, () => WithNumber(a, value, OpCodes.Add));
+                break;
+            case Opcode.Not:
+                Store(b, () =>
+                {
+                    LoadRegister(a);
+                    _il.Emit(OpCodes.Not);
+                });
+                break;
+            case Opcode.Mov:
+                Store(b, () => LoadRegister(a));
+                break;
             case Opcode.Lui:
                 Store(a, () =>
                 {
@@ -85,25 +124,45 @@ internal sealed partial class RegionCompiler
                     _il.Emit(OpCodes.Or);
                 });
                 break;
-            case Opcode.Shlr: Store(c, () => Shift(a, b, OpCodes.Shl)); break;
-            case Opcode.Shrr: Store(c, () => Shift(a, b, OpCodes.Shr)); break;
-            case Opcode.Mulh: Store(c, () => HighProduct(a, b, OpCodes.Conv_I8, OpCodes.Shr)); break;
-            case Opcode.Mulhu: Store(c, () => HighProduct(a, b, OpCodes.Conv_U8, OpCodes.Shr_Un)); break;
-            case Opcode.Rem: Store(a, () => _il.Emit(OpCodes.Ldloc, _remainder)); break;
+            case Opcode.Shlr:
+                Store(c, () => Shift(a, b, OpCodes.Shl));
+                break;
+            case Opcode.Shrr:
+                Store(c, () => Shift(a, b, OpCodes.Shr));
+                break;
+            case Opcode.Mulh:
+                Store(c, () => HighProduct(a, b, OpCodes.Conv_I8, OpCodes.Shr));
+                break;
+            case Opcode.Mulhu:
+                Store(c, () => HighProduct(a, b, OpCodes.Conv_U8, OpCodes.Shr_Un));
+                break;
+            case Opcode.Rem:
+                Store(a, () => _il.Emit(OpCodes.Ldloc, _remainder));
+                break;
             case Opcode.Sete:
-                if (_flagState != FlagState.InLocal) SetFlag(_flagState);
+                if (_flagState != FlagState.InLocal)
+                    SetFlag(_flagState);
                 Store(a, () => _il.Emit(OpCodes.Ldloc, _flag));
                 break;
             case Opcode.Heap:
-                Store(a, () => { _il.Emit(OpCodes.Ldarg_0); _il.Emit(OpCodes.Ldfld, MachineMembers.HeapLength); });
+                Store(a, () =>
+                {
+                    _il.Emit(OpCodes.Ldarg_0);
+                    _il.Emit(OpCodes.Ldfld, MachineMembers.HeapLength);
+                });
                 break;
             case Opcode.Cloop:
                 Number(value);
                 _il.Emit(OpCodes.Stloc, _counter);
                 break;
-            case >= Opcode.Loadf64 and <= Opcode.Divf64 or Opcode.Movf64 or Opcode.Constf64 or Opcode.Itof or
-                Opcode.Ftoi or
-                >= Opcode.Sqrtf64 and <= Opcode.Negf64:
+            case >= Opcode.Loadf64
+            and <= Opcode.Divf64
+            or Opcode.Movf64
+            or Opcode.Constf64
+            or Opcode.Itof
+            or Opcode.Ftoi
+            or >= Opcode.Sqrtf64
+            and <= Opcode.Negf64:
                 WriteFloat(index, ref word);
                 break;
             default:
@@ -134,26 +193,65 @@ internal sealed partial class RegionCompiler
         (byte a, byte b, byte c, int value) = (word.A, word.B, word.C, word.Value);
         switch ((Opcode)word.Code)
         {
-            case Opcode.Loadf64: StoreFloat(a, () => _il.Emit(OpCodes.Ldc_R8, (double)value)); break;
+            case Opcode.Loadf64:
+                StoreFloat(a, () => _il.Emit(OpCodes.Ldc_R8, (double)value));
+                break;
             case Opcode.Constf64:
                 double constant = _graph.Constant(word.Target);
                 StoreFloat(a, () => _il.Emit(OpCodes.Ldc_R8, constant));
                 break;
-            case Opcode.Addf64: StoreFloat(c, () => BinaryFloat(a, b, OpCodes.Add)); break;
-            case Opcode.Subf64: StoreFloat(c, () => BinaryFloat(a, b, OpCodes.Sub)); break;
-            case Opcode.Mulf64: StoreFloat(c, () => BinaryFloat(a, b, OpCodes.Mul)); break;
-            case Opcode.Divf64: StoreFloat(c, () => BinaryFloat(a, b, OpCodes.Div)); break;
-            case Opcode.Movf64: StoreFloat(b, () => LoadFloat(a)); break;
-            case Opcode.Itof: StoreFloat(b, () => { LoadRegister(a); _il.Emit(OpCodes.Conv_R8); }); break;
-            case Opcode.Ftoi: Store(b, () => { LoadFloat(a); _il.Emit(OpCodes.Conv_I4); }); break;
+            case Opcode.Addf64:
+                StoreFloat(c, () => BinaryFloat(a, b, OpCodes.Add));
+                break;
+            case Opcode.Subf64:
+                StoreFloat(c, () => BinaryFloat(a, b, OpCodes.Sub));
+                break;
+            case Opcode.Mulf64:
+                StoreFloat(c, () => BinaryFloat(a, b, OpCodes.Mul));
+                break;
+            case Opcode.Divf64:
+                StoreFloat(c, () => BinaryFloat(a, b, OpCodes.Div));
+                break;
+            case Opcode.Movf64:
+                StoreFloat(b, () => LoadFloat(a));
+                break;
+            case Opcode.Itof:
+                StoreFloat(b, () =>
+                {
+                    LoadRegister(a);
+                    _il.Emit(OpCodes.Conv_R8);
+                });
+                break;
+            case Opcode.Ftoi:
+                Store(b, () =>
+                {
+                    LoadFloat(a);
+                    _il.Emit(OpCodes.Conv_I4);
+                });
+                break;
             case Opcode.Sqrtf64:
-                StoreFloat(b, () => { LoadFloat(a); _il.Emit(OpCodes.Call, MachineMembers.Sqrt); });
+                StoreFloat(b, () =>
+                {
+                    LoadFloat(a);
+                    _il.Emit(OpCodes.Call, MachineMembers.Sqrt);
+                });
                 break;
             case Opcode.Floorf64:
-                StoreFloat(b, () => { LoadFloat(a); _il.Emit(OpCodes.Call, MachineMembers.Floor); });
+                StoreFloat(b, () =>
+                {
+                    LoadFloat(a);
+                    _il.Emit(OpCodes.Call, MachineMembers.Floor);
+                });
                 break;
-            case Opcode.Negf64: StoreFloat(b, () => { LoadFloat(a); _il.Emit(OpCodes.Neg); }); break;
-            default: throw new System.Diagnostics.UnreachableException($"{(Opcode)word.Code} at {index}");
+            case Opcode.Negf64:
+                StoreFloat(b, () =>
+                {
+                    LoadFloat(a);
+                    _il.Emit(OpCodes.Neg);
+                });
+                break;
+            default:
+                throw new System.Diagnostics.UnreachableException($"{(Opcode)word.Code} at {index}");
         }
     }
 
@@ -164,7 +262,11 @@ internal sealed partial class RegionCompiler
         {
             case Opcode.Loadm or Opcode.Ldw:
                 HeapGuard(a, value, 4);
-                Store(b, () => { HeapAddress(); Load(OpCodes.Ldind_I4); });
+                Store(b, () =>
+                {
+                    HeapAddress();
+                    Load(OpCodes.Ldind_I4);
+                });
                 break;
             case Opcode.Setm or Opcode.Stw:
                 HeapGuard(a, value, 4);
@@ -174,7 +276,11 @@ internal sealed partial class RegionCompiler
                 break;
             case Opcode.Ldb:
                 HeapGuard(a, value, 1);
-                Store(b, () => { HeapAddress(); _il.Emit(OpCodes.Ldind_U1); });
+                Store(b, () =>
+                {
+                    HeapAddress();
+                    _il.Emit(OpCodes.Ldind_U1);
+                });
                 break;
             case Opcode.Stb:
                 HeapGuard(a, value, 1);
@@ -184,7 +290,11 @@ internal sealed partial class RegionCompiler
                 break;
             case Opcode.Ldf:
                 HeapGuard(a, value, 8);
-                StoreFloat(b, () => { HeapAddress(); Load(OpCodes.Ldind_R8); });
+                StoreFloat(b, () =>
+                {
+                    HeapAddress();
+                    Load(OpCodes.Ldind_R8);
+                });
                 break;
             case Opcode.Stf:
                 HeapGuard(a, value, 8);
@@ -194,15 +304,27 @@ internal sealed partial class RegionCompiler
                 break;
             case Opcode.Ldrb:
                 DataGuard(a, value, 1);
-                Store(b, () => { DataAddress(); _il.Emit(OpCodes.Ldind_U1); });
+                Store(b, () =>
+                {
+                    DataAddress();
+                    _il.Emit(OpCodes.Ldind_U1);
+                });
                 break;
             case Opcode.Ldrw:
                 DataGuard(a, value, 4);
-                Store(b, () => { DataAddress(); Load(OpCodes.Ldind_I4); });
+                Store(b, () =>
+                {
+                    DataAddress();
+                    Load(OpCodes.Ldind_I4);
+                });
                 break;
             case Opcode.Ldrf:
                 DataGuard(a, value, 8);
-                StoreFloat(b, () => { DataAddress(); Load(OpCodes.Ldind_R8); });
+                StoreFloat(b, () =>
+                {
+                    DataAddress();
+                    Load(OpCodes.Ldind_R8);
+                });
                 break;
             default:
                 WriteStack(index);
@@ -302,7 +424,8 @@ internal sealed partial class RegionCompiler
         if (CurrentScope?.Locals[register] is { } local)
         {
             _il.Emit(OpCodes.Ldloc, local);
-            if (!_deferred.Steps.TryGetValue(register, out int step)) return;
+            if (!_deferred.Steps.TryGetValue(register, out int step))
+                return;
             Number(step);
             _il.Emit(OpCodes.Add);
             return;
@@ -409,7 +532,8 @@ internal sealed partial class RegionCompiler
     private void AddressOf(byte register, int offset)
     {
         LoadRegister(register);
-        if (offset == 0) return;
+        if (offset == 0)
+            return;
         Number(offset);
         _il.Emit(OpCodes.Add);
     }

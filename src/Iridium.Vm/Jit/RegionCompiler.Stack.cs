@@ -21,7 +21,8 @@ internal sealed partial class RegionCompiler
     /// <summary>Exits unless every push and pop in the rest of the block is in bounds.</summary>
     private void CheckStack(int index)
     {
-        if (_stackChecked) return;
+        if (_stackChecked)
+            return;
         _stackChecked = true;
         (int grown, int dipped) = StackNeeds(index);
         _room = grown > 0 ? Math.Max(grown, SlotsRequested) : 0;
@@ -31,7 +32,8 @@ internal sealed partial class RegionCompiler
             _il.Emit(OpCodes.Ldc_I8, (long)dipped);
             _il.Emit(OpCodes.Blt, Leave());
         }
-        if (grown <= 0) return;
+        if (grown <= 0)
+            return;
         _il.Emit(OpCodes.Ldloc, _depth);
         _il.Emit(OpCodes.Ldloc, _stackRoom);
         if (grown > SlotsRequested)
@@ -63,7 +65,8 @@ internal sealed partial class RegionCompiler
             };
             grown = Math.Max(grown, depth);
             dipped = Math.Max(dipped, -depth);
-            if (Flows.EndsBlock(_graph.FlowOf(at))) break;
+            if (Flows.EndsBlock(_graph.FlowOf(at)))
+                break;
         }
         return (grown, dipped);
     }
@@ -72,7 +75,8 @@ internal sealed partial class RegionCompiler
     {
         (byte a, int value) = (_graph[index].A, _graph[index].Value);
         var opcode = (Opcode)_graph[index].Code;
-        if (opcode is not (Opcode.Lds or Opcode.Sts)) CheckStack(index);
+        if (opcode is not (Opcode.Lds or Opcode.Sts))
+            CheckStack(index);
         switch (opcode)
         {
             case Opcode.Push:
@@ -83,7 +87,11 @@ internal sealed partial class RegionCompiler
                 break;
             case Opcode.Pop:
                 ChangeDepth(-1);
-                Store(a, () => { StackAddress(() => _il.Emit(OpCodes.Ldloc, _depth)); _il.Emit(OpCodes.Ldind_I4); });
+                Store(a, () =>
+                {
+                    StackAddress(() => _il.Emit(OpCodes.Ldloc, _depth));
+                    _il.Emit(OpCodes.Ldind_I4);
+                });
                 break;
             case Opcode.Pushf:
                 StackAddress(() => _il.Emit(OpCodes.Ldloc, _depth));
@@ -93,11 +101,19 @@ internal sealed partial class RegionCompiler
                 break;
             case Opcode.Popf:
                 ChangeDepth(-2);
-                StoreFloat(a, () => { StackAddress(() => _il.Emit(OpCodes.Ldloc, _depth)); Load(OpCodes.Ldind_R8); });
+                StoreFloat(a, () =>
+                {
+                    StackAddress(() => _il.Emit(OpCodes.Ldloc, _depth));
+                    Load(OpCodes.Ldind_R8);
+                });
                 break;
             case Opcode.Lds:
                 SlotGuard(value);
-                Store(a, () => { StackAddress(() => _il.Emit(OpCodes.Ldloc, _slot)); _il.Emit(OpCodes.Ldind_I4); });
+                Store(a, () =>
+                {
+                    StackAddress(() => _il.Emit(OpCodes.Ldloc, _slot));
+                    _il.Emit(OpCodes.Ldind_I4);
+                });
                 break;
             case Opcode.Sts:
                 SlotGuard(value);
@@ -168,7 +184,8 @@ internal sealed partial class RegionCompiler
         _il.Emit(OpCodes.Mul);
         _il.Emit(OpCodes.Conv_I);
         _il.Emit(OpCodes.Add);
-        if (more == 0) return;
+        if (more == 0)
+            return;
         _il.Emit(OpCodes.Ldc_I4, more * sizeof(int));
         _il.Emit(OpCodes.Add);
     }

@@ -35,14 +35,18 @@ internal sealed partial class RegionCompiler
     private void WriteUnrolled(int head)
     {
         int jump = LoopEnd(head);
-        if (jump < 0) return;
+        if (jump < 0)
+            return;
         int words = _graph.Next(jump) - head;
-        if (!MayRepeat(UnrollFactor * words)) return;
+        if (!MayRepeat(UnrollFactor * words))
+            return;
         Label plain = _il.DefineLabel();
         BranchUnlessFuel(UnrollFactor * words, plain);
         _defers = true;
-        if (BoundsCheckElimination.Find(_graph, head, jump) is { } loop &&
-            ScopeOf(head)!.Locals[loop.Address] is not null)
+        if (
+            BoundsCheckElimination.Find(_graph, head, jump) is { } loop
+            && ScopeOf(head)!.Locals[loop.Address] is not null
+        )
             WriteWithoutBoundsChecks(loop, head, jump, plain);
         else
             WriteUnrolled(head, jump);
@@ -62,17 +66,25 @@ internal sealed partial class RegionCompiler
             int last = WriteUpTo(head, jump);
             Label done = _il.DefineLabel();
             FlagState taken = WriteLoopBranch(last, jump, done);
-            exits.Add((done, _deferred, taken switch
-            {
-                FlagState.Set => FlagState.Clear,
-                FlagState.Clear => FlagState.Set,
-                _ => _flagState,
-            }));
-            if (taken != FlagState.InLocal) _flagState = taken;
+            exits.Add(
+                (
+                    done,
+                    _deferred,
+                    taken switch
+                    {
+                        FlagState.Set => FlagState.Clear,
+                        FlagState.Clear => FlagState.Set,
+                        _ => _flagState,
+                    }
+                )
+            );
+            if (taken != FlagState.InLocal)
+                _flagState = taken;
             _deferred = _deferred with { Fuel = _deferred.Fuel - words };
         }
         WriteDeferred();
-        if (_flagState != FlagState.InLocal && _graph.IsFlagLive(head)) SetFlag(_flagState);
+        if (_flagState != FlagState.InLocal && _graph.IsFlagLive(head))
+            SetFlag(_flagState);
         _il.Emit(OpCodes.Br, LabelOf(head));
         foreach ((Label label, Deferred deferred, FlagState flag) in exits)
         {
@@ -80,13 +92,15 @@ internal sealed partial class RegionCompiler
             (_deferred, _flagState, _current) = (deferred, flag, jump);
             WriteDeferred();
             FallInto(after);
-            if (_graph.IsInside(after)) _il.Emit(OpCodes.Br, LabelOf(after));
+            if (_graph.IsInside(after))
+                _il.Emit(OpCodes.Br, LabelOf(after));
         }
     }
 
     private bool MayRepeat(int words)
     {
-        if (_repeated + words > MaxRepeated) return false;
+        if (_repeated + words > MaxRepeated)
+            return false;
         _repeated += words;
         return true;
     }
@@ -95,14 +109,17 @@ internal sealed partial class RegionCompiler
     private int LoopEnd(int head)
     {
         RegisterCachingScope? scope = ScopeOf(head);
-        if (scope is null || !_graph.IsEntry(head)) return -1;
+        if (scope is null || !_graph.IsEntry(head))
+            return -1;
         for (int index = head; index < head + MaxUnrolledLength && ScopeOf(index) == scope; index = _graph.Next(index))
         {
-            if (index != head && _graph.IsLeader(index)) return -1;
+            if (index != head && _graph.IsLeader(index))
+                return -1;
             Flow flow = _graph.FlowOf(index);
             if (flow is Flow.JumpIf or Flow.JumpIfNot or Flow.Loop)
                 return _graph[index].Target == head ? index : -1;
-            if (Flows.EndsBlock(flow)) return -1;
+            if (Flows.EndsBlock(flow))
+                return -1;
         }
         return -1;
     }
@@ -133,7 +150,8 @@ internal sealed partial class RegionCompiler
     /// <summary>Adds a number to a register later.</summary>
     private bool TryDefer(byte register, int step)
     {
-        if (!_defers || CurrentScope?.Locals[register] is null) return false;
+        if (!_defers || CurrentScope?.Locals[register] is null)
+            return false;
         int sum = unchecked(_deferred.Steps.GetValueOrDefault(register) + step);
         _deferred = _deferred with { Steps = _deferred.Steps.SetItem(register, sum) };
         return true;
@@ -155,7 +173,8 @@ internal sealed partial class RegionCompiler
 
     private void BranchUnlessFuel(int fuel, Label plain)
     {
-        if (!_checksFuel) return;
+        if (!_checksFuel)
+            return;
         _il.Emit(OpCodes.Ldarg_3);
         _il.Emit(OpCodes.Ldc_I8, (long)fuel);
         _il.Emit(OpCodes.Blt, plain);

@@ -21,7 +21,13 @@ internal enum FlagState
 internal sealed partial class RegionCompiler
 {
     private readonly record struct Exit(
-        int Index, RegisterCachingScope? Scope, FlagState Flag, bool Charged, Deferred Deferred, VirtualStack Stack);
+        int Index,
+        RegisterCachingScope? Scope,
+        FlagState Flag,
+        bool Charged,
+        Deferred Deferred,
+        VirtualStack Stack
+    );
 
     private readonly RegionGraph _graph;
     private readonly RegisterCachingScope?[] _scopes;
@@ -64,8 +70,10 @@ internal sealed partial class RegionCompiler
         _labels = new Label[graph.End - graph.Start];
         for (int index = graph.Start; index < graph.End; index++)
         {
-            if (graph.IsLeader(index)) _labels[index - graph.Start] = il.DefineLabel();
-            if (graph.IsEntry(index)) _entries.Add(index);
+            if (graph.IsLeader(index))
+                _labels[index - graph.Start] = il.DefineLabel();
+            if (graph.IsEntry(index))
+                _entries.Add(index);
         }
         _flag = il.DeclareLocal(typeof(int));
         _exitIndex = il.DeclareLocal(typeof(int));
@@ -88,11 +96,19 @@ internal sealed partial class RegionCompiler
         for (int index = graph.Start; index < graph.End; index = graph.Next(index))
             opcodes.Add((Opcode)graph[index].Code);
         _usesFrame = opcodes.Overlaps([Opcode.Call, Opcode.Callr, Opcode.Ret, Opcode.Retn, Opcode.Lds, Opcode.Sts]);
-        _usesStack = _usesFrame || opcodes.Overlaps(
-            [Opcode.Push, Opcode.Pop, Opcode.Enter, Opcode.Drop, Opcode.Pushf, Opcode.Popf]);
-        _usesHeap = opcodes.Overlaps([Opcode.Loadm, Opcode.Setm, Opcode.Ldb, Opcode.Stb, Opcode.Ldw, Opcode.Stw,
+        _usesStack =
+            _usesFrame
+            || opcodes.Overlaps([Opcode.Push, Opcode.Pop, Opcode.Enter, Opcode.Drop, Opcode.Pushf, Opcode.Popf]);
+        _usesHeap = opcodes.Overlaps([
+            Opcode.Loadm,
+            Opcode.Setm,
+            Opcode.Ldb,
+            Opcode.Stb,
+            Opcode.Ldw,
+            Opcode.Stw,
             Opcode.Ldf,
-            Opcode.Stf]);
+            Opcode.Stf,
+        ]);
         _usesData = opcodes.Overlaps([Opcode.Ldrb, Opcode.Ldrw, Opcode.Ldrf]);
         _usesCounter = opcodes.Overlaps([Opcode.Cloop, Opcode.Loop, (Opcode)Operation.LoopAhead]);
         _usesRemainder = opcodes.Overlaps([Opcode.Div, Opcode.Divu, Opcode.Rem]);
@@ -100,15 +116,25 @@ internal sealed partial class RegionCompiler
 
     /// <summary>Runs the stages in order: basic blocks, register-caching scopes, prologue, body and exits.</summary>
     public static CompiledRegion Compile(
-        DecodedProgram program, int start, int end, bool checksFuel = true, bool speculates = true)
+        DecodedProgram program,
+        int start,
+        int end,
+        bool checksFuel = true,
+        bool speculates = true
+    )
     {
         var graph = new RegionGraph(program, start, end);
-        var method = new DynamicMethod($"iridium_{start}", typeof(long),
+        var method = new DynamicMethod(
+            $"iridium_{start}",
+            typeof(long),
             [typeof(Machine), typeof(int).MakeByRefType(), typeof(double).MakeByRefType(), typeof(long), typeof(int)],
-            typeof(RegionCompiler).Module, skipVisibility: true) { InitLocals = false };
-        SpeculatedConstants constants = speculates
-            ? SpeculatedConstants.Of(program, graph)
-            : SpeculatedConstants.None;
+            typeof(RegionCompiler).Module,
+            skipVisibility: true
+        )
+        {
+            InitLocals = false,
+        };
+        SpeculatedConstants constants = speculates ? SpeculatedConstants.Of(program, graph) : SpeculatedConstants.None;
         var compiler = new RegionCompiler(graph, method.GetILGenerator(), checksFuel, constants);
         compiler.DeclareScopes();
         EagerCompilation.ReturnIfNull(compiler._il, machineArgument: 0);
@@ -134,7 +160,8 @@ internal sealed partial class RegionCompiler
         {
             for (int register = 0; register < InstructionSet.RegisterCount; register++)
             {
-                if ((scope.Cached >> register & 1) != 0) scope.Locals[register] = _il.DeclareLocal(typeof(int));
+                if ((scope.Cached >> register & 1) != 0)
+                    scope.Locals[register] = _il.DeclareLocal(typeof(int));
                 if ((scope.CachedFloats >> register & 1) != 0)
                     scope.FloatLocals[register] = _il.DeclareLocal(typeof(double));
             }
@@ -144,12 +171,14 @@ internal sealed partial class RegionCompiler
     /// <summary>Returns at once, with the machine untouched, if a register does not hold its constant.</summary>
     private void WriteGuards()
     {
-        if (_constants.Registers == 0) return;
+        if (_constants.Registers == 0)
+            return;
         Label failed = _il.DefineLabel();
         Label passed = _il.DefineLabel();
         for (int register = 0; register < InstructionSet.RegisterCount; register++)
         {
-            if (!_constants.Has(register)) continue;
+            if (!_constants.Has(register))
+                continue;
             RegisterAddress(register);
             _il.Emit(OpCodes.Ldind_I4);
             _il.Emit(OpCodes.Ldc_I4, _constants[register]);
@@ -187,9 +216,12 @@ internal sealed partial class RegionCompiler
             _il.Emit(OpCodes.Sub);
             _il.Emit(OpCodes.Stloc, _stackRoom);
         }
-        if (_usesFrame) LoadMachine(MachineMembers.FrameBase, _frame);
-        if (_usesCounter) LoadMachine(MachineMembers.Counter, _counter);
-        if (_usesRemainder) LoadMachine(MachineMembers.Remainder, _remainder);
+        if (_usesFrame)
+            LoadMachine(MachineMembers.FrameBase, _frame);
+        if (_usesCounter)
+            LoadMachine(MachineMembers.Counter, _counter);
+        if (_usesRemainder)
+            LoadMachine(MachineMembers.Remainder, _remainder);
         if (_usesHeap)
         {
             _il.Emit(OpCodes.Ldarg_0);
@@ -220,7 +252,7 @@ internal sealed partial class RegionCompiler
 
     private void WriteBody()
     {
-        for (int index = _graph.Start; index < _graph.End;)
+        for (int index = _graph.Start; index < _graph.End; )
         {
             if (_graph.IsLeader(index))
             {
@@ -230,7 +262,8 @@ internal sealed partial class RegionCompiler
             }
             index = WriteInstruction(index);
             bool falls = index <= _graph.End && _fallsThrough;
-            if (falls && (_graph.IsLeader(index) || !_graph.IsInside(index))) FallInto(index);
+            if (falls && (_graph.IsLeader(index) || !_graph.IsInside(index)))
+                FallInto(index);
         }
     }
 
@@ -238,8 +271,14 @@ internal sealed partial class RegionCompiler
     {
         foreach ((Exit exit, Label label) in _exits)
         {
-            (int index, RegisterCachingScope? scope, FlagState flag, bool charged, Deferred deferred,
-                VirtualStack stack) = exit;
+            (
+                int index,
+                RegisterCachingScope? scope,
+                FlagState flag,
+                bool charged,
+                Deferred deferred,
+                VirtualStack stack
+            ) = exit;
             _il.MarkLabel(label);
             Materialize(stack);
             Spill(scope, deferred);
@@ -247,7 +286,8 @@ internal sealed partial class RegionCompiler
             _il.Emit(OpCodes.Ldc_I8, 1 - Shift(index) + deferred.Fuel);
             _il.Emit(OpCodes.Add);
             _il.Emit(OpCodes.Starg, 3);
-            if (flag != FlagState.InLocal) SetFlag(flag);
+            if (flag != FlagState.InLocal)
+                SetFlag(flag);
             // A complemented index means that a slice can end here. Otherwise the interpreter continues to a point
             // where one can.
             _il.Emit(OpCodes.Ldc_I4, charged ? ~index : index);
@@ -257,10 +297,14 @@ internal sealed partial class RegionCompiler
         _il.MarkLabel(_epilogue);
         StoreMachine(MachineMembers.Index, _exitIndex);
         StoreMachine(MachineMembers.Flag, _flag);
-        if (_usesStack) StoreMachine(MachineMembers.Depth, _depth);
-        if (_usesFrame) StoreMachine(MachineMembers.FrameBase, _frame);
-        if (_usesCounter) StoreMachine(MachineMembers.Counter, _counter);
-        if (_usesRemainder) StoreMachine(MachineMembers.Remainder, _remainder);
+        if (_usesStack)
+            StoreMachine(MachineMembers.Depth, _depth);
+        if (_usesFrame)
+            StoreMachine(MachineMembers.FrameBase, _frame);
+        if (_usesCounter)
+            StoreMachine(MachineMembers.Counter, _counter);
+        if (_usesRemainder)
+            StoreMachine(MachineMembers.Remainder, _remainder);
         _il.Emit(OpCodes.Ldarg_3);
         _il.Emit(OpCodes.Ret);
     }
@@ -269,7 +313,8 @@ internal sealed partial class RegionCompiler
     private Label ExitAt(int index, RegisterCachingScope? scope, FlagState flag, bool charged)
     {
         var exit = new Exit(index, scope, flag, charged, _deferred, _virtualStack);
-        if (!_exits.TryGetValue(exit, out Label label)) _exits[exit] = label = _il.DefineLabel();
+        if (!_exits.TryGetValue(exit, out Label label))
+            _exits[exit] = label = _il.DefineLabel();
         return label;
     }
 
@@ -277,7 +322,8 @@ internal sealed partial class RegionCompiler
     {
         _il.Emit(OpCodes.Ldarg_0);
         _il.Emit(OpCodes.Ldfld, field);
-        if (local.LocalType == typeof(long)) _il.Emit(OpCodes.Conv_I8);
+        if (local.LocalType == typeof(long))
+            _il.Emit(OpCodes.Conv_I8);
         _il.Emit(OpCodes.Stloc, local);
     }
 
@@ -285,7 +331,8 @@ internal sealed partial class RegionCompiler
     {
         _il.Emit(OpCodes.Ldarg_0);
         _il.Emit(OpCodes.Ldloc, local);
-        if (local.LocalType == typeof(long)) _il.Emit(OpCodes.Conv_I4);
+        if (local.LocalType == typeof(long))
+            _il.Emit(OpCodes.Conv_I4);
         _il.Emit(OpCodes.Stfld, field);
     }
 
@@ -297,9 +344,11 @@ internal sealed partial class RegionCompiler
 
     private void ChangeScope(RegisterCachingScope? from, RegisterCachingScope? to)
     {
-        if (from == to) return;
+        if (from == to)
+            return;
         Spill(from, Deferred.Nothing);
-        if (to is null) return;
+        if (to is null)
+            return;
         for (int register = 0; register < InstructionSet.RegisterCount; register++)
         {
             if (to.Locals[register] is { } local)
@@ -319,7 +368,8 @@ internal sealed partial class RegionCompiler
 
     private void Spill(RegisterCachingScope? scope, Deferred deferred)
     {
-        if (scope is null) return;
+        if (scope is null)
+            return;
         for (int register = 0; register < InstructionSet.RegisterCount; register++)
         {
             if ((scope.Written >> register & 1) != 0)
@@ -345,7 +395,8 @@ internal sealed partial class RegionCompiler
     private void RegisterAddress(int register)
     {
         _il.Emit(OpCodes.Ldarg_1);
-        if (register == 0) return;
+        if (register == 0)
+            return;
         _il.Emit(OpCodes.Ldc_I4, register * sizeof(int));
         _il.Emit(OpCodes.Add);
     }
@@ -353,7 +404,8 @@ internal sealed partial class RegionCompiler
     private void FloatAddress(int register)
     {
         _il.Emit(OpCodes.Ldarg_2);
-        if (register == 0) return;
+        if (register == 0)
+            return;
         _il.Emit(OpCodes.Ldc_I4, register * sizeof(double));
         _il.Emit(OpCodes.Add);
     }

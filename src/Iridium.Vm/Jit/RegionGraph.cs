@@ -29,12 +29,15 @@ internal sealed class RegionGraph
         MarkRegisterTargets();
         MarkReturns();
         for (int index = start; index < end; index = Next(index))
-            if (Flows.EndsBlock(FlowOf(index))) Mark(_leader, Next(index));
-        for (int index = start; index < end; index++) _leader[index - start] |= _entry[index - start];
+            if (Flows.EndsBlock(FlowOf(index)))
+                Mark(_leader, Next(index));
+        for (int index = start; index < end; index++)
+            _leader[index - start] |= _entry[index - start];
         _anchor = new int[end - start];
         for (int index = start, anchor = start; index < end; index++)
         {
-            if (IsEntry(index)) anchor = index;
+            if (IsEntry(index))
+                anchor = index;
             _anchor[index - start] = anchor;
         }
         FindFlagLiveness();
@@ -79,9 +82,11 @@ internal sealed class RegionGraph
     /// </summary>
     public bool IsCertain(int index)
     {
-        if (!_constantFrom.TryGetValue(index, out int from)) return false;
+        if (!_constantFrom.TryGetValue(index, out int from))
+            return false;
         for (int between = from + 1; between <= index; between++)
-            if (IsLeader(between)) return false;
+            if (IsLeader(between))
+                return false;
         return true;
     }
 
@@ -89,24 +94,29 @@ internal sealed class RegionGraph
     public bool IsFusedWithNext(int index)
     {
         int next = Next(index);
-        return FlowOf(index) == Flow.Compare && IsInside(next) && !IsLeader(next) &&
-            FlowOf(next) is Flow.JumpIf or Flow.JumpIfNot or Flow.RegisterJumpIf;
+        return FlowOf(index) == Flow.Compare
+            && IsInside(next)
+            && !IsLeader(next)
+            && FlowOf(next) is Flow.JumpIf or Flow.JumpIfNot or Flow.RegisterJumpIf;
     }
 
     /// <summary>Returns all successors within the program, for finding loops and functions.</summary>
     public IEnumerable<int> SuccessorsOf(int index)
     {
         Flow flow = FlowOf(index);
-        if (flow is Flow.Jump or Flow.JumpIf or Flow.JumpIfNot or Flow.Loop) yield return this[index].Target;
+        if (flow is Flow.Jump or Flow.JumpIf or Flow.JumpIfNot or Flow.Loop)
+            yield return this[index].Target;
         if (flow is Flow.RegisterJump or Flow.RegisterJumpIf)
-            foreach (int target in TargetsOf(index)) yield return target;
+            foreach (int target in TargetsOf(index))
+                yield return target;
         if (Flows.FallsThrough(flow) || flow is Flow.Call or Flow.CallRegister or Flow.Leave)
             yield return Next(index);
     }
 
     private void Mark(bool[] marks, int index)
     {
-        if (index >= Start && index < End) marks[index - Start] = true;
+        if (index >= Start && index < End)
+            marks[index - Start] = true;
     }
 
     private void MarkDirectTargets()
@@ -116,15 +126,17 @@ internal sealed class RegionGraph
         for (int index = 0; index < _program.Length; index = Next(index))
         {
             Flow flow = FlowOf(index);
-            if (flow is not (Flow.Jump or Flow.JumpIf or Flow.JumpIfNot or Flow.Loop or Flow.Call or
-                Flow.CallRegister))
+            if (flow is not (Flow.Jump or Flow.JumpIf or Flow.JumpIfNot or Flow.Loop or Flow.Call or Flow.CallRegister))
                 continue;
             // Slices end at targets of backward jumps, calls and returns. Regions meet at targets of jumps from other
             // regions.
             int target = flow == Flow.CallRegister ? -1 : this[index].Target;
-            if (target <= index || flow == Flow.Call || !IsInside(index)) Mark(_entry, target);
-            else Mark(_leader, target);
-            if (flow is Flow.Call or Flow.CallRegister) Mark(_entry, Next(index));
+            if (target <= index || flow == Flow.Call || !IsInside(index))
+                Mark(_entry, target);
+            else
+                Mark(_leader, target);
+            if (flow is Flow.Call or Flow.CallRegister)
+                Mark(_entry, Next(index));
         }
     }
 
@@ -136,29 +148,42 @@ internal sealed class RegionGraph
     {
         for (int index = 0; index < _program.Length; index = Next(index))
         {
-            if (FlowOf(index) is not (Flow.RegisterJump or Flow.RegisterJumpIf or Flow.CallRegister)) continue;
+            if (FlowOf(index) is not (Flow.RegisterJump or Flow.RegisterJumpIf or Flow.CallRegister))
+                continue;
             if (TryFindConstant(index, out int loaded, out int from))
             {
                 int target = TargetOf(index, loaded);
-                if (target < 0 || target >= _program.Length) continue;
+                if (target < 0 || target >= _program.Length)
+                    continue;
                 _targets[index] = [target];
-                if (IsInside(index)) _constantFrom[index] = from;
+                if (IsInside(index))
+                    _constantFrom[index] = from;
             }
             else
             {
-                _targets[index] = [.. ConstantsOf(this[index].A).Select(value => TargetOf(index, value))
-                    .Where(target => target >= 0 && target < _program.Length).Distinct().Take(8)];
+                _targets[index] =
+                [
+                    .. ConstantsOf(this[index].A)
+                        .Select(value => TargetOf(index, value))
+                        .Where(target => target >= 0 && target < _program.Length)
+                        .Distinct()
+                        .Take(8),
+                ];
             }
-            foreach (int target in _targets[index]) Mark(_entry, target);
+            foreach (int target in _targets[index])
+                Mark(_entry, target);
         }
     }
 
-    private int TargetOf(int index, int loaded) => _program.IndexOf((Opcode)this[index].Code switch
-    {
-        Opcode.Jmpf => AddressOf(index) + 2 + loaded,
-        Opcode.Jmpb => AddressOf(index) + 2 - loaded,
-        _ => loaded,
-    });
+    private int TargetOf(int index, int loaded) =>
+        _program.IndexOf(
+            (Opcode)this[index].Code switch
+            {
+                Opcode.Jmpf => AddressOf(index) + 2 + loaded,
+                Opcode.Jmpb => AddressOf(index) + 2 - loaded,
+                _ => loaded,
+            }
+        );
 
     private bool TryFindConstant(int jump, out int value, out int from)
     {
@@ -168,16 +193,19 @@ internal sealed class RegionGraph
         for (from = jump - 1; from >= Math.Max(0, jump - 8); from--)
         {
             ref Decoded word = ref this[from];
-            if (word.Code == Operation.Extension) continue;
-            if (Flows.EndsBlock(FlowOf(from))) return false;
-            if ((RegisterUse.Of(in word).Writes & (1u << register)) == 0) continue;
+            if (word.Code == Operation.Extension)
+                continue;
+            if (Flows.EndsBlock(FlowOf(from)))
+                return false;
+            if ((RegisterUse.Of(in word).Writes & (1u << register)) == 0)
+                continue;
             switch ((Opcode)word.Code)
             {
                 case Opcode.Load or Opcode.Loadi32:
                     value = word.Value;
                     return true;
-                case Opcode.Lui when from > 0 && (Opcode)this[from - 1].Code == Opcode.Load
-                    && this[from - 1].A == register:
+                case Opcode.Lui
+                    when from > 0 && (Opcode)this[from - 1].Code == Opcode.Load && this[from - 1].A == register:
                     from--;
                     value = (this[from].Value << 16) | word.Value;
                     return true;
@@ -193,7 +221,8 @@ internal sealed class RegionGraph
         for (int index = 0; index < _program.Length; index = Next(index))
         {
             ref Decoded word = ref this[index];
-            if ((Opcode)word.Code is Opcode.Load or Opcode.Loadi32 && word.A == register) yield return word.Value;
+            if ((Opcode)word.Code is Opcode.Load or Opcode.Loadi32 && word.A == register)
+                yield return word.Value;
         }
     }
 
@@ -205,12 +234,14 @@ internal sealed class RegionGraph
         for (int index = Start; index < End; index = Next(index))
         {
             Flow flow = FlowOf(index);
-            if (flow is not (Flow.Call or Flow.CallRegister) || !IsInside(Next(index))) continue;
+            if (flow is not (Flow.Call or Flow.CallRegister) || !IsInside(Next(index)))
+                continue;
             everySite.Add(Next(index));
             int[] functions = flow == Flow.Call ? [this[index].Target] : TargetsOf(index);
             foreach (int function in functions)
             {
-                if (!callsOf.TryGetValue(function, out List<int>? sites)) callsOf[function] = sites = [];
+                if (!callsOf.TryGetValue(function, out List<int>? sites))
+                    callsOf[function] = sites = [];
                 sites.Add(Next(index));
             }
         }
@@ -219,13 +250,15 @@ internal sealed class RegionGraph
         {
             foreach (int exit in ReturnsOf(function))
             {
-                if (!found.TryGetValue(exit, out HashSet<int>? all)) found[exit] = all = [];
+                if (!found.TryGetValue(exit, out HashSet<int>? all))
+                    found[exit] = all = [];
                 all.UnionWith(sites);
             }
         }
         for (int index = Start; index < End; index = Next(index))
         {
-            if (FlowOf(index) != Flow.Return) continue;
+            if (FlowOf(index) != Flow.Return)
+                continue;
             IEnumerable<int> sites = found.TryGetValue(index, out HashSet<int>? known) ? known : everySite;
             // The nearest first: a recursive function returns to itself more often than to where it started.
             _targets[index] = [.. sites.Distinct().OrderBy(site => Math.Abs(site - index))];
@@ -239,9 +272,12 @@ internal sealed class RegionGraph
         var open = new Stack<int>([function]);
         while (open.TryPop(out int index))
         {
-            if (!IsInside(index) || !seen.Add(index)) continue;
-            if (FlowOf(index) == Flow.Return) returns.Add(index);
-            foreach (int next in SuccessorsOf(index)) open.Push(next);
+            if (!IsInside(index) || !seen.Add(index))
+                continue;
+            if (FlowOf(index) == Flow.Return)
+                returns.Add(index);
+            foreach (int next in SuccessorsOf(index))
+                open.Push(next);
         }
         return returns;
     }
@@ -252,7 +288,7 @@ internal sealed class RegionGraph
     private void FindFlagLiveness()
     {
         ImmutableArray<int> blocks = [.. Enumerable.Range(Start, End - Start).Where(IsLeader).Reverse()];
-        for (bool changed = true; changed;)
+        for (bool changed = true; changed; )
         {
             changed = false;
             foreach (int block in blocks)
@@ -268,13 +304,18 @@ internal sealed class RegionGraph
     {
         for (int index = block; ; index = Next(index))
         {
-            if (index != block && (!IsInside(index) || IsLeader(index))) return IsFlagLive(index);
+            if (index != block && (!IsInside(index) || IsLeader(index)))
+                return IsFlagLive(index);
             switch (FlowOf(index))
             {
-                case Flow.Compare: return false;
-                case Flow.Straight when (Opcode)this[index].Code != Opcode.Sete: break;
-                case Flow.Jump when this[index].Target > index: return IsFlagLive(this[index].Target);
-                default: return true;
+                case Flow.Compare:
+                    return false;
+                case Flow.Straight when (Opcode)this[index].Code != Opcode.Sete:
+                    break;
+                case Flow.Jump when this[index].Target > index:
+                    return IsFlagLive(this[index].Target);
+                default:
+                    return true;
             }
         }
     }

@@ -20,8 +20,11 @@ internal static class RegionPartitioner
         {
             int best = bounds[^1] + MaxWords;
             for (int cut = bounds[^1] + MaxWords; cut >= bounds[^1] + MinWords; cut--)
-                if (program.Words[cut].Code != Operation.Extension && (crossings[cut] < crossings[best] ||
-                    program.Words[best].Code == Operation.Extension)) best = cut;
+                if (
+                    program.Words[cut].Code != Operation.Extension
+                    && (crossings[cut] < crossings[best] || program.Words[best].Code == Operation.Extension)
+                )
+                    best = cut;
             bounds.Add(best);
         }
         bounds.Add(program.Length);
@@ -47,7 +50,8 @@ internal static class RegionPartitioner
                 change[index + 2]--;
             }
         }
-        for (int index = 1; index < change.Length; index++) change[index] += change[index - 1];
+        for (int index = 1; index < change.Length; index++)
+            change[index] += change[index - 1];
         return change;
     }
 }

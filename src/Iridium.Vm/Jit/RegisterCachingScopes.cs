@@ -51,11 +51,13 @@ internal static class RegisterCachingScopes
         }
         foreach ((int start, int end) in Loops(graph))
         {
-            if (scopes[start - graph.Start] is not null) continue;
-            bool innermost = !Loops(graph).Any(other =>
-                other != (start, end) && other.Start >= start && other.End <= end);
+            if (scopes[start - graph.Start] is not null)
+                continue;
+            bool innermost = !Loops(graph)
+                .Any(other => other != (start, end) && other.Start >= start && other.End <= end);
             RegisterCachingScope? scope = TryScope(graph, constants, start, end, innermost);
-            if (scope is not null) Array.Fill(scopes, scope, start - graph.Start, end - start);
+            if (scope is not null)
+                Array.Fill(scopes, scope, start - graph.Start, end - start);
         }
         return scopes;
     }
@@ -63,13 +65,16 @@ internal static class RegisterCachingScopes
     private static RegisterCachingScope? TryWholeRegion(RegionGraph graph, SpeculatedConstants constants)
     {
         (uint reads, uint writes, uint floatReads, uint floatWrites) = Union(graph, constants, graph.Start, graph.End);
-        bool fits = BitOperations.PopCount(reads | writes) <= MaxIntegersWithCalls &&
-            BitOperations.PopCount(floatReads | floatWrites) <= MaxFloats;
+        bool fits =
+            BitOperations.PopCount(reads | writes) <= MaxIntegersWithCalls
+            && BitOperations.PopCount(floatReads | floatWrites) <= MaxFloats;
         return fits
             ? new RegisterCachingScope(graph.Start, graph.End)
             {
-                Cached = reads | writes, Written = writes,
-                CachedFloats = floatReads | floatWrites, WrittenFloats = floatWrites,
+                Cached = reads | writes,
+                Written = writes,
+                CachedFloats = floatReads | floatWrites,
+                WrittenFloats = floatWrites,
             }
             : null;
     }
@@ -82,7 +87,8 @@ internal static class RegisterCachingScopes
         var ends = new SortedDictionary<int, int>();
         for (int index = graph.Start; index < graph.End; index = graph.Next(index))
         {
-            if (graph.FlowOf(index) is Flow.Call or Flow.CallRegister or Flow.Return) continue;
+            if (graph.FlowOf(index) is Flow.Call or Flow.CallRegister or Flow.Return)
+                continue;
             foreach (int target in graph.SuccessorsOf(index))
                 if (target <= index && graph.IsInside(target))
                     ends[target] = Math.Max(ends.GetValueOrDefault(target), graph.Next(index));
@@ -91,32 +97,50 @@ internal static class RegisterCachingScopes
     }
 
     private static RegisterCachingScope? TryScope(
-        RegionGraph graph, SpeculatedConstants constants, int start, int end, bool innermost)
+        RegionGraph graph,
+        SpeculatedConstants constants,
+        int start,
+        int end,
+        bool innermost
+    )
     {
         for (int index = start; index < end; index = graph.Next(index))
-            if (graph.FlowOf(index) is Flow.Call or Flow.CallRegister or Flow.Return) return null;
+            if (graph.FlowOf(index) is Flow.Call or Flow.CallRegister or Flow.Return)
+                return null;
         (uint reads, uint writes, uint floatReads, uint floatWrites) = Union(graph, constants, start, end);
         uint cached = reads | writes;
         uint floats = floatReads | floatWrites;
         bool fits = BitOperations.PopCount(cached) <= MaxIntegers && BitOperations.PopCount(floats) <= MaxFloats;
-        if (!fits && !innermost) return null;
+        if (!fits && !innermost)
+            return null;
         cached = MostUsed(graph, start, end, cached, MaxIntegers, use => use.Integers);
         floats = MostUsed(graph, start, end, floats, MaxFloats, use => use.Floats);
         return new RegisterCachingScope(start, end)
         {
-            Cached = cached, Written = writes & cached, CachedFloats = floats, WrittenFloats = floatWrites & floats,
+            Cached = cached,
+            Written = writes & cached,
+            CachedFloats = floats,
+            WrittenFloats = floatWrites & floats,
         };
     }
 
     private static (uint Reads, uint Writes, uint FloatReads, uint FloatWrites) Union(
-        RegionGraph graph, SpeculatedConstants constants, int start, int end)
+        RegionGraph graph,
+        SpeculatedConstants constants,
+        int start,
+        int end
+    )
     {
         var all = default(RegisterUse);
         for (int index = start; index < end; index = graph.Next(index))
         {
             RegisterUse use = RegisterUse.Of(in graph[index]);
-            all = new(all.Reads | use.Reads, all.Writes | use.Writes, all.FloatReads | use.FloatReads,
-                all.FloatWrites | use.FloatWrites);
+            all = new(
+                all.Reads | use.Reads,
+                all.Writes | use.Writes,
+                all.FloatReads | use.FloatReads,
+                all.FloatWrites | use.FloatWrites
+            );
         }
         // Constants are embedded in the code.
         uint others = ~constants.Registers;
@@ -124,17 +148,28 @@ internal static class RegisterCachingScopes
     }
 
     private static uint MostUsed(
-        RegionGraph graph, int start, int end, uint candidates, int max, Func<RegisterUse, uint> registers)
+        RegionGraph graph,
+        int start,
+        int end,
+        uint candidates,
+        int max,
+        Func<RegisterUse, uint> registers
+    )
     {
-        if (BitOperations.PopCount(candidates) <= max) return candidates;
+        if (BitOperations.PopCount(candidates) <= max)
+            return candidates;
         int[] counts = new int[32];
         for (int index = start; index < end; index = graph.Next(index))
         {
             uint used = registers(RegisterUse.Of(in graph[index]));
-            for (int register = 0; register < 32; register++) counts[register] += (int)((used >> register) & 1);
+            for (int register = 0; register < 32; register++)
+                counts[register] += (int)((used >> register) & 1);
         }
-        return Enumerable.Range(0, 32).OrderByDescending(register => counts[register]).ThenBy(register =>
-            register).Take(max)
+        return Enumerable
+            .Range(0, 32)
+            .OrderByDescending(register => counts[register])
+            .ThenBy(register => register)
+            .Take(max)
             .Aggregate(0u, (chosen, register) => chosen | (1u << register));
     }
 }

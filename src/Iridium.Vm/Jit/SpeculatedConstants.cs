@@ -15,9 +15,7 @@ internal sealed class SpeculatedConstants
 
     private readonly int[] _values = new int[InstructionSet.RegisterCount];
 
-    private SpeculatedConstants()
-    {
-    }
+    private SpeculatedConstants() { }
 
     /// <summary>A bit for each register that is assumed to hold a constant.</summary>
     public uint Registers { get; private set; }
@@ -37,12 +35,14 @@ internal sealed class SpeculatedConstants
             if (TryLoad(program, index, out int value))
             {
                 uint bit = 1u << word.A;
-                if ((loaded & bit) != 0 && constants._values[word.A] != value) wrong |= bit;
+                if ((loaded & bit) != 0 && constants._values[word.A] != value)
+                    wrong |= bit;
                 constants._values[word.A] = value;
                 loaded |= bit;
                 // The two halves must not be separated by a jump target or the end of the region.
                 bool isApart = graph.IsLeader(index + 1) || index + 1 == graph.End;
-                if (isApart && IsHalf(program, index)) wrong |= bit;
+                if (isApart && IsHalf(program, index))
+                    wrong |= bit;
             }
             else if (!(index > 0 && IsHalf(program, index - 1)))
             {
@@ -51,7 +51,8 @@ internal sealed class SpeculatedConstants
         }
         uint read = 0;
         for (int index = graph.Start; index < graph.End; index = graph.Next(index))
-            if ((Opcode)graph[index].Code != Opcode.Lui) read |= RegisterUse.Of(in graph[index]).Reads;
+            if ((Opcode)graph[index].Code != Opcode.Lui)
+                read |= RegisterUse.Of(in graph[index]).Reads;
         constants.Registers = read & ~wrong;
         return constants;
     }
@@ -60,23 +61,27 @@ internal sealed class SpeculatedConstants
     /// Whether a LOAD supplies the high half of a number whose low half comes from the following LUI.
     /// </summary>
     private static bool IsHalf(DecodedProgram program, int index) =>
-        (Opcode)program.Words[index].Code == Opcode.Load && index + 1 < program.Length &&
-        (Opcode)program.Words[index + 1].Code == Opcode.Lui && program.Words[index + 1].A == program.Words[index].A;
+        (Opcode)program.Words[index].Code == Opcode.Load
+        && index + 1 < program.Length
+        && (Opcode)program.Words[index + 1].Code == Opcode.Lui
+        && program.Words[index + 1].A == program.Words[index].A;
 
     private static bool TryLoad(DecodedProgram program, int index, out int value)
     {
         ref Decoded word = ref program.Words[index];
         value = word.Value;
-        if (IsHalf(program, index)) value = (value << 16) | program.Words[index + 1].Value;
+        if (IsHalf(program, index))
+            value = (value << 16) | program.Words[index + 1].Value;
         return (Opcode)word.Code is Opcode.Load or Opcode.Loadi32;
     }
 
     /// <summary>Includes writes by instructions that only the interpreter executes.</summary>
-    private static uint WrittenBy(in Decoded word) => (Opcode)word.Code switch
-    {
-        Opcode.Readln => 1u << word.B,
-        Opcode.Arg => 1u << word.C,
-        Opcode.Random => 1u << word.A,
-        _ => RegisterUse.Of(in word).Writes,
-    };
+    private static uint WrittenBy(in Decoded word) =>
+        (Opcode)word.Code switch
+        {
+            Opcode.Readln => 1u << word.B,
+            Opcode.Arg => 1u << word.C,
+            Opcode.Random => 1u << word.A,
+            _ => RegisterUse.Of(in word).Writes,
+        };
 }

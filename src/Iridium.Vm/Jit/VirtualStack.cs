@@ -39,10 +39,13 @@ internal sealed record VirtualStack(ImmutableArray<VirtualSlot> Slots, int Frame
     public VirtualStack? Pop(int slots) =>
         Count - slots < Frame ? null : this with { Slots = Slots.RemoveRange(Count - slots, slots) };
 
-    public VirtualStack Call(int returnAddress) => new(
-        Slots.Add(new(SlotKind.ReturnAddress, returnAddress))
-            .Add(Count == 0 ? new(SlotKind.OuterFrame) : new(SlotKind.Frame, Frame)),
-        Count + 2);
+    public VirtualStack Call(int returnAddress) =>
+        new(
+            Slots
+                .Add(new(SlotKind.ReturnAddress, returnAddress))
+                .Add(Count == 0 ? new(SlotKind.OuterFrame) : new(SlotKind.Frame, Frame)),
+            Count + 2
+        );
 
     /// <summary>Whether an argument or local can be accessed: it is a pushed value or lies below the depth.</summary>
     public bool IsAccessible(int slot)

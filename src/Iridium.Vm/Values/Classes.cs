@@ -48,11 +48,13 @@ internal static class Classes
     private static readonly ClassObject[] Errors = MakeErrors();
 
     /// <summary>All built-in types by name, including exceptions.</summary>
-    public static FrozenDictionary<string, ClassObject> ByName { get; } = typeof(Classes).GetProperties()
-        .Where(property => property.PropertyType == typeof(ClassObject))
-        .Select(property => (ClassObject)property.GetValue(null)!)
-        .Concat(Errors)
-        .ToFrozenDictionary(type => type.Name);
+    public static FrozenDictionary<string, ClassObject> ByName { get; } =
+        typeof(Classes)
+            .GetProperties()
+            .Where(property => property.PropertyType == typeof(ClassObject))
+            .Select(property => (ClassObject)property.GetValue(null)!)
+            .Concat(Errors)
+            .ToFrozenDictionary(type => type.Name);
 
     public static ClassObject Of(ErrorKind kind) => Errors[(int)kind];
 
@@ -62,7 +64,11 @@ internal static class Classes
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ClassObject OfInline(object? tag) =>
-        tag is string ? Str : tag == Value.IntegerTag ? Int : tag == Value.FloatTag ? Float : tag == Value.BooleanTag ? Bool : None;
+        tag is string ? Str
+        : tag == Value.IntegerTag ? Int
+        : tag == Value.FloatTag ? Float
+        : tag == Value.BooleanTag ? Bool
+        : None;
 
     private static ClassObject MakeType()
     {
@@ -85,25 +91,43 @@ internal static class Classes
     }
 
     /// <summary>Defines the exception hierarchy. A parent precedes its children in <see cref="ErrorKind"/>.</summary>
-    private static ErrorKind ParentOf(ErrorKind kind) => kind switch
-    {
-        ErrorKind.Exception or SystemExit or KeyboardInterrupt or GeneratorExit => BaseException,
-        FloatingPointError or OverflowError or ZeroDivisionError => ArithmeticError,
-        ModuleNotFoundError => ImportError,
-        IndexError or KeyError => LookupError,
-        UnboundLocalError => NameError,
-        BlockingIOError or ConnectionError or FileExistsError or FileNotFoundError or InterruptedError
-            or IsADirectoryError or NotADirectoryError or PermissionError or ErrorKind.TimeoutError
-            or ChildProcessError or ProcessLookupError => OSError,
-        BrokenPipeError or ConnectionAbortedError or ConnectionRefusedError or ConnectionResetError => ConnectionError,
-        NotImplementedError or RecursionError => RuntimeError,
-        IndentationError => SyntaxError,
-        TabError => IndentationError,
-        UnicodeError => ValueError,
-        UnicodeDecodeError or UnicodeEncodeError or UnicodeTranslateError => UnicodeError,
-        DeprecationWarning or PendingDeprecationWarning or RuntimeWarning or SyntaxWarning or UserWarning
-            or FutureWarning or ImportWarning or UnicodeWarning or BytesWarning or ResourceWarning
+    private static ErrorKind ParentOf(ErrorKind kind) =>
+        kind switch
+        {
+            ErrorKind.Exception or SystemExit or KeyboardInterrupt or GeneratorExit => BaseException,
+            FloatingPointError or OverflowError or ZeroDivisionError => ArithmeticError,
+            ModuleNotFoundError => ImportError,
+            IndexError or KeyError => LookupError,
+            UnboundLocalError => NameError,
+            BlockingIOError
+            or ConnectionError
+            or FileExistsError
+            or FileNotFoundError
+            or InterruptedError
+            or IsADirectoryError
+            or NotADirectoryError
+            or PermissionError
+            or ErrorKind.TimeoutError
+            or ChildProcessError
+            or ProcessLookupError => OSError,
+            BrokenPipeError or ConnectionAbortedError or ConnectionRefusedError or ConnectionResetError =>
+                ConnectionError,
+            NotImplementedError or RecursionError => RuntimeError,
+            IndentationError => SyntaxError,
+            TabError => IndentationError,
+            UnicodeError => ValueError,
+            UnicodeDecodeError or UnicodeEncodeError or UnicodeTranslateError => UnicodeError,
+            DeprecationWarning
+            or PendingDeprecationWarning
+            or RuntimeWarning
+            or SyntaxWarning
+            or UserWarning
+            or FutureWarning
+            or ImportWarning
+            or UnicodeWarning
+            or BytesWarning
+            or ResourceWarning
             or EncodingWarning => Warning,
-        _ => ErrorKind.Exception,
-    };
+            _ => ErrorKind.Exception,
+        };
 }

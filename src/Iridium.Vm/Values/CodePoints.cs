@@ -9,15 +9,18 @@ namespace Iridium.Vm.Values;
 /// They differ only in strings that contain surrogate pairs.
 /// </summary>
 /// <remarks>
-/// Each program has one instance, on its <see cref="Meter"/>. A short string is scanned for each request, and a long one only once.
-/// Every result about a string with surrogates costs fuel, whether or not that string is cached.
+/// Each program has one instance, on its <see cref="Meter"/>. A short string is scanned for each request, and a long
+/// one only once. Every result about a string with surrogates costs fuel, whether or not that string is cached.
 /// </remarks>
 internal sealed class CodePoints(Meter meter)
 {
     /// <summary>The interval, in code units, at which the running code point count is recorded.</summary>
     private const int Block = 64;
 
-    /// <summary>Longer strings are scanned once in their lifetime. Recording one takes microseconds, which creating it must have paid for.</summary>
+    /// <summary>
+    /// Longer strings are scanned once in their lifetime. Recording one takes microseconds, which creating it must have
+    /// paid for.
+    /// </summary>
     private const int Long = 1024;
 
     private const int UnitsPerFuel = 256;
@@ -26,17 +29,23 @@ internal sealed class CodePoints(Meter meter)
 
     private static readonly ConditionalWeakTable<string, Known> LongStrings = [];
 
-    /// <summary>A scanner indexes the same string again and again, and a comparison of two alternates between them.</summary>
-    private string? _lastSimple, _earlierSimple;
+    /// <summary>
+    /// A scanner indexes the same string again and again, and a comparison of two alternates between them.
+    /// </summary>
+    private string? _lastSimple,
+        _earlierSimple;
 
     /// <summary>Whether every code point in the string is a single UTF-16 code unit. It costs no fuel.</summary>
     [Bounded("It scans at most Long code units, except once for each longer string, whose creation has paid for that.")]
     public bool IsSimple(string text)
     {
-        if (text.Length <= 16) return !HasSurrogates(text);
-        if (ReferenceEquals(text, _lastSimple) || ReferenceEquals(text, _earlierSimple)) return true;
+        if (text.Length <= 16)
+            return !HasSurrogates(text);
+        if (ReferenceEquals(text, _lastSimple) || ReferenceEquals(text, _earlierSimple))
+            return true;
         bool isSimple = text.Length <= Long ? !HasSurrogates(text) : Find(text).Marks is null;
-        if (isSimple) (_earlierSimple, _lastSimple) = (_lastSimple, text);
+        if (isSimple)
+            (_earlierSimple, _lastSimple) = (_lastSimple, text);
         return isSimple;
     }
 
@@ -44,17 +53,20 @@ internal sealed class CodePoints(Meter meter)
     public static bool HasSurrogates(ReadOnlySpan<char> text) => text.IndexOfAnyInRange('\uD800', '\uDFFF') >= 0;
 
     /// <summary>Returns the number of code points, like <c>len</c>.</summary>
-    public int Length(string text) => IsSimple(text) ? text.Length : Charge(text)?.Count ?? text.Length - CountPairs(text);
+    public int Length(string text) =>
+        IsSimple(text) ? text.Length : Charge(text)?.Count ?? text.Length - CountPairs(text);
 
     /// <summary>Converts a code point index to an offset. The index can equal the string's length.</summary>
     public int OffsetOf(string text, int index)
     {
-        if (IsSimple(text)) return index;
+        if (IsSimple(text))
+            return index;
         int offset = 0;
         if (Charge(text) is { Marks: { } marks })
         {
             int block = Array.BinarySearch(marks, index);
-            if (block < 0) block = ~block - 1;
+            if (block < 0)
+                block = ~block - 1;
             offset = StartAtOrAfter(text, block * Block);
             index -= marks[block];
         }
@@ -71,9 +83,12 @@ internal sealed class CodePoints(Meter meter)
     /// <summary>Returns the number of code points that begin before an offset.</summary>
     public int IndexOf(string text, int offset)
     {
-        if (IsSimple(text)) return offset;
-        if (Charge(text) is not { Marks: { } marks }) return offset - CountPairs(text.AsSpan(0, offset));
-        int block = Math.Min(offset, text.Length - 1) / Block, start = StartAtOrAfter(text, block * Block);
+        if (IsSimple(text))
+            return offset;
+        if (Charge(text) is not { Marks: { } marks })
+            return offset - CountPairs(text.AsSpan(0, offset));
+        int block = Math.Min(offset, text.Length - 1) / Block,
+            start = StartAtOrAfter(text, block * Block);
         return marks[block] + Math.Max(0, offset - start) - CountPairs(text.AsSpan(start, Math.Max(0, offset - start)));
     }
 
@@ -97,7 +112,8 @@ internal sealed class CodePoints(Meter meter)
     private static string[] MakeLatin()
     {
         string[] strings = new string[256];
-        for (int code = 0; code < strings.Length; code++) strings[code] = string.Intern(((char)code).ToString());
+        for (int code = 0; code < strings.Length; code++)
+            strings[code] = string.Intern(((char)code).ToString());
         return strings;
     }
 
@@ -111,17 +127,20 @@ internal sealed class CodePoints(Meter meter)
         {
             Vector256<ushort> first = Vector256.Create(units[offset..]) & Vector256.Create((ushort)0xFC00);
             Vector256<ushort> second = Vector256.Create(units[(offset + 1)..]) & Vector256.Create((ushort)0xFC00);
-            Vector256<ushort> both = Vector256.Equals(first, Vector256.Create((ushort)0xD800)) &
-                Vector256.Equals(second, Vector256.Create((ushort)0xDC00));
+            Vector256<ushort> both =
+                Vector256.Equals(first, Vector256.Create((ushort)0xD800))
+                & Vector256.Equals(second, Vector256.Create((ushort)0xDC00));
             pairs += System.Numerics.BitOperations.PopCount(both.ExtractMostSignificantBits());
         }
         for (; offset + 1 < text.Length; offset++)
-            if (IsPair(text, offset)) pairs++;
+            if (IsPair(text, offset))
+                pairs++;
         return pairs;
     }
 
     /// <summary>Skips the second half of a surrogate pair, which counts toward the block in which it begins.</summary>
-    private static int StartAtOrAfter(string text, int offset) => offset > 0 && IsPair(text, offset - 1) ? offset + 1 : offset;
+    private static int StartAtOrAfter(string text, int offset) =>
+        offset > 0 && IsPair(text, offset - 1) ? offset + 1 : offset;
 
     /// <summary>Charges for one request about a string that has surrogates.</summary>
     /// <returns>What is recorded about a long string; null for a short one.</returns>
@@ -138,8 +157,13 @@ internal sealed class CodePoints(Meter meter)
     {
         int[]? marks = HasSurrogates(text) ? Mark(text) : null;
         int last = marks is null ? 0 : (text.Length - 1) / Block * Block;
-        int count = marks is null ? text.Length
-            : marks[^1] + text.Length - last - CountPairs(text.AsSpan(last)) - (last > 0 && IsPair(text, last - 1) ? 1 : 0);
+        int count = marks is null
+            ? text.Length
+            : marks[^1]
+                + text.Length
+                - last
+                - CountPairs(text.AsSpan(last))
+                - (last > 0 && IsPair(text, last - 1) ? 1 : 0);
         return new Known(count, marks);
     }
 
@@ -153,7 +177,8 @@ internal sealed class CodePoints(Meter meter)
             int start = (block - 1) * Block;
             int pairs = CountPairs(text.AsSpan(start, Block));
             // The second half of a pair that began in the previous block is not a separate code point.
-            if (start > 0 && IsPair(text, start - 1)) pairs++;
+            if (start > 0 && IsPair(text, start - 1))
+                pairs++;
             marks[block] = marks[block - 1] + Block - pairs;
         }
         return marks;

@@ -21,8 +21,10 @@ internal struct CompoundHash(int count, bool isOrdered)
     public void Add(long item)
     {
         ulong bits = (ulong)item;
-        if (isOrdered) _state = BitOperations.RotateLeft(_state + bits * Prime2, 31) * Prime1;
-        else _state ^= (bits ^ bits << 16 ^ 89_869_747) * 3_644_798_167;
+        if (isOrdered)
+            _state = BitOperations.RotateLeft(_state + bits * Prime2, 31) * Prime1;
+        else
+            _state ^= (bits ^ bits << 16 ^ 89_869_747) * 3_644_798_167;
     }
 
     /// <summary>Mixes in the length of a tuple. Slices skip this step.</summary>
@@ -32,8 +34,11 @@ internal struct CompoundHash(int count, bool isOrdered)
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public readonly long Finish()
     {
-        if (isOrdered) return (long)_state + OfLength(count) is not -1 and var ordered ? ordered : 1_546_275_796;
+        if (isOrdered)
+            return (long)_state + OfLength(count) is not -1 and var ordered ? ordered : 1_546_275_796;
         ulong sized = _state ^ ((ulong)count + 1) * 1_927_868_237;
-        return (long)((sized ^ sized >> 11 ^ sized >> 25) * 69_069 + 907_133_923) is not -1 and var hash ? hash : 590_923_713;
+        return (long)((sized ^ sized >> 11 ^ sized >> 25) * 69_069 + 907_133_923) is not -1 and var hash
+            ? hash
+            : 590_923_713;
     }
 }

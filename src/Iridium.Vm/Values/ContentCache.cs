@@ -5,15 +5,20 @@ using System.Text;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// Remembers facts about one program's large immutable values, which CPython looks up in constant time. Each fact takes one pass to
-/// compute, and creating the value has paid for that. No charge depends on the cache, because a restored machine has an empty one.
+/// Remembers facts about one program's large immutable values, which CPython looks up in constant time. Each fact takes
+/// one pass to compute, and creating the value has paid for that. No charge depends on the cache, because a restored
+/// machine has an empty one.
 /// </summary>
 internal sealed class ContentCache
 {
-    /// <summary>A value of up to this many bytes is read again each time. Callers charge for no more than that.</summary>
+    /// <summary>
+    /// A value of up to this many bytes is read again each time. Callers charge for no more than that.
+    /// </summary>
     public const int MaxUncachedBytes = 4096;
 
-    /// <summary>How many times shorter than an integer its cached parts are. No program is charged for that memory.</summary>
+    /// <summary>
+    /// How many times shorter than an integer its cached parts are. No program is charged for that memory.
+    /// </summary>
     private const int PartDivisor = 16;
 
     private readonly ConditionalWeakTable<object, Facts> _facts = [];
@@ -23,42 +28,67 @@ internal sealed class ContentCache
     public static long Hash(Meter meter, object owner, ReadOnlySpan<byte> content, int seed)
     {
         meter.Work(Math.Min(content.Length, MaxUncachedBytes) / 128);
-        if (content.Length <= MaxUncachedBytes) return PlainData.HashBytes(content, seed);
+        if (content.Length <= MaxUncachedBytes)
+            return PlainData.HashBytes(content, seed);
         Facts facts = FactsOf(meter, owner);
         for (SeededHash? known = facts.Hashes; known is not null; known = known.Next)
-            if (known.Seed == seed) return known.Hash;
+            if (known.Seed == seed)
+                return known.Hash;
         return (facts.Hashes = new SeededHash(seed, PlainData.HashBytes(content, seed), facts.Hashes)).Hash;
     }
 
     public static bool IsAscii(Meter meter, string text)
     {
         meter.Scan<byte>(Math.Min(text.Length, MaxUncachedBytes / sizeof(char)));
-        return text.Length <= MaxUncachedBytes / sizeof(char) ? Ascii.IsValid(text) : FactsOf(meter, text).IsAscii ??= Ascii.IsValid(text);
+        return text.Length <= MaxUncachedBytes / sizeof(char)
+            ? Ascii.IsValid(text)
+            : FactsOf(meter, text).IsAscii ??= Ascii.IsValid(text);
     }
 
-    /// <summary>Returns a number that has the same lowest bits in two's complement, and is not many times longer than they are.</summary>
+    /// <summary>
+    /// Returns a number that has the same lowest bits in two's complement, and is not many times longer than they are.
+    /// </summary>
     /// <remarks>.NET has no way to read part of an integer's digits.</remarks>
-    public static BigInteger LowPart(Meter meter, BigIntegerObject number, long bits) => FindLowPart(meter, number, bits).Number;
+    public static BigInteger LowPart(Meter meter, BigIntegerObject number, long bits) =>
+        FindLowPart(meter, number, bits).Number;
 
-    /// <summary>Returns a number and a count whose right shift has the same result, where the number is not many times longer than that.</summary>
+    /// <summary>
+    /// Returns a number and a count whose right shift has the same result, where the number is not many times longer
+    /// than that.
+    /// </summary>
     [Amortized("Each part is computed once, and creating the number has paid for that.")]
     public static (BigInteger Number, BigInteger Count) HighPart(Meter meter, BigIntegerObject number, BigInteger count)
     {
-        while (number.Size > MaxUncachedBytes && BigInteger.Abs(number.Number).GetBitLength() is var bits && bits - bits / PartDivisor is var dropped
-            && count >= dropped && count <= bits)
-            (number, count) = (FactsOf(meter, number).HighPart ??= new BigIntegerObject(number.Number >> (int)dropped), count - dropped);
+        while (
+            number.Size > MaxUncachedBytes
+            && BigInteger.Abs(number.Number).GetBitLength() is var bits
+            && bits - bits / PartDivisor is var dropped
+            && count >= dropped
+            && count <= bits
+        )
+            (number, count) = (
+                FactsOf(meter, number).HighPart ??= new BigIntegerObject(number.Number >> (int)dropped),
+                count - dropped
+            );
         return (number.Number, count);
     }
 
     [Amortized("Each part is computed once, and creating the number has paid for that.")]
     private static BigIntegerObject FindLowPart(Meter meter, BigIntegerObject number, long bits)
     {
-        while (number.Size > MaxUncachedBytes && BigInteger.Abs(number.Number).GetBitLength() / PartDivisor is var kept && kept >= bits)
-            number = FactsOf(meter, number).LowPart ??= new BigIntegerObject(number.Number & ((BigInteger.One << (int)kept) - 1));
+        while (
+            number.Size > MaxUncachedBytes
+            && BigInteger.Abs(number.Number).GetBitLength() / PartDivisor is var kept
+            && kept >= bits
+        )
+            number = FactsOf(meter, number).LowPart ??= new BigIntegerObject(
+                number.Number & ((BigInteger.One << (int)kept) - 1)
+            );
         return number;
     }
 
-    private static Facts FactsOf(Meter meter, object owner) => (meter.Contents ??= new())._facts.GetOrCreateValue(owner);
+    private static Facts FactsOf(Meter meter, object owner) =>
+        (meter.Contents ??= new())._facts.GetOrCreateValue(owner);
 
     private sealed class Facts
     {

@@ -4,8 +4,8 @@ using System.Runtime.CompilerServices;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// The message of an exception that native code raises. Each interpolated value is truncated, so a message is short whatever the program
-/// supplies, and needs no charge before it is built.
+/// The message of an exception that native code raises. Each interpolated value is truncated, so a message is short
+/// whatever the program supplies, and needs no charge before it is built.
 /// </summary>
 [InterpolatedStringHandler]
 [Bounded("Each part has at most MaxPartLength characters, and the source decides the number of parts.")]
@@ -23,13 +23,20 @@ internal struct ErrorText
 
     public void AppendFormatted(string? text) => AppendFormatted(text.AsSpan());
 
-    public void AppendFormatted(ReadOnlySpan<char> text) => _text = text.Length <= MaxPartLength ? string.Concat(_text, text)
-        : string.Concat(_text, text[..(char.IsHighSurrogate(text[MaxPartLength - 1]) ? MaxPartLength - 1 : MaxPartLength)], "...");
+    public void AppendFormatted(ReadOnlySpan<char> text) =>
+        _text =
+            text.Length <= MaxPartLength
+                ? string.Concat(_text, text)
+                : string.Concat(
+                    _text,
+                    text[..(char.IsHighSurrogate(text[MaxPartLength - 1]) ? MaxPartLength - 1 : MaxPartLength)],
+                    "..."
+                );
 
     public void AppendFormatted(ErrorText text) => _text += text._text;
 
     public void AppendFormatted<T>(T number, string? format = null)
         where T : unmanaged, IFormattable => _text += number.ToString(format, CultureInfo.InvariantCulture);
 
-    public readonly override string ToString() => _text;
+    public override readonly string ToString() => _text;
 }

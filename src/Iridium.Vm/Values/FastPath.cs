@@ -3,6 +3,21 @@ namespace Iridium.Vm.Values;
 /// <summary>Frequently called native functions that the VM executes inline when the arguments are plain data.</summary>
 internal enum FastPath : byte
 {
-    None, Append, Length, IsInstance, DictGet, SetAdd, NewException, NewString, Absolute, Minimum, Maximum,
-    ListPop, NewInteger, NewRange, NewSuper, TypeOf, Next,
+    None,
+    Append,
+    Length,
+    IsInstance,
+    DictGet,
+    SetAdd,
+    NewException,
+    NewString,
+    Absolute,
+    Minimum,
+    Maximum,
+    ListPop,
+    NewInteger,
+    NewRange,
+    NewSuper,
+    TypeOf,
+    Next,
 }

@@ -2,10 +2,14 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Iridium.Vm.Values;
 
-/// <summary>Charges for the copy that the host makes of the arguments of a host function. Shared parts are copied each time they occur.</summary>
+/// <summary>
+/// Charges for the copy that the host makes of the arguments of a host function. Shared parts are copied each time they
+/// occur.
+/// </summary>
 /// <remarks>
-/// A walk ends at a value that is too deep, as the copy does. It must therefore not end in a part that the copy leaves out, or all that
-/// follows would be free. A host either serializes the arguments whole, or converts their public parts, so there is a walk for each.
+/// A walk ends at a value that is too deep, as the copy does. It must therefore not end in a part that the copy leaves
+/// out, or all that follows would be free. A host either serializes the arguments whole, or converts their public
+/// parts, so there is a walk for each.
 /// </remarks>
 internal sealed class HostCopyPrice : IFieldVisitor
 {
@@ -33,41 +37,65 @@ internal sealed class HostCopyPrice : IFieldVisitor
         meter.Work(CallFuel);
         var price = new HostCopyPrice(meter, library);
         price.Charge(request);
-        if (!price._isTooDeep) return;
+        if (!price._isTooDeep)
+            return;
         (price._isConversion, price._isTooDeep) = (true, false);
         price.Charge(request);
     }
 
     private void Charge(Value value)
     {
-        if (_isTooDeep |= _depth == MaxDepth) return;
+        if (_isTooDeep |= _depth == MaxDepth)
+            return;
         long bytes = value.Ref is string text ? 2L * text.Length : value.Object?.Size ?? 0;
-        _meter.Work(ValueFuel + bytes / (value.Ref is BigIntegerObject ? 1 : value.Ref is LibraryObject ? 2 : 8));
+        _meter.Work(
+            ValueFuel
+                + bytes
+                    / (
+                        value.Ref is BigIntegerObject ? 1
+                        : value.Ref is LibraryObject ? 2
+                        : 8
+                    )
+        );
         _depth++;
         switch (value.Ref)
         {
-            case ListObject list: ChargeAll(list.Items); break;
-            case TupleObject tuple: ChargeAll(tuple.Items); break;
-            case InstanceObject instance: ChargeInstance(instance); break;
-            case HashTable table: ChargeEntries(table); break;
-            case LibraryObject item: ChargeFields(item); break;
+            case ListObject list:
+                ChargeAll(list.Items);
+                break;
+            case TupleObject tuple:
+                ChargeAll(tuple.Items);
+                break;
+            case InstanceObject instance:
+                ChargeInstance(instance);
+                break;
+            case HashTable table:
+                ChargeEntries(table);
+                break;
+            case LibraryObject item:
+                ChargeFields(item);
+                break;
         }
         // Arguments are converted in the order of the parameters, which need not be that of the keywords.
-        if (--_depth <= ArgumentDepth && _isConversion) _isTooDeep = false;
+        if (--_depth <= ArgumentDepth && _isConversion)
+            _isTooDeep = false;
     }
 
     private void ChargeAll(ReadOnlySpan<Value> items)
     {
-        for (int index = 0; index < items.Length && !_isTooDeep; index++) Charge(items[index]);
+        for (int index = 0; index < items.Length && !_isTooDeep; index++)
+            Charge(items[index]);
     }
 
     private void ChargeEntries(HashTable table)
     {
         for (int index = table.Start; index < table.End && !_isTooDeep; index++)
         {
-            if (!table.IsAt(index)) continue;
+            if (!table.IsAt(index))
+                continue;
             Charge(table.KeyAt(index));
-            if (table is DictObject dict) Charge(dict.ItemAt(index));
+            if (table is DictObject dict)
+                Charge(dict.ItemAt(index));
         }
     }
 
@@ -80,57 +108,60 @@ internal sealed class HostCopyPrice : IFieldVisitor
             _meter.Work((instance.GetAttribute("_name_").String?.Length ?? 0) / 4);
             ChargeAll([instance.Payload, content]);
             // A key is converted by its payload alone.
-            if (instance.Payload.IsBound && _isConversion) _isTooDeep = false;
+            if (instance.Payload.IsBound && _isConversion)
+                _isTooDeep = false;
         }
         else if (instance.Attributes is { } attributes)
         {
             _meter.Work(attributes.Size / 8);
             for (int index = attributes.Start; index < attributes.End && !_isTooDeep; index++)
-                if (attributes.IsAt(index) && attributes.KeyAt(index).String is { } name) ChargeAttribute(name, attributes.ItemAt(index));
+                if (attributes.IsAt(index) && attributes.KeyAt(index).String is { } name)
+                    ChargeAttribute(name, attributes.ItemAt(index));
         }
         else
         {
             string[] names = instance.Shape.Names;
-            for (int slot = 0; slot < names.Length && !_isTooDeep; slot++) ChargeAttribute(names[slot], instance.Slots[slot]);
+            for (int slot = 0; slot < names.Length && !_isTooDeep; slot++)
+                ChargeAttribute(names[slot], instance.Slots[slot]);
         }
         // A fraction or a UUID is converted to a string, without its other attributes.
-        if (_isConversion && (instance.GetAttribute("_numerator").IsBound || instance.GetAttribute("int").IsBound)) _isTooDeep = false;
+        if (_isConversion && (instance.GetAttribute("_numerator").IsBound || instance.GetAttribute("int").IsBound))
+            _isTooDeep = false;
     }
 
     private void ChargeAttribute(string name, Value value)
     {
         _meter.Work(name.Length / 16);
         // A conversion skips private attributes, except for writing the digits of a fraction.
-        if (!_isConversion || name is not ['_', ..] || name is "_numerator" or "_denominator" && value.Ref is BigIntegerObject) Charge(value);
+        if (
+            !_isConversion
+            || name is not ['_', ..]
+            || name is "_numerator" or "_denominator" && value.Ref is BigIntegerObject
+        )
+            Charge(value);
     }
 
     private void ChargeFields(LibraryObject item)
     {
         _meter.Loop(item.Class.Mro.Length);
-        if (_library.IsData(item.Class.Layout)) item.VisitFields(this);
+        if (_library.IsData(item.Class.Layout))
+            item.VisitFields(this);
         // A conversion leaves out the fields of most library objects.
-        if (_isConversion) _isTooDeep = false;
+        if (_isConversion)
+            _isTooDeep = false;
     }
 
     public int ValidateLength(int length, int used) => length;
 
     public void Visit(ref Value field) => Charge(field);
 
-    public void Visit(ref long field)
-    {
-    }
+    public void Visit(ref long field) { }
 
-    public void Visit(ref int field)
-    {
-    }
+    public void Visit(ref int field) { }
 
-    public void Visit(ref double field)
-    {
-    }
+    public void Visit(ref double field) { }
 
-    public void Visit(ref bool field)
-    {
-    }
+    public void Visit(ref bool field) { }
 
     public void Visit([NotNullIfNotNull(nameof(field))] ref string? field) => _meter.Work((field?.Length ?? 0) / 4);
 
@@ -143,6 +174,7 @@ internal sealed class HostCopyPrice : IFieldVisitor
     public void Visit<T>([NotNullIfNotNull(nameof(field))] ref T? field)
         where T : HeapObject
     {
-        if (field is not null) Charge((Value)field);
+        if (field is not null)
+            Charge((Value)field);
     }
 }

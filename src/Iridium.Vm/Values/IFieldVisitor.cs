@@ -20,7 +20,9 @@ internal interface IFieldVisitor
     /// </summary>
     int SnapshotFormat => 0;
 
-    /// <summary>Whether only references are followed, to count memory. An object then need not encode its other fields.</summary>
+    /// <summary>
+    /// Whether only references are followed, to count memory. An object then need not encode its other fields.
+    /// </summary>
     bool CountsOnly => this is MemoryCounter;
 
     /// <summary>The meter of the program whose objects are read. Use it only while <see cref="IsReading"/>.</summary>
@@ -58,10 +60,12 @@ internal interface IFieldVisitor
     sealed void VisitNumbers<T>(ref T[] field)
         where T : unmanaged
     {
-        if (CountsOnly) return;
+        if (CountsOnly)
+            return;
         byte[]? bytes = MemoryMarshal.AsBytes(field.AsSpan()).ToArray();
         Visit(ref bytes);
-        if (IsReading) field = MemoryMarshal.Cast<byte, T>(bytes).ToArray();
+        if (IsReading)
+            field = MemoryMarshal.Cast<byte, T>(bytes).ToArray();
     }
 
     /// <summary>Visits a field that holds an object or null.</summary>

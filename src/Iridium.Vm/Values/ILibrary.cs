@@ -20,7 +20,9 @@ public interface ILibrary
     /// <summary>The members of each native module.</summary>
     internal IReadOnlyDictionary<string, IReadOnlyDictionary<string, Value>> Modules { get; }
 
-    /// <summary>Whether a library module of that name would be for the library's own use, and hidden from programs.</summary>
+    /// <summary>
+    /// Whether a library module of that name would be for the library's own use, and hidden from programs.
+    /// </summary>
     internal bool IsInternalModule(string name) => Intrinsics.IsHidden(name);
 
     /// <summary>Whether a host can copy the objects of a library type, with all their fields.</summary>

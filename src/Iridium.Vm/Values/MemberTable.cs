@@ -15,7 +15,8 @@ internal sealed class MemberTable : IEnumerable<KeyValuePair<string, Value>>
     [Bounded("It builds the library's static tables.")]
     public void Add(string name, Value value)
     {
-        if (value.Ref is HeapObject item) item.Mark = HeapObject.Shared;
+        if (value.Ref is HeapObject item)
+            item.Mark = HeapObject.Shared;
         _members.Add(LibraryStrings.Share(name), value.String is { } text ? LibraryStrings.Share(text) : value);
     }
 
@@ -25,12 +26,20 @@ internal sealed class MemberTable : IEnumerable<KeyValuePair<string, Value>>
         _members.Add(LibraryStrings.Share(name), new NativeFunction(name, parameters, code));
 
     /// <summary>Adds a read-only instance attribute.</summary>
-    public void Add(string name, Native getter) => Add(
-        name, new PropertyObject(new NativeFunction(name, "self, /", getter), Value.None, Value.None, Value.None));
+    public void Add(string name, Native getter) =>
+        Add(name, new PropertyObject(new NativeFunction(name, "self, /", getter), Value.None, Value.None, Value.None));
 
     /// <summary>Adds a writable instance attribute. The setter receives the object and the value.</summary>
-    public void Add(string name, Native getter, Native setter) => Add(name, new PropertyObject(
-        new NativeFunction(name, "self, /", getter), new NativeFunction(name, "self, value, /", setter), Value.None, Value.None));
+    public void Add(string name, Native getter, Native setter) =>
+        Add(
+            name,
+            new PropertyObject(
+                new NativeFunction(name, "self, /", getter),
+                new NativeFunction(name, "self, value, /", setter),
+                Value.None,
+                Value.None
+            )
+        );
 
     /// <summary>Adds a class method, such as <c>datetime.fromisoformat</c>.</summary>
     public void AddClassMethod(string name, string parameters, Native code) =>

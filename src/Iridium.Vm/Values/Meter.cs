@@ -14,10 +14,14 @@ public sealed class Meter
     /// <summary>Allocating this many bytes costs one unit of fuel, and so does each allocation.</summary>
     private const int BytesPerFuel = 128;
 
-    /// <summary>What an instruction may allocate for its own price. It exceeds all that a fast path allocates, so engines agree.</summary>
+    /// <summary>
+    /// What an instruction may allocate for its own price. It exceeds all that a fast path allocates, so engines agree.
+    /// </summary>
     private const int FreeBytes = 640;
 
-    /// <summary>From this size on, memory comes fresh from the system or is promoted by the collector, and costs twice as much.</summary>
+    /// <summary>
+    /// From this size on, memory comes fresh from the system or is promoted by the collector, and costs twice as much.
+    /// </summary>
     private const int LargeBytes = 8192;
 
     /// <summary>The most that <see cref="TakeResult"/> charges: the size of the largest float as an integer.</summary>
@@ -45,7 +49,10 @@ public sealed class Meter
         Seed = seed;
     }
 
-    /// <summary>For data that belongs to no program, such as constants. Memory is unlimited; work is limited as for one instruction.</summary>
+    /// <summary>
+    /// For data that belongs to no program, such as constants. Memory is unlimited; work is limited as for one
+    /// instruction.
+    /// </summary>
     public static Meter Unlimited() => new(UnlimitedBytes, 0);
 
     /// <summary>
@@ -60,7 +67,9 @@ public sealed class Meter
         get => _codePoints ??= new(this);
     }
 
-    /// <summary>The program's cache for facts about large values, or null until first use. It keeps nothing alive.</summary>
+    /// <summary>
+    /// The program's cache for facts about large values, or null until first use. It keeps nothing alive.
+    /// </summary>
     internal ContentCache? Contents { get; set; }
 
     /// <summary>Drops the caches that can keep uncounted memory alive.</summary>
@@ -94,7 +103,10 @@ public sealed class Meter
     /// <summary>Notes how deep native code has recursed, for <see cref="ChargeThrow"/>.</summary>
     internal void Reach(int depth) => _deepestNesting = Math.Max(_deepestNesting, depth);
 
-    /// <summary>Charges for a .NET exception, which takes as long as hundreds of instructions, and more for each frame that it leaves.</summary>
+    /// <summary>
+    /// Charges for a .NET exception, which takes as long as hundreds of instructions, and more for each frame that it
+    /// leaves.
+    /// </summary>
     internal void ChargeThrow()
     {
         long frames = _deepestNesting;
@@ -122,12 +134,13 @@ public sealed class Meter
     }
 
     /// <summary>The limit that an exception from a meter stands for, or null for any other exception.</summary>
-    internal static Fault? FaultOf(Exception exception) => exception switch
-    {
-        MemoryLimitException or ProgramError { Raised.IsMemoryLimit: true } => Fault.HeapLimit,
-        WorkLimitException => Fault.WorkLimit,
-        _ => null,
-    };
+    internal static Fault? FaultOf(Exception exception) =>
+        exception switch
+        {
+            MemoryLimitException or ProgramError { Raised.IsMemoryLimit: true } => Fault.HeapLimit,
+            WorkLimitException => Fault.WorkLimit,
+            _ => null,
+        };
 
     /// <summary>Fuel charged by native code and not yet deducted from the slice.</summary>
     internal long Debt;
@@ -143,7 +156,8 @@ public sealed class Meter
     internal void Take(long bytes)
     {
         Used += bytes;
-        if (Used > _limit) Settle();
+        if (Used > _limit)
+            Settle();
         ChargeAllocation(bytes);
     }
 
@@ -158,43 +172,54 @@ public sealed class Meter
     /// <summary>Charges for an integer, unless it fits in a <see cref="Value"/>.</summary>
     internal void TakeInteger(System.Numerics.BigInteger number)
     {
-        if (number.GetBitLength() is >= 64 and var bits) Take(BigIntegerObject.BytesFor(bits));
+        if (number.GetBitLength() is >= 64 and var bits)
+            Take(BigIntegerObject.BytesFor(bits));
     }
 
     /// <summary>
-    /// Charges for a native function's result as a new object, so that no function can forget to. A function that makes a larger object
-    /// than <see cref="MaxResultBytes"/>, or several, charges for them itself. Overcharging is harmless, because live objects are
-    /// recounted before a program is aborted.
+    /// Charges for a native function's result as a new object, so that no function can forget to. A function that makes
+    /// a larger object than <see cref="MaxResultBytes"/>, or several, charges for them itself. Overcharging is
+    /// harmless, because live objects are recounted before a program is aborted.
     /// </summary>
     /// <param name="result">The result.</param>
-    /// <param name="usedBefore">The value of <see cref="Used"/> before the call. What the function has charged is not charged twice.</param>
+    /// <param name="usedBefore">
+    /// The value of <see cref="Used"/> before the call. What the function has charged is not charged twice.
+    /// </param>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal Value TakeResult(Value result, long usedBefore)
     {
         if (result.Ref is string text)
         {
-            if (!CodePoints.IsShared(text)) TakeWithoutFuel(Unpaid(ValueMachine.StringBytes(text.Length), usedBefore));
+            if (!CodePoints.IsShared(text))
+                TakeWithoutFuel(Unpaid(ValueMachine.StringBytes(text.Length), usedBefore));
         }
         else if (result.Object is { } item and not ListObject)
         {
-            Take(item is BigIntegerObject ? Unpaid(item.Size, usedBefore)
-                : item is LibraryObject ? Math.Max(ValueMachine.IteratorBytes, Unpaid(item.Size, usedBefore)) : ValueMachine.IteratorBytes);
+            Take(
+                item is BigIntegerObject ? Unpaid(item.Size, usedBefore)
+                : item is LibraryObject ? Math.Max(ValueMachine.IteratorBytes, Unpaid(item.Size, usedBefore))
+                : ValueMachine.IteratorBytes
+            );
         }
         return result;
     }
 
-    private long Unpaid(long size, long usedBefore) => Math.Max(0, Math.Min(size, MaxResultBytes) - Math.Max(0, Used - usedBefore));
+    private long Unpaid(long size, long usedBefore) =>
+        Math.Max(0, Math.Min(size, MaxResultBytes) - Math.Max(0, Used - usedBefore));
 
-    /// <summary>Like <see cref="Take"/>, for a small allocation whose time the price of the instruction covers.</summary>
+    /// <summary>
+    /// Like <see cref="Take"/>, for a small allocation whose time the price of the instruction covers.
+    /// </summary>
     internal void TakeWithoutFuel(long bytes)
     {
         Used += bytes;
-        if (Used > _limit) Settle();
+        if (Used > _limit)
+            Settle();
     }
 
     /// <summary>
-    /// Charges where a recount is not possible: between instructions, and while frames are unwound. If the bytes exceed the limit,
-    /// the next allocation detects it.
+    /// Charges where a recount is not possible: between instructions, and while frames are unwound. If the bytes exceed
+    /// the limit, the next allocation detects it.
     /// </summary>
     internal void Receive(long bytes) => Used = Math.Min(_limit, Used + bytes);
 
@@ -208,23 +233,31 @@ public sealed class Meter
     /// </summary>
     internal void TakeFromRoom(long bytes) => Used += bytes;
 
-    /// <summary>Does both <see cref="HasRoom"/> and <see cref="TakeFromRoom"/>, if the allocation is small enough to cost no fuel.</summary>
+    /// <summary>
+    /// Does both <see cref="HasRoom"/> and <see cref="TakeFromRoom"/>, if the allocation is small enough to cost no
+    /// fuel.
+    /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal bool TryTakeFreely(long bytes)
     {
-        if (bytes >= FreeBytes - BytesPerFuel || !HasRoom(bytes)) return false;
+        if (bytes >= FreeBytes - BytesPerFuel || !HasRoom(bytes))
+            return false;
         TakeFromRoom(bytes);
         return true;
     }
 
-    /// <summary>Charges for memory that is dropped before the current step ends. A step may use as much of it as the limit, in all.</summary>
+    /// <summary>
+    /// Charges for memory that is dropped before the current step ends. A step may use as much of it as the limit, in
+    /// all.
+    /// </summary>
     /// <exception cref="ProgramError">There is not enough: a MemoryError.</exception>
     internal void TakeScratch(long bytes)
     {
         // Small temporaries die young, however many there are.
         if (bytes is < 0 or >= LargeBytes)
         {
-            if (bytes < 0 || bytes > _limit - _scratchBytes) throw ProgramError.OutOfMemory();
+            if (bytes < 0 || bytes > _limit - _scratchBytes)
+                throw ProgramError.OutOfMemory();
             _scratchBytes += bytes;
         }
         ChargeAllocation(bytes);
@@ -236,7 +269,8 @@ public sealed class Meter
     {
         TotalBytes += bytes;
         _unpaidBytes += (bytes < LargeBytes ? bytes : 2 * bytes) + BytesPerFuel;
-        if (_unpaidBytes >= FreeBytes) PayForAllocation(bytes);
+        if (_unpaidBytes >= FreeBytes)
+            PayForAllocation(bytes);
     }
 
     private void PayForAllocation(long bytes)
@@ -253,7 +287,8 @@ public sealed class Meter
     /// </returns>
     internal bool TryTake(long bytes)
     {
-        if (bytes < 0 || bytes > _limit) return false;
+        if (bytes < 0 || bytes > _limit)
+            return false;
         if (Used + bytes > _limit)
         {
             RecountLive();
@@ -269,13 +304,18 @@ public sealed class Meter
     }
 
     /// <summary>Charges fuel for native code; 1 is about the cost of an instruction. Charge before the work.</summary>
-    /// <param name="units">A negative amount is taken for a computation that overflowed, and exceeds every limit.</param>
-    /// <exception cref="WorkLimitException">One instruction wants more than <see cref="Isa.Limits.InstructionFuel"/>.</exception>
+    /// <param name="units">
+    /// A negative amount is taken for a computation that overflowed, and exceeds every limit.
+    /// </param>
+    /// <exception cref="WorkLimitException">
+    /// One instruction wants more than <see cref="Isa.Limits.InstructionFuel"/>.
+    /// </exception>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal void Work(long units)
     {
         Debt += units;
-        if (Debt > _nextCheck || (ulong)units > int.MaxValue) CheckWork(units);
+        if (Debt > _nextCheck || (ulong)units > int.MaxValue)
+            CheckWork(units);
     }
 
     private void CheckWork(long units)
@@ -288,7 +328,8 @@ public sealed class Meter
         _nextCheck = Math.Min(MaxWork, Debt + CheckInterval);
         CheckBackstop?.Invoke();
         // Shared tables are built with an unlimited meter under a lock, where waiting could deadlock.
-        if (_limit != UnlimitedBytes) LongWork.Announce();
+        if (_limit != UnlimitedBytes)
+            LongWork.Announce();
     }
 
     /// <summary>
@@ -312,7 +353,8 @@ public sealed class Meter
     internal NestingScope Nest(int levels)
     {
         Reach(Nesting + levels);
-        if (Nesting + levels > SafeNesting) CheckNesting(levels);
+        if (Nesting + levels > SafeNesting)
+            CheckNesting(levels);
         Nesting += levels;
         return new NestingScope(this, levels);
     }
@@ -322,7 +364,8 @@ public sealed class Meter
 
     private void CheckNesting(int levels)
     {
-        if (Nesting + levels > MaxNesting) throw new ProgramError(ErrorKind.RecursionError, "maximum recursion depth exceeded");
+        if (Nesting + levels > MaxNesting)
+            throw new ProgramError(ErrorKind.RecursionError, "maximum recursion depth exceeded");
         RuntimeHelpers.EnsureSufficientExecutionStack();
     }
 
@@ -343,7 +386,8 @@ public sealed class Meter
     internal Value[] RentArray(int length)
     {
         int place = System.Numerics.BitOperations.Log2((uint)length);
-        if (_arrayPool?[place] is not { } array || array.Length != length) return new Value[length];
+        if (_arrayPool?[place] is not { } array || array.Length != length)
+            return new Value[length];
         _arrayPool[place] = null;
         return array;
     }
@@ -352,13 +396,16 @@ public sealed class Meter
     /// <param name="used">The number of leading items that can be bound.</param>
     internal void ReturnArray(Value[] array, int used)
     {
-        if (array.Length == 0) return;
+        if (array.Length == 0)
+            return;
         array.AsSpan(0, used).Clear();
         (_arrayPool ??= new Value[]?[32])[System.Numerics.BitOperations.Log2((uint)array.Length)] = array;
     }
 
     /// <param name="fields">The visitor.</param>
-    /// <param name="isInInstruction">Whether an instruction is incomplete, so that the next recount must add what it has charged.</param>
+    /// <param name="isInInstruction">
+    /// Whether an instruction is incomplete, so that the next recount must add what it has charged.
+    /// </param>
     internal void Visit(IFieldVisitor fields, bool isInInstruction)
     {
         (int seed, long used) = (Seed, Used);
@@ -367,17 +414,22 @@ public sealed class Meter
         fields.Visit(ref _identities);
         (Seed, Used) = (seed, used);
         long held = isInInstruction ? Used - _before : 0;
-        if (isInInstruction && fields.SnapshotFormat >= 6) fields.Visit(ref held);
-        if (fields.IsReading) _before = Used - Math.Clamp(held, 0, Math.Max(0, Used));
+        if (isInInstruction && fields.SnapshotFormat >= 6)
+            fields.Visit(ref held);
+        if (fields.IsReading)
+            _before = Used - Math.Clamp(held, 0, Math.Max(0, Used));
         int count = _shared?.Count ?? 0;
         fields.Visit(ref count);
         KeyValuePair<HeapObject, int>[] known = _shared is null ? [] : [.. _shared];
         for (int index = 0; index < count; index++)
         {
-            (Value item, int identity) = fields.IsReading ? (default, 0) : ((Value)known[index].Key, known[index].Value);
+            (Value item, int identity) = fields.IsReading
+                ? (default, 0)
+                : ((Value)known[index].Key, known[index].Value);
             fields.Visit(ref item);
             fields.Visit(ref identity);
-            if (fields.IsReading && item.Ref is HeapObject shared) (_shared ??= new Dictionary<HeapObject, int>(ReferenceEqualityComparer.Instance))[shared] = identity;
+            if (fields.IsReading && item.Ref is HeapObject shared)
+                (_shared ??= new Dictionary<HeapObject, int>(ReferenceEqualityComparer.Instance))[shared] = identity;
         }
     }
 
@@ -387,8 +439,11 @@ public sealed class Meter
     /// </summary>
     internal HeapObject? ArithmeticContext;
 
-    /// <summary>Takes another meter's seed, identities and memory count, because its objects move to this meter's program.</summary>
-    internal void TakeStateFrom(Meter other) => (Seed, Used, _identities, _shared) = (other.Seed, other.Used, other._identities, other._shared?.ToDictionary());
+    /// <summary>
+    /// Takes another meter's seed, identities and memory count, because its objects move to this meter's program.
+    /// </summary>
+    internal void TakeStateFrom(Meter other) =>
+        (Seed, Used, _identities, _shared) = (other.Seed, other.Used, other._identities, other._shared?.ToDictionary());
 
     /// <summary>Sets <see cref="Used"/> to a measured size.</summary>
     internal void SetUsed(long bytes) => Used = _before = bytes;
@@ -402,14 +457,16 @@ public sealed class Meter
     internal int IdentityOfShared(HeapObject item)
     {
         _shared ??= new Dictionary<HeapObject, int>(ReferenceEqualityComparer.Instance);
-        if (!_shared.TryGetValue(item, out int identity)) _shared[item] = identity = NewIdentity();
+        if (!_shared.TryGetValue(item, out int identity))
+            _shared[item] = identity = NewIdentity();
         return identity;
     }
 
     private void Settle()
     {
         RecountLive();
-        if (Used <= _limit) return;
+        if (Used <= _limit)
+            return;
         // The allocation never happens, and a snapshot of the aborted program must be restorable.
         Used = _limit;
         ThrowLimit();
@@ -422,7 +479,8 @@ public sealed class Meter
     private void RecountLive()
     {
         DropCaches();
-        if (Recount is null) return;
+        if (Recount is null)
+            return;
         long held = Used - _before;
         // The recount can exceed the work limit, and a snapshot of the aborted program must be restorable.
         Used = Math.Min(Used, _limit);

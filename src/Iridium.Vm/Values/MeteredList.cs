@@ -1,6 +1,8 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>A temporary list for native functions that charges as it grows. Use it in place of a list or a memory stream.</summary>
+/// <summary>
+/// A temporary list for native functions that charges as it grows. Use it in place of a list or a memory stream.
+/// </summary>
 internal sealed class MeteredList<T>(Meter meter)
 {
     private T[] _items = [];
@@ -14,13 +16,15 @@ internal sealed class MeteredList<T>(Meter meter)
 
     public void Add(T item)
     {
-        if (Count == _items.Length) Grow(1);
+        if (Count == _items.Length)
+            Grow(1);
         _items[Count++] = item;
     }
 
     public void AddRange(params ReadOnlySpan<T> items)
     {
-        if (items.Length > _items.Length - Count) Grow(items.Length);
+        if (items.Length > _items.Length - Count)
+            Grow(items.Length);
         meter.Scan<T>(items.Length);
         items.CopyTo(_items.AsSpan(Count));
         Count += items.Length;

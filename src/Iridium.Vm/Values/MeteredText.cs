@@ -3,7 +3,10 @@ using System.Runtime.CompilerServices;
 
 namespace Iridium.Vm.Values;
 
-/// <summary>The argument of <c>meter.Interpolate($"…")</c>. It collects the parts, so that their total is charged before anything is copied.</summary>
+/// <summary>
+/// The argument of <c>meter.Interpolate($"…")</c>. It collects the parts, so that their total is charged before
+/// anything is copied.
+/// </summary>
 [InterpolatedStringHandler]
 [Bounded("The source decides the number of parts, and only references to them are kept.")]
 internal struct MeteredText
@@ -19,14 +22,16 @@ internal struct MeteredText
     public void AppendLiteral(string text)
     {
         // Adjacent literals come from concatenated interpolated strings, and have no slots of their own.
-        if (_count % 2 == 0) _count++;
+        if (_count % 2 == 0)
+            _count++;
         _parts[_count - 1] += text;
         Length += text.Length;
     }
 
     public void AppendFormatted(string? text)
     {
-        if (_count % 2 == 0) _count++;
+        if (_count % 2 == 0)
+            _count++;
         _parts[_count++] = text;
         Length += text?.Length ?? 0;
     }

@@ -4,16 +4,18 @@ using System.Runtime.CompilerServices;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// A cache of values by name, for the lookups behind every operator and special method. It hashes only a few characters of a name,
-/// which makes it several times as fast as a dictionary. Names can therefore be made to collide, so a search is short and
-/// <see cref="TryAdd"/> can reject a name.
+/// A cache of values by name, for the lookups behind every operator and special method. It hashes only a few characters
+/// of a name, which makes it several times as fast as a dictionary. Names can therefore be made to collide, so a search
+/// is short and <see cref="TryAdd"/> can reject a name.
 /// </summary>
 [Bounded("A map holds the library's names, or the 256 short ones that ClassObject.Cache admits.")]
 internal sealed class NameMap(int capacity = 8)
 {
     private const int MaxProbes = 12;
 
-    private (string? Name, Value Value)[] _entries = new (string?, Value)[BitOperations.RoundUpToPowerOf2((uint)capacity * 2)];
+    private (string? Name, Value Value)[] _entries = new (string?, Value)[
+        BitOperations.RoundUpToPowerOf2((uint)capacity * 2)
+    ];
 
     public int Count { get; private set; }
 
@@ -32,11 +34,13 @@ internal sealed class NameMap(int capacity = 8)
     /// <summary>Adds a name that is absent, unless too many others have the same hash.</summary>
     public bool TryAdd(string name, Value value)
     {
-        if (2 * Count >= _entries.Length) Grow();
+        if (2 * Count >= _entries.Length)
+            Grow();
         for (int place = Hash(name), end = place + MaxProbes; place < end; place++)
         {
             ref (string? Name, Value Value) entry = ref _entries[place & (_entries.Length - 1)];
-            if (entry.Name is not null) continue;
+            if (entry.Name is not null)
+                continue;
             entry = (name, value);
             Count++;
             return true;
@@ -45,16 +49,20 @@ internal sealed class NameMap(int capacity = 8)
         return false;
     }
 
-    /// <summary>Looks for the same object first, because comparing names that collide can take ten times as long.</summary>
+    /// <summary>
+    /// Looks for the same object first, because comparing names that collide can take ten times as long.
+    /// </summary>
     private bool TryProbe(string name, int start, out Value value)
     {
         (string? Name, Value Value)[] entries = _entries;
         (int mask, int end) = (entries.Length - 1, start);
-        while (end < start + MaxProbes && entries[end & mask].Name is { } known && !ReferenceEquals(known, name)) end++;
+        while (end < start + MaxProbes && entries[end & mask].Name is { } known && !ReferenceEquals(known, name))
+            end++;
         int place = end < start + MaxProbes && entries[end & mask].Name is not null ? end : start;
         for (; place < start + MaxProbes && entries[place & mask].Name is { } known; place++)
         {
-            if (known.Length != name.Length || known.Length > 0 && known[^1] != name[^1] || known != name) continue;
+            if (known.Length != name.Length || known.Length > 0 && known[^1] != name[^1] || known != name)
+                continue;
             value = entries[place & mask].Value;
             return true;
         }
@@ -67,7 +75,8 @@ internal sealed class NameMap(int capacity = 8)
         (string? Name, Value Value)[] old = _entries;
         (_entries, Count) = (new (string?, Value)[2 * old.Length], 0);
         foreach ((string? name, Value value) in old)
-            if (name is not null) TryAdd(name, value);
+            if (name is not null)
+                TryAdd(name, value);
     }
 
     /// <remarks>The characters that are read are not among the underscores around a special name.</remarks>
@@ -75,7 +84,10 @@ internal sealed class NameMap(int capacity = 8)
     private static int Hash(string name)
     {
         int length = name.Length;
-        int sample = length > 3 ? name[2] << 16 ^ name[3] << 8 ^ name[length - 3] : length > 0 ? name[0] << 8 ^ name[length - 1] : 0;
+        int sample =
+            length > 3 ? name[2] << 16 ^ name[3] << 8 ^ name[length - 3]
+            : length > 0 ? name[0] << 8 ^ name[length - 1]
+            : 0;
         return (int)((uint)(sample + (length << 24)) * 0x9E37_79B1 >> 18);
     }
 }

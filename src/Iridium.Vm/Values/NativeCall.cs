@@ -44,7 +44,8 @@ internal ref struct NativeCall
     /// <summary>Returns an argument that is a <c>str</c> or an instance of a <c>str</c> subclass.</summary>
     /// <exception cref="ProgramError">TypeError: the argument has another type.</exception>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public readonly string String(int index) => PlainData.Unwrap(this[index]).Ref as string ?? throw Invalid(index, "str");
+    public readonly string String(int index) =>
+        PlainData.Unwrap(this[index]).Ref as string ?? throw Invalid(index, "str");
 
     /// <summary>Returns a string argument that will be used as a key, and charges for hashing it.</summary>
     internal readonly string Name(int index)
@@ -58,20 +59,27 @@ internal ref struct NativeCall
     public readonly long Integer(int index)
     {
         Value value = PlainData.Unwrap(this[index]);
-        if (value.IsIntegral) return value.Bits;
+        if (value.IsIntegral)
+            return value.Bits;
         throw value.Ref is BigIntegerObject
             ? new ProgramError(ErrorKind.OverflowError, "Python int too large to convert to C ssize_t")
-            : new ProgramError(ErrorKind.TypeError,
-                $"'{Classes.Of(this[index]).FullName}' object cannot be interpreted as an integer")
-                { Conversion = Machine.FindMember(value, "__index__").IsBound ? (index, Classes.Int) : null };
+            : new ProgramError(
+                ErrorKind.TypeError,
+                $"'{Classes.Of(this[index]).FullName}' object cannot be interpreted as an integer"
+            )
+            {
+                Conversion = Machine.FindMember(value, "__index__").IsBound ? (index, Classes.Int) : null,
+            };
     }
 
     /// <summary>Returns an <c>int</c>, <c>bool</c> or <c>float</c> argument as a float.</summary>
     public readonly double Float(int index)
     {
         Value value = PlainData.Unwrap(this[index]);
-        if (value.IsFloat) return value.Float;
-        if (value.IsIntegral) return value.Bits;
+        if (value.IsFloat)
+            return value.Float;
+        if (value.IsIntegral)
+            return value.Bits;
         if (value.Ref is not BigIntegerObject big)
             throw new ProgramError(ErrorKind.TypeError, $"must be real number, not {Classes.Of(this[index]).FullName}")
             {
@@ -84,7 +92,8 @@ internal ref struct NativeCall
     /// Returns the truth value of an argument. Call this before any side effect: if user code must decide, the whole
     /// call is retried.
     /// </summary>
-    public readonly bool Truth(int index) => ValueMachine.TryTruth(this[index], out bool truth) ? truth
+    public readonly bool Truth(int index) =>
+        ValueMachine.TryTruth(this[index], out bool truth) ? truth
         : !Machine.HasPrelude("call_converted") ? true
         : throw new ProgramError(ErrorKind.TypeError, "a bool is required") { Conversion = (index, Classes.Bool) };
 
@@ -92,11 +101,11 @@ internal ref struct NativeCall
     /// <exception cref="ProgramError">TypeError: the argument has another type.</exception>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public readonly T Object<T>(int index)
-        where T : HeapObject =>
-        this[index].Ref as T ?? throw Invalid(index, typeof(T));
+        where T : HeapObject => this[index].Ref as T ?? throw Invalid(index, typeof(T));
 
     [Bounded("It is the name of a C# type.")]
-    private readonly ProgramError Invalid(int index, Type wanted) => Invalid(index, wanted.Name.Replace("Object", "").ToLowerInvariant());
+    private readonly ProgramError Invalid(int index, Type wanted) =>
+        Invalid(index, wanted.Name.Replace("Object", "").ToLowerInvariant());
 
     /// <summary>Completes the call with an exception: <c>return call.Raise(ErrorKind.ValueError, "…");</c></summary>
     public readonly Value Raise(ErrorKind kind, ErrorText message) => Machine.Raise(kind, message);
@@ -172,11 +181,19 @@ internal ref struct NativeCall
         // where there is one.
         int self = Function?.Parameters.Names is ["self" or "cls", ..] ? 1 : 0;
         if (index < self)
-            return new ProgramError(ErrorKind.TypeError,
-                $"descriptor '{Function!.Name}' for '{Function.Owner}' objects " +
-                $"doesn't apply to a '{Classes.Of(this[index]).FullName}' object");
-        string which = Function is { Parameters: var parameters } && index >= parameters.PositionalOnly ? $" '{parameters.Names[index]}'"
-            : Count - self == 1 ? "" : $" {index + 1 - self}";
-        return new ProgramError(ErrorKind.TypeError, $"{Function?.Name}() argument{which} must be {wanted}, not {TypeNameAt(index)}");
+            return new ProgramError(
+                ErrorKind.TypeError,
+                $"descriptor '{Function!.Name}' for '{Function.Owner}' objects "
+                    + $"doesn't apply to a '{Classes.Of(this[index]).FullName}' object"
+            );
+        string which =
+            Function is { Parameters: var parameters } && index >= parameters.PositionalOnly
+                ? $" '{parameters.Names[index]}'"
+            : Count - self == 1 ? ""
+            : $" {index + 1 - self}";
+        return new ProgramError(
+            ErrorKind.TypeError,
+            $"{Function?.Name}() argument{which} must be {wanted}, not {TypeNameAt(index)}"
+        );
     }
 }

@@ -5,7 +5,14 @@ namespace Iridium.Vm.Values;
 /// <summary>The signature of a native function, parsed once from its parameter string.</summary>
 [Bounded("The library's source declares every signature.")]
 internal sealed record NativeParameters(
-    string[] Names, Value[] Defaults, bool[] Required, int PositionalOnly, int Positional, bool TakesRest, bool TakesKeywords)
+    string[] Names,
+    Value[] Defaults,
+    bool[] Required,
+    int PositionalOnly,
+    int Positional,
+    bool TakesRest,
+    bool TakesKeywords
+)
 {
     /// <summary>
     /// The number of registers that a call needs: the named parameters, plus <c>*rest</c> and <c>**rest</c>.
@@ -13,18 +20,22 @@ internal sealed record NativeParameters(
     public int Count => Names.Length;
 
     /// <summary>The minimum number of positional arguments for which binding only has to append defaults.</summary>
-    public int MinArguments { get; } = TakesRest || TakesKeywords ? int.MaxValue : Array.LastIndexOf(Required, true) + 1;
+    public int MinArguments { get; } =
+        TakesRest || TakesKeywords ? int.MaxValue : Array.LastIndexOf(Required, true) + 1;
 
     /// <summary>Whether a call by position needs only its <c>*rest</c> collected and defaults appended.</summary>
-    public bool CollectsOnlyRest { get; } = TakesRest && !TakesKeywords && Array.LastIndexOf(Required, true) < Positional;
+    public bool CollectsOnlyRest { get; } =
+        TakesRest && !TakesKeywords && Array.LastIndexOf(Required, true) < Positional;
 
     /// <summary>Appends defaults to arguments that were all passed by position.</summary>
     /// <returns>False if the call needs full binding.</returns>
     public bool TryComplete(Span<Value> arguments, ref int count)
     {
-        if (count < MinArguments || count > Positional) return false;
+        if (count < MinArguments || count > Positional)
+            return false;
         Value[] defaults = Defaults;
-        for (; count < defaults.Length; count++) FastPaths.Copy(ref arguments[count], ref defaults[count]);
+        for (; count < defaults.Length; count++)
+            FastPaths.Copy(ref arguments[count], ref defaults[count]);
         return true;
     }
 
@@ -55,7 +66,8 @@ internal sealed record NativeParameters(
                     continue;
             }
             int equals = part.IndexOf('=');
-            if (part.StartsWith("**", StringComparison.Ordinal)) takesKeywords = true;
+            if (part.StartsWith("**", StringComparison.Ordinal))
+                takesKeywords = true;
             else if (part[0] == '*')
             {
                 takesRest = true;
@@ -65,19 +77,29 @@ internal sealed record NativeParameters(
             required.Add(equals < 0 && part[0] != '*');
             defaults.Add(equals < 0 ? default : ParseDefault(part[(equals + 1)..]));
         }
-        if (names is ["self" or "cls", ..]) positionalOnly = Math.Max(1, positionalOnly);
-        if (positional < 0) positional = names.Count - (takesKeywords ? 1 : 0);
+        if (names is ["self" or "cls", ..])
+            positionalOnly = Math.Max(1, positionalOnly);
+        if (positional < 0)
+            positional = names.Count - (takesKeywords ? 1 : 0);
         return new NativeParameters(
-            [.. names], [.. defaults], [.. required], positionalOnly, positional, takesRest, takesKeywords);
+            [.. names],
+            [.. defaults],
+            [.. required],
+            positionalOnly,
+            positional,
+            takesRest,
+            takesKeywords
+        );
     }
 
-    private static Value ParseDefault(string text) => text switch
-    {
-        "" => default,
-        "None" => Value.None,
-        "True" => true,
-        "False" => false,
-        _ when text[0] is '\'' or '"' => LibraryStrings.Share(text[1..^1]),
-        _ => long.Parse(text, CultureInfo.InvariantCulture),
-    };
+    private static Value ParseDefault(string text) =>
+        text switch
+        {
+            "" => default,
+            "None" => Value.None,
+            "True" => true,
+            "False" => false,
+            _ when text[0] is '\'' or '"' => LibraryStrings.Share(text[1..^1]),
+            _ => long.Parse(text, CultureInfo.InvariantCulture),
+        };
 }

@@ -14,7 +14,8 @@ internal static partial class PlainData
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool TryEquals(Meter meter, Value left, Value right, int depth, out bool equal)
     {
-        if (ReferenceEquals(left.Ref, right.Ref) && ((equal = left.Bits == right.Bits) || left.IsInteger)) return true;
+        if (ReferenceEquals(left.Ref, right.Ref) && ((equal = left.Bits == right.Bits) || left.IsInteger))
+            return true;
         return TryEqualsDistinct(meter, left, right, depth, out equal);
     }
 
@@ -25,7 +26,8 @@ internal static partial class PlainData
             if (right.Ref is string other)
             {
                 equal = text == other;
-                if (text.Length == other.Length && text.Length >= 64) ChargeForComparison(meter, left, right);
+                if (text.Length == other.Length && text.Length >= 64)
+                    ChargeForComparison(meter, left, right);
                 return true;
             }
         }
@@ -36,14 +38,26 @@ internal static partial class PlainData
         }
         equal = false;
         if (OfSameLibraryType(left, right))
-            using (meter.Nest(depth + 1)) return Unsafe.As<LibraryObject>(left.Ref!).TryEquals(meter, right, out equal);
+            using (meter.Nest(depth + 1))
+                return Unsafe.As<LibraryObject>(left.Ref!).TryEquals(meter, right, out equal);
         if (ComparesByProgram(left) || ComparesByProgram(right))
         {
-            if (left.Ref is not InstanceObject first || right.Ref is not InstanceObject second || first.Class != second.Class) return false;
-            using (meter.Nest(depth + 1)) return first.Class.GeneratedMethods.Equal?.TryEqual(meter, first, second, out equal) == true;
+            if (
+                left.Ref is not InstanceObject first
+                || right.Ref is not InstanceObject second
+                || first.Class != second.Class
+            )
+                return false;
+            using (meter.Nest(depth + 1))
+                return first.Class.GeneratedMethods.Equal?.TryEqual(meter, first, second, out equal) == true;
         }
-        if (left.Ref is InstanceObject { Payload.IsBound: false } && right.Ref is InstanceObject { Payload.IsBound: false }) return true;
-        if (left.Ref is TupleObject tuple && right.Ref is TupleObject otherTuple) return TryEqualsAll(meter, tuple.Items, otherTuple.Items, depth, out equal);
+        if (
+            left.Ref is InstanceObject { Payload.IsBound: false }
+            && right.Ref is InstanceObject { Payload.IsBound: false }
+        )
+            return true;
+        if (left.Ref is TupleObject tuple && right.Ref is TupleObject otherTuple)
+            return TryEqualsAll(meter, tuple.Items, otherTuple.Items, depth, out equal);
         return TryEqualsContent(meter, Unwrap(left), Unwrap(right), out equal, depth);
     }
 
@@ -56,18 +70,30 @@ internal static partial class PlainData
         if (left.IsFloat && right.IsFloat)
         {
             (double a, double b) = (left.Float, right.Float);
-            return a < b ? -1 : a > b ? 1 : a == b ? 0 : 2;
+            return a < b ? -1
+                : a > b ? 1
+                : a == b ? 0
+                : 2;
         }
-        if (left.IsIntegral && right.IsIntegral) return left.Bits.CompareTo(right.Bits);
-        if (!left.IsFloat && !right.IsFloat) return Math.Sign(Integer(left).CompareTo(Integer(right)));
+        if (left.IsIntegral && right.IsIntegral)
+            return left.Bits.CompareTo(right.Bits);
+        if (!left.IsFloat && !right.IsFloat)
+            return Math.Sign(Integer(left).CompareTo(Integer(right)));
         double real = left.IsFloat ? left.Float : right.Float;
-        if (double.IsNaN(real)) return 2;
-        if (IsExactAsFloat(left)) return ((double)left.Bits).CompareTo(real);
-        if (IsExactAsFloat(right)) return real.CompareTo(right.Bits);
+        if (double.IsNaN(real))
+            return 2;
+        if (IsExactAsFloat(left))
+            return ((double)left.Bits).CompareTo(real);
+        if (IsExactAsFloat(right))
+            return real.CompareTo(right.Bits);
         Value other = left.IsFloat ? right : left;
-        // An int is beyond 2**53 here, so a float with a fraction is never close to it. The conversion to Int128 saturates.
-        int order = other.IsBoolean ? real.CompareTo(other.Bits) : other.IsInteger ? ((Int128)real).CompareTo(other.Bits)
-            : double.IsInfinity(real) ? Math.Sign(real) : new BigInteger(real).CompareTo(Integer(other));
+        // An int is beyond 2**53 here, so a float with a fraction is never close to it. The conversion to Int128
+        // saturates.
+        int order =
+            other.IsBoolean ? real.CompareTo(other.Bits)
+            : other.IsInteger ? ((Int128)real).CompareTo(other.Bits)
+            : double.IsInfinity(real) ? Math.Sign(real)
+            : new BigInteger(real).CompareTo(Integer(other));
         return left.IsFloat ? Math.Sign(order) : -Math.Sign(order);
     }
 
@@ -79,18 +105,23 @@ internal static partial class PlainData
         BigInteger size = BigInteger.Abs(number);
         int shift = (int)Math.Min(size.GetBitLength() - 64, 2000);
         double result;
-        if (shift <= 0) result = (ulong)size;
-        else if (shift > 1024) result = double.PositiveInfinity;
+        if (shift <= 0)
+            result = (ulong)size;
+        else if (shift > 1024)
+            result = double.PositiveInfinity;
         else
         {
             // A sticky bit stands in for the discarded bits, so that the conversion rounds correctly.
             ulong top = (ulong)(size >> shift);
-            if (BigInteger.TrailingZeroCount(size) < shift) top |= 1;
+            if (BigInteger.TrailingZeroCount(size) < shift)
+                top |= 1;
             result = Math.ScaleB(top, shift);
         }
-        if (number.Sign < 0) result = -result;
+        if (number.Sign < 0)
+            result = -result;
         return double.IsInfinity(result)
-            ? throw new ProgramError(ErrorKind.OverflowError, "int too large to convert to float") : result;
+            ? throw new ProgramError(ErrorKind.OverflowError, "int too large to convert to float")
+            : result;
     }
 
     internal static bool IsNumber(Value value) => value.IsIntegral || value.IsFloat || value.Ref is BigIntegerObject;
@@ -149,7 +180,8 @@ internal static partial class PlainData
                 equal = b.Number.Imaginary == 0 && CompareNumbers(left, b.Number.Real) == 0;
                 return true;
             case (RangeObject a, RangeObject b):
-                equal = a.Count == b.Count && (a.Count == 0 || a.Start == b.Start && (a.Count == 1 || a.Step == b.Step));
+                equal =
+                    a.Count == b.Count && (a.Count == 0 || a.Start == b.Start && (a.Count == 1 || a.Step == b.Step));
                 return true;
             case (SliceObject a, SliceObject b):
                 return TryEqualsAll(meter, [a.Start, a.Stop, a.Step], [b.Start, b.Stop, b.Step], depth, out equal);
@@ -157,78 +189,112 @@ internal static partial class PlainData
                 equal = ReferenceEquals(a.Function.Ref, b.Function.Ref) && AreSame(meter, a.Self, b.Self);
                 return true;
             case (LibraryObject a, _):
-                using (meter.Nest(depth + 1)) return a.TryEquals(meter, right, out equal);
+                using (meter.Nest(depth + 1))
+                    return a.TryEquals(meter, right, out equal);
             case (_, LibraryObject b):
-                using (meter.Nest(depth + 1)) return b.TryEquals(meter, left, out equal);
+                using (meter.Nest(depth + 1))
+                    return b.TryEquals(meter, left, out equal);
             default:
                 return true;
         }
     }
 
-    /// <summary>Implements <c>is</c>, and charges for the strings and large integers that it compares by value.</summary>
+    /// <summary>
+    /// Implements <c>is</c>, and charges for the strings and large integers that it compares by value.
+    /// </summary>
     internal static bool AreSame(Meter meter, Value left, Value right)
     {
-        if (left.Ref != right.Ref) ChargeForComparison(meter, left, right);
+        if (left.Ref != right.Ref)
+            ChargeForComparison(meter, left, right);
         return ValueMachine.AreSame(left, right);
     }
 
-    /// <summary>Charges for comparing strings, bytes or large integers, by the length that the comparison reads.</summary>
+    /// <summary>
+    /// Charges for comparing strings, bytes or large integers, by the length that the comparison reads.
+    /// </summary>
     [Amortized("Charged afterwards: one pass over the common prefix, whose length is the price.")]
     internal static void ChargeForComparison(Meter meter, Value left, Value right)
     {
-        if (SizeOf(left) is not (>= 128 and var size)) return;
-        meter.Work((left.Ref, right.Ref) switch
-        {
-            (string a, string b) => a.AsSpan().CommonPrefixLength(b) / 64,
-            (BytesObject or ByteArrayObject, BytesObject or ByteArrayObject) => Bytes(left).CommonPrefixLength(Bytes(right)) / 128,
-            _ => Math.Min(size, SizeOf(right)) / 128,
-        });
+        if (SizeOf(left) is not (>= 128 and var size))
+            return;
+        meter.Work(
+            (left.Ref, right.Ref) switch
+            {
+                (string a, string b) => a.AsSpan().CommonPrefixLength(b) / 64,
+                (BytesObject or ByteArrayObject, BytesObject or ByteArrayObject) => Bytes(left)
+                    .CommonPrefixLength(Bytes(right)) / 128,
+                _ => Math.Min(size, SizeOf(right)) / 128,
+            }
+        );
 
-        static long SizeOf(Value value) => value.Ref switch
-        {
-            string text => 2L * text.Length,
-            BytesObject or ByteArrayObject => Bytes(value).Length,
-            BigIntegerObject big => big.Size,
-            _ => 0,
-        };
+        static long SizeOf(Value value) =>
+            value.Ref switch
+            {
+                string text => 2L * text.Length,
+                BytesObject or ByteArrayObject => Bytes(value).Length,
+                BigIntegerObject big => big.Size,
+                _ => 0,
+            };
     }
 
     internal static ReadOnlySpan<byte> Bytes(Value value) =>
         value.Ref is BytesObject bytes ? bytes.Bytes : ((ByteArrayObject)value.Ref!).Bytes;
 
     private static bool TryEqualsAll(
-        Meter meter, ReadOnlySpan<Value> left, ReadOnlySpan<Value> right, int depth, out bool equal)
+        Meter meter,
+        ReadOnlySpan<Value> left,
+        ReadOnlySpan<Value> right,
+        int depth,
+        out bool equal
+    )
     {
         equal = false;
-        if (left.Length != right.Length) return true;
+        if (left.Length != right.Length)
+            return true;
         CheckDepth(meter, depth, "in comparison");
         for (int index = 0; index < left.Length; index++)
         {
             meter.Work(1);
-            if (!TryEquals(meter, left[index], right[index], depth + 1, out equal)) return false;
-            if (!equal) return true;
+            if (!TryEquals(meter, left[index], right[index], depth + 1, out equal))
+                return false;
+            if (!equal)
+                return true;
         }
         equal = true;
         return true;
     }
 
     private static bool TryEqualsKeys(
-        Meter meter, HashTable left, HashTable right, DictObject? items, DictObject? others, int depth, out bool equal)
+        Meter meter,
+        HashTable left,
+        HashTable right,
+        DictObject? items,
+        DictObject? others,
+        int depth,
+        out bool equal
+    )
     {
         equal = false;
-        if (left.Count != right.Count) return true;
+        if (left.Count != right.Count)
+            return true;
         CheckDepth(meter, depth, "in comparison");
         using Meter.NestingScope scope = meter.Nest(depth + 1);
         left.ChargeForDeletedEntries(meter);
         for (int index = 0; index < left.End; index++)
         {
-            if (!left.IsAt(index)) continue;
+            if (!left.IsAt(index))
+                continue;
             meter.Work(1 + HashTable.LookupFuel);
-            if (!right.TryFind(meter, left.KeyAt(index), out int other)) return false;
-            if (other < 0) return true;
-            if (items is null) continue;
-            if (!TryEquals(meter, items.ItemAt(index), others!.ItemAt(other), out bool same)) return false;
-            if (!same) return true;
+            if (!right.TryFind(meter, left.KeyAt(index), out int other))
+                return false;
+            if (other < 0)
+                return true;
+            if (items is null)
+                continue;
+            if (!TryEquals(meter, items.ItemAt(index), others!.ItemAt(other), out bool same))
+                return false;
+            if (!same)
+                return true;
         }
         equal = true;
         return true;

@@ -16,26 +16,29 @@ internal static partial class PlainData
 
     /// <summary>Computes the hash of a value.</summary>
     /// <exception cref="ProgramError">The value is unhashable.</exception>
-    public static bool TryHash(Meter meter, Value value, int seed, out long hash) => TryHash(meter, value, seed, 0, out hash);
+    public static bool TryHash(Meter meter, Value value, int seed, out long hash) =>
+        TryHash(meter, value, seed, 0, out hash);
 
     /// <summary>Hashes a string. The result is deterministic for a seed and hard to predict without it.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     [ChargedByCaller("The length of the string.")]
-    public static long HashString(string text, int seed) =>
-        HashBytes(MemoryMarshal.AsBytes(text.AsSpan()), seed);
+    public static long HashString(string text, int seed) => HashBytes(MemoryMarshal.AsBytes(text.AsSpan()), seed);
 
     [ChargedByCaller("The number of bytes.")]
     public static long HashBytes(ReadOnlySpan<byte> bytes, int seed)
     {
-        if (bytes.IsEmpty) return 0;
+        if (bytes.IsEmpty)
+            return 0;
         ulong hash = (ulong)seed * 0xC2B2_AE3D_27D4_EB4F ^ (ulong)bytes.Length * 0x9E37_79B9_7F4A_7C15;
         ReadOnlySpan<byte> rest = bytes;
-        for (; rest.Length > 8; rest = rest[8..]) hash = Mix(hash ^ BinaryPrimitives.ReadUInt64LittleEndian(rest));
+        for (; rest.Length > 8; rest = rest[8..])
+            hash = Mix(hash ^ BinaryPrimitives.ReadUInt64LittleEndian(rest));
         // The last word can overlap the previous one. Short strings are read from both ends.
         ulong last = bytes.Length switch
         {
             >= 8 => BinaryPrimitives.ReadUInt64LittleEndian(bytes[^8..]),
-            >= 4 => BinaryPrimitives.ReadUInt32LittleEndian(bytes) | (ulong)BinaryPrimitives.ReadUInt32LittleEndian(bytes[^4..]) << 32,
+            >= 4 => BinaryPrimitives.ReadUInt32LittleEndian(bytes)
+                | (ulong)BinaryPrimitives.ReadUInt32LittleEndian(bytes[^4..]) << 32,
             > 0 => bytes[0] | (ulong)bytes[bytes.Length / 2] << 8 | (ulong)bytes[^1] << 16,
             _ => 0,
         };
@@ -44,18 +47,24 @@ internal static partial class PlainData
 
     public static long HashFloat(double number)
     {
-        if (double.IsInfinity(number)) return number > 0 ? 314159 : -314159;
-        if (double.IsNaN(number)) return 0;
-        if (number == Math.Truncate(number) && Math.Abs(number) < 1L << 62) return HashInteger((long)number);
+        if (double.IsInfinity(number))
+            return number > 0 ? 314159 : -314159;
+        if (double.IsNaN(number))
+            return 0;
+        if (number == Math.Truncate(number) && Math.Abs(number) < 1L << 62)
+            return HashInteger((long)number);
         // A float is mantissa * 2^exponent, and 2^61 is 1 modulo the prime.
         long bits = BitConverter.DoubleToInt64Bits(number);
         int exponent = (int)(bits >> 52 & 0x7FF);
         ulong mantissa = (ulong)bits & ((1UL << 52) - 1);
-        if (exponent == 0) exponent = 1;
-        else mantissa |= 1UL << 52;
+        if (exponent == 0)
+            exponent = 1;
+        else
+            mantissa |= 1UL << 52;
         int shift = ((exponent - 1075) % 61 + 61) % 61;
         long hash = (long)(((UInt128)mantissa << shift) % (ulong)Modulus);
-        if (number < 0) hash = -hash;
+        if (number < 0)
+            hash = -hash;
         return hash == -1 ? -2 : hash;
     }
 
@@ -72,8 +81,10 @@ internal static partial class PlainData
     /// <summary>Hashes an object by identity.</summary>
     public static long HashIdentity(Meter meter, HeapObject item)
     {
-        if (item.Mark == HeapObject.Shared) return meter.IdentityOfShared(item);
-        if (item.Identity == 0) item.Identity = meter.NewIdentity();
+        if (item.Mark == HeapObject.Shared)
+            return meter.IdentityOfShared(item);
+        if (item.Identity == 0)
+            item.Identity = meter.NewIdentity();
         return item.Identity;
     }
 
@@ -92,20 +103,30 @@ internal static partial class PlainData
     [Bounded("It hashes only strings of fewer than 64 characters itself.")]
     private static bool TryHash(Meter meter, Value value, int seed, int depth, out long hash)
     {
-        if (value.IsInteger) hash = HashInteger(value.Bits);
-        else if (value.Ref is string { Length: < 64 } text) hash = HashString(text, seed);
+        if (value.IsInteger)
+            hash = HashInteger(value.Bits);
+        else if (value.Ref is string { Length: < 64 } text)
+            hash = HashString(text, seed);
         else if (value.Ref is TupleObject tuple && !tuple.Class.Has(ClassTraits.Hash | ClassTraits.Unhashable))
             return TryHashAll(meter, tuple.Items, seed, depth, out hash);
-        else return TryHashOther(meter, value, seed, depth, out hash);
+        else
+            return TryHashOther(meter, value, seed, depth, out hash);
         return true;
     }
 
     private static bool TryHashOther(Meter meter, Value value, int seed, int depth, out long hash)
     {
-        if (value.Object is { } item) return TryHashObject(meter, item, seed, depth, out hash);
-        if (!value.IsBound) throw new ArgumentException("There is no value to hash.", nameof(value));
-        if (value.Ref is string text) hash = ContentCache.Hash(meter, text, MemoryMarshal.AsBytes(text.AsSpan()), seed);
-        else hash = value.IsFloat ? HashFloat(value.Float) : value.IsNone ? 0xFCA8_6420 : HashInteger(value.Bits);
+        if (value.Object is { } item)
+            return TryHashObject(meter, item, seed, depth, out hash);
+        if (!value.IsBound)
+            throw new ArgumentException("There is no value to hash.", nameof(value));
+        if (value.Ref is string text)
+            hash = ContentCache.Hash(meter, text, MemoryMarshal.AsBytes(text.AsSpan()), seed);
+        else
+            hash =
+                value.IsFloat ? HashFloat(value.Float)
+                : value.IsNone ? 0xFCA8_6420
+                : HashInteger(value.Bits);
         return true;
     }
 
@@ -114,10 +135,13 @@ internal static partial class PlainData
         hash = 0;
         switch (item.Class.Hashing)
         {
-            case Hashing.ByName when item is InstanceObject member && member.GetAttribute("_name_") is { Ref: string } name:
+            case Hashing.ByName
+                when item is InstanceObject member && member.GetAttribute("_name_") is { Ref: string } name:
                 return TryHash(meter, name, meter.Seed, depth, out hash);
-            case Hashing.UserDefined when item is InstanceObject record && record.Class.GeneratedMethods.Hash is { } fields:
-                using (meter.Nest(depth + 1)) return fields.TryHash(meter, record, out hash);
+            case Hashing.UserDefined
+                when item is InstanceObject record && record.Class.GeneratedMethods.Hash is { } fields:
+                using (meter.Nest(depth + 1))
+                    return fields.TryHash(meter, record, out hash);
             case Hashing.UserDefined or Hashing.ByName:
                 return false;
             case Hashing.Unhashable:
@@ -143,20 +167,31 @@ internal static partial class PlainData
                 hash = HashFloat(complex.Number.Real) + 1_000_003 * HashFloat(complex.Number.Imaginary);
                 return true;
             case RangeObject range:
-                return TryHashAll(meter,
-                    [range.Count, range.Count > 0 ? range.Start : Value.None, range.Count > 1 ? range.Step : Value.None],
-                    seed, depth, out hash);
+                return TryHashAll(
+                    meter,
+                    [
+                        range.Count,
+                        range.Count > 0 ? range.Start : Value.None,
+                        range.Count > 1 ? range.Step : Value.None,
+                    ],
+                    seed,
+                    depth,
+                    out hash
+                );
             case SliceObject slice:
-                if (!TryHashAll(meter, [slice.Start, slice.Stop, slice.Step], seed, depth, out hash)) return false;
+                if (!TryHashAll(meter, [slice.Start, slice.Stop, slice.Step], seed, depth, out hash))
+                    return false;
                 hash -= CompoundHash.OfLength(3);
                 return true;
-            case BoundMethod method when method.Self.Ref is HeapObject self && method.Function.Ref is HeapObject function:
+            case BoundMethod method
+                when method.Self.Ref is HeapObject self && method.Function.Ref is HeapObject function:
                 hash = HashIdentity(meter, self) * 31 + HashIdentity(meter, function);
                 return true;
             case InstanceObject { Payload.IsBound: true } instance:
                 return TryHash(meter, instance.Payload, seed, depth + 1, out hash);
             case LibraryObject library:
-                using (meter.Nest(depth + 1)) return library.TryHash(meter, seed, out hash);
+                using (meter.Nest(depth + 1))
+                    return library.TryHash(meter, seed, out hash);
             default:
                 hash = HashIdentity(meter, item);
                 return true;
@@ -171,7 +206,8 @@ internal static partial class PlainData
         var all = new CompoundHash(items.Length, isOrdered: true);
         foreach (Value item in items)
         {
-            if (!TryHash(meter, item, seed, depth + 1, out hash)) return false;
+            if (!TryHash(meter, item, seed, depth + 1, out hash))
+                return false;
             all.Add(hash);
         }
         hash = all.Finish();
@@ -180,15 +216,18 @@ internal static partial class PlainData
 
     private static bool TryHashSet(Meter meter, SetObject set, int seed, int depth, out long hash)
     {
-        if ((hash = set.CachedHash(seed)) != 0) return true;
+        if ((hash = set.CachedHash(seed)) != 0)
+            return true;
         CheckDepth(meter, depth, "while calculating a hash");
         meter.Work(set.Count);
         var all = new CompoundHash(set.Count, isOrdered: false);
         set.ChargeForDeletedEntries(meter);
         for (int index = 0; index < set.End; index++)
         {
-            if (!set.IsAt(index)) continue;
-            if (!TryHash(meter, set.KeyAt(index), seed, depth + 1, out hash)) return false;
+            if (!set.IsAt(index))
+                continue;
+            if (!TryHash(meter, set.KeyAt(index), seed, depth + 1, out hash))
+                return false;
             all.Add(hash);
         }
         set.CacheHash(seed, hash = all.Finish());
@@ -199,8 +238,10 @@ internal static partial class PlainData
     private static void CheckDepth(Meter meter, int depth, string when)
     {
         meter.Reach(meter.Nesting + depth);
-        if (meter.Nesting + depth > Meter.MaxNesting) ThrowTooDeep(when);
+        if (meter.Nesting + depth > Meter.MaxNesting)
+            ThrowTooDeep(when);
     }
 
-    private static void ThrowTooDeep(string when) => throw new ProgramError(ErrorKind.RecursionError, $"maximum recursion depth exceeded {when}");
+    private static void ThrowTooDeep(string when) =>
+        throw new ProgramError(ErrorKind.RecursionError, $"maximum recursion depth exceeded {when}");
 }

@@ -34,29 +34,44 @@ internal static partial class PlainData
     /// <returns>-1, 0, 1, or <see cref="Undecided"/> for any other values.</returns>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static int CompareSimple(Meter meter, Value left, Value right) =>
-        left.Ref is TupleObject tuple && right.Ref is TupleObject other ? CompareTuples(meter, tuple, other) : CompareScalars(left, right);
+        left.Ref is TupleObject tuple && right.Ref is TupleObject other
+            ? CompareTuples(meter, tuple, other)
+            : CompareScalars(left, right);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     [Bounded("It compares only inline numbers, and strings of fewer than 64 characters.")]
     private static int CompareScalars(Value left, Value right)
     {
-        if (left.IsInteger && right.IsInteger) return left.Bits < right.Bits ? -1 : left.Bits > right.Bits ? 1 : 0;
-        if (left.Ref is string { Length: < 64 } text) return right.Ref is string other ? CompareStrings(text, other) : Undecided;
-        return (left.IsFloat || left.IsIntegral) && (right.IsFloat || right.IsIntegral) ? CompareNumbers(left, right) : CompareFreely(left, right);
+        if (left.IsInteger && right.IsInteger)
+            return left.Bits < right.Bits ? -1
+                : left.Bits > right.Bits ? 1
+                : 0;
+        if (left.Ref is string { Length: < 64 } text)
+            return right.Ref is string other ? CompareStrings(text, other) : Undecided;
+        return (left.IsFloat || left.IsIntegral) && (right.IsFloat || right.IsIntegral)
+            ? CompareNumbers(left, right)
+            : CompareFreely(left, right);
     }
 
-    /// <summary>Orders two dates, decimals or similar objects of one built-in type. See <see cref="HeapObject.CompareFreely"/>.</summary>
+    /// <summary>
+    /// Orders two dates, decimals or similar objects of one built-in type. See <see cref="HeapObject.CompareFreely"/>.
+    /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal static int CompareFreely(Value left, Value right) =>
-        left.Object is { } item && right.Object is { } other && item.Shape == other.Shape && item.Class.IsBuiltIn ? item.CompareFreely(other) : Undecided;
+        left.Object is { } item && right.Object is { } other && item.Shape == other.Shape && item.Class.IsBuiltIn
+            ? item.CompareFreely(other)
+            : Undecided;
 
     private static int CompareTuples(Meter meter, TupleObject left, TupleObject right)
     {
-        if (left.Count > 8 || left.Class.HasUserOrdering || right.Class.HasUserOrdering) return Undecided;
-        ReadOnlySpan<Value> items = left.Items, others = right.Items;
+        if (left.Count > 8 || left.Class.HasUserOrdering || right.Class.HasUserOrdering)
+            return Undecided;
+        ReadOnlySpan<Value> items = left.Items,
+            others = right.Items;
         for (int index = 0; index < items.Length && index < others.Length; index++)
         {
-            if (CompareScalars(items[index], others[index]) is not 0 and var order) return order;
+            if (CompareScalars(items[index], others[index]) is not 0 and var order)
+                return order;
             meter.Work(1);
         }
         return Math.Sign(items.Length - others.Length);
@@ -69,15 +84,17 @@ internal static partial class PlainData
     public static int CompareStrings(string left, string right)
     {
         int common = left.AsSpan().CommonPrefixLength(right);
-        if (common == left.Length || common == right.Length) return left.Length.CompareTo(right.Length);
+        if (common == left.Length || common == right.Length)
+            return left.Length.CompareTo(right.Length);
         (char a, char b) = (left[common], right[common]);
         return char.IsSurrogate(a) != char.IsSurrogate(b) && a >= 0xD800 && b >= 0xD800
-            ? char.IsSurrogate(a) ? 1 : -1
+            ? char.IsSurrogate(a)
+                ? 1
+                : -1
             : Math.Sign(a.CompareTo(b));
     }
 
-    private static bool TryOrder(
-        Meter meter, Value left, Value right, string comparison, int depth, out bool holds)
+    private static bool TryOrder(Meter meter, Value left, Value right, string comparison, int depth, out bool holds)
     {
         holds = false;
         if (OfSameLibraryType(left, right) && TryCompare(meter, left, right, depth, out int order))
@@ -85,21 +102,39 @@ internal static partial class PlainData
             holds = Holds(order, comparison);
             return true;
         }
-        if (!HasUserOrdering(left) && !HasUserOrdering(right)) return TryOrderContent(meter, left, right, comparison, out holds, depth);
-        if (left.Ref is not InstanceObject first || right.Ref is not InstanceObject second || first.Class != second.Class) return false;
+        if (!HasUserOrdering(left) && !HasUserOrdering(right))
+            return TryOrderContent(meter, left, right, comparison, out holds, depth);
+        if (
+            left.Ref is not InstanceObject first
+            || right.Ref is not InstanceObject second
+            || first.Class != second.Class
+        )
+            return false;
         ComparedFields.Methods methods = first.Class.GeneratedMethods;
         using (meter.Nest(depth + 1))
-            return (comparison == "<" ? methods.Less : comparison == ">" ? methods.Greater : null)?.TryOrder(meter, first, second, comparison, out holds) == true;
+            return (
+                    comparison == "<" ? methods.Less
+                    : comparison == ">" ? methods.Greater
+                    : null
+                )?.TryOrder(meter, first, second, comparison, out holds) == true;
     }
 
     /// <summary>Orders as the built-in types do, ignoring user-defined methods of the two values themselves.</summary>
     internal static bool TryOrderContent(
-        Meter meter, Value left, Value right, string comparison, out bool holds, int depth = 0)
+        Meter meter,
+        Value left,
+        Value right,
+        string comparison,
+        out bool holds,
+        int depth = 0
+    )
     {
         (Value a, Value b) = (Unwrap(left), Unwrap(right));
         ChargeForComparison(meter, a, b);
-        if (IsNumber(a) && IsNumber(b)) holds = Holds(CompareNumbers(a, b), comparison);
-        else if (a.Ref is string text && b.Ref is string other) holds = Holds(CompareStrings(text, other), comparison);
+        if (IsNumber(a) && IsNumber(b))
+            holds = Holds(CompareNumbers(a, b), comparison);
+        else if (a.Ref is string text && b.Ref is string other)
+            holds = Holds(CompareStrings(text, other), comparison);
         else if (a.Ref is TupleObject tuple && b.Ref is TupleObject otherTuple)
             return TryOrderAll(meter, tuple.Items, otherTuple.Items, comparison, depth, out holds);
         else if (a.Ref is ListObject list && b.Ref is ListObject otherList)
@@ -108,17 +143,28 @@ internal static partial class PlainData
             holds = Holds(Math.Sign(Bytes(a).SequenceCompareTo(Bytes(b))), comparison);
         else if (a.Ref is SliceObject first && b.Ref is SliceObject second)
             return TryOrderAll(
-                meter, [first.Start, first.Stop, first.Step], [second.Start, second.Stop, second.Step],
-                    comparison, depth, out holds);
+                meter,
+                [first.Start, first.Stop, first.Step],
+                [second.Start, second.Stop, second.Step],
+                comparison,
+                depth,
+                out holds
+            );
         else if (a.Ref is SetObject set && b.Ref is SetObject otherSet)
             return TryOrderSets(meter, set, otherSet, comparison, out holds);
-        else if (TryCompare(meter, a, b, depth, out int order)) holds = Holds(order, comparison);
-        else if (TryCompare(meter, b, a, depth, out order)) holds = Holds(Negate(order), comparison);
-        else if (IsSetLike(a) && IsSetLike(b)) return holds = false;
+        else if (TryCompare(meter, a, b, depth, out int order))
+            holds = Holds(order, comparison);
+        else if (TryCompare(meter, b, a, depth, out order))
+            holds = Holds(Negate(order), comparison);
+        else if (IsSetLike(a) && IsSetLike(b))
+            return holds = false;
         else
         {
-            throw new ProgramError(ErrorKind.TypeError, $"'{comparison}' not supported between instances of " +
-                $"'{Classes.Of(left).FullName}' and '{Classes.Of(right).FullName}'");
+            throw new ProgramError(
+                ErrorKind.TypeError,
+                $"'{comparison}' not supported between instances of "
+                    + $"'{Classes.Of(left).FullName}' and '{Classes.Of(right).FullName}'"
+            );
         }
         return true;
     }
@@ -126,10 +172,14 @@ internal static partial class PlainData
     private static bool TryCompare(Meter meter, Value left, Value right, int depth, out int order)
     {
         order = 0;
-        using (meter.Nest(depth + 1)) return left.Ref is LibraryObject item && item.TryCompare(meter, right, out order);
+        using (meter.Nest(depth + 1))
+            return left.Ref is LibraryObject item && item.TryCompare(meter, right, out order);
     }
 
-    /// <summary>Whether both values are of one built-in type of the library, such as dates. Testing for that first saves many others.</summary>
+    /// <summary>
+    /// Whether both values are of one built-in type of the library, such as dates. Testing for that first saves many
+    /// others.
+    /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool OfSameLibraryType(Value left, Value right) =>
         left.Object is { Class.Create: not null } item && item.Shape == right.Object?.Shape && item is LibraryObject;
@@ -144,10 +194,18 @@ internal static partial class PlainData
     /// <param name="order">Negative, 0 or positive, or 2 for unordered values such as NaN.</param>
     /// <param name="comparison">The operator.</param>
     internal static bool Holds(int order, string comparison) =>
-        order == 0 ? comparison.Length == 2 : comparison[0] == '<' ? order < 0 : order > 0 && order != 2;
+        order == 0 ? comparison.Length == 2
+        : comparison[0] == '<' ? order < 0
+        : order > 0 && order != 2;
 
     private static bool TryOrderAll(
-        Meter meter, ReadOnlySpan<Value> left, ReadOnlySpan<Value> right, string comparison, int depth, out bool holds)
+        Meter meter,
+        ReadOnlySpan<Value> left,
+        ReadOnlySpan<Value> right,
+        string comparison,
+        int depth,
+        out bool holds
+    )
     {
         holds = false;
         CheckDepth(meter, depth, "in comparison");
@@ -155,8 +213,10 @@ internal static partial class PlainData
         for (int index = 0; index < common; index++)
         {
             meter.Work(1);
-            if (!TryEquals(meter, left[index], right[index], depth + 1, out bool equal)) return false;
-            if (!equal) return TryOrder(meter, left[index], right[index], comparison, depth + 1, out holds);
+            if (!TryEquals(meter, left[index], right[index], depth + 1, out bool equal))
+                return false;
+            if (!equal)
+                return TryOrder(meter, left[index], right[index], comparison, depth + 1, out holds);
         }
         holds = Holds(Math.Sign(left.Length - right.Length), comparison);
         return true;
@@ -170,9 +230,11 @@ internal static partial class PlainData
         part.ChargeForDeletedEntries(meter);
         for (int index = 0; holds && index < part.End; index++)
         {
-            if (!part.IsAt(index)) continue;
+            if (!part.IsAt(index))
+                continue;
             meter.Work(2);
-            if (!whole.TryFind(meter, part.KeyAt(index), out int found)) return false;
+            if (!whole.TryFind(meter, part.KeyAt(index), out int found))
+                return false;
             holds = found >= 0;
         }
         return true;

@@ -4,15 +4,15 @@ namespace Iridium.Vm.Values;
 /// A Python exception thrown as a .NET exception, for example when a value cannot be serialized. If a native function
 /// throws it, the VM catches it and raises the Python exception.
 /// </summary>
-/// <remarks>For common errors, native functions use <c>NativeCall.Raise</c>, which is about a hundred times cheaper.</remarks>
+/// <remarks>
+/// For common errors, native functions use <c>NativeCall.Raise</c>, which is about a hundred times cheaper.
+/// </remarks>
 public sealed class ProgramError : Exception
 {
     internal ProgramError(ExceptionObject exception) => Raised = exception;
 
     internal ProgramError(ErrorKind kind, ErrorText message)
-        : this(new ExceptionObject(Classes.Of(kind), message.ToString()))
-    {
-    }
+        : this(new ExceptionObject(Classes.Of(kind), message.ToString())) { }
 
     /// <inheritdoc cref="ExceptionObject.OutOfMemory"/>
     internal static ProgramError OutOfMemory() => new(ExceptionObject.OutOfMemory());
@@ -25,7 +25,9 @@ public sealed class ProgramError : Exception
     /// </summary>
     internal (int Place, ClassObject Type)? Conversion { get; init; }
 
-    /// <summary>A value that was rejected because it is not an integer. If it has <c>__index__</c>, the call is repeated.</summary>
+    /// <summary>
+    /// A value that was rejected because it is not an integer. If it has <c>__index__</c>, the call is repeated.
+    /// </summary>
     internal Value NonInteger { get; init; }
 
     /// <summary>The Python exception's type and message.</summary>

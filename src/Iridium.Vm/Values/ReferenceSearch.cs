@@ -1,10 +1,13 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// Searches the live objects where CPython reads a reference count. A search costs fuel for every object, so a loop over a large heap
-/// would be quadratic. Searches that find nothing are therefore paid from a budget, and are skipped while it is overdrawn.
+/// Searches the live objects where CPython reads a reference count. A search costs fuel for every object, so a loop
+/// over a large heap would be quadratic. Searches that find nothing are therefore paid from a budget, and are skipped
+/// while it is overdrawn.
 /// </summary>
-/// <param name="allowance">The fuel that each request adds to the budget, and so the most that one costs on average.</param>
+/// <param name="allowance">
+/// The fuel that each request adds to the budget, and so the most that one costs on average.
+/// </param>
 internal sealed class ReferenceSearch(long allowance)
 {
     private const long MaxBudget = 500_000;
@@ -15,17 +18,20 @@ internal sealed class ReferenceSearch(long allowance)
     public bool? Finds(ValueMachine machine, Predicate<HeapObject> isWanted)
     {
         _budget = Math.Min(MaxBudget, _budget + allowance);
-        if (_budget <= 0) return null;
+        if (_budget <= 0)
+            return null;
         long debt = machine.Meter.Debt;
         bool isFound = false;
         MemoryCounter.Search(machine, item => isFound |= isWanted(item));
-        if (isFound) return true;
+        if (isFound)
+            return true;
         _budget -= machine.Meter.Debt - debt;
         return false;
     }
 
     public void Visit(IFieldVisitor fields)
     {
-        if (fields.SnapshotFormat >= 6) fields.Visit(ref _budget);
+        if (fields.SnapshotFormat >= 6)
+            fields.Visit(ref _budget);
     }
 }

@@ -15,18 +15,24 @@ internal static class SubstringSearch
     private const ulong Modulus = (1UL << 61) - 1;
 
     /// <summary>Returns the index of the first occurrence, or -1.</summary>
-    /// <remarks>Charges for the distance to the match, so that a loop of searches costs no more than one pass.</remarks>
+    /// <remarks>
+    /// Charges for the distance to the match, so that a loop of searches costs no more than one pass.
+    /// </remarks>
     [Amortized("Charged afterwards: one linear search, whose price is the distance to the match.")]
     public static int IndexOf<T>(Meter meter, ReadOnlySpan<T> whole, ReadOnlySpan<T> part)
         where T : struct, IBinaryInteger<T>
     {
-        int index = part.Length == 1 ? whole.IndexOf(part[0]) : part.Length <= Short ? whole.IndexOf(part) : FindLong(meter, whole, part);
+        int index =
+            part.Length == 1 ? whole.IndexOf(part[0])
+            : part.Length <= Short ? whole.IndexOf(part)
+            : FindLong(meter, whole, part);
         Charge(meter, index < 0 ? whole.Length : index, part.Length);
         return index;
     }
 
     /// <summary>A search for several units slows down where its first and last ones are frequent.</summary>
-    private static void Charge(Meter meter, int distance, int partLength) => meter.Work(partLength == 1 ? distance / 64 : distance / 16);
+    private static void Charge(Meter meter, int distance, int partLength) =>
+        meter.Work(partLength == 1 ? distance / 64 : distance / 16);
 
     [ChargedByCaller("The distance to the match.")]
     private static int FindLong<T>(Meter meter, ReadOnlySpan<T> whole, ReadOnlySpan<T> part)
@@ -37,13 +43,16 @@ internal static class SubstringSearch
         int start = 0;
         while (budget >= 0)
         {
-            if (whole.Length - start < part.Length) return -1;
+            if (whole.Length - start < part.Length)
+                return -1;
             int next = whole[start..].IndexOf(part[..Short]);
-            if (next < 0) return -1;
+            if (next < 0)
+                return -1;
             start += next;
             int common = whole[start..].CommonPrefixLength(part);
             meter.Work(1 + common / 32);
-            if (common == part.Length) return start;
+            if (common == part.Length)
+                return start;
             budget -= common;
             start++;
         }
@@ -56,7 +65,8 @@ internal static class SubstringSearch
     public static int LastIndexOf<T>(Meter meter, ReadOnlySpan<T> whole, ReadOnlySpan<T> part)
         where T : struct, IBinaryInteger<T>
     {
-        if (part.IsEmpty) return whole.Length;
+        if (part.IsEmpty)
+            return whole.Length;
         int index = part.Length <= Short ? whole.LastIndexOf(part) : FindLastLong(meter, whole, part);
         Charge(meter, index < 0 ? whole.Length : whole.Length - index - part.Length, part.Length);
         return index;
@@ -70,9 +80,11 @@ internal static class SubstringSearch
         while (budget >= 0)
         {
             int start = whole.LastIndexOf(part[^Short..]) + Short - part.Length;
-            if (start < 0) return -1;
+            if (start < 0)
+                return -1;
             meter.Work(1 + part.Length / 32);
-            if (whole.Slice(start, part.Length).SequenceEqual(part)) return start;
+            if (whole.Slice(start, part.Length).SequenceEqual(part))
+                return start;
             budget -= part.Length;
             whole = whole[..(start + part.Length - 1)];
         }
@@ -104,10 +116,12 @@ internal static class SubstringSearch
     private static int FindHash<T>(Meter meter, ReadOnlySpan<T> whole, ReadOnlySpan<T> part, bool takesLast)
         where T : struct, IBinaryInteger<T>
     {
-        if (whole.Length < part.Length) return -1;
+        if (whole.Length < part.Length)
+            return -1;
         meter.Work(part.Length);
         ulong factor = 0x9E37_79B9;
-        foreach (T unit in part) factor = Multiply(factor, factor) + ulong.CreateTruncating(unit) + 1;
+        foreach (T unit in part)
+            factor = Multiply(factor, factor) + ulong.CreateTruncating(unit) + 1;
         factor %= Modulus;
         ulong wanted = 0;
         ulong hash = 0;
@@ -116,26 +130,29 @@ internal static class SubstringSearch
         {
             wanted = Next(wanted, factor, part[index]);
             hash = Next(hash, factor, whole[index]);
-            if (index > 0) highest = Multiply(highest, factor);
+            if (index > 0)
+                highest = Multiply(highest, factor);
         }
         int found = -1;
         for (int start = 0; ; start++)
         {
-            if ((start & 63) == 63) meter.Work(32);
+            if ((start & 63) == 63)
+                meter.Work(32);
             if (hash == wanted)
             {
                 found = start;
-                if (!takesLast) return found;
+                if (!takesLast)
+                    return found;
             }
-            if (start + part.Length == whole.Length) return found;
+            if (start + part.Length == whole.Length)
+                return found;
             ulong first = Multiply(ulong.CreateTruncating(whole[start]), highest);
             hash = Next((hash + Modulus - first) % Modulus, factor, whole[start + part.Length]);
         }
     }
 
     private static ulong Next<T>(ulong hash, ulong factor, T unit)
-        where T : struct, IBinaryInteger<T> =>
-        (Multiply(hash, factor) + ulong.CreateTruncating(unit)) % Modulus;
+        where T : struct, IBinaryInteger<T> => (Multiply(hash, factor) + ulong.CreateTruncating(unit)) % Modulus;
 
     private static ulong Multiply(ulong left, ulong right)
     {

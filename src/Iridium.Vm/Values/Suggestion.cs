@@ -15,7 +15,9 @@ internal static class Suggestion
     private const int Change = 2;
     private const int ChangeOfCase = 1;
 
-    /// <summary>Returns the most fuel that <see cref="For"/> can be worth. Only names of a similar length are compared.</summary>
+    /// <summary>
+    /// Returns the most fuel that <see cref="For"/> can be worth. Only names of a similar length are compared.
+    /// </summary>
     internal static long WorkFor(string name, long candidates) =>
         name.Length > MaxNameLength ? 0 : Math.Min(candidates, MaxCandidates) * (1 + name.Length * name.Length / 16);
 
@@ -24,15 +26,18 @@ internal static class Suggestion
     [ChargedByCaller("WorkFor")]
     public static string? For(string name, IEnumerable<string> known)
     {
-        if (name.Length > MaxNameLength) return null;
+        if (name.Length > MaxNameLength)
+            return null;
         string? best = null;
         int least = int.MaxValue;
         foreach (string candidate in known.Take(MaxCandidates))
         {
             int allowed = Math.Min((name.Length + candidate.Length + 3) * Change / 6, least - 1);
-            if (candidate == name || Math.Abs(name.Length - candidate.Length) * Change > allowed) continue;
+            if (candidate == name || Math.Abs(name.Length - candidate.Length) * Change > allowed)
+                continue;
             int distance = Distance(name, candidate);
-            if (distance > allowed) continue;
+            if (distance > allowed)
+                continue;
             best = candidate;
             least = distance;
         }
@@ -46,21 +51,35 @@ internal static class Suggestion
     internal static string Sentence(string name, IEnumerable<string> known) =>
         For(name, known) is { } near ? $". Did you mean '{near}'?" : "";
 
-    /// <summary>Returns the edit distance between two names. Neither is much more than twice <see cref="MaxNameLength"/> long.</summary>
+    /// <summary>
+    /// Returns the edit distance between two names. Neither is much more than twice <see cref="MaxNameLength"/> long.
+    /// </summary>
     [Bounded("For passes only names of about MaxNameLength characters or fewer.")]
     private static int Distance(string from, string to)
     {
         Span<int> costs = stackalloc int[to.Length + 1];
         Span<char> lower = stackalloc char[to.Length];
-        for (int column = 0; column < to.Length; column++) lower[column] = char.ToLowerInvariant(to[column]);
-        for (int column = 0; column < costs.Length; column++) costs[column] = column * Change;
+        for (int column = 0; column < to.Length; column++)
+            lower[column] = char.ToLowerInvariant(to[column]);
+        for (int column = 0; column < costs.Length; column++)
+            costs[column] = column * Change;
         for (int row = 1; row <= from.Length; row++)
         {
-            (char letter, char lowerLetter, int diagonal) = (from[row - 1], char.ToLowerInvariant(from[row - 1]), costs[0]);
+            (char letter, char lowerLetter, int diagonal) = (
+                from[row - 1],
+                char.ToLowerInvariant(from[row - 1]),
+                costs[0]
+            );
             costs[0] = row * Change;
             for (int column = 1; column < costs.Length; column++)
             {
-                int changed = diagonal + (letter == to[column - 1] ? 0 : lowerLetter == lower[column - 1] ? ChangeOfCase : Change);
+                int changed =
+                    diagonal
+                    + (
+                        letter == to[column - 1] ? 0
+                        : lowerLetter == lower[column - 1] ? ChangeOfCase
+                        : Change
+                    );
                 diagonal = costs[column];
                 costs[column] = Math.Min(changed, Math.Min(costs[column - 1], diagonal) + Change);
             }

@@ -88,11 +88,16 @@ public readonly struct Value
     public string? String => Ref as string;
 
     /// <summary>The heap object, or null for a string, an inline value or an unbound one.</summary>
-    /// <remarks>Two exact type tests are several times as fast as a cast to a base class, which walks the hierarchy.</remarks>
+    /// <remarks>
+    /// Two exact type tests are several times as fast as a cast to a base class, which walks the hierarchy.
+    /// </remarks>
     internal HeapObject? Object
     {
         [MethodImpl(MethodImplOptions.AggressiveInlining)]
-        get => Ref is null || Ref.GetType() == IntegerTag.GetType() || Ref.GetType() == typeof(string) ? null : Unsafe.As<HeapObject>(Ref);
+        get =>
+            Ref is null || Ref.GetType() == IntegerTag.GetType() || Ref.GetType() == typeof(string)
+                ? null
+                : Unsafe.As<HeapObject>(Ref);
     }
 
     /// <summary>The dict or set, or null for any other value.</summary>
@@ -130,15 +135,16 @@ public readonly struct Value
 
     /// <summary>Formats the value for a debugger. Programs use the library's formatting instead.</summary>
     [Bounded("It truncates strings, and objects show only names and small numbers.")]
-    public override string ToString() => Ref switch
-    {
-        null => "(unbound)",
-        _ when IsNone => "None",
-        _ when IsInteger => Bits.ToString(System.Globalization.CultureInfo.InvariantCulture),
-        _ when IsFloat => Float.ToString("R", System.Globalization.CultureInfo.InvariantCulture),
-        _ when IsBoolean => Bits != 0 ? "True" : "False",
-        string { Length: > 1000 } text => $"'{text.AsSpan(0, 1000)}...'",
-        string text => $"'{text}'",
-        _ => Ref.ToString()!,
-    };
+    public override string ToString() =>
+        Ref switch
+        {
+            null => "(unbound)",
+            _ when IsNone => "None",
+            _ when IsInteger => Bits.ToString(System.Globalization.CultureInfo.InvariantCulture),
+            _ when IsFloat => Float.ToString("R", System.Globalization.CultureInfo.InvariantCulture),
+            _ when IsBoolean => Bits != 0 ? "True" : "False",
+            string { Length: > 1000 } text => $"'{text.AsSpan(0, 1000)}...'",
+            string text => $"'{text}'",
+            _ => Ref.ToString()!,
+        };
 }

@@ -7,8 +7,12 @@ namespace Iridium.Vm.Values;
 
 internal static unsafe partial class ValueInterpreter
 {
-    /// <summary>Runs until the slice ends, the program stops, or control returns to a frame that compiled code runs.</summary>
-    /// <remarks>It is one method so that the instruction, the budget and the window stay in the processor's registers.</remarks>
+    /// <summary>
+    /// Runs until the slice ends, the program stops, or control returns to a frame that compiled code runs.
+    /// </summary>
+    /// <remarks>
+    /// It is one method so that the instruction, the budget and the window stay in the processor's registers.
+    /// </remarks>
     [Amortized("Every instruction and every pending call spends fuel, and it returns when the slice has none left.")]
     internal static void Loop(ValueMachine machine)
     {
@@ -43,7 +47,8 @@ internal static unsafe partial class ValueInterpreter
                     break;
                 case (byte)Opcode.Getglobal:
                     result = machine.Globals[op->D];
-                    if (result.Ref is null) result = machine.BuiltIns[op->D];
+                    if (result.Ref is null)
+                        result = machine.BuiltIns[op->D];
                     goto Result;
                 case (byte)Opcode.Setglobal:
                     Copy(ref machine.Globals[op->D], ref At(ref r, op->A));
@@ -52,11 +57,13 @@ internal static unsafe partial class ValueInterpreter
                     result = At(ref r, op->B).Ref is CellObject source ? source.Content : default;
                     goto Result;
                 case (byte)Opcode.Setcell:
-                    if (At(ref r, op->A).Ref is not CellObject cell) goto Slow;
+                    if (At(ref r, op->A).Ref is not CellObject cell)
+                        goto Slow;
                     Copy(ref cell.Content, ref At(ref r, op->B));
                     break;
                 case (byte)Opcode.Check:
-                    if (At(ref r, op->A).Ref is null or GrowingString) goto Slow;
+                    if (At(ref r, op->A).Ref is null or GrowingString)
+                        goto Slow;
                     break;
                 case (byte)Opcode.Unbind:
                     At(ref r, op->A) = default;
@@ -66,39 +73,57 @@ internal static unsafe partial class ValueInterpreter
                     goto Result;
 
                 case (byte)Opcode.Addv:
-                    if (!Add(ref At(ref r, op->A), ref At(ref r, op->B), ref At(ref r, op->C))) goto Slow;
+                    if (!Add(ref At(ref r, op->A), ref At(ref r, op->B), ref At(ref r, op->C)))
+                        goto Slow;
                     break;
                 case (byte)Opcode.Subv:
-                    if (!Subtract(ref At(ref r, op->A), ref At(ref r, op->B), ref At(ref r, op->C))) goto Slow;
+                    if (!Subtract(ref At(ref r, op->A), ref At(ref r, op->B), ref At(ref r, op->C)))
+                        goto Slow;
                     break;
                 case (byte)Opcode.Mulv:
-                    if (!Multiply(ref At(ref r, op->A), ref At(ref r, op->B), ref At(ref r, op->C))) goto Slow;
+                    if (!Multiply(ref At(ref r, op->A), ref At(ref r, op->B), ref At(ref r, op->C)))
+                        goto Slow;
                     break;
                 case (byte)Opcode.Addiv:
-                    if (!AddTo(ref At(ref r, op->A), ref At(ref r, op->B), op->D)) goto Slow;
+                    if (!AddTo(ref At(ref r, op->A), ref At(ref r, op->B), op->D))
+                        goto Slow;
                     break;
                 case (byte)Opcode.Divv or (byte)Opcode.Floordiv or (byte)Opcode.Mod or (byte)Opcode.Pow:
-                case (byte)Opcode.Shlv or (byte)Opcode.Shrv or (byte)Opcode.Andv or (byte)Opcode.Orv or (byte)Opcode.Xorv:
-                    if (!Arithmetic(ref r, op)) goto Slow;
+                case (byte)Opcode.Shlv
+                or (byte)Opcode.Shrv
+                or (byte)Opcode.Andv
+                or (byte)Opcode.Orv
+                or (byte)Opcode.Xorv:
+                    if (!Arithmetic(ref r, op))
+                        goto Slow;
                     break;
                 case (byte)Opcode.Neg:
-                    if (!Negate(ref At(ref r, op->A), ref At(ref r, op->B))) goto Slow;
+                    if (!Negate(ref At(ref r, op->A), ref At(ref r, op->B)))
+                        goto Slow;
                     break;
                 case Special.MultiplyConstant:
-                    if (!WithConstant(ref r, op, Opcode.Mulv)) goto case Special.Integer;
+                    if (!WithConstant(ref r, op, Opcode.Mulv))
+                        goto case Special.Integer;
                     op++;
                     break;
                 case Special.DivideConstant:
-                    if (!WithConstant(ref r, op, Opcode.Floordiv)) goto case Special.Integer;
+                    if (!WithConstant(ref r, op, Opcode.Floordiv))
+                        goto case Special.Integer;
                     op++;
                     break;
                 case Special.RemainderConstant:
-                    if (!WithConstant(ref r, op, Opcode.Mod)) goto case Special.Integer;
+                    if (!WithConstant(ref r, op, Opcode.Mod))
+                        goto case Special.Integer;
                     op++;
                     break;
 
-                case (byte)Opcode.Eqv or (byte)Opcode.Ne or (byte)Opcode.Ltv or (byte)Opcode.Le or (byte)Opcode.Gtv or (byte)Opcode.Ge:
-                Comparison:
+                case (byte)Opcode.Eqv
+                or (byte)Opcode.Ne
+                or (byte)Opcode.Ltv
+                or (byte)Opcode.Le
+                or (byte)Opcode.Gtv
+                or (byte)Opcode.Ge:
+                    Comparison:
                     test = Compare(ref At(ref r, op->B), ref At(ref r, op->C), op->Plain);
                     goto Test;
                 case (byte)Opcode.Is or (byte)Opcode.Isnot:
@@ -111,165 +136,229 @@ internal static unsafe partial class ValueInterpreter
                     test = Truth(ref At(ref r, op->B)) ^ 1;
                     goto Test;
                 case Special.CompareJump + 0:
-                    if (!AreIntegers(ref r, op)) goto Comparison;
-                    if (At(ref r, op->B).Bits == At(ref r, op++->C).Bits) break;
+                    if (!AreIntegers(ref r, op))
+                        goto Comparison;
+                    if (At(ref r, op->B).Bits == At(ref r, op++->C).Bits)
+                        break;
                     goto Jump;
                 case Special.CompareJump + 1:
-                    if (!AreIntegers(ref r, op)) goto Comparison;
-                    if (At(ref r, op->B).Bits != At(ref r, op++->C).Bits) break;
+                    if (!AreIntegers(ref r, op))
+                        goto Comparison;
+                    if (At(ref r, op->B).Bits != At(ref r, op++->C).Bits)
+                        break;
                     goto Jump;
                 case Special.CompareJump + 2:
-                    if (!AreIntegers(ref r, op)) goto Comparison;
-                    if (At(ref r, op->B).Bits < At(ref r, op++->C).Bits) break;
+                    if (!AreIntegers(ref r, op))
+                        goto Comparison;
+                    if (At(ref r, op->B).Bits < At(ref r, op++->C).Bits)
+                        break;
                     goto Jump;
                 case Special.CompareJump + 3:
-                    if (!AreIntegers(ref r, op)) goto Comparison;
-                    if (At(ref r, op->B).Bits <= At(ref r, op++->C).Bits) break;
+                    if (!AreIntegers(ref r, op))
+                        goto Comparison;
+                    if (At(ref r, op->B).Bits <= At(ref r, op++->C).Bits)
+                        break;
                     goto Jump;
                 case Special.CompareJump + 4:
-                    if (!AreIntegers(ref r, op)) goto Comparison;
-                    if (At(ref r, op->B).Bits > At(ref r, op++->C).Bits) break;
+                    if (!AreIntegers(ref r, op))
+                        goto Comparison;
+                    if (At(ref r, op->B).Bits > At(ref r, op++->C).Bits)
+                        break;
                     goto Jump;
                 case Special.CompareJump + 5:
-                    if (!AreIntegers(ref r, op)) goto Comparison;
-                    if (At(ref r, op->B).Bits >= At(ref r, op++->C).Bits) break;
+                    if (!AreIntegers(ref r, op))
+                        goto Comparison;
+                    if (At(ref r, op->B).Bits >= At(ref r, op++->C).Bits)
+                        break;
                     goto Jump;
                 case Special.CompareConstantJump + 0:
-                    if (!At(ref r, op[1].B).IsInteger) goto case Special.Integer;
+                    if (!At(ref r, op[1].B).IsInteger)
+                        goto case Special.Integer;
                     op += 2;
-                    if (At(ref r, op[-1].B).Bits == *(long*)&op[-2].D) break;
+                    if (At(ref r, op[-1].B).Bits == *(long*)&op[-2].D)
+                        break;
                     goto Jump;
                 case Special.CompareConstantJump + 1:
-                    if (!At(ref r, op[1].B).IsInteger) goto case Special.Integer;
+                    if (!At(ref r, op[1].B).IsInteger)
+                        goto case Special.Integer;
                     op += 2;
-                    if (At(ref r, op[-1].B).Bits != *(long*)&op[-2].D) break;
+                    if (At(ref r, op[-1].B).Bits != *(long*)&op[-2].D)
+                        break;
                     goto Jump;
                 case Special.CompareConstantJump + 2:
-                    if (!At(ref r, op[1].B).IsInteger) goto case Special.Integer;
+                    if (!At(ref r, op[1].B).IsInteger)
+                        goto case Special.Integer;
                     op += 2;
-                    if (At(ref r, op[-1].B).Bits < *(long*)&op[-2].D) break;
+                    if (At(ref r, op[-1].B).Bits < *(long*)&op[-2].D)
+                        break;
                     goto Jump;
                 case Special.CompareConstantJump + 3:
-                    if (!At(ref r, op[1].B).IsInteger) goto case Special.Integer;
+                    if (!At(ref r, op[1].B).IsInteger)
+                        goto case Special.Integer;
                     op += 2;
-                    if (At(ref r, op[-1].B).Bits <= *(long*)&op[-2].D) break;
+                    if (At(ref r, op[-1].B).Bits <= *(long*)&op[-2].D)
+                        break;
                     goto Jump;
                 case Special.CompareConstantJump + 4:
-                    if (!At(ref r, op[1].B).IsInteger) goto case Special.Integer;
+                    if (!At(ref r, op[1].B).IsInteger)
+                        goto case Special.Integer;
                     op += 2;
-                    if (At(ref r, op[-1].B).Bits > *(long*)&op[-2].D) break;
+                    if (At(ref r, op[-1].B).Bits > *(long*)&op[-2].D)
+                        break;
                     goto Jump;
                 case Special.CompareConstantJump + 5:
-                    if (!At(ref r, op[1].B).IsInteger) goto case Special.Integer;
+                    if (!At(ref r, op[1].B).IsInteger)
+                        goto case Special.Integer;
                     op += 2;
-                    if (At(ref r, op[-1].B).Bits >= *(long*)&op[-2].D) break;
+                    if (At(ref r, op[-1].B).Bits >= *(long*)&op[-2].D)
+                        break;
                     goto Jump;
                 case (byte)Opcode.Jump:
                     goto Jump;
                 case (byte)Opcode.Jumpf or (byte)Opcode.Jumpt:
                     test = Truth(ref At(ref r, op->A));
-                    if (test < 0) goto Slow;
-                    if (test == 0 == (op->Plain == Opcode.Jumpf)) goto Jump;
+                    if (test < 0)
+                        goto Slow;
+                    if (test == 0 == (op->Plain == Opcode.Jumpf))
+                        goto Jump;
                     break;
 
                 case (byte)Opcode.Tuple:
                     result = new Value(NewTuple(machine, ref At(ref r, op->B), op->D), 0);
                     goto Result;
                 case (byte)Opcode.List:
-                    result = new Value(op->E == 0 ? NewList(machine, ref At(ref r, op->B), op->D) : NewListFor(machine, At(ref r, op[op->E].B)), 0);
+                    result = new Value(
+                        op->E == 0
+                            ? NewList(machine, ref At(ref r, op->B), op->D)
+                            : NewListFor(machine, At(ref r, op[op->E].B)),
+                        0
+                    );
                     goto Result;
                 case (byte)Opcode.Cell:
                     result = new Value(NewCell(machine, At(ref r, op->A)), 0);
                     goto Result;
                 case (byte)Opcode.Format:
-                    if (op->D != 0 || op->C != Op.NoRegister) goto Slow;
+                    if (op->D != 0 || op->C != Op.NoRegister)
+                        goto Slow;
                     result = new Value(machine.StringWithoutRecount(At(ref r, op->B)), 0);
                     goto Result;
                 case (byte)Opcode.Getattr:
                 {
                     InlineCache cache = CacheOf(machine, op->E);
-                    result = At(ref r, op->B).Ref is InstanceObject instance && cache.SlotShape == instance.Shape
-                        ? instance.Slots[cache.Slot] : ReadCached(machine, cache, At(ref r, op->B));
+                    result =
+                        At(ref r, op->B).Ref is InstanceObject instance && cache.SlotShape == instance.Shape
+                            ? instance.Slots[cache.Slot]
+                            : ReadCached(machine, cache, At(ref r, op->B));
                     goto Result;
                 }
                 case (byte)Opcode.Setattr:
-                    if (!SetAttribute(CacheOf(machine, op->E), At(ref r, op->A).Ref, At(ref r, op->B))) goto Slow;
+                    if (!SetAttribute(CacheOf(machine, op->E), At(ref r, op->A).Ref, At(ref r, op->B)))
+                        goto Slow;
                     break;
                 case (byte)Opcode.Method or (byte)Opcode.Special:
-                    if (!LoadMethod(machine, ref r, op)) goto Slow;
+                    if (!LoadMethod(machine, ref r, op))
+                        goto Slow;
                     break;
                 case (byte)Opcode.Getitem:
                     result = GetItem(machine, At(ref r, op->B).Ref, At(ref r, op->C));
                     goto Result;
                 case Special.ConstantItem:
-                    result = At(ref r, op[1].B).Ref is DictObject dict ? ItemByName(machine, dict, machine.Constants[op->D], op + 1) : default;
-                    if (result.Ref is null) goto case (byte)Opcode.Const;
+                    result = At(ref r, op[1].B).Ref is DictObject dict
+                        ? ItemByName(machine, dict, machine.Constants[op->D], op + 1)
+                        : default;
+                    if (result.Ref is null)
+                        goto case (byte)Opcode.Const;
                     op++;
                     goto Result;
                 case Special.IntegerItem:
                     result = ItemOfSequence(machine, At(ref r, op[1].B).Ref, *(long*)&op->D);
-                    if (result.Ref is null) goto case Special.Integer;
+                    if (result.Ref is null)
+                        goto case Special.Integer;
                     op++;
                     goto Result;
                 case Special.SliceItem:
                     result = SliceItem(machine, At(ref r, op[1].B), ref At(ref r, op->B));
-                    if (result.Ref is not null) op++;
+                    if (result.Ref is not null)
+                        op++;
                     goto Result;
                 case (byte)Opcode.Setitem:
-                    if (!SetItem(machine, At(ref r, op->A).Ref, ref At(ref r, op->B), ref At(ref r, op->C))) goto Slow;
+                    if (!SetItem(machine, At(ref r, op->A).Ref, ref At(ref r, op->B), ref At(ref r, op->C)))
+                        goto Slow;
                     break;
                 case (byte)Opcode.Unpack:
-                    if (!Unpack(machine, ref At(ref r, op->A), At(ref r, op->B).Ref, op->D)) goto Slow;
+                    if (!Unpack(machine, ref At(ref r, op->A), At(ref r, op->B).Ref, op->D))
+                        goto Slow;
                     break;
                 case (byte)Opcode.Append:
-                    if (At(ref r, op->A).Ref is not ListObject list || !TryAppend(machine, list, ref At(ref r, op->B))) goto Slow;
+                    if (At(ref r, op->A).Ref is not ListObject list || !TryAppend(machine, list, ref At(ref r, op->B)))
+                        goto Slow;
                     break;
                 case (byte)Opcode.Setadd:
-                    if (!AddToSet(machine, At(ref r, op->A).Ref, ref At(ref r, op->B))) goto Slow;
+                    if (!AddToSet(machine, At(ref r, op->A).Ref, ref At(ref r, op->B)))
+                        goto Slow;
                     break;
                 case (byte)Opcode.Dictset:
-                    if (!AddToDict(machine, At(ref r, op->A).Ref, ref At(ref r, op->B), ref At(ref r, op->C))) goto Slow;
+                    if (!AddToDict(machine, At(ref r, op->A).Ref, ref At(ref r, op->B), ref At(ref r, op->C)))
+                        goto Slow;
                     break;
 
                 case (byte)Opcode.Iter:
-                    if (op->C != 0) goto Slow;
+                    if (op->C != 0)
+                        goto Slow;
                     result = new Value(Iterate(machine, At(ref r, op->B), isForLoop: op->E != 0), 0);
                     goto Result;
                 case Special.NextPair:
-                    if (!NextPair(machine, At(ref r, op->B).Ref, ref At(ref r, op[1].A))) goto case (byte)Opcode.Next;
+                    if (!NextPair(machine, At(ref r, op->B).Ref, ref At(ref r, op[1].A)))
+                        goto case (byte)Opcode.Next;
                     op++;
                     break;
                 case (byte)Opcode.Next:
                     if (At(ref r, op->B).Ref is IteratorObject iterator)
                     {
                         result = NextItem(iterator);
-                        if (result.Ref is null && TryEnd(machine, iterator)) goto Jump;
+                        if (result.Ref is null && TryEnd(machine, iterator))
+                            goto Jump;
                         goto Result;
                     }
-                    if (At(ref r, op->B).Ref is not GeneratorObject generator || !machine.TryResume(generator, op, budget)) goto Slow;
+                    if (
+                        At(ref r, op->B).Ref is not GeneratorObject generator
+                        || !machine.TryResume(generator, op, budget)
+                    )
+                        goto Slow;
                     goto Switched;
                 case (byte)Opcode.Yield:
                     test = machine.TryYieldInPlace(ref r, op, budget);
                     budget -= test;
-                    if (test > 0) break;
-                    if (!machine.TryYield(op, budget)) goto Slow;
+                    if (test > 0)
+                        break;
+                    if (!machine.TryYield(op, budget))
+                        goto Slow;
                     goto Switched;
 
-                case (byte)Opcode.Callv or Special.CallMethod:
+                case (byte)Opcode.Callv
+                or Special.CallMethod:
                 {
                     // After METHOD, the first argument is the receiver, or is unbound if there is none.
                     ref Value first = ref At(ref r, op->A + Op.Bytes);
                     int count = op->B + (op->C != 0 ? 1 : 0);
-                    if (op->C != 0 && first.Ref is null) goto case Special.CallNamed;
+                    if (op->C != 0 && first.Ref is null)
+                        goto case Special.CallNamed;
                     object? callee = At(ref r, op->A).Ref;
-                    if (callee is NativeFunction { FastPath: not FastPath.None } native
-                        && (result = CallBuiltIn(machine, native.FastPath, ref first, count)).Ref is not null)
+                    if (
+                        callee is NativeFunction { FastPath: not FastPath.None } native
+                        && (result = CallBuiltIn(machine, native.FastPath, ref first, count)).Ref is not null
+                    )
                         goto Result;
-                    if (callee is not FunctionObject function || function.Body.PlainArguments != count || !TryPush(machine, op, function.Body))
+                    if (
+                        callee is not FunctionObject function
+                        || function.Body.PlainArguments != count
+                        || !TryPush(machine, op, function.Body)
+                    )
                         goto case Special.CallNamed;
                     Span<Value> registers = machine.StackWindow(machine.Base);
                     r = ref registers[0];
-                    if (!Unsafe.AreSame(ref r, ref first)) CopyArguments(ref r, ref first, count);
+                    if (!Unsafe.AreSame(ref r, ref first))
+                        CopyArguments(ref r, ref first, count);
                     FillFrame(registers, function);
                     budget += (byte*)function.Body.Start - (byte*)op - Op.Bytes;
                     op = function.Body.Start;
@@ -277,15 +366,18 @@ internal static unsafe partial class ValueInterpreter
                 }
                 case Special.CallNamed:
                     machine.Budget = budget;
-                    if (!machine.PerformCall(op)) goto Moved;
+                    if (!machine.PerformCall(op))
+                        goto Moved;
                     goto Performed;
                 case Special.ReturnNone:
-                    if (!ReturnsPlainly(machine, mayConstruct: true)) goto case Special.None;
+                    if (!ReturnsPlainly(machine, mayConstruct: true))
+                        goto case Special.None;
                     result = Value.None;
                     op++;
                     goto Return;
                 case (byte)Opcode.Return:
-                    if (!ReturnsPlainly(machine, mayConstruct: false)) goto Slow;
+                    if (!ReturnsPlainly(machine, mayConstruct: false))
+                        goto Slow;
                     result = At(ref r, op->A);
                     goto Return;
 
@@ -293,11 +385,14 @@ internal static unsafe partial class ValueInterpreter
                     machine.Program.FunctionAt(op).Tiering?.Record(machine, op);
                     goto Slow;
                 case Special.Compiled:
-                    // Entering can fail, which would end the slice here if its fuel is used up, although no jump or call has led here.
-                    if (budget <= (long)op || machine.Program.FunctionAt(op).Compiled is not { } compiled) goto Slow;
+                    // Entering can fail, which would end the slice here if its fuel is used up, although no jump or
+                    // call has led here.
+                    if (budget <= (long)op || machine.Program.FunctionAt(op).Compiled is not { } compiled)
+                        goto Slow;
                     machine.Next = op;
                     machine.Budget = budget;
-                    if (!compiled.TryEnter(machine)) return;
+                    if (!compiled.TryEnter(machine))
+                        return;
                     goto Moved;
 
                 default:
@@ -306,19 +401,21 @@ internal static unsafe partial class ValueInterpreter
             op++;
             continue;
 
-        Result:
-            if (result.Ref is null) goto Slow;
+            Result:
+            if (result.Ref is null)
+                goto Slow;
             Put(ref At(ref r, op->A), result);
             op++;
             continue;
 
-        Test:
-            if (test < 0) goto Slow;
+            Test:
+            if (test < 0)
+                goto Slow;
             At(ref r, op->A) = new Value(Value.BooleanTag, test);
             op++;
             continue;
 
-        Return:
+            Return:
             {
                 ref Frame frame = ref machine.Frames[machine.Depth--];
                 machine.Base = frame.CallerBase;
@@ -326,38 +423,44 @@ internal static unsafe partial class ValueInterpreter
                 caller.FirstMoved = 0;
                 r = ref machine.WindowFor(frame.Call, ref caller, frame.CallerBase);
                 // A newly constructed object is already in its register.
-                if (frame.Kind == ReturnKind.Store) Put(ref At(ref r, frame.Call->A), result);
+                if (frame.Kind == ReturnKind.Store)
+                    Put(ref At(ref r, frame.Call->A), result);
                 frame.Kind = ReturnKind.Store;
                 budget += (byte*)frame.Call - (byte*)op;
                 op = frame.Call + 1;
                 goto Arrive;
             }
 
-        Jump:
+            Jump:
             budget += op->D - Op.Bytes;
             op = (Op*)((byte*)op + op->D);
-        Arrive:
-            if (budget > (long)op) continue;
+            Arrive:
+            if (budget > (long)op)
+                continue;
             machine.Next = op;
             machine.Budget = budget;
             return;
 
-        Slow:
+            Slow:
             machine.Budget = budget;
-            if (!machine.Perform(op)) goto Moved;
-        Performed:
+            if (!machine.Perform(op))
+                goto Moved;
+            Performed:
             budget = machine.Budget;
             // The stack might have been reallocated.
             r = ref machine.WindowFor(op, ref machine.Frames[machine.Depth], machine.Base);
             op++;
             continue;
 
-        Moved:
-            while (machine.Settle() > (long)machine.Next && machine.HasPending && machine.Stopped == Stop.OutOfFuel) machine.RunPending();
-            if (machine.Stopped != Stop.OutOfFuel) return;
+            Moved:
+            while (machine.Settle() > (long)machine.Next && machine.HasPending && machine.Stopped == Stop.OutOfFuel)
+                machine.RunPending();
+            if (machine.Stopped != Stop.OutOfFuel)
+                return;
             machine.IsInFastPath = true;
-        Switched:
-            if (machine.Frames[machine.Depth].Locals is not null) return;
+            Switched:
+            if (machine.Frames[machine.Depth].Locals is not null)
+                return;
             op = machine.Next;
             budget = machine.Budget;
             r = ref machine.WindowFor(op, ref machine.Frames[machine.Depth], machine.Base);
@@ -375,14 +478,16 @@ internal static unsafe partial class ValueInterpreter
     /// <summary>An integer constant, and an operation that has it on the right.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool WithConstant(ref Value r, Op* op, Opcode operation) =>
-        At(ref r, op[1].B).IsInteger && OnIntegers(ref At(ref r, op[1].A), At(ref r, op[1].B).Bits, *(long*)&op->D, operation);
+        At(ref r, op[1].B).IsInteger
+        && OnIntegers(ref At(ref r, op[1].A), At(ref r, op[1].B).Bits, *(long*)&op->D, operation);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool LoadMethod(ValueMachine machine, ref Value r, Op* op)
     {
         Value self = At(ref r, op->B);
         InlineCache cache = CacheOf(machine, op->E);
-        if (cache.MethodShape is null || cache.MethodShape != ShapeOf(machine, self)) return LoadCached(machine, cache, self, ref At(ref r, op->A));
+        if (cache.MethodShape is null || cache.MethodShape != ShapeOf(machine, self))
+            return LoadCached(machine, cache, self, ref At(ref r, op->A));
         Put(ref At(ref r, op->A + Op.Bytes), self);
         Copy(ref At(ref r, op->A), ref cache.Member);
         return true;
@@ -390,8 +495,11 @@ internal static unsafe partial class ValueInterpreter
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static Value NextItem(IteratorObject iterator) =>
-        iterator.Kind == IteratorKind.List && iterator.Source.Ref is ListObject list && (ulong)iterator.Position < (ulong)list.Length
-            ? list.Array[(int)iterator.Position++] : iterator.TakePlain();
+        iterator.Kind == IteratorKind.List
+        && iterator.Source.Ref is ListObject list
+        && (ulong)iterator.Position < (ulong)list.Length
+            ? list.Array[(int)iterator.Position++]
+            : iterator.TakePlain();
 
     /// <summary>Pushes a frame for a simple call if there is room.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -400,7 +508,8 @@ internal static unsafe partial class ValueInterpreter
         int window = machine.Base + (op->A >> 4) + 1;
         int depth = machine.Depth + 1;
         int top = window + body.Registers;
-        if (depth >= machine.PlainFrames || top + ValueMachine.Margin > machine.Stack.Length) return false;
+        if (depth >= machine.PlainFrames || top + ValueMachine.Margin > machine.Stack.Length)
+            return false;
         ref Frame frame = ref machine.Frames[depth];
         frame.Call = op;
         frame.CallerBase = machine.Base;
@@ -410,11 +519,15 @@ internal static unsafe partial class ValueInterpreter
         return true;
     }
 
-    /// <summary>Whether the current frame needs no cleanup, and its caller is interpreted and only stores the result.</summary>
+    /// <summary>
+    /// Whether the current frame needs no cleanup, and its caller is interpreted and only stores the result.
+    /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool ReturnsPlainly(ValueMachine machine, bool mayConstruct)
     {
         ref Frame frame = ref machine.Frames[machine.Depth];
-        return !frame.IsSpecial && (frame.Kind == ReturnKind.Store || mayConstruct && frame.Kind == ReturnKind.Construct) && machine.Frames[machine.Depth - 1].Locals is null;
+        return !frame.IsSpecial
+            && (frame.Kind == ReturnKind.Store || mayConstruct && frame.Kind == ReturnKind.Construct)
+            && machine.Frames[machine.Depth - 1].Locals is null;
     }
 }

@@ -35,18 +35,30 @@ internal static unsafe partial class ValueInterpreter
             {
                 Guard(values, static values =>
                 {
-                    if (values.HasPending) values.RunPending();
-                    else Loop(values);
+                    if (values.HasPending)
+                        values.RunPending();
+                    else
+                        Loop(values);
                 });
             }
             values.Meter.CheckBackstop?.Invoke();
-            if (machine.Backstop is { } backstop) values.Meter.Audit.Check(values, backstop);
-            if (values.Meter.Used > LargeGarbage.MinProgramBytes) LargeGarbage.CheckPromoted();
+            if (machine.Backstop is { } backstop)
+                values.Meter.Audit.Check(values, backstop);
+            if (values.Meter.Used > LargeGarbage.MinProgramBytes)
+                LargeGarbage.CheckPromoted();
             // A host request ends a part early. Compiling is paid for only by fuel that was used.
-            hot?.Sample(values, Math.Clamp(part - values.Granted + values.SliceFuelUsed, 0, part) + values.UnsampledFuel);
-            // A call that has ended leaves nothing to sample. Its fuel counts toward the next sample, or short calls would never get hot.
-            values.UnsampledFuel = values.Stopped == Stop.Halted ? Math.Min(values.UnsampledFuel + values.SliceFuelUsed, HotBodies.Interval - 1) : 0;
-            if (values.Granted == fuel || values.Stopped != Stop.OutOfFuel || values.Output >= values.OutputEnd) break;
+            hot?.Sample(
+                values,
+                Math.Clamp(part - values.Granted + values.SliceFuelUsed, 0, part) + values.UnsampledFuel
+            );
+            // A call that has ended leaves nothing to sample. Its fuel counts toward the next sample, or short calls
+            // would never get hot.
+            values.UnsampledFuel =
+                values.Stopped == Stop.Halted
+                    ? Math.Min(values.UnsampledFuel + values.SliceFuelUsed, HotBodies.Interval - 1)
+                    : 0;
+            if (values.Granted == fuel || values.Stopped != Stop.OutOfFuel || values.Output >= values.OutputEnd)
+                break;
             part = Math.Min(fuel - values.Granted, HotBodies.Interval);
             values.Granted += part;
             values.Budget += part * Op.Bytes;
@@ -62,15 +74,19 @@ internal static unsafe partial class ValueInterpreter
     {
         ValueMachine values = machine.Values!;
         // A call that the host has begun may already be over, as when it only creates a coroutine.
-        if (values.Stopped != Stop.OutOfFuel) return Report(machine, 0);
+        if (values.Stopped != Stop.OutOfFuel)
+            return Report(machine, 0);
         values.Effects = effects;
         values.OutputEnd = long.MaxValue;
         values.Budget = (long)values.Next + Op.Bytes;
-        if (!values.HasPending) values.Meter.BeginInstruction();
+        if (!values.HasPending)
+            values.Meter.BeginInstruction();
         Guard(values, static values =>
         {
-            if (values.HasPending) values.RunPending();
-            else if (values.Execute(values.Next)) values.Next++;
+            if (values.HasPending)
+                values.RunPending();
+            else if (values.Execute(values.Next))
+                values.Next++;
         });
         return Report(machine, 1 - (values.Budget - (long)values.Next) / Op.Bytes);
     }
@@ -82,8 +98,8 @@ internal static unsafe partial class ValueInterpreter
     }
 
     /// <summary>
-    /// Runs what the host does between slices, such as starting a call or delivering a reply. It can run native code and exceed a
-    /// limit as an instruction can; the next slice reports that.
+    /// Runs what the host does between slices, such as starting a call or delivering a reply. It can run native code
+    /// and exceed a limit as an instruction can; the next slice reports that.
     /// </summary>
     internal static void RunForHost(Machine machine, Action<ValueMachine> run)
     {
@@ -98,7 +114,8 @@ internal static unsafe partial class ValueInterpreter
     private static void Watch(ValueMachine values, IBackstop? backstop)
     {
         values.Meter.CheckBackstop = backstop is null ? null : Checker(values, backstop);
-        if (backstop is null) return;
+        if (backstop is null)
+            return;
         backstop.BeginSlice();
         values.Meter.Audit.Begin(values.Meter, backstop);
 
@@ -115,8 +132,14 @@ internal static unsafe partial class ValueInterpreter
         ValueMachine values = machine.Values!;
         machine.Fuel += used;
         machine.Output = values.Output;
-        if (values.Stopped == Stop.Waiting) machine.Request = values.Request;
-        int code = values.Stopped switch { Stop.Raised => 1, Stop.Crashed => (int)values.Fault, _ => values.ExitCode };
+        if (values.Stopped == Stop.Waiting)
+            machine.Request = values.Request;
+        int code = values.Stopped switch
+        {
+            Stop.Raised => 1,
+            Stop.Crashed => (int)values.Fault,
+            _ => values.ExitCode,
+        };
         return machine.Last = new RunResult(values.Stopped, values.Fault, code, used);
     }
 
@@ -127,14 +150,17 @@ internal static unsafe partial class ValueInterpreter
         machine.Settle();
     }
 
-    /// <summary>Turns what native code throws into the program's exception, the program's fault, or the host's failure.</summary>
+    /// <summary>
+    /// Turns what native code throws into the program's exception, the program's fault, or the host's failure.
+    /// </summary>
     [Amortized("Throw charges for every round, and the message quotes the name of a C# type.")]
     private static void Contain(ValueMachine machine, Action<ValueMachine> run)
     {
         try
         {
             // Raising an exception can raise another one or exceed a limit.
-            for (ExceptionObject? raised = Catch(machine, run); raised is not null;) raised = Throw(machine, raised);
+            for (ExceptionObject? raised = Catch(machine, run); raised is not null; )
+                raised = Throw(machine, raised);
         }
         catch (MemoryLimitException)
         {
@@ -142,8 +168,12 @@ internal static unsafe partial class ValueInterpreter
         }
         catch (Exception exhausted) when (exhausted is OutOfMemoryException or InsufficientExecutionStackException)
         {
-            // The host's resources differ from run to run. Recording this as the program's result would make a replay diverge.
-            throw new HostFailureException($"The host ran out of {(exhausted is OutOfMemoryException ? "memory" : "stack")}.", exhausted);
+            // The host's resources differ from run to run. Recording this as the program's result would make a replay
+            // diverge.
+            throw new HostFailureException(
+                $"The host ran out of {(exhausted is OutOfMemoryException ? "memory" : "stack")}.",
+                exhausted
+            );
         }
         catch (OutputLimitException)
         {
@@ -155,14 +185,18 @@ internal static unsafe partial class ValueInterpreter
         }
         catch (Exception bug) when (bug is not HostFailureException)
         {
-            throw new HostFailureException($"The engine failed with {bug.GetType().Name}. This is a bug in Iridium; please report it.", bug);
+            throw new HostFailureException(
+                $"The engine failed with {bug.GetType().Name}. This is a bug in Iridium; please report it.",
+                bug
+            );
         }
     }
 
     private static ExceptionObject? Throw(ValueMachine machine, ExceptionObject raised)
     {
         machine.Meter.ChargeThrow();
-        if (raised.Arguments.Items is [{ Ref: string message }]) machine.Meter.Work(message.Length / 8);
+        if (raised.Arguments.Items is [{ Ref: string message }])
+            machine.Meter.Work(message.Length / 8);
         return Catch(machine, values => values.Throw(raised));
     }
 
@@ -174,9 +208,15 @@ internal static unsafe partial class ValueInterpreter
             run(machine);
             return null;
         }
-        catch (Exception bug) when (machine.IsInFastPath && bug is not (HostFailureException or OutOfMemoryException or InsufficientExecutionStackException))
+        catch (Exception bug)
+            when (machine.IsInFastPath
+                && bug is not (HostFailureException or OutOfMemoryException or InsufficientExecutionStackException)
+            )
         {
-            throw new HostFailureException("A fast path of the engine failed. This is a bug in Iridium; please report it.", bug);
+            throw new HostFailureException(
+                "A fast path of the engine failed. This is a bug in Iridium; please report it.",
+                bug
+            );
         }
         catch (ProgramError error)
         {
@@ -186,11 +226,21 @@ internal static unsafe partial class ValueInterpreter
         {
             // A bug in a native function ends the program that hit it, not the host.
             machine.NativeFault = fault;
-            return new ExceptionObject(Classes.Of(ErrorKind.SystemError), "a built-in function failed unexpectedly on these values");
+            return new ExceptionObject(
+                Classes.Of(ErrorKind.SystemError),
+                "a built-in function failed unexpectedly on these values"
+            );
         }
     }
 
-    internal static bool IsNativeFault(Exception fault) => fault is InvalidCastException or ArgumentException
-        or IndexOutOfRangeException or NullReferenceException or ArithmeticException or FormatException
-        or InvalidOperationException or KeyNotFoundException;
+    internal static bool IsNativeFault(Exception fault) =>
+        fault
+            is InvalidCastException
+                or ArgumentException
+                or IndexOutOfRangeException
+                or NullReferenceException
+                or ArithmeticException
+                or FormatException
+                or InvalidOperationException
+                or KeyNotFoundException;
 }

@@ -14,10 +14,12 @@ public sealed class BillingApplication : WebApplicationFactory<Program>
 {
     public FakeTimeProvider Time { get; } = new(DateTimeOffset.UtcNow);
 
-    protected override void ConfigureWebHost(IWebHostBuilder builder) => builder
-        .UseSetting("Iridium:Store:Location", ":memory:")
-        .ConfigureServices(services => services.AddSingleton<TimeProvider>(Time));
+    protected override void ConfigureWebHost(IWebHostBuilder builder) =>
+        builder
+            .UseSetting("Iridium:Store:Location", ":memory:")
+            .ConfigureServices(services => services.AddSingleton<TimeProvider>(Time));
 }
+
 // end-snippet
 
 public sealed class BillingTests(BillingApplication application) : IClassFixture<BillingApplication>
@@ -38,24 +40,31 @@ public sealed class BillingTests(BillingApplication application) : IClassFixture
         Charge[]? charges = await merchant.GetFromJsonAsync<Charge[]>("/charges");
         Assert.Equal([9m, 12m], charges!.Select(charge => charge.Amount).Order());
     }
+
     // end-snippet
 
     [Fact]
     public async Task A_merchant_reaches_only_its_own_tenant()
     {
-        using HttpClient first = await SignUpAsync("first"), second = await SignUpAsync("second");
+        using HttpClient first = await SignUpAsync("first"),
+            second = await SignUpAsync("second");
         (await first.PostAsync("/subscriptions/ada?plan=pro", null)).EnsureSuccessStatusCode();
 
         Assert.Contains("subscription/ada", await first.GetStringAsync("/dashboard/programs"));
         Assert.Empty((await second.GetFromJsonAsync<Charge[]>("/charges"))!);
         Assert.Equal(HttpStatusCode.Forbidden, (await second.GetAsync("/dashboard/programs?tenant=first")).StatusCode);
         Assert.Equal(HttpStatusCode.Forbidden, (await second.PostAsync("/merchants/third", null)).StatusCode);
-        Assert.Equal(HttpStatusCode.UnprocessableEntity, (await second.PostAsync("/subscriptions/ada?plan=gold", null)).StatusCode);
+        Assert.Equal(
+            HttpStatusCode.UnprocessableEntity,
+            (await second.PostAsync("/subscriptions/ada?plan=gold", null)).StatusCode
+        );
     }
 
     private async Task<HttpClient> SignUpAsync(string name)
     {
-        IssuedToken admin = await application.Services.GetRequiredService<IIridiumTokens>().CreateAsync("test", IridiumRoles.Admin);
+        IssuedToken admin = await application
+            .Services.GetRequiredService<IIridiumTokens>()
+            .CreateAsync("test", IridiumRoles.Admin);
         HttpClient client = application.CreateClient();
         client.DefaultRequestHeaders.Authorization = new("Bearer", admin.Secret);
         HttpResponseMessage signedUp = (await client.PostAsync($"/merchants/{name}", null)).EnsureSuccessStatusCode();

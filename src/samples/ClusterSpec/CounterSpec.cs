@@ -11,8 +11,8 @@ using Microsoft.Extensions.Hosting;
 namespace Iridium.Samples;
 
 /// <summary>
-/// Shows how to test your own program across nodes. Each node is a host in this process, with its own port, and all share one
-/// SQLite file. Run it with <c>dotnet test src/samples/ClusterSpec</c>.
+/// Shows how to test your own program across nodes. Each node is a host in this process, with its own port, and all
+/// share one SQLite file. Run it with <c>dotnet test src/samples/ClusterSpec</c>.
 /// </summary>
 public sealed class CounterSpec : TestKit, IAsyncLifetime
 {
@@ -36,14 +36,19 @@ public sealed class CounterSpec : TestKit, IAsyncLifetime
         await second.Iridium.WaitUntilReadyAsync().WaitAsync(Timeout);
 
         // Start the program on one node, and call it through the other.
-        await second.Client.DeployAsync("counter", second.Client.Compile(await File.ReadAllTextAsync("counter.py"), "counter.py"));
+        await second.Client.DeployAsync(
+            "counter",
+            second.Client.Compile(await File.ReadAllTextAsync("counter.py"), "counter.py")
+        );
         await second.Client.GetProgram("counter", "ada").StartAsync(node: "second");
         IProgramHandle counter = first.Client.GetProgram("counter", "ada");
         Assert.Equal(5, await counter.CallAsync<int>("add", [5]));
         Assert.Equal("second", (await counter.DescribeAsync()).Node);
 
         // Stop the node without letting it leave the cluster or save its programs.
-        Cluster.Get(first.System).Subscribe(TestActor, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.MemberRemoved));
+        Cluster
+            .Get(first.System)
+            .Subscribe(TestActor, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.MemberRemoved));
         Address failed = second.Address;
         await second.System.Terminate();
         await ExpectMsgAsync<ClusterEvent.MemberRemoved>(removed => removed.Member.Address == failed, Timeout);
@@ -67,20 +72,27 @@ public sealed class CounterSpec : TestKit, IAsyncLifetime
     private async Task<Node> StartNodeAsync(string alias)
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
-        builder.Services.AddIridium(options => options.Node.Alias = alias).UseSqlite(Path.Combine(_folder.FullName, "programs.db"));
-        builder.Services.AddAkka("spec", akka => akka
+        builder
+            .Services.AddIridium(options => options.Node.Alias = alias)
+            .UseSqlite(Path.Combine(_folder.FullName, "programs.db"));
+        builder.Services.AddAkka("spec", akka =>
+            akka
             // Makes Terminate() behave like a crash.
             .AddHocon("akka.coordinated-shutdown.run-by-actor-system-terminate = off", HoconAddMode.Prepend)
-            .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
-            .WithRemoting("127.0.0.1", port: 0)
-            .WithClustering()
-            .WithIridium()
-            .WithFastFailover());
+                .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
+                .WithRemoting("127.0.0.1", port: 0)
+                .WithClustering()
+                .WithIridium()
+                .WithFastFailover()
+        );
         IHost host = builder.Build();
         _hosts.Add(host);
         await host.StartAsync();
         IServiceProvider services = host.Services;
         return new Node(
-            services.GetRequiredService<ActorSystem>(), services.GetRequiredService<IIridiumClient>(), services.GetRequiredService<IIridiumCluster>());
+            services.GetRequiredService<ActorSystem>(),
+            services.GetRequiredService<IIridiumClient>(),
+            services.GetRequiredService<IIridiumCluster>()
+        );
     }
 }

@@ -19,7 +19,8 @@ public sealed class AliasConflictTests
     {
         Assert.Equal(valid, NodeAlias.IsValid(alias));
         Assert.Equal(valid ? alias : null, NodeAlias.FromRoles(["other", "alias-" + alias]));
-        if (!valid) Assert.Throws<ArgumentException>(() => NodeAlias.ToRole(alias));
+        if (!valid)
+            Assert.Throws<ArgumentException>(() => NodeAlias.ToRole(alias));
     }
 
     [Fact]
@@ -52,16 +53,30 @@ public sealed class AliasConflictTests
         Assert.Null(Verdict(Up("a", 0) with { IsReachable = false }, Joining("b") with { IsSelf = true }));
 
     [Fact]
-    public void Other_aliases_and_nodes_without_one_do_not_conflict() => Assert.Null(Verdict(
-        Up("a", 0) with { Alias = null },
-        Up("c", 1) with { Alias = "node2" },
-        Joining("b") with { IsSelf = true }));
+    public void Other_aliases_and_nodes_without_one_do_not_conflict() =>
+        Assert.Null(
+            Verdict(
+                Up("a", 0) with
+                {
+                    Alias = null,
+                },
+                Up("c", 1) with
+                {
+                    Alias = "node2",
+                },
+                Joining("b") with
+                {
+                    IsSelf = true,
+                }
+            )
+        );
 
     [Fact]
     public void A_node_that_does_not_see_itself_yet_is_joining() => Assert.Equal("a", Verdict(Up("a", 0)));
 
     /// <summary>
-    /// Whichever members a node knows, and whichever it sees as Up, the oldest never yields. With a complete view, only the oldest stays.
+    /// Whichever members a node knows, and whichever it sees as Up, the oldest never yields. With a complete view, only
+    /// the oldest stays.
     /// </summary>
     [Fact]
     public void Of_any_number_that_join_at_once_exactly_one_stays()
@@ -80,21 +95,22 @@ public sealed class AliasConflictTests
                         string? verdict = Judge(byAge, self, upCount, known);
                         bool isOldest = byAge[0] == self;
                         Assert.False(isOldest && verdict is not null, "The oldest must never yield.");
-                        if (known == 7 && upCount == 3) Assert.Equal(isOldest, verdict is null);
+                        if (known == 7 && upCount == 3)
+                            Assert.Equal(isOldest, verdict is null);
                     }
                 }
             }
         }
     }
 
-    private static string? Judge(string[] byAge, string self, int upCount, int known) => Verdict(
-    [
-        .. byAge
-            .Where((name, index) => name == self || (known & (1 << index)) != 0)
-            .Select(name => (name, age: Array.IndexOf(byAge, name)))
-            .Select(one => one.age < upCount ? Up(one.name, one.age) : Joining(one.name))
-            .Select(holder => holder with { IsSelf = holder.Address.Host == self }),
-    ]);
+    private static string? Judge(string[] byAge, string self, int upCount, int known) =>
+        Verdict([
+            .. byAge
+                .Where((name, index) => name == self || (known & (1 << index)) != 0)
+                .Select(name => (name, age: Array.IndexOf(byAge, name)))
+                .Select(one => one.age < upCount ? Up(one.name, one.age) : Joining(one.name))
+                .Select(holder => holder with { IsSelf = holder.Address.Host == self }),
+        ]);
 
     private static string[] Permutation(string[] names, int start)
     {
@@ -114,6 +130,5 @@ public sealed class AliasConflictTests
     private static KnownMember Up(string host, int age) =>
         new("node1", new Address("akka.tcp", "iridium", host, 1), MemberStatus.Up, true, false, age);
 
-    private static KnownMember Joining(string host) =>
-        Up(host, int.MaxValue) with { Status = MemberStatus.Joining };
+    private static KnownMember Joining(string host) => Up(host, int.MaxValue) with { Status = MemberStatus.Joining };
 }

@@ -10,7 +10,12 @@ public sealed class DeadProcessRuleTests
     [InlineData(4, 2, false, true)]
     [InlineData(3, 1, false, false)]
     [InlineData(5, 3, true, true)]
-    public void Only_a_side_that_could_continue_alone_downs_a_member(int members, int alive, bool isRemoteDowned, bool isLocalDowned)
+    public void Only_a_side_that_could_continue_alone_downs_a_member(
+        int members,
+        int alive,
+        bool isRemoteDowned,
+        bool isLocalDowned
+    )
     {
         Assert.Equal(isRemoteDowned, DeadProcessRule.CanDown(PortStatus.Refused, members, alive));
         Assert.Equal(isLocalDowned, DeadProcessRule.CanDown(PortStatus.RefusedLocally, members, alive));
@@ -19,5 +24,6 @@ public sealed class DeadProcessRuleTests
     [Theory]
     [InlineData(PortStatus.Unknown)]
     [InlineData(PortStatus.Open)]
-    internal void Silence_and_an_open_port_prove_nothing(PortStatus status) => Assert.False(DeadProcessRule.CanDown(status, members: 5, alive: 4));
+    internal void Silence_and_an_open_port_prove_nothing(PortStatus status) =>
+        Assert.False(DeadProcessRule.CanDown(status, members: 5, alive: 4));
 }

@@ -6,7 +6,8 @@ internal static class EventWaits
     public static async Task<T> NextAsync<T>(this IAsyncEnumerator<NodeEvent> events, Func<T, bool>? condition = null)
     {
         while (await events.MoveNextAsync().AsTask().WaitAsync(MemberNode.Timeout))
-            if (events.Current is T found && condition?.Invoke(found) != false) return found;
+            if (events.Current is T found && condition?.Invoke(found) != false)
+                return found;
         throw new InvalidOperationException("The node has stopped.");
     }
 }

@@ -10,10 +10,19 @@ public sealed class JoinPolicyTests
 {
     private static readonly KnownMember[] Members =
     [
-        Member("node1", 1) with { IsSelf = true },
+        Member("node1", 1) with
+        {
+            IsSelf = true,
+        },
         Member("node2", 2),
-        Member("gone", 3) with { IsReachable = false },
-        Member("going", 4) with { Status = MemberStatus.Exiting },
+        Member("gone", 3) with
+        {
+            IsReachable = false,
+        },
+        Member("going", 4) with
+        {
+            Status = MemberStatus.Exiting,
+        },
         Member(null, 5),
     ];
 
@@ -33,8 +42,7 @@ public sealed class JoinPolicyTests
         Assert.Equal("akka.tcp://iridium@h:2", Check("node2")?.Detail);
 
     [Fact]
-    public void A_node_that_restarted_at_its_address_keeps_its_alias() =>
-        Assert.Null(Check("node2", from: 2));
+    public void A_node_that_restarted_at_its_address_keeps_its_alias() => Assert.Null(Check("node2", from: 2));
 
     [Fact]
     public void A_node_without_a_cluster_or_that_is_leaving_rejects_joins()
@@ -43,7 +51,9 @@ public sealed class JoinPolicyTests
         Assert.Equal(JoinFailure.Leaving, JoinPolicy.Check("node9", At(9), "node1", Members, true)?.Reason);
     }
 
-    /// <summary>A node accepts only messages for its configured host name, so the most likely name is tried first.</summary>
+    /// <summary>
+    /// A node accepts only messages for its configured host name, so the most likely name is tried first.
+    /// </summary>
     [Theory]
     [InlineData("localhost", "127.0.0.1", "[::1] localhost box", "127.0.0.1 [::1] localhost box")]
     [InlineData("::1", "::1", "127.0.0.1 localhost box", "[::1] 127.0.0.1 localhost box")]

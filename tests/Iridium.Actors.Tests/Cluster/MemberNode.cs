@@ -21,25 +21,35 @@ internal sealed class MemberNode : IAsyncDisposable
     public MemberNode(string alias, string hocon = "", string role = "")
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
-        builder.Services.AddAkka("iridium", akka => akka.AddHocon($$"""
-            akka {
-              loglevel = OFF
-              stdout-loglevel = OFF
-              actor.provider = cluster
-              # Terminating the system then resembles a crash.
-              coordinated-shutdown.run-by-actor-system-terminate = off
-              remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0, applied-adapters = ["trttl"] }
-              cluster.failure-detector.acceptable-heartbeat-pause = 600s
-              actor.serializers.hyperion = "Akka.Serialization.HyperionSerializer, Akka.Serialization.Hyperion"
-              actor.serialization-bindings { "{{typeof(IIridiumMessage).FullName}}, Iridium.Actors" = hyperion }
-            }
-            {{hocon}}
-            """, HoconAddMode.Prepend).WithFastFailover());
+        builder.Services.AddAkka("iridium", akka => akka.AddHocon(
+                    $$"""
+                    akka {
+                      loglevel = OFF
+                      stdout-loglevel = OFF
+                      actor.provider = cluster
+                      # Terminating the system then resembles a crash.
+                      coordinated-shutdown.run-by-actor-system-terminate = off
+                      remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0, applied-adapters = ["trttl"] }
+                      cluster.failure-detector.acceptable-heartbeat-pause = 600s
+                      actor.serializers.hyperion = "Akka.Serialization.HyperionSerializer, Akka.Serialization.Hyperion"
+                      actor.serialization-bindings { "{{typeof(IIridiumMessage).FullName}}, Iridium.Actors" = hyperion }
+                    }
+                    {{hocon}}
+                    """,
+                    HoconAddMode.Prepend
+                )
+                .WithFastFailover());
         _host = builder.Build();
         _host.Start();
         System = _host.Services.GetRequiredService<ActorSystem>();
         _kit = new TestKit(System);
-        var options = new NodeOptions { Alias = alias, Role = role, HelloInterval = TimeSpan.FromMilliseconds(200), JoinTimeout = Timeout };
+        var options = new NodeOptions
+        {
+            Alias = alias,
+            Role = role,
+            HelloInterval = TimeSpan.FromMilliseconds(200),
+            JoinTimeout = Timeout,
+        };
         Membership = new Membership(System, options, [$"host.{alias}"]);
         Events = Membership.SubscribeAsync().GetAsyncEnumerator();
         System.ActorOf(Props.Create(() => new Guardian(Membership.Props)), Membership.GuardianName);
@@ -59,15 +69,18 @@ internal sealed class MemberNode : IAsyncDisposable
     public static async Task FormAsync(params MemberNode[] nodes)
     {
         await nodes[0].Membership.StartClusterAsync();
-        foreach (MemberNode node in nodes[1..]) await node.Membership.JoinAsync("127.0.0.1", nodes[0].Address.Port!.Value);
-        foreach (MemberNode node in nodes) await node.WaitForViewAsync(view => view.IsUp && view.Nodes.Length == nodes.Length);
+        foreach (MemberNode node in nodes[1..])
+            await node.Membership.JoinAsync("127.0.0.1", nodes[0].Address.Port!.Value);
+        foreach (MemberNode node in nodes)
+            await node.WaitForViewAsync(view => view.IsUp && view.Nodes.Length == nodes.Length);
     }
 
     public async Task WaitForViewAsync(Func<ClusterView, bool> condition)
     {
         TestProbe views = _kit.CreateTestProbe();
         System.EventStream.Subscribe(views, typeof(ClusterView));
-        if (!condition(View)) await views.FishForMessageAsync<ClusterView>(view => condition(view), Timeout);
+        if (!condition(View))
+            await views.FishForMessageAsync<ClusterView>(view => condition(view), Timeout);
     }
 
     public Task<T> NextEventAsync<T>(Func<T, bool>? condition = null) => Events.NextAsync(condition);

@@ -11,7 +11,8 @@ public sealed class MembershipSpec
     [Fact]
     public async Task Members_exchange_their_profiles_although_messages_are_lost()
     {
-        await using MemberNode one = new("one"), two = new("two");
+        await using MemberNode one = new("one"),
+            two = new("two");
         await MemberNode.FormAsync(one, two);
         Assert.Equal(["one", "two"], two.View.Nodes.Select(node => node.Profile.Alias));
         Assert.Equal(["host.two"], one.View.Find("two")!.Profile.HostFunctions.ToArray());
@@ -36,10 +37,13 @@ public sealed class MembershipSpec
     [Fact]
     public async Task Of_two_members_with_one_alias_the_younger_yields_until_the_older_leaves()
     {
-        await using MemberNode one = new("twin"), two = new("twin");
+        await using MemberNode one = new("twin"),
+            two = new("twin");
         Assert.False((await one.Membership.StartClusterAsync()).WasMember);
         Assert.True((await one.Membership.StartClusterAsync()).WasMember);
-        var rejected = await Assert.ThrowsAsync<JoinFailedException>(() => two.Membership.JoinAsync("127.0.0.1", one.Address.Port!.Value));
+        var rejected = await Assert.ThrowsAsync<JoinFailedException>(() =>
+            two.Membership.JoinAsync("127.0.0.1", one.Address.Port!.Value)
+        );
         Assert.Equal((JoinFailure.AliasTaken, $"{one.Address}"), (rejected.Reason, rejected.Detail));
 
         // Seed nodes join without the handshake.
@@ -62,18 +66,28 @@ public sealed class MembershipSpec
         foreach (string name in new[] { "localhost", "::1", Dns.GetHostName() })
         {
             await using var other = new MemberNode($"by-{name.Trim(':')}");
-            Assert.Equal(new JoinResult($"{one.Address}", WasMember: false), await other.Membership.JoinAsync(name, one.Address.Port!.Value));
-            Assert.Equal(JoinFailure.AlreadyMember, await FailureOf(other.Membership.JoinAsync(name, one.Address.Port!.Value)));
+            Assert.Equal(
+                new JoinResult($"{one.Address}", WasMember: false),
+                await other.Membership.JoinAsync(name, one.Address.Port!.Value)
+            );
+            Assert.Equal(
+                JoinFailure.AlreadyMember,
+                await FailureOf(other.Membership.JoinAsync(name, one.Address.Port!.Value))
+            );
         }
     }
 
     [Fact]
     public async Task A_join_that_failed_says_why_and_can_be_repeated()
     {
-        await using MemberNode one = new("one"), two = new("two");
+        await using MemberNode one = new("one"),
+            two = new("two");
         int port = one.Address.Port!.Value;
         Assert.Equal(JoinFailure.InvalidEndpoint, await FailureOf(two.Membership.JoinAsync("127.0.0.1", 70_000)));
-        Assert.Equal(JoinFailure.InvalidEndpoint, await FailureOf(two.Membership.JoinAsync("localhost", two.Address.Port!.Value)));
+        Assert.Equal(
+            JoinFailure.InvalidEndpoint,
+            await FailureOf(two.Membership.JoinAsync("localhost", two.Address.Port!.Value))
+        );
         Assert.Equal(JoinFailure.CannotConnect, await FailureOf(two.Membership.JoinAsync("127.0.0.1", 1)));
         Assert.Equal(JoinFailure.NoCluster, await FailureOf(two.Membership.JoinAsync("127.0.0.1", port)));
         await MemberNode.FormAsync(one, two);
@@ -89,11 +103,13 @@ public sealed class MembershipSpec
         Assert.Equal(JoinFailure.NoEndpoint, await FailureOf(membership.StartClusterAsync()));
 
         membership.SetStoreProblem("full");
-        IAsyncEnumerable<NodeEvent> early = membership.SubscribeAsync(), slow = membership.SubscribeAsync();
+        IAsyncEnumerable<NodeEvent> early = membership.SubscribeAsync(),
+            slow = membership.SubscribeAsync();
         membership.SetStoreProblem("full");
         membership.SetStoreProblem("gone");
         Assert.Equal([new StoreUnavailable("full"), new StoreUnavailable("gone")], await early.Take(2).ToListAsync());
-        for (int number = 0; number < 1000; number++) membership.SetStoreProblem($"{number}");
+        for (int number = 0; number < 1000; number++)
+            membership.SetStoreProblem($"{number}");
         membership.SetStoreProblem(null);
         IAsyncEnumerable<NodeEvent> late = membership.SubscribeAsync();
         await system.Terminate();
@@ -101,5 +117,6 @@ public sealed class MembershipSpec
         Assert.Empty(await late.ToListAsync());
     }
 
-    private static async Task<JoinFailure> FailureOf(Task join) => (await Assert.ThrowsAsync<JoinFailedException>(() => join)).Reason;
+    private static async Task<JoinFailure> FailureOf(Task join) =>
+        (await Assert.ThrowsAsync<JoinFailedException>(() => join)).Reason;
 }

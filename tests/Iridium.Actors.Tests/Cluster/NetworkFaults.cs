@@ -14,7 +14,11 @@ internal static class NetworkFaults
         IActorRefProvider provider = ((ExtendedActorSystem)system).Provider;
         object transport = provider.GetType().GetProperty("Transport")!.GetValue(provider)!;
         MethodInfo command = transport.GetType().GetMethod("ManagementCommand", [typeof(object)])!;
-        var throttle = new SetThrottle(((ExtendedActorSystem)other).Provider.DefaultAddress, ThrottleTransportAdapter.Direction.Both, mode);
+        var throttle = new SetThrottle(
+            ((ExtendedActorSystem)other).Provider.DefaultAddress,
+            ThrottleTransportAdapter.Direction.Both,
+            mode
+        );
         Assert.True(await (Task<bool>)command.Invoke(transport, [throttle])!);
     }
 }

@@ -49,15 +49,32 @@ public sealed class ChannelTests
                 PendingRequest any = _channel.Requests.ElementAt(random.Next(_channel.Requests.Count()));
                 switch (random.Next(6))
                 {
-                    case 0: _channel.Accepted(any); break;
-                    case 1: _channel.Remove(any); break;
-                    case 2: _channel.Rewind(pause: random.Next(2) == 0); break;
-                    default: TakeAll(); break;
+                    case 0:
+                        _channel.Accepted(any);
+                        break;
+                    case 1:
+                        _channel.Remove(any);
+                        break;
+                    case 2:
+                        _channel.Rewind(pause: random.Next(2) == 0);
+                        break;
+                    default:
+                        TakeAll();
+                        break;
                 }
-                Assert.True(_channel.Requests.Count(request => request is { InUnaccepted: not null, IsInFlight: true }) <= 256, $"Seed {seed}");
+                Assert.True(
+                    _channel.Requests.Count(request => request is { InUnaccepted: not null, IsInFlight: true }) <= 256,
+                    $"Seed {seed}"
+                );
             }
             _channel.Rewind(pause: false);
-            Assert.Equal(_channel.Requests.Where(request => request.InUnaccepted is not null).Take(256).Select(request => (int)request.Number), TakeAll());
+            Assert.Equal(
+                _channel
+                    .Requests.Where(request => request.InUnaccepted is not null)
+                    .Take(256)
+                    .Select(request => (int)request.Number),
+                TakeAll()
+            );
         }
     }
 
@@ -65,7 +82,12 @@ public sealed class ChannelTests
     {
         for (; count > 0; count--)
         {
-            _requests.Add(new PendingRequest(ProgramId.Create("tenant", "till"), new WriteLine("")) { Number = _requests.Count + 1 });
+            _requests.Add(
+                new PendingRequest(ProgramId.Create("tenant", "till"), new WriteLine(""))
+                {
+                    Number = _requests.Count + 1,
+                }
+            );
             _channel.Add(_requests[^1]);
         }
     }
@@ -73,7 +95,8 @@ public sealed class ChannelTests
     private List<int> TakeAll()
     {
         List<int> numbers = [];
-        while (_channel.TakeNext() is { } request) numbers.Add((int)request.Number);
+        while (_channel.TakeNext() is { } request)
+            numbers.Add((int)request.Number);
         return numbers;
     }
 }

@@ -13,7 +13,10 @@ public sealed class HttpModuleTests
     {
         var host = new HostFunctions();
         HttpModule.AddTo(host, new HttpOptions());
-        Assert.Equal("No module named 'http'", Assert.Single(PythonScript.Compile("import http\nprint(http)", host: host).Errors).Message);
+        Assert.Equal(
+            "No module named 'http'",
+            Assert.Single(PythonScript.Compile("import http\nprint(http)", host: host).Errors).Message
+        );
     }
 
     [Theory]
@@ -37,7 +40,8 @@ public sealed class HttpModuleTests
     [InlineData("fd00::1", true)]
     [InlineData("fe80::1", true)]
     [InlineData("2606:4700::1111", false)]
-    public void Private_addresses_are_recognized(string address, bool isPrivate) => Assert.Equal(isPrivate, PrivateAddress.Is(IPAddress.Parse(address)));
+    public void Private_addresses_are_recognized(string address, bool isPrivate) =>
+        Assert.Equal(isPrivate, PrivateAddress.Is(IPAddress.Parse(address)));
 
     [Fact]
     public async Task Requests_and_redirects_stay_within_the_limits()
@@ -47,16 +51,30 @@ public sealed class HttpModuleTests
         string allowed = $"127.0.0.1:{server.Port} localhost:{server.Port} 127.0.0.2:{server.Port}";
         // In this test, only 127.0.0.2 counts as private.
         var host = new HostFunctions();
-        HttpModule.AddTo(host, new HttpOptions { AllowedHosts = allowed, MaxBytes = 1000, Timeout = TimeSpan.FromSeconds(20) }, address => $"{address}" == "127.0.0.2");
-        PythonProgram program = await PythonScript.Compile("""
-            import http
+        HttpModule.AddTo(
+            host,
+            new HttpOptions
+            {
+                AllowedHosts = allowed,
+                MaxBytes = 1000,
+                Timeout = TimeSpan.FromSeconds(20),
+            },
+            address => $"{address}" == "127.0.0.2"
+        );
+        PythonProgram program = await PythonScript
+            .Compile(
+                """
+                import http
 
-            def get(url):
-                response = http.get(url, {"X-Shop": "tea"})
-                return f"{response.status} {response.headers['x-result']} {response.text}"
+                def get(url):
+                    response = http.get(url, {"X-Shop": "tea"})
+                    return f"{response.status} {response.headers['x-result']} {response.text}"
 
-            def send(name, value): return http.request("put", ADDRESS, "body", {name: value}).text
-            """.Replace("ADDRESS", $"'http://127.0.0.1:{server.Port}/echo'"), host: host).StartAsync();
+                def send(name, value): return http.request("put", ADDRESS, "body", {name: value}).text
+                """.Replace("ADDRESS", $"'http://127.0.0.1:{server.Port}/echo'"),
+                host: host
+            )
+            .StartAsync();
 
         Assert.StartsWith("200 yes GET /echo", await Get("/echo"));
         Assert.Contains("X-Shop: tea", await Get("/echo"));
@@ -68,15 +86,38 @@ public sealed class HttpModuleTests
         Assert.Contains("Idempotency-Key: ", sent);
 
         Assert.Contains("exceeds 1000 bytes", await ErrorOf("/long"));
-        Assert.Contains($"may not reach 127.0.0.1:{elsewhere.Port}", await ErrorOf($"/to?http://127.0.0.1:{elsewhere.Port}/echo"));
+        Assert.Contains(
+            $"may not reach 127.0.0.1:{elsewhere.Port}",
+            await ErrorOf($"/to?http://127.0.0.1:{elsewhere.Port}/echo")
+        );
         Assert.Contains("127.0.0.2 has a private address", await ErrorOf($"/to?http://127.0.0.2:{server.Port}/echo"));
-        Assert.Contains("is not a URL", (await Assert.ThrowsAsync<UncaughtException>(() => program.CallAsync<string>("get", "file:///etc/passwd"))).Message);
-        Assert.Contains("is set by the host", (await Assert.ThrowsAsync<UncaughtException>(() => program.CallAsync<string>("send", "host", "inside"))).Message);
-        Assert.Contains("contains a line break", (await Assert.ThrowsAsync<UncaughtException>(() => program.CallAsync<string>("send", "X-A", "b\r\nHost: inside"))).Message);
+        Assert.Contains(
+            "is not a URL",
+            (
+                await Assert.ThrowsAsync<UncaughtException>(() =>
+                    program.CallAsync<string>("get", "file:///etc/passwd")
+                )
+            ).Message
+        );
+        Assert.Contains(
+            "is set by the host",
+            (
+                await Assert.ThrowsAsync<UncaughtException>(() => program.CallAsync<string>("send", "host", "inside"))
+            ).Message
+        );
+        Assert.Contains(
+            "contains a line break",
+            (
+                await Assert.ThrowsAsync<UncaughtException>(() =>
+                    program.CallAsync<string>("send", "X-A", "b\r\nHost: inside")
+                )
+            ).Message
+        );
         Assert.Equal(0, elsewhere.Connections);
 
         Task<string> Get(string path) => program.CallAsync<string>("get", $"http://127.0.0.1:{server.Port}{path}");
-        async Task<string> ErrorOf(string path) => (await Assert.ThrowsAsync<UncaughtException>(() => Get(path))).Message;
+        async Task<string> ErrorOf(string path) =>
+            (await Assert.ThrowsAsync<UncaughtException>(() => Get(path))).Message;
     }
 
     [Fact]
@@ -84,9 +125,17 @@ public sealed class HttpModuleTests
     {
         using var server = new Server();
         var host = new HostFunctions();
-        HttpModule.AddTo(host, new HttpOptions { AllowedHosts = $"127.0.0.1:{server.Port}", Timeout = TimeSpan.FromMilliseconds(200) }, _ => false);
-        PythonProgram program = await PythonScript.Compile("import http\ndef get(url): return http.get(url).status", host: host).StartAsync();
-        var late = await Assert.ThrowsAsync<UncaughtException>(() => program.CallAsync<int>("get", $"http://127.0.0.1:{server.Port}/silence"));
+        HttpModule.AddTo(
+            host,
+            new HttpOptions { AllowedHosts = $"127.0.0.1:{server.Port}", Timeout = TimeSpan.FromMilliseconds(200) },
+            _ => false
+        );
+        PythonProgram program = await PythonScript
+            .Compile("import http\ndef get(url): return http.get(url).status", host: host)
+            .StartAsync();
+        var late = await Assert.ThrowsAsync<UncaughtException>(() =>
+            program.CallAsync<int>("get", $"http://127.0.0.1:{server.Port}/silence")
+        );
         Assert.Contains("did not respond within 0.2 s", late.Message);
     }
 
@@ -111,7 +160,8 @@ public sealed class HttpModuleTests
         {
             try
             {
-                for (; ; Connections++) _ = Respond(await _listener.AcceptTcpClientAsync());
+                for (; ; Connections++)
+                    _ = Respond(await _listener.AcceptTcpClientAsync());
             }
             catch (Exception closed) when (closed is SocketException or ObjectDisposedException)
             {
@@ -124,13 +174,24 @@ public sealed class HttpModuleTests
             using TcpClient own = client;
             var reader = new StreamReader(client.GetStream(), Encoding.Latin1);
             var request = new StringBuilder();
-            while (await reader.ReadLineAsync() is { Length: > 0 } line) request.Append(line).Append('\n');
+            while (await reader.ReadLineAsync() is { Length: > 0 } line)
+                request.Append(line).Append('\n');
             string path = request.ToString().Split(' ')[1];
-            if (path == "/silence") await reader.ReadToEndAsync();
+            if (path == "/silence")
+                await reader.ReadToEndAsync();
             string text = path == "/long" ? new string('x', 1001) : $"{request}";
-            string status = path.StartsWith("/to?") ? $"302 Found\r\nLocation: {path[4..]}" : path == "/nothing" ? "404 Not Found" : "200 OK";
-            await client.GetStream().WriteAsync(Encoding.Latin1.GetBytes(
-                $"HTTP/1.1 {status}\r\nX-Result: yes\r\nConnection: close\r\nContent-Length: {text.Length}\r\n\r\n{text}"));
+            string status =
+                path.StartsWith("/to?") ? $"302 Found\r\nLocation: {path[4..]}"
+                : path == "/nothing" ? "404 Not Found"
+                : "200 OK";
+            await client
+                .GetStream()
+                .WriteAsync(
+                    Encoding.Latin1.GetBytes(
+                        $"HTTP/1.1 {status}\r\nX-Result: yes\r\nConnection: close\r\n"
+                            + $"Content-Length: {text.Length}\r\n\r\n{text}"
+                    )
+                );
         }
     }
 }

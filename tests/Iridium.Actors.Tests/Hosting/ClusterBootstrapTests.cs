@@ -14,7 +14,9 @@ public sealed class ClusterBootstrapTests
     public async Task A_node_that_awaits_its_cluster_runs_no_program_until_its_host_has_joined()
     {
         using var store = new TestStore();
-        await using TestNode node = await TestNode.StartAsync(store.Location, "a", options => options.Node.AwaitCluster = true);
+        await using TestNode node = await TestNode.StartAsync(store.Location, "a", options =>
+            options.Node.AwaitCluster = true
+        );
         Task<int> call = (await node.DeployAsync("counter", Programs.Sources.Counter)).Call<int>("add", 1);
         Assert.False(node.Services.Session.IsStandalone);
 
@@ -29,7 +31,8 @@ public sealed class ClusterBootstrapTests
     public async Task Nodes_that_cluster_bootstrap_joins_share_their_programs()
     {
         using var store = new TestStore();
-        using ContactPoint first = new(), second = new();
+        using ContactPoint first = new(),
+            second = new();
         string hocon = $$"""
             akka.discovery { method = config, config.services.shop.endpoints = ["{{first.Address.Authority}}", "{{second.Address.Authority}}"] }
             akka.management.cluster.bootstrap {
@@ -37,11 +40,18 @@ public sealed class ClusterBootstrapTests
               contact-point { probe-interval = 100ms, filter-on-fallback-port = off }
             }
             """;
-        Task<TestNode> StartAsync(string alias) => TestNode.StartAsync(
-            store.Location, alias, hocon: hocon, extend: akka => akka.WithClusterBootstrap("shop", requiredContactPoints: 2, autoStart: false));
-        await using TestNode a = await StartAsync("a"), b = await StartAsync("b");
+        Task<TestNode> StartAsync(string alias) =>
+            TestNode.StartAsync(store.Location, alias, hocon: hocon, extend: akka =>
+                akka.WithClusterBootstrap("shop", requiredContactPoints: 2, autoStart: false)
+            );
+        await using TestNode a = await StartAsync("a"),
+            b = await StartAsync("b");
         await a.DeployAsync("counter", Programs.Sources.Counter);
-        Task<int>[] calls = [a.Client.GetProgram("counter").Call<int>("add", 1), b.Client.GetProgram("counter").Call<int>("add", 1)];
+        Task<int>[] calls =
+        [
+            a.Client.GetProgram("counter").Call<int>("add", 1),
+            b.Client.GetProgram("counter").Call<int>("add", 1),
+        ];
         Assert.False(a.Services.Session.IsStandalone);
 
         first.Bootstrap(a);
@@ -52,8 +62,8 @@ public sealed class ClusterBootstrapTests
     }
 
     /// <summary>
-    /// Serves the one route that Cluster Bootstrap probes, in place of Akka.Management's web server (see Directory.Packages.props). Discovery,
-    /// probing, the decision and the join are Cluster Bootstrap's own.
+    /// Serves the one route that Cluster Bootstrap probes, in place of Akka.Management's web server (see
+    /// Directory.Packages.props). Discovery, probing, the decision and the join are Cluster Bootstrap's own.
     /// </summary>
     private sealed class ContactPoint : IDisposable
     {
@@ -79,13 +89,28 @@ public sealed class ClusterBootstrapTests
             {
                 using TcpClient probe = await _listener.AcceptTcpClientAsync();
                 using var request = new StreamReader(probe.GetStream());
-                while (await request.ReadLineAsync() is { Length: > 0 }) continue;
-                string body = JsonConvert.SerializeObject(new
-                {
-                    selfNode = cluster.SelfAddress,
-                    nodes = cluster.State.Members.Select(member => new { node = member.Address, nodeUid = member.UniqueAddress.Uid, status = member.Status, roles = member.Roles }),
-                });
-                await probe.GetStream().WriteAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: {body.Length}\r\n\r\n{body}"));
+                while (await request.ReadLineAsync() is { Length: > 0 })
+                    continue;
+                string body = JsonConvert.SerializeObject(
+                    new
+                    {
+                        selfNode = cluster.SelfAddress,
+                        nodes = cluster.State.Members.Select(member => new
+                        {
+                            node = member.Address,
+                            nodeUid = member.UniqueAddress.Uid,
+                            status = member.Status,
+                            roles = member.Roles,
+                        }),
+                    }
+                );
+                await probe
+                    .GetStream()
+                    .WriteAsync(
+                        Encoding.ASCII.GetBytes(
+                            $"HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: {body.Length}\r\n\r\n{body}"
+                        )
+                    );
             }
         }
     }

@@ -17,39 +17,70 @@ public sealed class HostedNodeTests
     public async Task Two_applications_run_each_others_scripts_and_keep_their_own_messages()
     {
         using IHost first = await StartAsync(
-            _ => { }, akka => akka.WithIridium().WithRemoting("127.0.0.1", 0).WithClustering(new ClusterOptions { Roles = ["shop"] }));
+            _ => { },
+            akka =>
+                akka.WithIridium().WithRemoting("127.0.0.1", 0).WithClustering(new ClusterOptions { Roles = ["shop"] })
+        );
         var cluster = Akka.Cluster.Cluster.Get(first.Services.GetRequiredService<ActorSystem>());
-        IAsyncEnumerator<NodeEvent> events = first.Services.GetRequiredService<IIridiumCluster>().SubscribeAsync().GetAsyncEnumerator();
+        IAsyncEnumerator<NodeEvent> events = first
+            .Services.GetRequiredService<IIridiumCluster>()
+            .SubscribeAsync()
+            .GetAsyncEnumerator();
         await cluster.JoinAsync(cluster.SelfAddress);
-        using IHost second = await StartAsync(options => options.Node.Alias = "second", akka => akka
-            .WithRemoting("127.0.0.1", 0).WithClustering(new ClusterOptions { Roles = ["shop"], SeedNodes = [$"{cluster.SelfAddress}"] }).WithIridium());
+        using IHost second = await StartAsync(
+            options => options.Node.Alias = "second",
+            akka =>
+                akka.WithRemoting("127.0.0.1", 0)
+                    .WithClustering(new ClusterOptions { Roles = ["shop"], SeedNodes = [$"{cluster.SelfAddress}"] })
+                    .WithIridium()
+        );
         MemberChanged hello = await events.NextAsync<MemberChanged>(changed => changed.Change == MemberChange.Hello);
 
         var client = first.Services.GetRequiredService<IIridiumClient>();
         IProgramHandle script = await client.SpawnAsync(
-            ProgramImage.FromScript(client.Compile("print(3 * 4)", "price.py")), new SpawnOptions { Node = hello.Alias });
+            ProgramImage.FromScript(client.Compile("print(3 * 4)", "price.py")),
+            new SpawnOptions { Node = hello.Alias }
+        );
         Assert.Equal(ProgramStatus.Completed, (await script.WaitForExitAsync().WaitAsync(Timeout)).Status);
         Assert.Equal("second", (await script.DescribeAsync()).Node);
 
-        Assert.Equal(new Sold(3), await cluster.System.ActorSelection($"{hello.Address}/user/counter").Ask(new Sell("tea", 3), Timeout));
+        Assert.Equal(
+            new Sold(3),
+            await cluster.System.ActorSelection($"{hello.Address}/user/counter").Ask(new Sell("tea", 3), Timeout)
+        );
         Assert.Equal(["shop"], cluster.SelfRoles);
-        await Task.WhenAll(first.Services.GetRequiredService<ActorSystem>().Terminate(), second.Services.GetRequiredService<ActorSystem>().Terminate());
+        await Task.WhenAll(
+            first.Services.GetRequiredService<ActorSystem>().Terminate(),
+            second.Services.GetRequiredService<ActorSystem>().Terminate()
+        );
     }
 
     [Fact]
-    public async Task An_invalid_option_stops_the_host_from_starting() => Assert.Contains(
-        "IridiumOptions.Vm.Output.Rate is 0",
-        (await Assert.ThrowsAsync<OptionsValidationException>(() => StartAsync(options => options.Vm.Output.Rate = 0, akka => akka.WithIridium()))).Message);
+    public async Task An_invalid_option_stops_the_host_from_starting() =>
+        Assert.Contains(
+            "IridiumOptions.Vm.Output.Rate is 0",
+            (
+                await Assert.ThrowsAsync<OptionsValidationException>(() =>
+                    StartAsync(options => options.Vm.Output.Rate = 0, akka => akka.WithIridium())
+                )
+            ).Message
+        );
 
-    private static async Task<IHost> StartAsync(Action<IridiumOptions> options, Action<AkkaConfigurationBuilder> configure)
+    private static async Task<IHost> StartAsync(
+        Action<IridiumOptions> options,
+        Action<AkkaConfigurationBuilder> configure
+    )
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
         builder.Services.AddIridium(options);
         builder.Services.AddAkka("shop", akka =>
         {
-            akka.AddHocon("""
+            akka.AddHocon(
+                """
                 akka { loglevel = OFF, stdout-loglevel = OFF, coordinated-shutdown.run-by-actor-system-terminate = off }
-                """, HoconAddMode.Prepend);
+                """,
+                HoconAddMode.Prepend
+            );
             configure(akka);
             akka.WithActors((system, _) => system.ActorOf(Props.Create(() => new Counter()), "counter"));
         });

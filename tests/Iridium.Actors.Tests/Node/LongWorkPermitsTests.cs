@@ -14,7 +14,8 @@ public sealed class LongWorkPermitsTests
         Account[] tenants = [.. Enumerable.Range(0, 9).Select(_ => new Account())];
         foreach (Account tenant in tenants)
         {
-            for (int program = 0; program < 6; program++) Request(permits, tenant);
+            for (int program = 0; program < 6; program++)
+                Request(permits, tenant);
         }
 
         Assert.Equal([4, 3, 3, 2, 1, 1, 1, 1, 0], tenants.Select(tenant => _granted.Count(tenant.Equals)));
@@ -25,8 +26,10 @@ public sealed class LongWorkPermitsTests
     {
         var permits = new LongWorkPermits(4);
         Dictionary<Account, int> seconds = Enumerable.Range(0, 40).ToDictionary(_ => new Account(), _ => 0);
-        foreach (Account tenant in seconds.Keys) Request(permits, tenant);
-        for (int operation = 0; operation < 410; operation++) RepeatOldest();
+        foreach (Account tenant in seconds.Keys)
+            Request(permits, tenant);
+        for (int operation = 0; operation < 410; operation++)
+            RepeatOldest();
 
         var light = new Account();
         Request(permits, light);
@@ -44,5 +47,6 @@ public sealed class LongWorkPermitsTests
         }
     }
 
-    private void Request(LongWorkPermits permits, Account tenant) => permits.Request(tenant, () => _granted.Enqueue(tenant));
+    private void Request(LongWorkPermits permits, Account tenant) =>
+        permits.Request(tenant, () => _granted.Enqueue(tenant));
 }

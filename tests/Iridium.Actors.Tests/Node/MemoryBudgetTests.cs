@@ -33,7 +33,11 @@ public sealed class MemoryBudgetTests
     public void A_busy_program_keeps_its_place_for_a_while_and_a_pinned_one_always()
     {
         _budget = new MemoryBudget(100 * Megabyte, maxPrograms: 2, () => _now);
-        (Program pinned, Program busy, Program next) = (Start(BaseBytes, Activity.Pinned), Start(BaseBytes, Activity.Busy), Start(BaseBytes, Activity.Busy));
+        (Program pinned, Program busy, Program next) = (
+            Start(BaseBytes, Activity.Pinned),
+            Start(BaseBytes, Activity.Busy),
+            Start(BaseBytes, Activity.Busy)
+        );
         Pass(1000);
         Assert.False(busy.MustLeave);
 
@@ -48,7 +52,10 @@ public sealed class MemoryBudgetTests
     public void A_tenant_at_its_limit_displaces_only_its_own_programs()
     {
         _tenant.Limit = 20 * Megabyte;
-        (Program other, Program own) = (Start(15 * Megabyte, Activity.Idle, tenant: new Account()), Start(15 * Megabyte, Activity.Idle));
+        (Program other, Program own) = (
+            Start(15 * Megabyte, Activity.Idle, tenant: new Account()),
+            Start(15 * Megabyte, Activity.Idle)
+        );
 
         Start(15 * Megabyte, Activity.Busy);
 
@@ -58,7 +65,8 @@ public sealed class MemoryBudgetTests
     [Fact]
     public void A_program_larger_than_the_budget_runs_and_small_ones_run_beside_it()
     {
-        Program large = Start(200 * Megabyte, Activity.Pinned), small = Start(BaseBytes, Activity.Busy);
+        Program large = Start(200 * Megabyte, Activity.Pinned),
+            small = Start(BaseBytes, Activity.Busy);
 
         Assert.True(large.IsGranted && small.IsGranted);
         Assert.True(_budget.MayRun(large.Reservation) && _budget.MayRun(small.Reservation));
@@ -70,7 +78,8 @@ public sealed class MemoryBudgetTests
     [InlineData(30 * Megabyte, 130 * Megabyte)]
     public void Blocked_programs_do_not_let_others_exceed_the_budget_without_bound(long bytes, long bound)
     {
-        for (int count = 0; count < 400; count++) Start(bytes, Activity.Pinned, isBlocked: true);
+        for (int count = 0; count < 400; count++)
+            Start(bytes, Activity.Pinned, isBlocked: true);
         Pass(10_000);
 
         Assert.InRange(_budget.UsedBytes, 100 * Megabyte, bound);
@@ -81,7 +90,10 @@ public sealed class MemoryBudgetTests
     {
         _tenant.Limit = 80 * Megabyte;
         Start(70 * Megabyte, Activity.Pinned, tenant: new Account());
-        (Program first, Program second) = (Start(10 * Megabyte, Activity.Pinned), Start(10 * Megabyte, Activity.Pinned));
+        (Program first, Program second) = (
+            Start(10 * Megabyte, Activity.Pinned),
+            Start(10 * Megabyte, Activity.Pinned)
+        );
         Update(first, 30 * Megabyte, Activity.Pinned);
         Assert.True(_budget.MayRun(first.Reservation));
         Update(first, 75 * Megabyte, Activity.Pinned);
@@ -100,7 +112,9 @@ public sealed class MemoryBudgetTests
         Assert.False(_budget.IsExhausted(_tenant));
     }
 
-    /// <summary>Each program grows in five slices, is idle afterwards, and resumes where it was if it is passivated early.</summary>
+    /// <summary>
+    /// Each program grows in five slices, is idle afterwards, and resumes where it was if it is passivated early.
+    /// </summary>
     [Fact]
     public void Durable_programs_of_any_sizes_all_finish_without_thrashing()
     {
@@ -109,23 +123,47 @@ public sealed class MemoryBudgetTests
             var random = new Random(seed);
             _budget = new MemoryBudget(100 * Megabyte, random.Next(2, 30), () => _now);
             Account[] tenants = [new(), new() { Limit = 40 * Megabyte }];
-            var jobs = Enumerable.Range(0, 30).Select(_ => (Tenant: tenants[random.Next(2)], Growth: 1L << random.Next(14, 25), Slices: 0, Program: (Program?)null)).ToArray();
+            var jobs = Enumerable
+                .Range(0, 30)
+                .Select(_ =>
+                    (
+                        Tenant: tenants[random.Next(2)],
+                        Growth: 1L << random.Next(14, 25),
+                        Slices: 0,
+                        Program: (Program?)null
+                    )
+                )
+                .ToArray();
             int activations = 0;
             for (int step = 0; jobs.Any(job => job.Slices < 5); step++)
             {
-                Assert.True(step < 100_000 && activations <= 3 * jobs.Length, $"Seed {seed}: {activations} activations in {step} steps.");
+                Assert.True(
+                    step < 100_000 && activations <= 3 * jobs.Length,
+                    $"Seed {seed}: {activations} activations in {step} steps."
+                );
                 ref var job = ref jobs[random.Next(jobs.Length)];
-                if (job.Program is null && job.Slices < 5) (job.Program, activations) = (Admit(job.Growth * job.Slices, job.Tenant, isDurable: true), activations + 1);
+                if (job.Program is null && job.Slices < 5)
+                    (job.Program, activations) = (
+                        Admit(job.Growth * job.Slices, job.Tenant, isDurable: true),
+                        activations + 1
+                    );
                 else if (job.Program is { MustLeave: true })
                 {
                     _budget.Release(job.Program.Reservation);
                     job.Program = null;
                 }
                 else if (job is { Program.IsGranted: true, Slices: < 5 } && _budget.MayRun(job.Program.Reservation))
-                    Update(job.Program, BaseBytes + job.Growth * ++job.Slices, job.Slices == 5 ? Activity.Idle : Activity.Busy, isBlocked: job.Slices == 5);
-                if (step % 20 == 0) Pass(200);
+                    Update(
+                        job.Program,
+                        BaseBytes + job.Growth * ++job.Slices,
+                        job.Slices == 5 ? Activity.Idle : Activity.Busy,
+                        isBlocked: job.Slices == 5
+                    );
+                if (step % 20 == 0)
+                    Pass(200);
             }
-            foreach (Program program in _programs) _budget.Release(program.Reservation);
+            foreach (Program program in _programs)
+                _budget.Release(program.Reservation);
             Assert.Equal((0, 0, 0, 0), (_budget.UsedBytes, _budget.Programs, tenants[0].Used, tenants[1].Used));
             _programs.Clear();
         }
@@ -139,10 +177,17 @@ public sealed class MemoryBudgetTests
         return program;
     }
 
-    private Program Start(long bytes, Activity activity, Account? tenant = null, bool isDurable = true, bool isBlocked = false)
+    private Program Start(
+        long bytes,
+        Activity activity,
+        Account? tenant = null,
+        bool isDurable = true,
+        bool isBlocked = false
+    )
     {
         Program program = Admit(bytes, tenant ?? _tenant, isDurable);
-        if (program.IsGranted) Update(program, bytes, activity, isBlocked);
+        if (program.IsGranted)
+            Update(program, bytes, activity, isBlocked);
         return program;
     }
 
@@ -160,8 +205,13 @@ public sealed class MemoryBudgetTests
 
     private sealed class Program
     {
-        public Program(Account tenant, bool isDurable) => Reservation = new Reservation(tenant, isDurable, notice =>
-            (IsGranted, MustLeave) = (IsGranted || notice == Notice.Granted, MustLeave || notice == Notice.Passivate));
+        public Program(Account tenant, bool isDurable) =>
+            Reservation = new Reservation(tenant, isDurable, notice =>
+                (IsGranted, MustLeave) = (
+                    IsGranted || notice == Notice.Granted,
+                    MustLeave || notice == Notice.Passivate
+                )
+            );
 
         public Reservation Reservation { get; }
 

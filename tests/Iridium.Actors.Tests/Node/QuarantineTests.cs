@@ -31,7 +31,8 @@ public sealed class QuarantineTests
         {
             record = Quarantine.OnActivation(record, hasNodeDied: true, Now.AddSeconds(death))!;
             Assert.Equal(0, record.Strikes);
-            if (record.IsOnProbation) record = Quarantine.OnProbationPassed(record);
+            if (record.IsOnProbation)
+                record = Quarantine.OnProbationPassed(record);
         }
     }
 

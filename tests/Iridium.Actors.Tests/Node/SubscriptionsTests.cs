@@ -8,11 +8,21 @@ public sealed class SubscriptionsTests
 {
     private const long NodeId = 7;
 
-    private static readonly ReadUpdates Cursor = new(Subscriber: 1, Offset: 0, Exits: 0, Run: 1, InputRequest: 0, NodeId);
+    private static readonly ReadUpdates Cursor = new(
+        Subscriber: 1,
+        Offset: 0,
+        Exits: 0,
+        Run: 1,
+        InputRequest: 0,
+        NodeId
+    );
 
     private static readonly Requester Requester = new(new Request(ProgramId.Create("tenant", "script"), Cursor), null);
 
-    private readonly Subscriptions _subscriptions = new(0, new Updates(0, [], null, 0, 0, NodeId, new ProgramAttached("node1", 1)));
+    private readonly Subscriptions _subscriptions = new(
+        0,
+        new Updates(0, [], null, 0, 0, NodeId, new ProgramAttached("node1", 1))
+    );
 
     public SubscriptionsTests() => _subscriptions.Started(1);
 
@@ -37,17 +47,21 @@ public sealed class SubscriptionsTests
         Print("second");
         _subscriptions.Update(inputRequest: 9, fuel: 0);
 
-        Updates first = Read(Cursor), second = Read(Cursor with { Offset = 5, Exits = 1 });
+        Updates first = Read(Cursor),
+            second = Read(Cursor with { Offset = 5, Exits = 1 });
 
         Assert.Equal(("first", 1, 1, 0), (TextOf(first), first.Exit?.Run, first.Run, first.InputRequest));
         Assert.Equal(("second", null, 2, 9), (TextOf(second), second.Exit, second.Run, second.InputRequest));
-        Assert.IsType<Accepted>(_subscriptions.Poll(Requester, Cursor with { Offset = 11, Exits = 1, Run = 2, InputRequest = 9 }));
+        Assert.IsType<Accepted>(
+            _subscriptions.Poll(Requester, Cursor with { Offset = 11, Exits = 1, Run = 2, InputRequest = 9 })
+        );
     }
 
     [Fact]
     public void The_final_exit_comes_after_the_last_batch()
     {
-        for (int count = 0; count < 20; count++) Print(new string('x', ProgramOutput.MaxChunk));
+        for (int count = 0; count < 20; count++)
+            Print(new string('x', ProgramOutput.MaxChunk));
         Exit(run: 1, isFinal: true);
 
         (long offset, int batches) = (0, 0);
@@ -65,10 +79,12 @@ public sealed class SubscriptionsTests
     public void A_subscriber_is_behind_before_its_output_is_dropped_and_memory_stays_bounded()
     {
         _subscriptions.Poll(Requester, Cursor);
-        while (!_subscriptions.IsSubscriberBehind) Print("x");
+        while (!_subscriptions.IsSubscriberBehind)
+            Print("x");
         Assert.Equal(0, Read(Cursor).Start);
 
-        for (int count = 0; count < 100_000; count++) Print("x");
+        for (int count = 0; count < 100_000; count++)
+            Print("x");
 
         Assert.InRange(_subscriptions.Bytes, 1 << 20, 2 << 20);
         Assert.True(Read(Cursor).Start > 0);
@@ -79,7 +95,8 @@ public sealed class SubscriptionsTests
     [Fact]
     public void The_number_of_subscribers_is_limited()
     {
-        for (int subscriber = 1; subscriber <= 1000; subscriber++) Assert.IsType<Accepted>(_subscriptions.Poll(Requester, Cursor with { Subscriber = subscriber }));
+        for (int subscriber = 1; subscriber <= 1000; subscriber++)
+            Assert.IsType<Accepted>(_subscriptions.Poll(Requester, Cursor with { Subscriber = subscriber }));
 
         Assert.IsType<Busy>(_subscriptions.Poll(Requester, Cursor with { Subscriber = 1001 }));
         Assert.IsType<Accepted>(_subscriptions.Poll(Requester, Cursor));
@@ -90,7 +107,9 @@ public sealed class SubscriptionsTests
 
     private Updates Read(ReadUpdates cursor) => Assert.IsType<Updates>(_subscriptions.Poll(Requester, cursor));
 
-    private void Print(string text) => _subscriptions.Add(new OutputChunk(_subscriptions.End, default, text, IsError: false));
+    private void Print(string text) =>
+        _subscriptions.Add(new OutputChunk(_subscriptions.End, default, text, IsError: false));
 
-    private void Exit(int run, bool isFinal) => _subscriptions.Add(new ProgramEffect.Exited(new ProgramExit(ProgramStatus.Failed, 1, 0, run), isFinal));
+    private void Exit(int run, bool isFinal) =>
+        _subscriptions.Add(new ProgramEffect.Exited(new ProgramExit(ProgramStatus.Failed, 1, 0, run), isFinal));
 }

@@ -19,7 +19,13 @@ public sealed class TurnSchedulerTests
     [InlineData(2, 1, 1000, 100, 0.5)]
     [InlineData(4, 4, 1000, 100, 0.5)]
     [InlineData(4, 1, 1000, 100, 0.25)]
-    public void Tenants_share_the_threads_by_time(int threads, int programs, long costOfMany, long costOfFew, double share)
+    public void Tenants_share_the_threads_by_time(
+        int threads,
+        int programs,
+        long costOfMany,
+        long costOfFew,
+        double share
+    )
     {
         var scheduler = new TurnScheduler(threads);
         Start(scheduler, tenant: 0, programs: 100, costOfMany);
@@ -50,7 +56,10 @@ public sealed class TurnSchedulerTests
     {
         var scheduler = new TurnScheduler(threads: 1);
         List<int> granted = [];
-        Ticket[] tickets = [.. Enumerable.Range(0, 3).Select(number => new Ticket(_accounts[0], () => granted.Add(number)))];
+        Ticket[] tickets =
+        [
+            .. Enumerable.Range(0, 3).Select(number => new Ticket(_accounts[0], () => granted.Add(number))),
+        ];
         Array.ForEach(tickets, scheduler.Request);
 
         scheduler.Cancel(tickets[1]);

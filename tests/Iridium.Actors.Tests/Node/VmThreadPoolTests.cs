@@ -6,7 +6,10 @@ using static Iridium.Actors.Node.TurnScheduler;
 
 namespace Iridium.Actors.Tests.Node;
 
-/// <summary>Work that cannot be interrupted holds its own thread, not one of the node's. Here such work lasts until the test ends it.</summary>
+/// <summary>
+/// Work that cannot be interrupted holds its own thread, not one of the node's. Here such work lasts until the test
+/// ends it.
+/// </summary>
 public sealed class VmThreadPoolTests : IDisposable
 {
     private readonly TurnScheduler _turns = new(threads: 1);
@@ -44,7 +47,10 @@ public sealed class VmThreadPoolTests : IDisposable
 
     [Fact]
     public void Each_tenant_leaves_long_running_threads_for_the_next_and_every_tenant_gets_one() =>
-        Assert.Equal([4, 3, 3, 2, 1, 1, 1, 1, 1, 1], Enumerable.Range(0, 10).Select(_ => Saturate(new Account()).Length));
+        Assert.Equal(
+            [4, 3, 3, 2, 1, 1, 1, 1, 1, 1],
+            Enumerable.Range(0, 10).Select(_ => Saturate(new Account()).Length)
+        );
 
     [Theory]
     [InlineData(false)]
@@ -61,7 +67,8 @@ public sealed class VmThreadPoolTests : IDisposable
         }
         Request(new Account(), programs: 1);
         NextStarted().End.Set();
-        if (isShutDown) _pool.Dispose();
+        if (isShutDown)
+            _pool.Dispose();
 
         List<Slice> proceeding = [.. Enumerable.Range(0, 16).Select(_ => Next(_proceeding))];
         await TestNode.Until(() => _turns.Permits.Waiting == 24);
@@ -86,13 +93,21 @@ public sealed class VmThreadPoolTests : IDisposable
             def count(): return len(rows)
             """;
         using var store = new TestStore();
-        await using TestNode node = await TestNode.StartAsync(store.Location, configure: options => options.Vm.Threads = 1);
-        IProgramHandle[] programs = await Task.WhenAll(Enumerable.Range(0, 24).Select(tenant => node.DeployAsync("busy", Source, tenant: $"t{tenant}")));
+        await using TestNode node = await TestNode.StartAsync(store.Location, configure: options =>
+            options.Vm.Threads = 1
+        );
+        IProgramHandle[] programs = await Task.WhenAll(
+            Enumerable.Range(0, 24).Select(tenant => node.DeployAsync("busy", Source, tenant: $"t{tenant}"))
+        );
         (IProgramHandle other, IProgramHandle large, IProgramHandle growing) = (programs[0], programs[1], programs[2]);
         await large.Call("grow");
         LongWorkPermits permits = node.Services.Turns.Permits;
-        LongWorkPermits.Account[] holders = [.. Enumerable.Range(0, permits.Count).Select(_ => new LongWorkPermits.Account())];
-        foreach (LongWorkPermits.Account holder in holders) permits.Request(holder, () => { });
+        LongWorkPermits.Account[] holders =
+        [
+            .. Enumerable.Range(0, permits.Count).Select(_ => new LongWorkPermits.Account()),
+        ];
+        foreach (LongWorkPermits.Account holder in holders)
+            permits.Request(holder, () => { });
         await TestNode.Until(() => permits.Waiting == 0);
 
         Task<int>[] natives = [.. programs[3..].Select(program => program.Call<int>("repeat"))];
@@ -106,7 +121,8 @@ public sealed class VmThreadPoolTests : IDisposable
         }
         finally
         {
-            foreach (LongWorkPermits.Account holder in holders) permits.Release(holder, TimeSpan.Zero);
+            foreach (LongWorkPermits.Account holder in holders)
+                permits.Release(holder, TimeSpan.Zero);
         }
 
         Assert.All(await Task.WhenAll(natives), length => Assert.Equal(8_000_000, length));
@@ -149,8 +165,15 @@ public sealed class VmThreadPoolTests : IDisposable
         using var store = new TestStore();
         var sink = new StuckSink(_testEnded);
         await using TestNode node = await TestNode.StartAsync(
-            store.Location, configure: options => options.Vm.Threads = 1, build: iridium => iridium.Services.AddSingleton<IProgramOutputSink>(sink));
-        IProgramHandle other = await node.DeployAsync("sum", "def total():\n    result = 0\n    for n in range(100_000): result += n\n    return result", tenant: "other");
+            store.Location,
+            configure: options => options.Vm.Threads = 1,
+            build: iridium => iridium.Services.AddSingleton<IProgramOutputSink>(sink)
+        );
+        IProgramHandle other = await node.DeployAsync(
+            "sum",
+            "def total():\n    result = 0\n    for n in range(100_000): result += n\n    return result",
+            tenant: "other"
+        );
         await node.DeployAsync("stuck", "def go(): print('stuck')", tenant: "hostile");
         try
         {
@@ -185,12 +208,14 @@ public sealed class VmThreadPoolTests : IDisposable
 
     private void Request(Account tenant, int programs)
     {
-        for (; programs > 0; programs--) _turns.Request(new Slice(this, tenant).Ticket);
+        for (; programs > 0; programs--)
+            _turns.Request(new Slice(this, tenant).Ticket);
     }
 
     private Slice NextStarted() => Next(_started);
 
-    private static Slice Next(BlockingCollection<Slice> slices) => slices.TryTake(out Slice? slice, TestNode.Patience) ? slice : throw new TimeoutException("No slice started.");
+    private static Slice Next(BlockingCollection<Slice> slices) =>
+        slices.TryTake(out Slice? slice, TestNode.Patience) ? slice : throw new TimeoutException("No slice started.");
 
     private sealed class Slice : IThreadPoolWorkItem
     {

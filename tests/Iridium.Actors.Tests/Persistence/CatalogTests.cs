@@ -10,31 +10,59 @@ public sealed class CatalogTests : StoreTest
     [Fact]
     public async Task Every_combination_of_filters_pages_through_the_matching_programs()
     {
-        DeploymentRecord?[] origins = [await DeployAsync("cart"), await DeployAsync("cart", 2), await DeployAsync("cart-2"), null];
+        DeploymentRecord?[] origins =
+        [
+            await DeployAsync("cart"),
+            await DeployAsync("cart", 2),
+            await DeployAsync("cart-2"),
+            null,
+        ];
         string[] keys = ["", "a", "a%", "B", "\uFFFD", "\U0001F600", "\U0010FFFF", "\U0010FFFFz", "é"];
         var random = new Random(1);
         ProgramRecord[] programs = await Task.WhenAll(
             from name in (string[])["cart", "cart-2", "z"]
             from key in keys
-            select CreateAsync($"{name}/{key}", of: origins[random.Next(4)], state: new CatalogState
-            {
-                Status = random.Next(2) == 0 ? ProgramStatus.Passivated : ProgramStatus.Running,
-                LastFailure = random.Next(2) == 0 ? new ProgramFailure(Now, "f", "E", "m", "") : null,
-            }));
+            select CreateAsync(
+                $"{name}/{key}",
+                of: origins[random.Next(4)],
+                state: new CatalogState
+                {
+                    Status = random.Next(2) == 0 ? ProgramStatus.Passivated : ProgramStatus.Running,
+                    LastFailure = random.Next(2) == 0 ? new ProgramFailure(Now, "f", "E", "m", "") : null,
+                }
+            )
+        );
         await CreateAsync("cart/a", tenant: "other");
         IEnumerable<ProgramQuery> queries =
             from origin in ((string? Name, int? Version)[])[(null, null), ("cart", null), ("cart", 2), ("none", null)]
             from prefix in (string?[])[null, "cart/", "cart/a", "cart/\U0010FFFF", "\0"]
             from status in (ProgramStatus?[])[null, ProgramStatus.Passivated, ProgramStatus.Running]
             from hasFailure in (bool[])[false, true]
-            select new ProgramQuery { Deployment = origin.Name, Version = origin.Version, NamePrefix = prefix, Status = status, HasFailure = hasFailure };
+            select new ProgramQuery
+            {
+                Deployment = origin.Name,
+                Version = origin.Version,
+                NamePrefix = prefix,
+                Status = status,
+                HasFailure = hasFailure,
+            };
         foreach (ProgramQuery query in queries)
         {
             List<ProgramRecord> listed = [];
-            while (await Store.ListProgramsAsync(Tenant, query with { After = listed.LastOrDefault()?.Id.Name }, 4) is [_, ..] page) listed.AddRange(page);
+            while (
+                await Store.ListProgramsAsync(Tenant, query with { After = listed.LastOrDefault()?.Id.Name }, 4)
+                    is [_, ..] page
+            )
+                listed.AddRange(page);
             Assert.Equal(
-                programs.Where(program => Matches(program, query)).OrderBy(program => Convert.ToHexString(Encoding.UTF8.GetBytes(program.Id.Name)), StringComparer.Ordinal),
-                listed);
+                programs
+                    .Where(program => Matches(program, query))
+                    .OrderBy(
+                        program => Convert.ToHexString(Encoding.UTF8.GetBytes(program.Id.Name)),
+                        StringComparer.Ordinal
+                    ),
+                listed
+            );
         }
     }
 
@@ -42,13 +70,17 @@ public sealed class CatalogTests : StoreTest
     public async Task Due_programs_are_paged_by_time_and_omit_suspended_tenants()
     {
         List<ProgramRecord> programs = [];
-        foreach (int seconds in (int[])[2, 1, 1, 3]) programs.Add(await CreateAsync($"p{programs.Count}", Passivated with { WakeAt = Now.AddSeconds(seconds) }));
+        foreach (int seconds in (int[])[2, 1, 1, 3])
+            programs.Add(await CreateAsync($"p{programs.Count}", Passivated with { WakeAt = Now.AddSeconds(seconds) }));
         await CreateAsync("idle");
         await CreateAsync("suspended", Passivated with { WakeAt = Now }, tenant: "other");
         await Store.UpdateTenantAsync("other", null, isSuspended: true);
         DueProgram first = Assert.Single(await Store.ListDueProgramsAsync(Now.AddSeconds(2), null, 1));
         Assert.Equal(new DueProgram(programs[1].Id, programs[1].Instance, Now.AddSeconds(1)), first);
-        Assert.Equal(["p2", "p0"], (await Store.ListDueProgramsAsync(Now.AddSeconds(2), first, 10)).Select(due => due.Id.Name));
+        Assert.Equal(
+            ["p2", "p0"],
+            (await Store.ListDueProgramsAsync(Now.AddSeconds(2), first, 10)).Select(due => due.Id.Name)
+        );
     }
 
     [Fact]
@@ -74,7 +106,10 @@ public sealed class CatalogTests : StoreTest
         await CreateAsync("owned", Completed with { Owner = 1 });
         await CreateAsync("recent", Completed with { EndedAt = Now.AddDays(2) });
         await SweepAsync(Now.AddDays(8));
-        Assert.Equal(["owned", "recent", "timer"], (await Store.ListProgramsAsync(Tenant, new ProgramQuery(), 10)).Select(program => program.Id.Name));
+        Assert.Equal(
+            ["owned", "recent", "timer"],
+            (await Store.ListProgramsAsync(Tenant, new ProgramQuery(), 10)).Select(program => program.Id.Name)
+        );
         Assert.Null(await Store.FindDeploymentAsync(Tenant, "job"));
     }
 
@@ -98,7 +133,10 @@ public sealed class CatalogTests : StoreTest
 
         await Store.DeleteProgramAsync(late.Instance);
         await SweepAsync(today.AddHours(25));
-        Assert.Equal(0, Database.Count("iridium_blob") + Database.Count("iridium_blob_hold") + Database.Count("iridium_origin"));
+        Assert.Equal(
+            0,
+            Database.Count("iridium_blob") + Database.Count("iridium_blob_hold") + Database.Count("iridium_origin")
+        );
     }
 
     [Fact]
@@ -110,11 +148,15 @@ public sealed class CatalogTests : StoreTest
         Assert.Equal(latest[0], await Store.FindDeploymentAsync(Tenant, "cart"));
         Assert.Equal(latest, await Store.ListDeploymentsAsync(Tenant, null, 10));
         Assert.Equal(latest[1..], await Store.ListDeploymentsAsync(Tenant, "cart", 10));
-        await Task.WhenAll(Enumerable.Range(0, 600).Select(i => CreateAsync($"cart/{i}", of: i % 2 == 0 ? cart : latest[0])));
+        await Task.WhenAll(
+            Enumerable.Range(0, 600).Select(i => CreateAsync($"cart/{i}", of: i % 2 == 0 ? cart : latest[0]))
+        );
         ProgramRecord kept = await CreateAsync("shop/1", of: latest[1]);
 
         IProgramStore other = Connect();
-        Task racing = Task.WhenAll(Enumerable.Range(0, 50).Select(i => other.CommitAsync(Creation(NewProgram($"cart/late{i}", of: cart)))));
+        Task racing = Task.WhenAll(
+            Enumerable.Range(0, 50).Select(i => other.CommitAsync(Creation(NewProgram($"cart/late{i}", of: cart))))
+        );
         Assert.True(await Store.DeleteDeploymentAsync(Tenant, "cart"));
         await racing;
 
@@ -128,30 +170,55 @@ public sealed class CatalogTests : StoreTest
     {
         var limits = new TenantLimits
         {
-            MaxPrograms = 1, MaxStoredBytes = 2, MaxProgramMemoryBytes = 3, MaxMemoryBytes = 4, MaxFuelPerCall = 5, MaxFuelPerSecond = 6, MaxCallsPerSecond = 7,
+            MaxPrograms = 1,
+            MaxStoredBytes = 2,
+            MaxProgramMemoryBytes = 3,
+            MaxMemoryBytes = 4,
+            MaxFuelPerCall = 5,
+            MaxFuelPerSecond = 6,
+            MaxCallsPerSecond = 7,
         };
         await Store.AddUsageAsync(Tenant, 1, 10);
         await Store.UpdateTenantAsync(Tenant, limits, null);
         await Store.UpdateTenantAsync(Tenant, null, true);
         await Store.AddUsageAsync(Tenant, 2, 20);
-        Assert.Equal(new TenantDescription(Tenant, limits, new TenantUsage(0, 3, 30, 0), true), await Store.FindTenantAsync(Tenant));
+        Assert.Equal(
+            new TenantDescription(Tenant, limits, new TenantUsage(0, 3, 30, 0), true),
+            await Store.FindTenantAsync(Tenant)
+        );
 
         DeploymentRecord cart = await DeployAsync("cart");
-        ProgramRecord[] programs = await Task.WhenAll(Enumerable.Range(0, 600).Select(i => CreateAsync($"cart/{i}", of: cart)));
+        ProgramRecord[] programs = await Task.WhenAll(
+            Enumerable.Range(0, 600).Select(i => CreateAsync($"cart/{i}", of: cart))
+        );
         await Store.AddWatchAsync(new WatchRecord("w", programs[0].Id, "cart/1", "f", []));
         await CreateAsync("p", tenant: "other");
         Assert.Equal(["other"], (await Store.ListTenantsAsync(Tenant, 10)).Select(tenant => tenant.Name));
         Assert.True(await Store.DeleteTenantAsync(Tenant));
         Assert.False(await Store.DeleteTenantAsync(Tenant));
-        Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(Checkpoint(programs[0], Passivated) with { UsedCalls = 1 }));
+        Assert.Equal(
+            CommitOutcome.Fenced,
+            await Store.CommitAsync(Checkpoint(programs[0], Passivated) with { UsedCalls = 1 })
+        );
         await SweepAsync(Now);
-        Assert.Equal([1, 1, 1, 0, 0], ((string[])["tenant", "program", "journal", "watch", "deployment"]).Select(table => Database.Count($"iridium_{table}")));
+        Assert.Equal(
+            [1, 1, 1, 0, 0],
+            ((string[])["tenant", "program", "journal", "watch", "deployment"]).Select(table =>
+                Database.Count($"iridium_{table}")
+            )
+        );
     }
 
     [Fact]
     public async Task A_watch_becomes_due_when_its_program_ends_or_is_deleted_or_missing()
     {
-        ProgramRecord[] programs = [await CreateAsync("ends"), await CreateAsync("deleted"), await CreateAsync("ended", Completed), await CreateAsync("runs")];
+        ProgramRecord[] programs =
+        [
+            await CreateAsync("ends"),
+            await CreateAsync("deleted"),
+            await CreateAsync("ended", Completed),
+            await CreateAsync("runs"),
+        ];
         foreach (ProgramRecord program in programs.Append(NewProgram("missing")).Append(programs[2]))
         {
             await Store.AddWatchAsync(new WatchRecord(program.Id.Name, program.Id, "target", "f\0", [1]));
@@ -160,15 +227,23 @@ public sealed class CatalogTests : StoreTest
         await CommitAsync(Checkpoint(programs[0], Completed));
         await Store.DeleteProgramAsync(programs[1].Instance);
         await Store.RemoveWatchAsync("missing");
-        Assert.Equal(["deleted", "ended", "ends"], (await Store.ListDueWatchesAsync(null, 10)).Select(watch => watch.Key));
+        Assert.Equal(
+            ["deleted", "ended", "ends"],
+            (await Store.ListDueWatchesAsync(null, 10)).Select(watch => watch.Key)
+        );
         WatchRecord last = Assert.Single(await Store.ListDueWatchesAsync("ended", 10));
-        Assert.Equal((programs[0].Id, "target", "f\0", (byte)1), (last.Watched, last.Target, last.Function, last.Arguments.Single()));
+        Assert.Equal(
+            (programs[0].Id, "target", "f\0", (byte)1),
+            (last.Watched, last.Target, last.Function, last.Arguments.Single())
+        );
         await Store.UpdateTenantAsync(Tenant, null, isSuspended: true);
         Assert.Empty(await Store.ListDueWatchesAsync(null, 10));
     }
 
     private static bool Matches(ProgramRecord program, ProgramQuery query) =>
-        (query.Deployment ?? program.Origin.Deployment) == program.Origin.Deployment && (query.Version ?? program.Origin.Version) == program.Origin.Version
-        && (query.Status ?? program.State.Status) == program.State.Status && (!query.HasFailure || program.State.LastFailure is not null)
+        (query.Deployment ?? program.Origin.Deployment) == program.Origin.Deployment
+        && (query.Version ?? program.Origin.Version) == program.Origin.Version
+        && (query.Status ?? program.State.Status) == program.State.Status
+        && (!query.HasFailure || program.State.LastFailure is not null)
         && program.Id.Name.StartsWith(query.NamePrefix ?? "", StringComparison.Ordinal);
 }

@@ -12,27 +12,53 @@ public sealed class CommitTests : StoreTest
     {
         var state = new CatalogState
         {
-            Status = ProgramStatus.Stalled, Owner = -7, WakeAt = DateTimeOffset.MaxValue, EndedAt = Now, ExitCode = -1, Restarts = 2, Calls = 3,
-            Fuel = long.MaxValue, MemoryBytes = 5, Detail = Hostile, Failures = 6, LastFailure = new ProgramFailure(Now, "", "E", Hostile, "\0"),
+            Status = ProgramStatus.Stalled,
+            Owner = -7,
+            WakeAt = DateTimeOffset.MaxValue,
+            EndedAt = Now,
+            ExitCode = -1,
+            Restarts = 2,
+            Calls = 3,
+            Fuel = long.MaxValue,
+            MemoryBytes = 5,
+            Detail = Hostile,
+            Failures = 6,
+            LastFailure = new ProgramFailure(Now, "", "E", Hostile, "\0"),
             Crashes = new CrashRecord(1, Now, 2, true, false),
         };
-        ProgramRecord program = NewProgram("cart/ädä", state, await DeployAsync("cart")) with { PreferredNode = "node2" };
+        ProgramRecord program = NewProgram("cart/ädä", state, await DeployAsync("cart")) with
+        {
+            PreferredNode = "node2",
+        };
         OutputChunk[] output = [new(0, Now, Hostile, false), new(Hostile.Length, Now, "é\0", true)];
         string longKey = Convert.ToHexString(Bytes(5000, 1));
-        await CommitAsync(Creation(program) with
-        {
-            Output = output, Results = [new(Hostile, Now, Bytes(9, 1)), new(longKey, Now, default)], UsedCalls = 3, UsedFuel = 4,
-        });
-        await CommitAsync(new ProgramCommit(program, CommitKind.Append) { Entry = Entry(2, length: 0), Snapshot = Entry(1, 50) });
+        await CommitAsync(
+            Creation(program) with
+            {
+                Output = output,
+                Results = [new(Hostile, Now, Bytes(9, 1)), new(longKey, Now, default)],
+                UsedCalls = 3,
+                UsedFuel = 4,
+            }
+        );
+        await CommitAsync(
+            new ProgramCommit(program, CommitKind.Append) { Entry = Entry(2, length: 0), Snapshot = Entry(1, 50) }
+        );
 
         IProgramStore other = Connect();
         Assert.Equal(program, await other.FindProgramAsync(program.Id));
         StoredProgram stored = await other.LoadAsync(program.Instance);
         Assert.Equal(Bytes(50, 1), stored.Snapshot!.Value.Data.ToArray());
-        Assert.Equal([(2, Now, 0)], stored.Entries.Select(entry => (entry.SequenceNr, entry.Timestamp, entry.Data.Length)));
+        Assert.Equal(
+            [(2, Now, 0)],
+            stored.Entries.Select(entry => (entry.SequenceNr, entry.Timestamp, entry.Data.Length))
+        );
         Assert.Equal(output[1].End, stored.OutputEnd);
         Assert.Equal(output, await other.ReadOutputAsync(program.Instance, 0, 1000));
-        Assert.Equal(Bytes(9, 1), (await other.FindResultAsync(program.Instance, Hostile, Now.AddTicks(-1)))!.Data.ToArray());
+        Assert.Equal(
+            Bytes(9, 1),
+            (await other.FindResultAsync(program.Instance, Hostile, Now.AddTicks(-1)))!.Data.ToArray()
+        );
         Assert.NotNull(await other.FindResultAsync(program.Instance, longKey, Now.AddTicks(-1)));
         Assert.Null(await other.FindResultAsync(program.Instance, Hostile, Now));
         Assert.Equal((1, 3, 4), await UsageAsync() is var usage ? (usage.Programs, usage.Calls, usage.Fuel) : default);
@@ -55,20 +81,33 @@ public sealed class CommitTests : StoreTest
             Checkpoint(programs[4] with { Epoch = 0 }, Passivated),
             Append(programs[5], 2),
             Creation(NewProgram("p0")),
-            Creation(NewProgram("gone/1", of: new DeploymentRecord(Tenant, "gone", 1, BlobHash.Of([]), BlobHash.Of([]), Now))),
+            Creation(
+                NewProgram("gone/1", of: new DeploymentRecord(Tenant, "gone", 1, BlobHash.Of([]), BlobHash.Of([]), Now))
+            ),
         ];
-        IEnumerable<ProgramCommit> loaded = fenced.Select(commit => commit with
-        {
-            State = new CatalogState { Status = ProgramStatus.Failed }, Snapshot = Entry(1), Output = [new(0, Now, "x", false)],
-            Results = [new("key", Now, Bytes(1, 1))], UsedCalls = 1,
-        });
+        IEnumerable<ProgramCommit> loaded = fenced.Select(commit =>
+            commit with
+            {
+                State = new CatalogState { Status = ProgramStatus.Failed },
+                Snapshot = Entry(1),
+                Output = [new(0, Now, "x", false)],
+                Results = [new("key", Now, Bytes(1, 1))],
+                UsedCalls = 1,
+            }
+        );
 
         CommitOutcome[] outcomes = await Task.WhenAll(await QueueTogetherAsync([.. loaded, Append(programs[6], 2)]));
 
         Assert.Equal([.. fenced.Select(_ => CommitOutcome.Fenced), CommitOutcome.Committed], outcomes);
-        Assert.Equal(programs.Where(program => program != programs[5]), await Store.ListProgramsAsync(Tenant, new ProgramQuery(), 10));
+        Assert.Equal(
+            programs.Where(program => program != programs[5]),
+            await Store.ListProgramsAsync(Tenant, new ProgramQuery(), 10)
+        );
         Assert.Equal(before, await UsageAsync());
-        Assert.Equal(0, Database.Count("iridium_snapshot") + Database.Count("iridium_output") + Database.Count("iridium_call"));
+        Assert.Equal(
+            0,
+            Database.Count("iridium_snapshot") + Database.Count("iridium_output") + Database.Count("iridium_call")
+        );
         Assert.Equal(7 + 1 + 2, Database.Count("iridium_journal"));
     }
 
@@ -76,15 +115,25 @@ public sealed class CommitTests : StoreTest
     public async Task An_activation_and_the_previous_one_never_both_win_a_race()
     {
         IProgramStore other = Connect();
-        await Task.WhenAll(Enumerable.Range(0, 30).Select(async i =>
-        {
-            ProgramRecord program = await CreateAsync($"p{i}");
-            CommitOutcome[] outcomes = await Task.WhenAll(other.CommitAsync(Activation(program, 2)), Store.CommitAsync(Append(program, 2)));
-            Assert.Single(outcomes, CommitOutcome.Committed);
-            bool isActivated = outcomes[0] == CommitOutcome.Committed;
-            Assert.Equal(isActivated ? 2 : 1, (await Store.FindProgramAsync(program.Id))!.Epoch);
-            Assert.Equal(isActivated ? CommitOutcome.Fenced : CommitOutcome.Committed, await Store.CommitAsync(Append(program, 3)));
-        }));
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, 30)
+                .Select(async i =>
+                {
+                    ProgramRecord program = await CreateAsync($"p{i}");
+                    CommitOutcome[] outcomes = await Task.WhenAll(
+                        other.CommitAsync(Activation(program, 2)),
+                        Store.CommitAsync(Append(program, 2))
+                    );
+                    Assert.Single(outcomes, CommitOutcome.Committed);
+                    bool isActivated = outcomes[0] == CommitOutcome.Committed;
+                    Assert.Equal(isActivated ? 2 : 1, (await Store.FindProgramAsync(program.Id))!.Epoch);
+                    Assert.Equal(
+                        isActivated ? CommitOutcome.Fenced : CommitOutcome.Committed,
+                        await Store.CommitAsync(Append(program, 3))
+                    );
+                })
+        );
     }
 
     [Theory]
@@ -97,8 +146,11 @@ public sealed class CommitTests : StoreTest
         using (Database.Begin(fence))
         {
             append = Store.CommitAsync(Append(program, 2));
-            const string Blocked = "pg_stat_activity WHERE application_name = current_setting('application_name') AND wait_event_type = 'Lock'";
-            while (TestStore.IsPostgreSql && !append.IsCompleted && Database.Count(Blocked) == 0) await Task.Yield();
+            const string Blocked =
+                "pg_stat_activity WHERE application_name = current_setting('application_name') AND "
+                + "wait_event_type = 'Lock'";
+            while (TestStore.IsPostgreSql && !append.IsCompleted && Database.Count(Blocked) == 0)
+                await Task.Yield();
 
             // Reads do not wait for the writer.
             Assert.Equal(program, await Store.FindProgramAsync(program.Id));
@@ -111,7 +163,8 @@ public sealed class CommitTests : StoreTest
     {
         Options.MaxHistoryBytes = 0;
         ProgramRecord program = await CreateAsync("p");
-        for (int i = 2; i <= 4; i++) await CommitAsync(Append(program, i) with { Snapshot = Entry(i) });
+        for (int i = 2; i <= 4; i++)
+            await CommitAsync(Append(program, i) with { Snapshot = Entry(i) });
         Assert.Equal([4], await JournalAsync(program));
         Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(Activation(program, 2)));
         await CommitAsync(Activation(program, 5));
@@ -122,11 +175,26 @@ public sealed class CommitTests : StoreTest
     {
         await CreateAsync("taken");
         string[] names = ["taken", "a", "b", "c", "taken"];
-        CommitOutcome[] outcomes = await Task.WhenAll(await QueueTogetherAsync([.. names.Select(name => Creation(NewProgram(name)) with { MaxPrograms = 3 })]));
-        Assert.Equal([CommitOutcome.Fenced, CommitOutcome.Committed, CommitOutcome.Committed, CommitOutcome.TooManyPrograms, CommitOutcome.Fenced], outcomes);
+        CommitOutcome[] outcomes = await Task.WhenAll(
+            await QueueTogetherAsync([.. names.Select(name => Creation(NewProgram(name)) with { MaxPrograms = 3 })])
+        );
+        Assert.Equal(
+            [
+                CommitOutcome.Fenced,
+                CommitOutcome.Committed,
+                CommitOutcome.Committed,
+                CommitOutcome.TooManyPrograms,
+                CommitOutcome.Fenced,
+            ],
+            outcomes
+        );
 
         IProgramStore[] nodes = [Store, Connect(), Connect()];
-        outcomes = await Task.WhenAll(Enumerable.Range(0, 60).Select(i => nodes[i % 3].CommitAsync(Creation(NewProgram($"n{i}")) with { MaxPrograms = 20 })));
+        outcomes = await Task.WhenAll(
+            Enumerable
+                .Range(0, 60)
+                .Select(i => nodes[i % 3].CommitAsync(Creation(NewProgram($"n{i}")) with { MaxPrograms = 20 }))
+        );
         Assert.Equal(17, outcomes.Count(outcome => outcome == CommitOutcome.Committed));
         Assert.Equal(20, (await UsageAsync()).Programs);
     }
@@ -138,7 +206,9 @@ public sealed class CommitTests : StoreTest
         Database.Fill(programs[4].Instance);
         Task<CommitOutcome>[] commits = await QueueTogetherAsync([.. programs.Select(program => Append(program, 2))]);
         await Assert.ThrowsAsync<StoreUnavailableException>(() => commits[4]);
-        Assert.All(await Task.WhenAll(commits.Where(commit => commit != commits[4])), outcome => Assert.Equal(CommitOutcome.Committed, outcome));
+        Assert.All(await Task.WhenAll(commits.Where(commit => commit != commits[4])), outcome =>
+            Assert.Equal(CommitOutcome.Committed, outcome)
+        );
         Database.MakeRoom();
         await CommitAsync(Append(programs[4], 2));
     }
@@ -151,12 +221,17 @@ public sealed class CommitTests : StoreTest
         using var listener = new MeterListener();
         listener.InstrumentPublished = (instrument, _) =>
         {
-            if (instrument is { Meter.Name: "Iridium", Name: "iridium.store.transactions" }) listener.EnableMeasurementEvents(instrument);
+            if (instrument is { Meter.Name: "Iridium", Name: "iridium.store.transactions" })
+                listener.EnableMeasurementEvents(instrument);
         };
-        listener.SetMeasurementEventCallback<long>((_, value, _, _) => Interlocked.Add(ref transactions, isThisTest.Value ? value : 0));
+        listener.SetMeasurementEventCallback<long>(
+            (_, value, _, _) => Interlocked.Add(ref transactions, isThisTest.Value ? value : 0)
+        );
         listener.Start();
 
-        await Task.WhenAll(await QueueTogetherAsync([.. Enumerable.Range(0, 100).Select(i => Creation(NewProgram($"p{i}")))]));
+        await Task.WhenAll(
+            await QueueTogetherAsync([.. Enumerable.Range(0, 100).Select(i => Creation(NewProgram($"p{i}")))])
+        );
 
         // The blocker's creation and its append come first.
         Assert.InRange(transactions, 2, 3);
@@ -166,16 +241,25 @@ public sealed class CommitTests : StoreTest
     public async Task Nodes_that_write_to_the_same_tenants_in_opposite_orders_all_succeed()
     {
         IProgramStore[] nodes = [Store, Connect(), Connect()];
-        await Task.WhenAll(Enumerable.Range(0, 45).Select(async i =>
-        {
-            IProgramStore node = nodes[i % 3];
-            ProgramRecord program = NewProgram($"p{i}", tenant: $"t{(i % 3 == 0 ? 100 - i : i) % 5}");
-            foreach (ProgramCommit commit in (ProgramCommit[])[Creation(program), Append(program, 2), Activation(program, 3)])
-            {
-                Assert.Equal(CommitOutcome.Committed, await node.CommitAsync(commit));
-            }
-            Assert.NotNull(await nodes[(i + 1) % 3].DeleteProgramAsync(program.Instance));
-        }));
-        Assert.All(await Store.ListTenantsAsync(null, 10), tenant => Assert.Equal(new TenantUsage(0, 0, 0, 0), tenant.Usage));
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, 45)
+                .Select(async i =>
+                {
+                    IProgramStore node = nodes[i % 3];
+                    ProgramRecord program = NewProgram($"p{i}", tenant: $"t{(i % 3 == 0 ? 100 - i : i) % 5}");
+                    foreach (
+                        ProgramCommit commit in (ProgramCommit[])
+                            [Creation(program), Append(program, 2), Activation(program, 3)]
+                    )
+                    {
+                        Assert.Equal(CommitOutcome.Committed, await node.CommitAsync(commit));
+                    }
+                    Assert.NotNull(await nodes[(i + 1) % 3].DeleteProgramAsync(program.Instance));
+                })
+        );
+        Assert.All(await Store.ListTenantsAsync(null, 10), tenant =>
+            Assert.Equal(new TenantUsage(0, 0, 0, 0), tenant.Usage)
+        );
     }
 }

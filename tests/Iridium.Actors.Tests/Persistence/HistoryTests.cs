@@ -15,7 +15,10 @@ public sealed class HistoryTests : StoreTest
         await CommitAsync(Append(program, 2));
         await CommitAsync(Append(program, 3) with { State = Passivated });
         Database.Execute(corruption, Bytes(130, 3));
-        Assert.Contains(message, (await Assert.ThrowsAsync<InvalidDataException>(() => Store.LoadAsync(program.Instance))).Message);
+        Assert.Contains(
+            message,
+            (await Assert.ThrowsAsync<InvalidDataException>(() => Store.LoadAsync(program.Instance))).Message
+        );
         await Assert.ThrowsAsync<InvalidDataException>(() => Store.LoadHistoryAsync(program.Instance));
     }
 
@@ -24,7 +27,8 @@ public sealed class HistoryTests : StoreTest
     {
         Options.MaxHistoryBytes = 0;
         ProgramRecord program = await CreateAsync("p");
-        for (int i = 2; i <= 6; i++) await CommitAsync(Append(program, i) with { Snapshot = i % 2 == 0 ? Entry(i) : null });
+        for (int i = 2; i <= 6; i++)
+            await CommitAsync(Append(program, i) with { Snapshot = i % 2 == 0 ? Entry(i) : null });
         Database.Execute("UPDATE iridium_snapshot SET size = size + 1 WHERE sequence = 6");
         StoredProgram stored = await Store.LoadAsync(program.Instance);
         Assert.Equal([4, 5, 6], stored.Entries.Prepend(stored.Snapshot!.Value).Select(entry => entry.SequenceNr));
@@ -52,7 +56,14 @@ public sealed class HistoryTests : StoreTest
     {
         (Options.MaxHistoryBytes, Options.MaxPinnedHistoryBytes) = (0, 500);
         ProgramRecord program = await CreateAsync("p");
-        for (int i = 2; i <= 20; i++) await CommitAsync(Append(program, i) with { Snapshot = i % 2 == 0 ? Entry(i, 100) : null, PinsHistory = i is 2 or 8 or 14 });
+        for (int i = 2; i <= 20; i++)
+            await CommitAsync(
+                Append(program, i) with
+                {
+                    Snapshot = i % 2 == 0 ? Entry(i, 100) : null,
+                    PinsHistory = i is 2 or 8 or 14,
+                }
+            );
         await CommitAsync(Checkpoint(program, Passivated));
 
         // The first two pins use up the limit.
@@ -74,14 +85,23 @@ public sealed class HistoryTests : StoreTest
         ProgramRecord program = await CreateAsync("p");
         for (int i = 2; i <= 5; i++)
         {
-            await CommitAsync(Append(program, i) with { Snapshot = Entry(i, time: Now.AddDays(i)), Output = [new(i - 2, Now.AddDays(i), "x", false)] });
+            await CommitAsync(
+                Append(program, i) with
+                {
+                    Snapshot = Entry(i, time: Now.AddDays(i)),
+                    Output = [new(i - 2, Now.AddDays(i), "x", false)],
+                }
+            );
         }
         await SweepAsync(Now.AddDays(7 + 3.5));
         Assert.Equal([4, 5], await JournalAsync(program));
         Assert.Equal([2, 3], (await Store.ReadOutputAsync(program.Instance, 0, 100)).Select(chunk => chunk.Offset));
 
         await SweepAsync(Now.AddDays(100));
-        Assert.Equal([4, 5], (await Store.LoadHistoryAsync(program.Instance)).Snapshots.Select(snapshot => snapshot.SequenceNr));
+        Assert.Equal(
+            [4, 5],
+            (await Store.LoadHistoryAsync(program.Instance)).Snapshots.Select(snapshot => snapshot.SequenceNr)
+        );
         Assert.Empty(await Store.ReadOutputAsync(program.Instance, 0, 100));
         Assert.Equal(4, (await Store.LoadAsync(program.Instance)).OutputEnd);
         Assert.Equal(0, Database.Count("iridium_program WHERE oldest_at IS NOT NULL"));
@@ -92,10 +112,14 @@ public sealed class HistoryTests : StoreTest
     {
         Options.MaxOutputCharacters = 35;
         ProgramRecord program = await CreateAsync("p");
-        for (int i = 0; i < 10; i++) await CommitAsync(new(program, CommitKind.Append) { Output = [new(i * 10, Now, "0123456789", false)] });
+        for (int i = 0; i < 10; i++)
+            await CommitAsync(new(program, CommitKind.Append) { Output = [new(i * 10, Now, "0123456789", false)] });
         Assert.Equal([60, 70], (await Store.ReadOutputAsync(program.Instance, 0, 15)).Select(chunk => chunk.Offset));
         Assert.Equal([70], (await Store.ReadOutputAsync(program.Instance, 75, 1)).Select(chunk => chunk.Offset));
-        Assert.Equal([80, 90], (await Store.ReadOutputAsync(program.Instance, 80, int.MaxValue)).Select(chunk => chunk.Offset));
+        Assert.Equal(
+            [80, 90],
+            (await Store.ReadOutputAsync(program.Instance, 80, int.MaxValue)).Select(chunk => chunk.Offset)
+        );
         Assert.Empty(await Store.ReadOutputAsync(program.Instance, 100, 10));
     }
 
@@ -113,14 +137,22 @@ public sealed class HistoryTests : StoreTest
             {
                 Snapshot = random.Next(4) == 0 ? Entry(i - random.Next(2), random.Next(500), time) : null,
                 Output = random.Next(3) == 0 ? [new((offset += 5) - 5, time, "héllo", false)] : [],
-                Results = random.Next(3) == 0 ? [new($"k{random.Next(4)}", time.AddDays(5), Bytes(random.Next(50), i))] : [],
+                Results =
+                    random.Next(3) == 0 ? [new($"k{random.Next(4)}", time.AddDays(5), Bytes(random.Next(50), i))] : [],
                 State = random.Next(5) == 0 ? Passivated : null,
             };
             await CommitAsync(commit);
-            if (commit.State is not null) Assert.Equal(DataBytes(), (await UsageAsync()).StoredBytes);
-            if (i % 10 == 0) await SweepAsync(time);
+            if (commit.State is not null)
+                Assert.Equal(DataBytes(), (await UsageAsync()).StoredBytes);
+            if (i % 10 == 0)
+                await SweepAsync(time);
         }
-        await CommitAsync(Checkpoint(program, Passivated) with { Results = [new("last", Now.AddDays(200), Bytes(10, 1))] });
+        await CommitAsync(
+            Checkpoint(program, Passivated) with
+            {
+                Results = [new("last", Now.AddDays(200), Bytes(10, 1))],
+            }
+        );
         await SweepAsync(Now.AddDays(1000));
         Assert.Equal(0, Database.Count("iridium_call"));
         Assert.Equal(DataBytes(), (await UsageAsync()).StoredBytes);
@@ -136,14 +168,16 @@ public sealed class HistoryTests : StoreTest
         const int Size = 20 << 20;
         ProgramRecord program = await CreateAsync("p");
         byte[] state = Bytes(Size, 1);
-        for (int i = 2; i <= 4; i++) await CommitAsync(Append(program, i) with { Snapshot = new StoredEntry(i, Now, state) });
+        for (int i = 2; i <= 4; i++)
+            await CommitAsync(Append(program, i) with { Snapshot = new StoredEntry(i, Now, state) });
         Assert.Equal(2, Database.Count("iridium_snapshot"));
         Assert.True((await Store.LoadAsync(program.Instance)).Snapshot!.Value.Data.Span.SequenceEqual(state));
 
         await Store.DeleteProgramAsync(program.Instance);
         await SweepAsync(Now);
         Assert.Equal(0, DataBytes());
-        if (!TestStore.IsPostgreSql) Assert.InRange(FileBytes(), 0, 2 << 20);
+        if (!TestStore.IsPostgreSql)
+            Assert.InRange(FileBytes(), 0, 2 << 20);
     }
 
     [Fact]
@@ -153,10 +187,14 @@ public sealed class HistoryTests : StoreTest
         byte[] state = new byte[64 << 20];
         byte[] payload = Bytes(17 << 20, 1);
         payload.AsSpan(0, 1 << 20).CopyTo(state);
-        await CommitAsync(new(program, CommitKind.Append)
-        {
-            Snapshot = new StoredEntry(1, Now, state), Entry = new StoredEntry(2, Now, payload), Results = [new("key", Now.AddDays(1), payload)],
-        });
+        await CommitAsync(
+            new(program, CommitKind.Append)
+            {
+                Snapshot = new StoredEntry(1, Now, state),
+                Entry = new StoredEntry(2, Now, payload),
+                Results = [new("key", Now.AddDays(1), payload)],
+            }
+        );
         Assert.InRange(Database.Scalar("SELECT length(data) FROM iridium_snapshot"), 1, 2 << 20);
         StoredProgram stored = await Store.LoadAsync(program.Instance);
         Assert.True(stored.Snapshot!.Value.Data.Span.SequenceEqual(state));
@@ -164,6 +202,8 @@ public sealed class HistoryTests : StoreTest
         Assert.True((await Store.FindResultAsync(program.Instance, "key", Now))!.Data.Span.SequenceEqual(payload));
     }
 
-    private long DataBytes() => ((string[])["journal", "snapshot", "output", "call"])
-        .Sum(table => Database.Scalar($"SELECT COALESCE(SUM(length(data)), 0) FROM iridium_{table}"));
+    private long DataBytes() =>
+        ((string[])["journal", "snapshot", "output", "call"]).Sum(table =>
+            Database.Scalar($"SELECT COALESCE(SUM(length(data)), 0) FROM iridium_{table}")
+        );
 }

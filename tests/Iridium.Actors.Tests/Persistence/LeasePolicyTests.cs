@@ -34,7 +34,15 @@ public sealed class LeasePolicyTests
     {
         var local = new Address("akka", "test");
 
-        Assert.False(LeasePolicy.IsDead(Other with { Address = local.ToString() }, new ClusterView(Alone.Self with { Address = local })));
+        Assert.False(
+            LeasePolicy.IsDead(
+                Other with
+                {
+                    Address = local.ToString(),
+                },
+                new ClusterView(Alone.Self with { Address = local })
+            )
+        );
     }
 
     [Fact]
@@ -60,7 +68,13 @@ public sealed class LeasePolicyTests
 
     private static string AddressOf(int port) => $"akka.tcp://test@127.0.0.1:{port}";
 
-    private static Peer PeerAt(long id, int port) => new(new NodeProfile(id, $"node{id}", []), Address.Parse(AddressOf(port)), ActorRefs.Nobody);
+    private static Peer PeerAt(long id, int port) =>
+        new(new NodeProfile(id, $"node{id}", []), Address.Parse(AddressOf(port)), ActorRefs.Nobody);
 
-    private static ClusterView With(Peer peer) => Alone with { Nodes = [Alone.Self, peer], MemberAddresses = [peer.Address.ToString()] };
+    private static ClusterView With(Peer peer) =>
+        Alone with
+        {
+            Nodes = [Alone.Self, peer],
+            MemberAddresses = [peer.Address.ToString()],
+        };
 }

@@ -9,7 +9,9 @@ public sealed class LeaseTests : StoreTest
     {
         IProgramStore[] stores = [.. Enumerable.Range(0, 6).Select(_ => Connect())];
         Assert.Single((await Task.WhenAll(stores.Select(store => store.OpenAsync()))).Distinct());
-        LeaseRenewal[] renewals = await Task.WhenAll(stores.Select((store, i) => store.RenewLeaseAsync(Node(i), nodes => nodes.Count == 0)));
+        LeaseRenewal[] renewals = await Task.WhenAll(
+            stores.Select((store, i) => store.RenewLeaseAsync(Node(i), nodes => nodes.Count == 0))
+        );
         NodeRecord winner = Assert.Single(renewals, renewal => renewal.IsGranted).Nodes.Single();
         Assert.All(renewals, renewal => Assert.Equal(winner, renewal.Nodes.Single() with { Age = TimeSpan.Zero }));
     }
@@ -31,8 +33,11 @@ public sealed class LeaseTests : StoreTest
     {
         Func<Task>[] changes =
         [
-            () => Task.CompletedTask, () => DeployAsync("cart"), () => Store.UpdateTenantAsync(Tenant, null, true),
-            () => Store.DeleteDeploymentAsync(Tenant, "cart"), () => Store.DeleteTenantAsync(Tenant),
+            () => Task.CompletedTask,
+            () => DeployAsync("cart"),
+            () => Store.UpdateTenantAsync(Tenant, null, true),
+            () => Store.DeleteDeploymentAsync(Tenant, "cart"),
+            () => Store.DeleteTenantAsync(Tenant),
         ];
         HashSet<long> revisions = [];
         foreach (Func<Task> change in changes)
@@ -50,7 +55,12 @@ public sealed class LeaseTests : StoreTest
         var running = new CatalogState { Status = ProgramStatus.Running, Owner = 1 };
         await Store.RenewLeaseAsync(Node(1), _ => true);
         ProgramRecord durable = await CreateAsync("durable", running);
-        ProgramRecord inMemory = await CreateAsync(NewProgram("memory", running) with { Origin = durable.Origin with { IsDurable = false } });
+        ProgramRecord inMemory = await CreateAsync(
+            NewProgram("memory", running) with
+            {
+                Origin = durable.Origin with { IsDurable = false },
+            }
+        );
         ProgramRecord elsewhere = await CreateAsync("elsewhere", running with { Owner = 2 });
         await Store.AddWatchAsync(new WatchRecord("w", inMemory.Id, "durable", "f", []));
 
@@ -58,12 +68,23 @@ public sealed class LeaseTests : StoreTest
         Assert.Equal((1, 0), (await Store.ReleaseNodeAsync(1, Now, 1), Database.Count("iridium_node")));
         Assert.Equal(0, await Store.ReleaseNodeAsync(1, Now, 1));
 
-        Assert.Equal(durable with { Epoch = 2, State = running with { Owner = null, WakeAt = Now } }, await Store.FindProgramAsync(durable.Id));
-        Assert.Equal(new CatalogState { Status = ProgramStatus.Lost, EndedAt = Now }, (await Store.FindProgramAsync(inMemory.Id))!.State);
+        Assert.Equal(
+            durable with
+            {
+                Epoch = 2,
+                State = running with { Owner = null, WakeAt = Now },
+            },
+            await Store.FindProgramAsync(durable.Id)
+        );
+        Assert.Equal(
+            new CatalogState { Status = ProgramStatus.Lost, EndedAt = Now },
+            (await Store.FindProgramAsync(inMemory.Id))!.State
+        );
         Assert.Equal(elsewhere, await Store.FindProgramAsync(elsewhere.Id));
         Assert.Single(await Store.ListDueWatchesAsync(null, 10));
         Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(Append(durable, 2)));
     }
 
-    private static NodeRecord Node(long id) => new(id, $"node{id}", $"akka.tcp://iridium@127.0.0.1:{id}", $"machine/{id}");
+    private static NodeRecord Node(long id) =>
+        new(id, $"node{id}", $"akka.tcp://iridium@127.0.0.1:{id}", $"machine/{id}");
 }

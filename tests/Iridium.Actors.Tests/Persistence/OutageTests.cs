@@ -21,7 +21,12 @@ public sealed class OutageTests : StoreTest
         using (Database.Lock())
         {
             database.Timeout = TimeSpan.FromMilliseconds(100);
-            Assert.Contains("did not respond", (await Assert.ThrowsAsync<StoreUnavailableException>(() => store.CommitAsync(Append(program, 2)))).Message);
+            Assert.Contains(
+                "did not respond",
+                (
+                    await Assert.ThrowsAsync<StoreUnavailableException>(() => store.CommitAsync(Append(program, 2)))
+                ).Message
+            );
             database.Timeout = TimeSpan.FromSeconds(30);
         }
         Assert.Equal(CommitOutcome.Committed, await store.CommitAsync(Creation(NewProgram("q"))));
@@ -34,7 +39,9 @@ public sealed class OutageTests : StoreTest
         await using var store = new SqlProgramStore(database, Options, NullLogger.Instance);
         ProgramRecord program = await CreateAsync("p");
         await database.ExecuteAsync("test", $"PRAGMA max_page_count = {Database.Scalar("PRAGMA page_count") + 10}");
-        var error = await Assert.ThrowsAsync<StoreUnavailableException>(() => store.CommitAsync(Append(program, 2) with { Snapshot = Entry(2, 1 << 20) }));
+        var error = await Assert.ThrowsAsync<StoreUnavailableException>(() =>
+            store.CommitAsync(Append(program, 2) with { Snapshot = Entry(2, 1 << 20) })
+        );
         Assert.Contains("Free some space", error.Message);
         Assert.Equal(CommitOutcome.Committed, await store.CommitAsync(Append(program, 2)));
     }
@@ -47,7 +54,12 @@ public sealed class OutageTests : StoreTest
         Directory.Move(folder, $"{folder}-away");
         for (int i = 0; i < 2; i++)
         {
-            Assert.Contains("deleted or moved", (await Assert.ThrowsAsync<StoreUnavailableException>(() => Store.CommitAsync(Append(program, 2)))).Message);
+            Assert.Contains(
+                "deleted or moved",
+                (
+                    await Assert.ThrowsAsync<StoreUnavailableException>(() => Store.CommitAsync(Append(program, 2)))
+                ).Message
+            );
         }
         Directory.Move($"{folder}-away", folder);
         await CommitAsync(Append(program, 2));
@@ -58,7 +70,10 @@ public sealed class OutageTests : StoreTest
     public async Task Opening_can_be_retried()
     {
         File.WriteAllText(Database.Location, new string('x', 5000));
-        Assert.Contains("not a database", (await Assert.ThrowsAsync<StoreUnavailableException>(Store.OpenAsync)).Message);
+        Assert.Contains(
+            "not a database",
+            (await Assert.ThrowsAsync<StoreUnavailableException>(Store.OpenAsync)).Message
+        );
         File.Delete(Database.Location);
         Directory.CreateDirectory(Database.Location);
         Assert.Contains("names a file", (await Assert.ThrowsAsync<StoreUnavailableException>(Store.OpenAsync)).Message);
@@ -89,20 +104,27 @@ public sealed class OutageTests : StoreTest
         Database.Execute($"CREATE ROLE {role} LOGIN PASSWORD 's3/cret'; GRANT USAGE ON SCHEMA {role} TO {role}");
         string url = $"postgres://{role}:s3%2Fcret@{server.Host}:{server.Port}/{server.Database}";
         IProgramStore store = Connect(url);
-        Assert.Contains("iridium store migrate", (await Assert.ThrowsAsync<StoreUnavailableException>(store.OpenAsync)).Message);
+        Assert.Contains(
+            "iridium store migrate",
+            (await Assert.ThrowsAsync<StoreUnavailableException>(store.OpenAsync)).Message
+        );
 
         await IridiumStore.MigrateAsync(Database.Location);
         Database.Execute($"GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA {role} TO {role}");
         await ExerciseAsync(store);
 
-        var error = await Assert.ThrowsAsync<StoreUnavailableException>(Connect(url.Replace("s3%2F", "wrong")).OpenAsync);
+        var error = await Assert.ThrowsAsync<StoreUnavailableException>(
+            Connect(url.Replace("s3%2F", "wrong")).OpenAsync
+        );
         Assert.Contains("Check the user name and the password", error.Message);
         Assert.DoesNotContain("cret", error.ToString());
     }
 
     [PostgreSqlFact("IRIDIUM_PGBOUNCER")]
     public Task PgBouncer_works_in_transaction_mode() =>
-        ExerciseAsync(Connect($"{Environment.GetEnvironmentVariable("IRIDIUM_PGBOUNCER")};Search Path={Database.Schema}"));
+        ExerciseAsync(
+            Connect($"{Environment.GetEnvironmentVariable("IRIDIUM_PGBOUNCER")};Search Path={Database.Schema}")
+        );
 
     private static async Task ControlAsync(string command)
     {
@@ -113,16 +135,23 @@ public sealed class OutageTests : StoreTest
 
     private async Task ExerciseAsync(IProgramStore store)
     {
-        await Task.WhenAll(Enumerable.Range(0, 30).Select(async i =>
-        {
-            await store.PutBlobAsync(Bytes(10, i));
-            await store.RenewLeaseAsync(new NodeRecord(i, "a", "b", "c"), _ => true);
-            ProgramRecord program = NewProgram($"p{i}");
-            Assert.Equal(CommitOutcome.Committed, await store.CommitAsync(Creation(program)));
-            Assert.Equal(CommitOutcome.Committed, await store.CommitAsync(Append(program, 2) with { Snapshot = Entry(1) }));
-            Assert.Single((await store.LoadAsync(program.Instance)).Entries);
-            Assert.Equal(program, await store.DeleteProgramAsync(program.Instance));
-        }));
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, 30)
+                .Select(async i =>
+                {
+                    await store.PutBlobAsync(Bytes(10, i));
+                    await store.RenewLeaseAsync(new NodeRecord(i, "a", "b", "c"), _ => true);
+                    ProgramRecord program = NewProgram($"p{i}");
+                    Assert.Equal(CommitOutcome.Committed, await store.CommitAsync(Creation(program)));
+                    Assert.Equal(
+                        CommitOutcome.Committed,
+                        await store.CommitAsync(Append(program, 2) with { Snapshot = Entry(1) })
+                    );
+                    Assert.Single((await store.LoadAsync(program.Instance)).Entries);
+                    Assert.Equal(program, await store.DeleteProgramAsync(program.Instance));
+                })
+        );
         await store.SweepAsync(DateTimeOffset.UtcNow.AddDays(2));
         Assert.Equal(0, Database.Count("iridium_journal") + Database.Count("iridium_blob"));
     }

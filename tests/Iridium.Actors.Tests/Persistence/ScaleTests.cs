@@ -11,10 +11,23 @@ public sealed class ScaleTests : StoreTest
     [Fact]
     public async Task No_operation_does_more_work_in_a_larger_store()
     {
-        var database = new MeasuredDatabase(SqlDatabase.Create(StoreLocation.Parse(Database.Location), NullLogger.Instance));
+        var database = new MeasuredDatabase(
+            SqlDatabase.Create(StoreLocation.Parse(Database.Location), NullLogger.Instance)
+        );
         await using var store = new SqlProgramStore(database, Options, NullLogger.Instance);
-        DeploymentRecord[] deployments = [await DeployAsync("common"), await DeployAsync("common", 2), await DeployAsync("rare")];
-        var unusual = new CatalogState { Status = ProgramStatus.Faulted, WakeAt = Now, Owner = 1, LastFailure = new ProgramFailure(Now, "", "", "", "") };
+        DeploymentRecord[] deployments =
+        [
+            await DeployAsync("common"),
+            await DeployAsync("common", 2),
+            await DeployAsync("rare"),
+        ];
+        var unusual = new CatalogState
+        {
+            Status = ProgramStatus.Faulted,
+            WakeAt = Now,
+            Owner = 1,
+            LastFailure = new ProgramFailure(Now, "", "", "", ""),
+        };
         for (int i = 0; i < Page; i++)
         {
             await CreateAsync($"common/z{i}", unusual, deployments[1]);
@@ -24,19 +37,45 @@ public sealed class ScaleTests : StoreTest
         await AddAsync(100);
         Dictionary<string, long> small = await MeasureAsync();
         await AddAsync(3000);
-        if (TestStore.IsPostgreSql) Database.Execute("ANALYZE iridium_program, iridium_journal, iridium_snapshot, iridium_output, iridium_call, iridium_origin, iridium_tenant");
+        if (TestStore.IsPostgreSql)
+            Database.Execute(
+                "ANALYZE iridium_program, iridium_journal, iridium_snapshot, iridium_output, iridium_call, "
+                    + "iridium_origin, iridium_tenant"
+            );
         Dictionary<string, long> large = await MeasureAsync();
 
         Assert.All(large, pair => Assert.InRange(pair.Value, 0, (small[pair.Key] * 3 / 2) + 100));
         Assert.True(large.Values.Sum() > 0);
 
-        Task AddAsync(int count) => Task.WhenAll(Enumerable.Range(0, count).Select(i =>
-            CommitAsync(Loaded(Creation(NewProgram($"common/{count}-{i}", Passivated with { WakeAt = Now.AddDays(1) }, deployments[0])), 1))));
+        Task AddAsync(int count) =>
+            Task.WhenAll(
+                Enumerable
+                    .Range(0, count)
+                    .Select(i =>
+                        CommitAsync(
+                            Loaded(
+                                Creation(
+                                    NewProgram(
+                                        $"common/{count}-{i}",
+                                        Passivated with
+                                        {
+                                            WakeAt = Now.AddDays(1),
+                                        },
+                                        deployments[0]
+                                    )
+                                ),
+                                1
+                            )
+                        )
+                    )
+            );
 
         async Task<Dictionary<string, long>> MeasureAsync()
         {
             Dictionary<string, long> work = [];
-            foreach ((string name, Func<Task> operation) in Operations(store, NewProgram("common/new", of: deployments[0])))
+            foreach (
+                (string name, Func<Task> operation) in Operations(store, NewProgram("common/new", of: deployments[0]))
+            )
             {
                 database.Work = 0;
                 await operation();
@@ -46,22 +85,36 @@ public sealed class ScaleTests : StoreTest
         }
     }
 
-    private static ProgramCommit Loaded(ProgramCommit commit, long sequenceNr) => commit with
-    {
-        Snapshot = Entry(sequenceNr), Output = [new(sequenceNr - 1, Now, "x", false)], Results = [new("key", Now.AddDays(1), Bytes(5, 1))],
-    };
+    private static ProgramCommit Loaded(ProgramCommit commit, long sequenceNr) =>
+        commit with
+        {
+            Snapshot = Entry(sequenceNr),
+            Output = [new(sequenceNr - 1, Now, "x", false)],
+            Results = [new("key", Now.AddDays(1), Bytes(5, 1))],
+        };
 
     private static IEnumerable<(string Name, Func<Task> Run)> Operations(SqlProgramStore store, ProgramRecord program)
     {
         ProgramQuery[] queries =
         [
-            new(), new() { After = "common/y" }, new() { NamePrefix = "common/z" }, new() { NamePrefix = "common/", After = "common/y" },
-            new() { Deployment = "common" }, new() { Deployment = "rare" }, new() { Deployment = "common", Version = 2 },
-            new() { Status = ProgramStatus.Faulted }, new() { Status = ProgramStatus.Passivated }, new() { Status = ProgramStatus.Lost },
-            new() { Deployment = "common", Status = ProgramStatus.Faulted }, new() { Deployment = "rare", Status = ProgramStatus.Passivated },
-            new() { HasFailure = true }, new() { HasFailure = true, Deployment = "common" }, new() { HasFailure = true, Status = ProgramStatus.Passivated },
+            new(),
+            new() { After = "common/y" },
+            new() { NamePrefix = "common/z" },
+            new() { NamePrefix = "common/", After = "common/y" },
+            new() { Deployment = "common" },
+            new() { Deployment = "rare" },
+            new() { Deployment = "common", Version = 2 },
+            new() { Status = ProgramStatus.Faulted },
+            new() { Status = ProgramStatus.Passivated },
+            new() { Status = ProgramStatus.Lost },
+            new() { Deployment = "common", Status = ProgramStatus.Faulted },
+            new() { Deployment = "rare", Status = ProgramStatus.Passivated },
+            new() { HasFailure = true },
+            new() { HasFailure = true, Deployment = "common" },
+            new() { HasFailure = true, Status = ProgramStatus.Passivated },
         ];
-        foreach (ProgramQuery query in queries) yield return (query.ToString(), () => store.ListProgramsAsync(Tenant, query, Page));
+        foreach (ProgramQuery query in queries)
+            yield return (query.ToString(), () => store.ListProgramsAsync(Tenant, query, Page));
         yield return ("create", () => store.CommitAsync(Loaded(Creation(program), 1)));
         yield return ("append", () => store.CommitAsync(Append(program, 2)));
         yield return ("activate", () => store.CommitAsync(Loaded(Activation(program, 3), 3)));
@@ -69,7 +122,13 @@ public sealed class ScaleTests : StoreTest
         yield return ("load", () => store.LoadAsync(program.Instance));
         yield return ("output", () => store.ReadOutputAsync(program.Instance, 0, 10));
         yield return ("due", () => store.ListDueProgramsAsync(Now, null, Page));
-        yield return ("later page of due", () => store.ListDueProgramsAsync(Now.AddDays(2), new DueProgram(program.Id, program.Instance - 50, Now.AddDays(1)), Page));
+        yield return ("later page of due", () =>
+            store.ListDueProgramsAsync(
+                Now.AddDays(2),
+                new DueProgram(program.Id, program.Instance - 50, Now.AddDays(1)),
+                Page
+            )
+        );
         yield return ("release", () => store.ReleaseNodeAsync(2, Now, Page));
         yield return ("delete", () => store.DeleteProgramAsync(program.Instance));
         yield return ("sweep", () => store.SweepAsync(Now));
@@ -84,13 +143,14 @@ public sealed class ScaleTests : StoreTest
 
         public override ValueTask DisposeAsync() => inner.DisposeAsync();
 
-        protected override Task<T> RunAsync<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite) => inner.WriteAsync("test", async transaction =>
-        {
-            long before = await ReadWorkAsync(transaction);
-            T result = await body(transaction);
-            Work += await ReadWorkAsync(transaction) - before;
-            return result;
-        });
+        protected override Task<T> RunAsync<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite) =>
+            inner.WriteAsync("test", async transaction =>
+            {
+                long before = await ReadWorkAsync(transaction);
+                T result = await body(transaction);
+                Work += await ReadWorkAsync(transaction) - before;
+                return result;
+            });
 
         protected override Task ConfigureAsync() => Task.CompletedTask;
 
@@ -98,9 +158,15 @@ public sealed class ScaleTests : StoreTest
 
         protected override string? Advise(Exception error) => null;
 
-        private static async ValueTask<long> ReadWorkAsync(SqlTransaction transaction) => transaction is SqliteSession session ? session.Steps
-            : (await transaction.QueryAsync(
-                "SELECT CAST(SUM(pg_stat_get_xact_tuples_returned(oid)) AS BIGINT) FROM pg_class WHERE relnamespace = to_regnamespace(current_schema())",
-                row => row.Long()))[0];
+        private static async ValueTask<long> ReadWorkAsync(SqlTransaction transaction) =>
+            transaction is SqliteSession session
+                ? session.Steps
+                : (
+                    await transaction.QueryAsync(
+                        "SELECT CAST(SUM(pg_stat_get_xact_tuples_returned(oid)) AS BIGINT) FROM pg_class WHERE "
+                            + "relnamespace = to_regnamespace(current_schema())",
+                        row => row.Long()
+                    )
+                )[0];
     }
 }

@@ -5,8 +5,14 @@ namespace Iridium.Actors.Tests.Persistence;
 public sealed class SchemaTests : StoreTest
 {
     [Theory]
-    [InlineData("CREATE TABLE iridium_program (name TEXT PRIMARY KEY); CREATE TABLE iridium_store (one INTEGER)", "pre-release")]
-    [InlineData("CREATE TABLE iridium_schema (version BIGINT); INSERT INTO iridium_schema VALUES (99)", "schema version 99")]
+    [InlineData(
+        "CREATE TABLE iridium_program (name TEXT PRIMARY KEY); CREATE TABLE iridium_store (one INTEGER)",
+        "pre-release"
+    )]
+    [InlineData(
+        "CREATE TABLE iridium_schema (version BIGINT); INSERT INTO iridium_schema VALUES (99)",
+        "schema version 99"
+    )]
     public async Task A_store_of_another_release_is_rejected_and_left_untouched(string tables, string message)
     {
         Database.Execute(tables);
@@ -16,9 +22,10 @@ public sealed class SchemaTests : StoreTest
         await Assert.ThrowsAsync<StoreUnavailableException>(() => IridiumStore.MigrateAsync(Database.Location));
         Assert.Equal(before, Fingerprint());
 
-        object Fingerprint() => TestStore.IsPostgreSql
-            ? Database.Count("pg_tables WHERE schemaname = current_schema()")
-            : BlobHash.Of(File.ReadAllBytes(Database.Location));
+        object Fingerprint() =>
+            TestStore.IsPostgreSql
+                ? Database.Count("pg_tables WHERE schemaname = current_schema()")
+                : BlobHash.Of(File.ReadAllBytes(Database.Location));
     }
 
     [Theory]
@@ -28,7 +35,9 @@ public sealed class SchemaTests : StoreTest
     {
         await IridiumStore.MigrateAsync(Database.Location);
         Database.Execute(change);
-        var failure = await Assert.ThrowsAsync<StoreUnavailableException>(() => Store.FindDeploymentAsync("default", "cart"));
+        var failure = await Assert.ThrowsAsync<StoreUnavailableException>(() =>
+            Store.FindDeploymentAsync("default", "cart")
+        );
         Assert.Contains("another pre-release build", failure.Message);
     }
 
@@ -37,7 +46,8 @@ public sealed class SchemaTests : StoreTest
     {
         string script = IridiumStore.GetMigrationScript(Database.Location);
         Database.Execute(script);
-        if (TestStore.IsPostgreSql) Database.Execute(script);
+        if (TestStore.IsPostgreSql)
+            Database.Execute(script);
         await IridiumStore.MigrateAsync(Database.Location);
         await CreateAsync("p");
         Assert.Equal(1, Database.Count("iridium_store"));
@@ -61,9 +71,26 @@ public sealed class SchemaTests : StoreTest
         const int Count = 4000;
         DeploymentRecord counter = await DeployAsync("counter");
         long before = Database.Scalar("PRAGMA page_count");
-        ProgramRecord[] programs = await Task.WhenAll(Enumerable.Range(0, Count).Select(
-            i => CreateAsync($"counter/key-{i}", new CatalogState { Status = ProgramStatus.Running, Owner = long.MaxValue }, counter)));
-        await Task.WhenAll(programs.Select(program => CommitAsync(Checkpoint(program, Passivated with { Calls = 1, Fuel = 500, MemoryBytes = 70_000 }))));
-        Assert.InRange((Database.Scalar("PRAGMA page_count") - before) * Database.Scalar("PRAGMA page_size") / Count, 130, 400);
+        ProgramRecord[] programs = await Task.WhenAll(
+            Enumerable
+                .Range(0, Count)
+                .Select(i =>
+                    CreateAsync(
+                        $"counter/key-{i}",
+                        new CatalogState { Status = ProgramStatus.Running, Owner = long.MaxValue },
+                        counter
+                    )
+                )
+        );
+        await Task.WhenAll(
+            programs.Select(program =>
+                CommitAsync(Checkpoint(program, Passivated with { Calls = 1, Fuel = 500, MemoryBytes = 70_000 }))
+            )
+        );
+        Assert.InRange(
+            (Database.Scalar("PRAGMA page_count") - before) * Database.Scalar("PRAGMA page_size") / Count,
+            130,
+            400
+        );
     }
 }

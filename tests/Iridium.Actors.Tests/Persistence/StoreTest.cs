@@ -3,12 +3,22 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Iridium.Actors.Tests.Persistence;
 
-/// <summary>The base of the store's contract tests, which run on SQLite, and on PostgreSQL under <c>scripts/postgres</c>.</summary>
+/// <summary>
+/// The base of the store's contract tests, which run on SQLite, and on PostgreSQL under <c>scripts/postgres</c>.
+/// </summary>
 public abstract class StoreTest : IAsyncLifetime
 {
     protected const string Tenant = "acme";
 
-    private protected static readonly DateTimeOffset Now = new DateTimeOffset(2030, 1, 2, 3, 4, 5, TimeSpan.Zero).AddTicks(6);
+    private protected static readonly DateTimeOffset Now = new DateTimeOffset(
+        2030,
+        1,
+        2,
+        3,
+        4,
+        5,
+        TimeSpan.Zero
+    ).AddTicks(6);
     private protected static readonly CatalogState Passivated = new() { Status = ProgramStatus.Passivated };
 
     private readonly List<IProgramStore> _stores = [];
@@ -30,7 +40,8 @@ public abstract class StoreTest : IAsyncLifetime
 
     public async Task DisposeAsync()
     {
-        foreach (IProgramStore store in _stores) await store.DisposeAsync();
+        foreach (IProgramStore store in _stores)
+            await store.DisposeAsync();
         Database.Dispose();
     }
 
@@ -47,24 +58,53 @@ public abstract class StoreTest : IAsyncLifetime
     private protected static ProgramCommit Creation(ProgramRecord program) =>
         new(program, CommitKind.Create) { State = program.State, Entry = program.Origin.IsDurable ? Entry(1) : null };
 
-    private protected static ProgramCommit Append(ProgramRecord program, long sequenceNr) => new(program, CommitKind.Append) { Entry = Entry(sequenceNr) };
+    private protected static ProgramCommit Append(ProgramRecord program, long sequenceNr) =>
+        new(program, CommitKind.Append) { Entry = Entry(sequenceNr) };
 
-    private protected static ProgramCommit Checkpoint(ProgramRecord program, CatalogState state) => new(program, CommitKind.Append) { State = state };
+    private protected static ProgramCommit Checkpoint(ProgramRecord program, CatalogState state) =>
+        new(program, CommitKind.Append) { State = state };
 
     private protected static ProgramCommit Activation(ProgramRecord program, long sequenceNr) =>
-        new(program with { Epoch = program.Epoch + 1 }, CommitKind.Activate) { Entry = Entry(sequenceNr), State = Passivated };
+        new(program with { Epoch = program.Epoch + 1 }, CommitKind.Activate)
+        {
+            Entry = Entry(sequenceNr),
+            State = Passivated,
+        };
 
     /// <summary>Opens the store as another node would.</summary>
     private protected IProgramStore Connect(string? location = null)
     {
-        _stores.Add(new SqlProgramStore(location is null ? Options : new StoreOptions { Location = location }, NullLogger.Instance));
+        _stores.Add(
+            new SqlProgramStore(
+                location is null ? Options : new StoreOptions { Location = location },
+                NullLogger.Instance
+            )
+        );
         return _stores[^1];
     }
 
-    private protected ProgramRecord NewProgram(string name, CatalogState? state = null, DeploymentRecord? of = null, string tenant = Tenant) => new(
-        Interlocked.Increment(ref _instance), ProgramId.Parse(of?.Tenant ?? tenant, name),
-        new ProgramOrigin(of?.Name ?? "", of?.Version ?? 0, of?.Template ?? BlobHash.Of([1]), of?.Image ?? BlobHash.Of([2]), ProgramKind.Service, true, Now),
-        Epoch: 1, state ?? Passivated, PreferredNode: null);
+    private protected ProgramRecord NewProgram(
+        string name,
+        CatalogState? state = null,
+        DeploymentRecord? of = null,
+        string tenant = Tenant
+    ) =>
+        new(
+            Interlocked.Increment(ref _instance),
+            ProgramId.Parse(of?.Tenant ?? tenant, name),
+            new ProgramOrigin(
+                of?.Name ?? "",
+                of?.Version ?? 0,
+                of?.Template ?? BlobHash.Of([1]),
+                of?.Image ?? BlobHash.Of([2]),
+                ProgramKind.Service,
+                true,
+                Now
+            ),
+            Epoch: 1,
+            state ?? Passivated,
+            PreferredNode: null
+        );
 
     private protected async Task<ProgramRecord> CreateAsync(ProgramRecord program)
     {
@@ -72,17 +112,29 @@ public abstract class StoreTest : IAsyncLifetime
         return program;
     }
 
-    private protected Task<ProgramRecord> CreateAsync(string name, CatalogState? state = null, DeploymentRecord? of = null, string tenant = Tenant) =>
-        CreateAsync(NewProgram(name, state, of, tenant));
+    private protected Task<ProgramRecord> CreateAsync(
+        string name,
+        CatalogState? state = null,
+        DeploymentRecord? of = null,
+        string tenant = Tenant
+    ) => CreateAsync(NewProgram(name, state, of, tenant));
 
     private protected async Task<DeploymentRecord> DeployAsync(string name, int version = 1, string tenant = Tenant)
     {
-        var deployment = new DeploymentRecord(tenant, name, version, await Store.PutBlobAsync(Bytes(20, 1)), await Store.PutBlobAsync(Bytes(20, 2)), Now);
+        var deployment = new DeploymentRecord(
+            tenant,
+            name,
+            version,
+            await Store.PutBlobAsync(Bytes(20, 1)),
+            await Store.PutBlobAsync(Bytes(20, 2)),
+            Now
+        );
         Assert.True(await Store.AddDeploymentAsync(deployment));
         return deployment;
     }
 
-    private protected async Task CommitAsync(ProgramCommit commit) => Assert.Equal(CommitOutcome.Committed, await Store.CommitAsync(commit));
+    private protected async Task CommitAsync(ProgramCommit commit) =>
+        Assert.Equal(CommitOutcome.Committed, await Store.CommitAsync(commit));
 
     /// <summary>Queues commits behind a blocked one, so that they share a transaction.</summary>
     private protected async Task<Task<CommitOutcome>[]> QueueTogetherAsync(params ProgramCommit[] commits)
@@ -97,7 +149,8 @@ public abstract class StoreTest : IAsyncLifetime
 
     private protected async Task SweepAsync(DateTimeOffset now)
     {
-        for (int rounds = 0; await Store.SweepAsync(now); rounds++) Assert.True(rounds < 100, "The sweep does not finish.");
+        for (int rounds = 0; await Store.SweepAsync(now); rounds++)
+            Assert.True(rounds < 100, "The sweep does not finish.");
     }
 
     private protected async Task<TenantUsage> UsageAsync() => (await Store.FindTenantAsync(Tenant))!.Usage;
@@ -105,7 +158,8 @@ public abstract class StoreTest : IAsyncLifetime
     private protected async Task<List<long>> JournalAsync(ProgramRecord program) =>
         [.. (await Store.LoadHistoryAsync(program.Instance)).Entries.Select(entry => entry.SequenceNr)];
 
-    private protected long FileBytes() => Directory.GetFiles(Path.GetDirectoryName(Database.Location)!).Sum(file => new FileInfo(file).Length);
+    private protected long FileBytes() =>
+        Directory.GetFiles(Path.GetDirectoryName(Database.Location)!).Sum(file => new FileInfo(file).Length);
 }
 
 /// <summary>A test that applies only to SQLite.</summary>
@@ -118,5 +172,7 @@ internal sealed class SqliteFactAttribute : FactAttribute
 internal sealed class PostgreSqlFactAttribute : FactAttribute
 {
     public PostgreSqlFactAttribute(string variable = "IRIDIUM_POSTGRES") =>
-        Skip = Environment.GetEnvironmentVariable(variable) is null ? $"It needs {variable}: run it under scripts/postgres." : null;
+        Skip = Environment.GetEnvironmentVariable(variable) is null
+            ? $"It needs {variable}: run it under scripts/postgres."
+            : null;
 }

@@ -15,14 +15,25 @@ public sealed class TokenTests : StoreTest
     [Fact]
     public async Task A_token_is_valid_on_another_node_until_it_expires_and_only_its_hash_is_stored()
     {
-        IssuedToken issued = await Tokens.CreateAsync("shop", IridiumRoles.Call | IridiumRoles.Read, Tenant, TimeSpan.FromDays(1));
+        IssuedToken issued = await Tokens.CreateAsync(
+            "shop",
+            IridiumRoles.Call | IridiumRoles.Read,
+            Tenant,
+            TimeSpan.FromDays(1)
+        );
 
-        Assert.Equal(issued.Token, await new IridiumTokens(Connect(), new Clock(Now.AddHours(23))).ValidateAsync(issued.Secret));
+        Assert.Equal(
+            issued.Token,
+            await new IridiumTokens(Connect(), new Clock(Now.AddHours(23))).ValidateAsync(issued.Secret)
+        );
         Assert.Null(await new IridiumTokens(Store, new Clock(Now.AddDays(1))).ValidateAsync(issued.Secret));
         Assert.Null(await Tokens.ValidateAsync(issued.Secret[..^1] + (issued.Secret[^1] == '0' ? '1' : '0')));
         Assert.Null(await Tokens.ValidateAsync(new string('\0', issued.Secret.Length)));
         TokenRecord stored = Assert.Single(await Store.ListTokensAsync(null, 10));
-        Assert.Equal(System.Security.Cryptography.SHA256.HashData(System.Text.Encoding.UTF8.GetBytes(issued.Secret)), stored.SecretHash);
+        Assert.Equal(
+            System.Security.Cryptography.SHA256.HashData(System.Text.Encoding.UTF8.GetBytes(issued.Secret)),
+            stored.SecretHash
+        );
     }
 
     [Fact]

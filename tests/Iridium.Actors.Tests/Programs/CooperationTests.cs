@@ -41,7 +41,10 @@ public sealed class CooperationTests : IDisposable
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
         await node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxPrograms = 1 });
-        IProgramHandle sender = await node.DeployAsync("peer", $"{Peer}\ndef post(name): send(instance(name, 'b').receive, 7)");
+        IProgramHandle sender = await node.DeployAsync(
+            "peer",
+            $"{Peer}\ndef post(name): send(instance(name, 'b').receive, 7)"
+        );
 
         await sender.Call("post", "peer");
         Assert.Equal(1, (await sender.DescribeAsync()).Pending);
@@ -59,7 +62,9 @@ public sealed class CooperationTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(_store.Location);
         await node.DeployAsync("peer", Peer);
 
-        var raised = await Assert.ThrowsAsync<Palladium.UncaughtException>(() => node.Client.GetProgram("peer", "a").Call("relay", "b", "a"));
+        var raised = await Assert.ThrowsAsync<Palladium.UncaughtException>(() =>
+            node.Client.GetProgram("peer", "a").Call("relay", "b", "a")
+        );
 
         Assert.Contains("peer/a > peer/b > peer/a", raised.Message, StringComparison.Ordinal);
     }
@@ -74,21 +79,28 @@ public sealed class CooperationTests : IDisposable
         IProgramHandle[] peers = [node.Client.GetProgram("peer", "a"), node.Client.GetProgram("peer", "b")];
         CallId[] calls = [await peers[0].SendAsync("cross", ["b"]), await peers[1].SendAsync("cross", ["a"])];
 
-        foreach (IProgramHandle peer in peers) await TestNode.Until(peer, described => described.NextWakeUp is not null);
+        foreach (IProgramHandle peer in peers)
+            await TestNode.Until(peer, described => described.NextWakeUp is not null);
         time.Advance(TimeSpan.FromSeconds(1));
-        foreach (IProgramHandle peer in peers) await TestNode.Until(peer, described => described.Pending == 2);
+        foreach (IProgramHandle peer in peers)
+            await TestNode.Until(peer, described => described.Pending == 2);
         time.Advance(TestNode.Patience);
 
         string[] results = await Task.WhenAll(calls.Select(call => node.Client.GetResultAsync<string>(call)));
-        Assert.Contains(results, result => result.StartsWith("peer/b did not return", StringComparison.Ordinal) || result.StartsWith("peer/a did not return", StringComparison.Ordinal));
-        foreach (IProgramHandle peer in peers) Assert.Equal("pong", await peer.Call<string>("ping"));
+        Assert.Contains(results, result =>
+            result.StartsWith("peer/b did not return", StringComparison.Ordinal)
+            || result.StartsWith("peer/a did not return", StringComparison.Ordinal)
+        );
+        foreach (IProgramHandle peer in peers)
+            Assert.Equal("pong", await peer.Call<string>("ping"));
     }
 
     [Theory, InlineData("True"), InlineData("False")]
     public async Task A_script_starts_finds_and_ends_services(string isDurable)
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle script = await node.SpawnAsync($"""
+        IProgramHandle script = await node.SpawnAsync(
+            $"""
             import counter, other
             from iridium import Ended, end, find, start
             first = start(counter, name="the counter", durable={isDurable})
@@ -101,7 +113,11 @@ public sealed class CooperationTests : IDisposable
             try: first.add(1)
             except Ended: print("ended", find("the counter"))
             print(start(counter, name="the counter").add(1))
-            """, null, ("counter", Sources.Counter), ("other", "def add(number): pass"));
+            """,
+            null,
+            ("counter", Sources.Counter),
+            ("other", "def add(number): pass")
+        );
 
         Assert.Equal("2 5 9 1 None\nraised \"'country'\"\ntaken\nended None\n1\n", await script.OutputAsync());
     }
@@ -109,9 +125,17 @@ public sealed class CooperationTests : IDisposable
     [Theory, InlineData(true), InlineData(false)]
     public async Task A_watch_fires_once_although_both_programs_are_passivated(bool deletes)
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => options.Node.PassivateAfter = TimeSpan.FromMilliseconds(1));
-        await node.DeployAsync("peer", $"{Peer}\nfrom iridium import watch\ndef observe(other): watch(instance('peer', other), receive, other)");
-        (IProgramHandle watcher, IProgramHandle watched) = (node.Client.GetProgram("peer", "a"), node.Client.GetProgram("peer", "b"));
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
+            options.Node.PassivateAfter = TimeSpan.FromMilliseconds(1)
+        );
+        await node.DeployAsync(
+            "peer",
+            $"{Peer}\nfrom iridium import watch\ndef observe(other): watch(instance('peer', other), receive, other)"
+        );
+        (IProgramHandle watcher, IProgramHandle watched) = (
+            node.Client.GetProgram("peer", "a"),
+            node.Client.GetProgram("peer", "b")
+        );
         await watched.StartAsync();
         await watcher.Call("observe", "b");
         await TestNode.Until(() => node.Services.Memory.Programs == 0);

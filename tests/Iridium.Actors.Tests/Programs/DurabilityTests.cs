@@ -19,13 +19,20 @@ public sealed class DurabilityTests : IDisposable
     [Fact]
     public async Task Calls_that_race_with_passivation_run_once_each()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => options.Node.MaxActivePrograms = 3);
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
+            options.Node.MaxActivePrograms = 3
+        );
         await node.DeployAsync("counter", Sources.Counter);
 
-        await Task.WhenAll(Enumerable.Range(0, 8).Select(async key =>
-        {
-            for (int count = 1; count <= 15; count++) Assert.Equal(count, await node.Client.GetProgram("counter", $"{key}").Call<int>("add", 1));
-        }));
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, 8)
+                .Select(async key =>
+                {
+                    for (int count = 1; count <= 15; count++)
+                        Assert.Equal(count, await node.Client.GetProgram("counter", $"{key}").Call<int>("add", 1));
+                })
+        );
 
         Assert.InRange(node.Services.Memory.Programs, 0, 3);
         Assert.Equal(120, (await node.Tenants.GetAsync(ProgramId.DefaultTenant))!.Usage.Calls);
@@ -42,7 +49,8 @@ public sealed class DurabilityTests : IDisposable
             await Task.WhenAll(counter.Call("add", 1), first.Client.GetProgram("volatile").Call("add", 1));
             sent = await counter.SendAsync("add", [10], new CallOptions { Delay = TimeSpan.FromDays(3) });
             await (await first.SpawnAsync(Sources.Till, new SpawnOptions { Name = "till" })).WriteLineAsync("5");
-            if (crashes) await first.CrashAsync();
+            if (crashes)
+                await first.CrashAsync();
         }
         _store.ExpireLeases();
         await using TestNode node = await TestNode.StartAsync(_store.Location, time: _time);
@@ -50,9 +58,18 @@ public sealed class DurabilityTests : IDisposable
         Assert.Equal(2, await node.Client.GetProgram("counter").Call<int>("add", 1));
         _time.Advance(TimeSpan.FromDays(3));
         Assert.Equal(12, await node.Client.GetResultAsync<int>(sent));
-        await Task.WhenAll(node.Client.GetProgram("till").WriteLineAsync("6"), node.Client.GetProgram("till").WriteLineAsync(""));
+        await Task.WhenAll(
+            node.Client.GetProgram("till").WriteLineAsync("6"),
+            node.Client.GetProgram("till").WriteLineAsync("")
+        );
         Assert.Equal("5\n11\ndone\n", await node.Client.GetProgram("till").OutputAsync());
-        Assert.Contains("lost with its node", (await Assert.ThrowsAsync<ProgramEndedException>(() => node.Client.GetProgram("volatile").Call("add", 1))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "lost with its node",
+            (
+                await Assert.ThrowsAsync<ProgramEndedException>(() => node.Client.GetProgram("volatile").Call("add", 1))
+            ).Message,
+            StringComparison.Ordinal
+        );
     }
 
     /// <summary>Case 10.</summary>
@@ -60,25 +77,40 @@ public sealed class DurabilityTests : IDisposable
     public async Task An_exception_in_a_timer_is_logged_once_and_shown(bool isDurable)
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: Restless, time: _time);
-        IProgramHandle daily = await node.DeployAsync("daily", """
+        IProgramHandle daily = await node.DeployAsync(
+            "daily",
+            """
             from iridium import send
             def begin(): send(_tick, after=86400)
             def _tick(): raise ValueError("just\x1b once")
             def ping(): pass
-            """, isDurable);
+            """,
+            isDurable
+        );
         await (await node.DeployAsync("counter", Sources.Counter)).StartAsync();
         await daily.Call("begin");
         Assert.Equal("_tick", Assert.Single((await daily.InspectAsync()).Timers).Function);
 
         _time.Advance(TimeSpan.FromDays(1));
-        await TestNode.Until(async () => await node.Client.ListProgramsAsync(new ProgramQuery { HasFailure = true }).AnyAsync());
-        if (isDurable) await TestNode.Until(daily, described => described.Status == ProgramStatus.Passivated);
+        await TestNode.Until(async () =>
+            await node.Client.ListProgramsAsync(new ProgramQuery { HasFailure = true }).AnyAsync()
+        );
+        if (isDurable)
+            await TestNode.Until(daily, described => described.Status == ProgramStatus.Passivated);
         await daily.Call("ping");
 
-        ProgramDescription failed = Assert.Single(await node.Client.ListProgramsAsync(new ProgramQuery { HasFailure = true }).ToListAsync());
-        Assert.Equal((1, "ValueError", "_tick"), (failed.Failures, failed.LastFailure!.Type, failed.LastFailure.Function));
+        ProgramDescription failed = Assert.Single(
+            await node.Client.ListProgramsAsync(new ProgramQuery { HasFailure = true }).ToListAsync()
+        );
+        Assert.Equal(
+            (1, "ValueError", "_tick"),
+            (failed.Failures, failed.LastFailure!.Type, failed.LastFailure.Function)
+        );
         Assert.Contains("daily.py:3", failed.LastFailure.Traceback, StringComparison.Ordinal);
-        Assert.DoesNotContain('\x1b', Assert.Single(node.Log, line => line.Contains("ValueError", StringComparison.Ordinal)));
+        Assert.DoesNotContain(
+            '\x1b',
+            Assert.Single(node.Log, line => line.Contains("ValueError", StringComparison.Ordinal))
+        );
     }
 
     /// <summary>Case 11.</summary>
@@ -88,19 +120,30 @@ public sealed class DurabilityTests : IDisposable
         const int Count = 600;
         var fired = new ConcurrentBag<double>();
         await using TestNode node = await TestNode.StartAsync(
-            _store.Location, configure: Restless, build: iridium => iridium.AddHostFunctions(host => host.Add("report", (double late) => fired.Add(late))), time: _time);
-        await node.DeployAsync("alarm", """
+            _store.Location,
+            configure: Restless,
+            build: iridium => iridium.AddHostFunctions(host => host.Add("report", (double late) => fired.Add(late))),
+            time: _time
+        );
+        await node.DeployAsync(
+            "alarm",
+            """
             import time
             from host import report
             from iridium import send
             def arm(): send(fire, time.time() + 3600, after=3600)
             def fire(due): report(round(time.time() - due, 3))
-            """);
-        await Task.WhenAll(Enumerable.Range(0, Count).Select(key => node.Client.GetProgram("alarm", $"{key}").Call("arm")));
+            """
+        );
+        await Task.WhenAll(
+            Enumerable.Range(0, Count).Select(key => node.Client.GetProgram("alarm", $"{key}").Call("arm"))
+        );
         await TestNode.Until(() => node.Services.Memory.Programs == 0);
 
         _time.Advance(TimeSpan.FromSeconds(3599));
-        await TestNode.Until(() => _store.Scalar("SELECT COUNT(*) FROM iridium_program WHERE wake_at IS NOT NULL") == 0);
+        await TestNode.Until(() =>
+            _store.Scalar("SELECT COUNT(*) FROM iridium_program WHERE wake_at IS NOT NULL") == 0
+        );
         Assert.Empty(fired);
         _time.Advance(TimeSpan.FromSeconds(1));
 
@@ -113,19 +156,29 @@ public sealed class DurabilityTests : IDisposable
     public async Task A_large_program_keeps_at_most_two_snapshots_and_leaves_nothing_when_it_is_deleted()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
-            (options.Node.PassivateAfter, options.Store.MaxHistoryBytes, options.Store.MaxPinnedHistoryBytes, options.Vm.MaxCallFuel) =
-                (TimeSpan.FromMilliseconds(1), 1 << 20, 0, 3_000_000));
-        IProgramHandle blob = await node.DeployAsync("blob", """
+            (
+                options.Node.PassivateAfter,
+                options.Store.MaxHistoryBytes,
+                options.Store.MaxPinnedHistoryBytes,
+                options.Vm.MaxCallFuel
+            ) = (TimeSpan.FromMilliseconds(1), 1 << 20, 0, 3_000_000)
+        );
+        IProgramHandle blob = await node.DeployAsync(
+            "blob",
+            """
             import random
             rows = []
             def grow(): rows.append(random.randbytes(500_000))
             def spin():
                 while True: pass
-            """);
-        for (int count = 0; count < 4; count++) await blob.Call("grow");
+            """
+        );
+        for (int count = 0; count < 4; count++)
+            await blob.Call("grow");
 
         // A call that exceeds a limit always commits a snapshot.
-        for (int count = 0; count < 5; count++) await Assert.ThrowsAsync<LimitException>(() => blob.Call("spin"));
+        for (int count = 0; count < 5; count++)
+            await Assert.ThrowsAsync<LimitException>(() => blob.Call("spin"));
         Assert.Equal(2, _store.Count("iridium_snapshot"));
 
         await blob.DeleteAsync();
@@ -136,9 +189,16 @@ public sealed class DurabilityTests : IDisposable
     [Fact]
     public async Task Sleeps_and_the_monotonic_clock_ignore_a_clock_that_is_set_back()
     {
-        const string Source = "import time\ndef now(): return time.monotonic()\ndef nap():\n    began = time.monotonic()\n    time.sleep(60)\n    return round(time.monotonic() - began)";
+        const string Source =
+            "import time\ndef now(): return time.monotonic()\ndef nap():\n    began = time.monotonic()\n"
+            + "    time.sleep(60)\n    return round(time.monotonic() - began)";
         double before;
-        await using (TestNode ahead = await TestNode.StartAsync(_store.Location, time: new FakeTimeProvider(_time.GetUtcNow().AddHours(2))))
+        await using (
+            TestNode ahead = await TestNode.StartAsync(
+                _store.Location,
+                time: new FakeTimeProvider(_time.GetUtcNow().AddHours(2))
+            )
+        )
             before = await (await ahead.DeployAsync("clock", Source)).Call<double>("now");
         await using TestNode node = await TestNode.StartAsync(_store.Location, time: _time);
         IProgramHandle clock = node.Client.GetProgram("clock");
@@ -160,7 +220,10 @@ public sealed class DurabilityTests : IDisposable
 
         _store.Fill();
         Task<int> call = counter.Call<int>("add", 1);
-        await TestNode.Until(() => node.Log.Count(line => line.Contains("is stalled", StringComparison.Ordinal)) > Actors.Node.Quarantine.MaxStrikes);
+        await TestNode.Until(() =>
+            node.Log.Count(line => line.Contains("is stalled", StringComparison.Ordinal))
+            > Actors.Node.Quarantine.MaxStrikes
+        );
         await TestNode.Until(counter, described => described.Status == ProgramStatus.Stalled);
         Assert.False(call.IsCompleted);
         _store.MakeRoom();
@@ -169,33 +232,57 @@ public sealed class DurabilityTests : IDisposable
         Assert.Equal(3, await counter.Call<int>("add", 1));
     }
 
-    /// <summary>Cases 1 and 25. The sink throws on the VM's thread, where a shortage of memory or a bug would.</summary>
+    /// <summary>
+    /// Cases 1 and 25. The sink throws on the VM's thread, where a shortage of memory or a bug would.
+    /// </summary>
     [Fact]
     public async Task A_shortage_of_memory_is_never_a_result_and_never_counts_against_the_program()
     {
         var sink = new FailingSink { Failures = 2 * Actors.Node.Quarantine.MaxStrikes };
-        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium => iridium.Services.AddSingleton<IProgramOutputSink>(sink));
-        IProgramHandle ledger = await node.DeployAsync("ledger", "booked = []\ndef book(number):\n    print(number)\n    booked.append(number)\n    return booked");
+        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
+            iridium.Services.AddSingleton<IProgramOutputSink>(sink)
+        );
+        IProgramHandle ledger = await node.DeployAsync(
+            "ledger",
+            "booked = []\ndef book(number):\n    print(number)\n    booked.append(number)\n    return booked"
+        );
 
-        for (int number = 1; number < 8; number++) Assert.Equal(Enumerable.Range(1, number), await ledger.Call<int[]>("book", number));
+        for (int number = 1; number < 8; number++)
+            Assert.Equal(Enumerable.Range(1, number), await ledger.Call<int[]>("book", number));
 
         Assert.True(sink.Failures <= 0);
         Assert.Null((await ledger.DescribeAsync()).LastFailure);
     }
 
     /// <summary>Case 25.</summary>
-    [Theory, InlineData("UPDATE iridium_journal SET data = @bytes WHERE sequence = 2"), InlineData("DELETE FROM iridium_journal WHERE sequence = 2")]
+    [
+        Theory,
+        InlineData("UPDATE iridium_journal SET data = @bytes WHERE sequence = 2"),
+        InlineData("DELETE FROM iridium_journal WHERE sequence = 2")
+    ]
     public async Task A_program_that_cannot_be_recovered_is_faulted_and_can_be_described_and_deleted(string corruption)
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => options.Node.PassivateAfter = TimeSpan.FromMilliseconds(200));
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
+            options.Node.PassivateAfter = TimeSpan.FromMilliseconds(200)
+        );
         IProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
-        for (int count = 0; count < 3; count++) await counter.Call("add", 1);
+        for (int count = 0; count < 3; count++)
+            await counter.Call("add", 1);
         await TestNode.Until(counter, described => described.Status == ProgramStatus.Passivated);
         _store.Execute(corruption, [1, 2, 3, 4, 5, 6, 7, 8]);
         long entries = _store.Count("iridium_journal");
 
         await Assert.ThrowsAsync<ProgramFaultedException>(() => counter.Call("add", 1));
-        Assert.Equal("Fault", Assert.Single(await node.Client.ListProgramsAsync(new ProgramQuery { Status = ProgramStatus.Faulted }).ToListAsync()).LastFailure!.Type);
+        Assert.Equal(
+            "Fault",
+            Assert
+                .Single(
+                    await node
+                        .Client.ListProgramsAsync(new ProgramQuery { Status = ProgramStatus.Faulted })
+                        .ToListAsync()
+                )
+                .LastFailure!.Type
+        );
         await counter.ResumeAsync();
         await Assert.ThrowsAsync<ProgramFaultedException>(() => counter.Call("add", 1));
         Assert.Equal(entries, _store.Count("iridium_journal"));
@@ -212,7 +299,13 @@ public sealed class DurabilityTests : IDisposable
         CallId paid;
         await using (TestNode first = await TestNode.StartAsync(_store.Location, build: Build))
         {
-            paid = await (await first.DeployAsync("shop", "import billing\ndef pay(): return [billing.charge_card(5), billing.charge_card(6)]", tenant: "acme")).SendAsync("pay", []);
+            paid = await (
+                await first.DeployAsync(
+                    "shop",
+                    "import billing\ndef pay(): return [billing.charge_card(5), billing.charge_card(6)]",
+                    tenant: "acme"
+                )
+            ).SendAsync("pay", []);
             await TestNode.Until(() => billing.Calls.Count == 1);
         }
         billing.Opened.SetResult();
@@ -220,7 +313,9 @@ public sealed class DurabilityTests : IDisposable
 
         Assert.Equal(new[] { 5, 6 }, await node.Client.ForTenant("acme").GetResultAsync<int[]>(paid));
         Assert.Equal([1, 1, 2], billing.Calls.Select(call => call.Key.Number));
-        Assert.Single(billing.Calls.Select(call => (call.Key.Program, call.Key.Tenant)).Distinct(), key => key.Tenant == "acme");
+        Assert.Single(billing.Calls.Select(call => (call.Key.Program, call.Key.Tenant)).Distinct(), key =>
+            key.Tenant == "acme"
+        );
         Assert.Equal(3, billing.Calls.DistinctBy(call => call.Module).Count());
     }
 
@@ -228,7 +323,9 @@ public sealed class DurabilityTests : IDisposable
     [Fact]
     public async Task The_client_can_be_used_by_a_hosted_service_that_starts_before_the_actor_system()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium => iridium.Services.AddSingleton<Worker>().AddHostedService(services => services.GetRequiredService<Worker>()));
+        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
+            iridium.Services.AddSingleton<Worker>().AddHostedService(services => services.GetRequiredService<Worker>())
+        );
 
         Assert.Equal(7, await node.Get<Worker>().Result.Task.WaitAsync(TestNode.Patience));
     }
@@ -239,7 +336,11 @@ public sealed class DurabilityTests : IDisposable
 
         protected override async Task ExecuteAsync(CancellationToken stoppingToken)
         {
-            await client.DeployAsync("counter", client.Compile(Sources.Counter, "counter.py", cancellationToken: stoppingToken), cancellationToken: stoppingToken);
+            await client.DeployAsync(
+                "counter",
+                client.Compile(Sources.Counter, "counter.py", cancellationToken: stoppingToken),
+                cancellationToken: stoppingToken
+            );
             Result.SetResult(await client.GetProgram("counter").Call<int>("add", 7));
         }
     }
@@ -250,7 +351,8 @@ public sealed class DurabilityTests : IDisposable
 
         public void Write(ProgramId program, OutputChunk chunk)
         {
-            if (Failures-- > 0) throw new OutOfMemoryException();
+            if (Failures-- > 0)
+                throw new OutOfMemoryException();
         }
     }
 

@@ -5,19 +5,24 @@ using Microsoft.Data.Sqlite;
 
 namespace Iridium.Actors.Tests.Programs;
 
-/// <summary>This build resumes and upgrades the programs in the stores that <c>scripts/freeze-store</c> wrote with each release.</summary>
+/// <summary>
+/// This build resumes and upgrades the programs in the stores that <c>scripts/freeze-store</c> wrote with each release.
+/// </summary>
 public sealed class FrozenStoreTests : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("iridium-frozen-");
 
-    public static TheoryData<string> Releases => new(Directory.GetFiles(Sources(), "*.tar.gz").Select(file => Path.GetFileName(file)));
+    public static TheoryData<string> Releases =>
+        new(Directory.GetFiles(Sources(), "*.tar.gz").Select(file => Path.GetFileName(file)));
 
     public void Dispose() => _folder.Delete(recursive: true);
 
     [Theory, MemberData(nameof(Releases))]
     public async Task Waiting_workflows_resume_and_are_upgraded(string release)
     {
-        await using (var archive = new GZipStream(File.OpenRead(Path.Combine(Sources(), release)), CompressionMode.Decompress))
+        await using (
+            var archive = new GZipStream(File.OpenRead(Path.Combine(Sources(), release)), CompressionMode.Decompress)
+        )
             await TarFile.ExtractToDirectoryAsync(archive, _folder.FullName, overwriteFiles: false);
         string location = Path.Combine(_folder.FullName, "programs.db");
         await using (var connection = new SqliteConnection($"Data Source={location};Pooling=false"))
@@ -30,7 +35,12 @@ public sealed class FrozenStoreTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(location);
         Assert.Equal("8.50", await node.Client.GetProgram("orders", "retained").Call<string>("total"));
 
-        DeploymentPlan plan = (await node.Client.DeployAsync("orders", node.Compile(await File.ReadAllTextAsync(Path.Combine(Sources(), "v3", "orders.py")), "orders.py"))).Plan!;
+        DeploymentPlan plan = (
+            await node.Client.DeployAsync(
+                "orders",
+                node.Compile(await File.ReadAllTextAsync(Path.Combine(Sources(), "v3", "orders.py")), "orders.py")
+            )
+        ).Plan!;
 
         Assert.Equal(3, plan.Tried);
         Assert.Equal(["second", "third", "placed by v1 for 5.50"], await FinishAsync("behind"));
@@ -47,5 +57,6 @@ public sealed class FrozenStoreTests : IDisposable
         }
     }
 
-    private static string Sources([CallerFilePath] string caller = "") => Path.Combine(Path.GetDirectoryName(caller)!, "..", "FrozenStores");
+    private static string Sources([CallerFilePath] string caller = "") =>
+        Path.Combine(Path.GetDirectoryName(caller)!, "..", "FrozenStores");
 }

@@ -13,8 +13,11 @@ public sealed class MultiNodeSpec : IAsyncLifetime
 
     public async Task DisposeAsync()
     {
-        await Task.WhenAll(_nodes.Where(node => !node.System.WhenTerminated.IsCompleted).Select(node => node.CrashAsync()));
-        foreach (TestNode node in _nodes) await node.DisposeAsync();
+        await Task.WhenAll(
+            _nodes.Where(node => !node.System.WhenTerminated.IsCompleted).Select(node => node.CrashAsync())
+        );
+        foreach (TestNode node in _nodes)
+            await node.DisposeAsync();
         _store.Dispose();
     }
 
@@ -28,43 +31,72 @@ public sealed class MultiNodeSpec : IAsyncLifetime
 
         foreach (string name in new[] { "volatile", "durable" })
         {
-            int[] totals = await Task.WhenAll(from round in Enumerable.Range(0, 10) from node in nodes select node.Client.GetProgram(name).Call<int>("add", 1));
+            int[] totals = await Task.WhenAll(
+                from round in Enumerable.Range(0, 10)
+                from node in nodes
+                select node.Client.GetProgram(name).Call<int>("add", 1)
+            );
             Assert.Equal(Enumerable.Range(1, 20), totals.Order());
         }
         await nodes[0].SpawnAsync("input()", new SpawnOptions { Node = "b" });
         await using IInteractiveSession prompt = await nodes[0].Client.OpenSessionAsync();
 
         var kit = new TestKit(nodes[0].System);
-        foreach (TestNode node in nodes) kit.Sys.ActorSelection($"akka.tcp://test@127.0.0.1:{node.Port}/user/iridium/node/*").Tell(new Identify(0), kit.TestActor);
-        string[] names = [.. (await kit.ReceiveNAsync(4, TestNode.Patience).ToListAsync()).Select(identity => ((ActorIdentity)identity).Subject.Path.Name.Split('-', 3)[2])];
+        foreach (TestNode node in nodes)
+            kit.Sys.ActorSelection($"akka.tcp://test@127.0.0.1:{node.Port}/user/iridium/node/*")
+                .Tell(new Identify(0), kit.TestActor);
+        string[] names =
+        [
+            .. (await kit.ReceiveNAsync(4, TestNode.Patience).ToListAsync()).Select(identity =>
+                ((ActorIdentity)identity).Subject.Path.Name.Split('-', 3)[2]
+            ),
+        ];
         Assert.Equal(["a", "b", "durable", "volatile"], names.Select(name => name.Split('.')[0]).Order());
     }
 
     [Fact]
     public async Task One_of_two_racing_deploys_upgrades_every_node_and_old_code_follows_a_move()
     {
-        static string Order(string label) => $"""
-            import asyncio
-            gate = asyncio.Event()
-            def label(): return "{label}"
-            async def place():
-                await gate.wait()
-                return "{label} " + label()
-            def approve(): gate.set()
-            """;
+        static string Order(string label) =>
+            $"""
+                import asyncio
+                gate = asyncio.Event()
+                def label(): return "{label}"
+                async def place():
+                    await gate.wait()
+                    return "{label} " + label()
+                def approve(): gate.set()
+                """;
         TestNode[] nodes = await FormAsync("a", "b");
         await nodes[0].DeployAsync("order", Order("first"));
         IProgramHandle[] orders = [nodes[0].Client.GetProgram("order", "a"), nodes[0].Client.GetProgram("order", "b")];
-        foreach (IProgramHandle order in orders) await order.StartAsync(order.Id.Key);
+        foreach (IProgramHandle order in orders)
+            await order.StartAsync(order.Id.Key);
         CallId placed = await orders[1].SendAsync("place", []);
         await TestNode.Until(orders[1], described => described.Tasks.Length == 1);
 
-        Task<Deployment>[] deploys = [.. nodes.Select((node, index) => node.Client.DeployAsync("order", node.Compile(Order($"{index}"), "order.py"), new DeployOptions { ExpectedVersion = 1 }))];
-        await Task.WhenAll(deploys.ToArray<Task>()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        Task<Deployment>[] deploys =
+        [
+            .. nodes.Select(
+                (node, index) =>
+                    node.Client.DeployAsync(
+                        "order",
+                        node.Compile(Order($"{index}"), "order.py"),
+                        new DeployOptions { ExpectedVersion = 1 }
+                    )
+            ),
+        ];
+        await Task.WhenAll(deploys.ToArray<Task>())
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
-        Assert.Contains("Another deploy", deploys.Single(deploy => deploy.IsFaulted).Exception!.InnerException!.Message);
+        Assert.Contains(
+            "Another deploy",
+            deploys.Single(deploy => deploy.IsFaulted).Exception!.InnerException!.Message
+        );
         int winner = Array.FindIndex(deploys, deploy => !deploy.IsFaulted);
-        Assert.All(await Task.WhenAll(orders.Select(order => order.Call<string>("label"))), label => Assert.Equal($"{winner}", label));
+        Assert.All(await Task.WhenAll(orders.Select(order => order.Call<string>("label"))), label =>
+            Assert.Equal($"{winner}", label)
+        );
         await orders[1].MoveAsync("a");
         await nodes[1].DeployAsync("order", Order("last"));
         await orders[1].Call("approve");
@@ -82,7 +114,13 @@ public sealed class MultiNodeSpec : IAsyncLifetime
         Task<string> echo = counter.Call<string>("echo", large);
         Assert.Equal(1, await counter.Call<int>("add", 1));
         Assert.True(large == await echo);
-        Assert.Equal("300000\n", await (await nodes[0].SpawnAsync($"text = '{large[..300_000]}'\nprint(len(text))", new SpawnOptions { Node = "b" })).OutputAsync());
+        Assert.Equal(
+            "300000\n",
+            await (
+                await nodes[0]
+                    .SpawnAsync($"text = '{large[..300_000]}'\nprint(len(text))", new SpawnOptions { Node = "b" })
+            ).OutputAsync()
+        );
     }
 
     [Fact]
@@ -97,7 +135,8 @@ public sealed class MultiNodeSpec : IAsyncLifetime
         using var done = new CancellationTokenSource();
         Task load = Task.Run(async () =>
         {
-            for (int count = 1; !done.IsCancellationRequested; count++) Assert.Equal(count, await counter.Call<int>("add", 1));
+            for (int count = 1; !done.IsCancellationRequested; count++)
+                Assert.Equal(count, await counter.Call<int>("add", 1));
         });
         await counter.StartAsync();
 
@@ -116,10 +155,22 @@ public sealed class MultiNodeSpec : IAsyncLifetime
         await load;
         Assert.Equal("1\n3\ndone\n", await printed);
         Assert.Equal(ProgramStatus.Lost, (await lost).Status);
-        string[] timeline = [.. (await till.OpenHistoryAsync()).GetTimeline().Where(entry => entry.Kind != TimelineEntryKind.TopLevel).Select(entry => $"{entry.Name} {entry.Node ?? entry.Result}")];
+        string[] timeline =
+        [
+            .. (await till.OpenHistoryAsync())
+                .GetTimeline()
+                .Where(entry => entry.Kind != TimelineEntryKind.TopLevel)
+                .Select(entry => $"{entry.Name} {entry.Node ?? entry.Result}"),
+        ];
         Assert.Equal(["input ", "input 2", "recovered a", "input 1"], timeline);
         await counter.Call("add", 0);
-        string[] moves = [.. (await counter.OpenHistoryAsync()).GetTimeline().Where(entry => entry.Kind == TimelineEntryKind.Move).Select(entry => $"{entry.Name} {entry.Node}")];
+        string[] moves =
+        [
+            .. (await counter.OpenHistoryAsync())
+                .GetTimeline()
+                .Where(entry => entry.Kind == TimelineEntryKind.Move)
+                .Select(entry => $"{entry.Name} {entry.Node}"),
+        ];
         Assert.Equal(["recovered a", "moved c"], moves[..2]);
     }
 
@@ -127,16 +178,26 @@ public sealed class MultiNodeSpec : IAsyncLifetime
     [Fact]
     public async Task A_program_runs_only_where_its_host_functions_are_and_otherwise_says_why_it_waits()
     {
-        TestNode plain = await StartAsync("plain"), equipped = await StartAsync("equipped", hasCharge: true);
+        TestNode plain = await StartAsync("plain"),
+            equipped = await StartAsync("equipped", hasCharge: true);
         await TestNode.JoinAsync(plain, equipped);
         await equipped.DeployAsync("payment", "from host import charge\ndef pay(): return charge()");
-        IProgramHandle[] programs = [.. Enumerable.Range(0, 10).Select(key => plain.Client.GetProgram("payment", $"{key}"))];
+        IProgramHandle[] programs =
+        [
+            .. Enumerable.Range(0, 10).Select(key => plain.Client.GetProgram("payment", $"{key}")),
+        ];
 
-        Assert.All(await Task.WhenAll(programs.Select(program => program.Call<string>("pay"))), result => Assert.Equal("charged", result));
+        Assert.All(await Task.WhenAll(programs.Select(program => program.Call<string>("pay"))), result =>
+            Assert.Equal("charged", result)
+        );
         await equipped.DisposeAsync();
         _nodes.Remove(equipped);
         Task<string> waiting = programs[0].Call<string>("pay");
-        Assert.Contains("host.charge", (await TestNode.Until(programs[0], described => described.Status == ProgramStatus.Stalled)).Detail, StringComparison.Ordinal);
+        Assert.Contains(
+            "host.charge",
+            (await TestNode.Until(programs[0], described => described.Status == ProgramStatus.Stalled)).Detail,
+            StringComparison.Ordinal
+        );
 
         await (await StartAsync("successor", hasCharge: true)).Cluster.JoinAsync("127.0.0.1", plain.Port);
         Assert.Equal("charged", await waiting);
@@ -147,17 +208,35 @@ public sealed class MultiNodeSpec : IAsyncLifetime
     public async Task A_node_with_another_store_or_none_hosts_only_unnamed_scripts_and_forwards_calls()
     {
         using var other = new TestStore();
-        TestNode right = await StartAsync("right"), wrong = await StartAsync("wrong", other.Location), none = await StartAsync("none", "");
+        TestNode right = await StartAsync("right"),
+            wrong = await StartAsync("wrong", other.Location),
+            none = await StartAsync("none", "");
         await TestNode.JoinAsync(right, wrong, none);
         await right.DeployAsync("counter", Sources.Counter);
 
         foreach ((int index, TestNode node) in new[] { right, wrong, none }.Index())
-            Assert.All(await Task.WhenAll(Enumerable.Range(0, 20).Select(key => node.Client.GetProgram("counter", $"{key}").Call<int>("add", 1))), total => Assert.Equal(index + 1, total));
+            Assert.All(
+                await Task.WhenAll(
+                    Enumerable
+                        .Range(0, 20)
+                        .Select(key => node.Client.GetProgram("counter", $"{key}").Call<int>("add", 1))
+                ),
+                total => Assert.Equal(index + 1, total)
+            );
 
-        Assert.All(await right.Client.ListProgramsAsync().ToListAsync(), program => Assert.Equal("right", program.Node));
-        Assert.Equal("1\n", await (await right.SpawnAsync("print(1)", new SpawnOptions { Node = "wrong" })).OutputAsync());
+        Assert.All(await right.Client.ListProgramsAsync().ToListAsync(), program =>
+            Assert.Equal("right", program.Node)
+        );
+        Assert.Equal(
+            "1\n",
+            await (await right.SpawnAsync("print(1)", new SpawnOptions { Node = "wrong" })).OutputAsync()
+        );
         await Assert.ThrowsAsync<StoreUnavailableException>(() => wrong.DeployAsync("counter", Sources.Counter));
-        await TestNode.Until(() => new[] { right, wrong }.All(node => node.Log.Any(line => line.Contains("uses another store", StringComparison.Ordinal))));
+        await TestNode.Until(() =>
+            new[] { right, wrong }.All(node =>
+                node.Log.Any(line => line.Contains("uses another store", StringComparison.Ordinal))
+            )
+        );
     }
 
     /// <summary>Case 22.</summary>
@@ -166,35 +245,51 @@ public sealed class MultiNodeSpec : IAsyncLifetime
     {
         TestNode[] nodes = await FormAsync("a", "b");
         await nodes[0].DeployAsync("counter", Sources.Counter);
-        await Task.WhenAll(Enumerable.Range(0, 20).Select(key => nodes[0].Client.GetProgram("counter", $"{key}").StartAsync()));
-        List<ProgramDescription> healthy = await nodes[0].Client.ListProgramsAsync().Where(program => program.Node == "a").ToListAsync();
-        foreach (ProgramDescription program in healthy.Skip(1)) await nodes[0].Client.GetProgram(program.Id).DeleteAsync();
+        await Task.WhenAll(
+            Enumerable.Range(0, 20).Select(key => nodes[0].Client.GetProgram("counter", $"{key}").StartAsync())
+        );
+        List<ProgramDescription> healthy = await nodes[0]
+            .Client.ListProgramsAsync()
+            .Where(program => program.Node == "a")
+            .ToListAsync();
+        foreach (ProgramDescription program in healthy.Skip(1))
+            await nodes[0].Client.GetProgram(program.Id).DeleteAsync();
 
         // Its actors stop replying, while the cluster keeps it as a member.
         nodes[1].System.Stop(await nodes[1].System.ActorSelection("/user/iridium/node").ResolveOne(TestNode.Patience));
 
         Assert.True(healthy.Count > 1);
-        foreach (ProgramDescription program in healthy) Assert.Equal(1, await nodes[0].Client.GetProgram(program.Id).Call<int>("add", 1));
+        foreach (ProgramDescription program in healthy)
+            Assert.Equal(1, await nodes[0].Client.GetProgram(program.Id).Call<int>("add", 1));
     }
 
     /// <summary>Includes case 28.</summary>
     [Fact]
     public async Task Nodes_without_a_cluster_share_no_store_until_they_join()
     {
-        TestNode first = await StartAsync("a"), second = await StartAsync("b");
-        IProgramHandle counter = await first.DeployAsync("counter", Sources.Counter), inMemory = await first.DeployAsync("volatile", Sources.Counter, isDurable: false);
+        TestNode first = await StartAsync("a"),
+            second = await StartAsync("b");
+        IProgramHandle counter = await first.DeployAsync("counter", Sources.Counter),
+            inMemory = await first.DeployAsync("volatile", Sources.Counter, isDurable: false);
         await Task.WhenAll(counter.Call("add", 1), inMemory.StartAsync());
 
         Task<int> blocked = second.Client.GetProgram("counter").Call<int>("add", 1);
-        await TestNode.Until(() => second.Services.Session.Problem?.Contains("another cluster", StringComparison.Ordinal) == true);
-        Assert.Equal(JoinFailure.InMemoryServices, (await Assert.ThrowsAsync<JoinFailedException>(() => first.Cluster.StartClusterAsync())).Reason);
+        await TestNode.Until(() =>
+            second.Services.Session.Problem?.Contains("another cluster", StringComparison.Ordinal) == true
+        );
+        Assert.Equal(
+            JoinFailure.InMemoryServices,
+            (await Assert.ThrowsAsync<JoinFailedException>(() => first.Cluster.StartClusterAsync())).Reason
+        );
         Assert.False(second.Services.Session.HasLease);
         await second.Cluster.StartClusterAsync();
         await inMemory.DeleteAsync();
         await first.Cluster.JoinAsync("127.0.0.1", second.Port);
 
         // If the join takes long, the call is rejected and does not run.
-        await ((Task)blocked).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await ((Task)blocked).ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+        );
         Assert.Equal(blocked.IsCompletedSuccessfully ? 3 : 2, await counter.Call<int>("add", 1));
     }
 
@@ -202,7 +297,8 @@ public sealed class MultiNodeSpec : IAsyncLifetime
     {
         TestNode node = await TestNode.StartAsync(store ?? _store.Location, alias, build: iridium =>
         {
-            if (hasCharge) iridium.AddHostFunctions(host => host.Add("charge", () => "charged"));
+            if (hasCharge)
+                iridium.AddHostFunctions(host => host.Add("charge", () => "charged"));
         });
         _nodes.Add(node);
         return node;
@@ -211,7 +307,8 @@ public sealed class MultiNodeSpec : IAsyncLifetime
     private async Task<TestNode[]> FormAsync(params string[] aliases)
     {
         var nodes = new List<TestNode>();
-        foreach (string alias in aliases) nodes.Add(await StartAsync(alias));
+        foreach (string alias in aliases)
+            nodes.Add(await StartAsync(alias));
         await TestNode.JoinAsync([.. nodes]);
         return [.. nodes];
     }

@@ -22,8 +22,14 @@ public sealed class ScriptTests : IDisposable
         await Task.WhenAll(till.WriteLineAsync("3"), till.WriteLineAsync("40"), till.WriteLineAsync(""));
 
         Assert.Equal("3\n43\ndone\n", await till.OutputAsync());
-        Assert.Equal("3\ndone\n", string.Concat(await till.ReadOutputAsync(offset: 3).Select(chunk => chunk.Text).ToListAsync()));
-        Assert.Equal((ProgramStatus.Completed, 0), await till.WaitForExitAsync() is var exit ? (exit.Status, exit.Code) : default);
+        Assert.Equal(
+            "3\ndone\n",
+            string.Concat(await till.ReadOutputAsync(offset: 3).Select(chunk => chunk.Text).ToListAsync())
+        );
+        Assert.Equal(
+            (ProgramStatus.Completed, 0),
+            await till.WaitForExitAsync() is var exit ? (exit.Status, exit.Code) : default
+        );
         await Assert.ThrowsAsync<ProgramEndedException>(() => till.WriteLineAsync("1"));
     }
 
@@ -33,34 +39,62 @@ public sealed class ScriptTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(_store.Location);
         byte[] image = Assembler.Assemble(".data\ntext: .asciiz 'Hello'\n.code\nprts @text\nhlt\n").Image!;
 
-        Assert.Equal("Hello", await (await node.Client.SpawnAsync(new ProgramImage("hello.iasm", image), new SpawnOptions { Name = name })).OutputAsync());
+        Assert.Equal(
+            "Hello",
+            await (
+                await node.Client.SpawnAsync(new ProgramImage("hello.iasm", image), new SpawnOptions { Name = name })
+            ).OutputAsync()
+        );
     }
 
     [Theory, MemberData(nameof(Names))]
     public async Task A_script_that_crashes_is_restarted_within_the_limits(string? name)
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
-            (options.Vm.Restart.MaxRestarts, options.Vm.Restart.MinBackoff, options.Vm.Restart.Within) = (2, TimeSpan.FromMilliseconds(1), TimeSpan.FromHours(1)));
-        IProgramHandle script = await node.SpawnAsync("input()\nprint('up')\nraise ValueError('down')", new SpawnOptions { Name = name, Restart = RestartPolicy.OnCrash });
+            (options.Vm.Restart.MaxRestarts, options.Vm.Restart.MinBackoff, options.Vm.Restart.Within) = (
+                2,
+                TimeSpan.FromMilliseconds(1),
+                TimeSpan.FromHours(1)
+            )
+        );
+        IProgramHandle script = await node.SpawnAsync(
+            "input()\nprint('up')\nraise ValueError('down')",
+            new SpawnOptions { Name = name, Restart = RestartPolicy.OnCrash }
+        );
 
         var story = new List<string>();
         await foreach (ProgramUpdate update in script.SubscribeAsync())
         {
-            if (update is InputRequested) await script.WriteLineAsync("");
-            else if (update is OutputChunk chunk) story.Add(chunk.Text.Trim());
-            else if (update is ProgramRestarted restarted) story.Add($"run {restarted.Run}");
-            else if (update is ProgramExited { Exit: var exit }) story.Add($"{exit.Status} {exit.RestartsIn?.TotalMilliseconds} {exit.Crash!.Traceback!.Contains("down", StringComparison.Ordinal)}");
+            if (update is InputRequested)
+                await script.WriteLineAsync("");
+            else if (update is OutputChunk chunk)
+                story.Add(chunk.Text.Trim());
+            else if (update is ProgramRestarted restarted)
+                story.Add($"run {restarted.Run}");
+            else if (update is ProgramExited { Exit: var exit })
+                story.Add(
+                    $"{exit.Status} {exit.RestartsIn?.TotalMilliseconds} "
+                        + $"{exit.Crash!.Traceback!.Contains("down", StringComparison.Ordinal)}"
+                );
         }
 
         Assert.Equal(["up", "Failed 1 True", "run 2", "up", "Failed 2 True", "run 3", "up", "Failed  True"], story);
-        Assert.Equal((2, 3, "ValueError"), await script.DescribeAsync() is var described ? (described.Restarts, described.Failures, described.LastFailure!.Type) : default);
+        Assert.Equal(
+            (2, 3, "ValueError"),
+            await script.DescribeAsync() is var described
+                ? (described.Restarts, described.Failures, described.LastFailure!.Type)
+                : default
+        );
     }
 
     [Theory, MemberData(nameof(Names))]
     public async Task An_endless_script_can_be_traced_and_terminated(string? name)
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle script = await node.SpawnAsync("count = 0\nwhile True: count += 1", new SpawnOptions { Name = name });
+        IProgramHandle script = await node.SpawnAsync(
+            "count = 0\nwhile True: count += 1",
+            new SpawnOptions { Name = name }
+        );
 
         Assert.Equal(7, (await script.InspectAsync(traceInstructions: 7)).Trace.Length);
         await script.TerminateAsync();
@@ -72,8 +106,13 @@ public sealed class ScriptTests : IDisposable
     [Theory, MemberData(nameof(Names))]
     public async Task A_slow_subscriber_slows_the_script_and_misses_nothing(string? name)
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => options.Vm.Output.Rate = options.Vm.Output.Burst = int.MaxValue);
-        IProgramHandle script = await node.SpawnAsync("input()\nfor i in range(2000): print(str(i % 10) * 999)", new SpawnOptions { Name = name });
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
+            options.Vm.Output.Rate = options.Vm.Output.Burst = int.MaxValue
+        );
+        IProgramHandle script = await node.SpawnAsync(
+            "input()\nfor i in range(2000): print(str(i % 10) * 999)",
+            new SpawnOptions { Name = name }
+        );
         long read = 0;
 
         await foreach (ProgramUpdate update in script.SubscribeAsync())
@@ -83,7 +122,8 @@ public sealed class ScriptTests : IDisposable
                 await script.WriteLineAsync("");
                 await TestNode.Until(script, described => described.Status == ProgramStatus.Throttled);
             }
-            if (update is not OutputChunk chunk) continue;
+            if (update is not OutputChunk chunk)
+                continue;
             Assert.Equal(read, chunk.Offset);
             read = chunk.End;
         }
@@ -96,14 +136,23 @@ public sealed class ScriptTests : IDisposable
     public async Task The_timers_of_a_completed_script_fire_however_late(string? name)
     {
         var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
-        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => options.Node.PassivateAfter = TimeSpan.FromMilliseconds(20), time: time);
+        await using TestNode node = await TestNode.StartAsync(
+            _store.Location,
+            configure: options => options.Node.PassivateAfter = TimeSpan.FromMilliseconds(20),
+            time: time
+        );
         IProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
-        IProgramHandle script = await node.SpawnAsync("from iridium import instance, send\nsend(instance('counter').add, 7, after=30 * 86400)", new SpawnOptions { Name = name });
+        IProgramHandle script = await node.SpawnAsync(
+            "from iridium import instance, send\nsend(instance('counter').add, 7, after=30 * 86400)",
+            new SpawnOptions { Name = name }
+        );
         await script.WaitForExitAsync();
-        if (name is not null) await TestNode.Until(script, described => described.Node is null);
+        if (name is not null)
+            await TestNode.Until(script, described => described.Node is null);
 
         time.Advance(TimeSpan.FromDays(29));
-        while (await node.Services.Session.Store!.SweepAsync(time.GetUtcNow())) continue;
+        while (await node.Services.Session.Store!.SweepAsync(time.GetUtcNow()))
+            continue;
         Assert.Equal(0, await counter.Call<int>("add", 0));
         time.Advance(TimeSpan.FromDays(1));
 
@@ -128,12 +177,14 @@ public sealed class ScriptTests : IDisposable
         Assert.Equal("42\nCompleted", await NextExitAsync());
         Assert.Empty((await node.Client.ListScriptsAsync()).Scripts);
 
-        Task EvaluateAsync(string text) => session.EvaluateAsync(() => python.Append(text).IsEmpty ? python.Machine : null, []);
+        Task EvaluateAsync(string text) =>
+            session.EvaluateAsync(() => python.Append(text).IsEmpty ? python.Machine : null, []);
 
         async Task<string> NextExitAsync()
         {
             string output = "";
-            while (await updates.MoveNextAsync() && updates.Current is not ProgramExited) output += (updates.Current as OutputChunk)?.Text;
+            while (await updates.MoveNextAsync() && updates.Current is not ProgramExited)
+                output += (updates.Current as OutputChunk)?.Text;
             return $"{output}{((ProgramExited)updates.Current).Exit.Status}";
         }
     }
@@ -142,9 +193,13 @@ public sealed class ScriptTests : IDisposable
     public async Task The_history_of_a_durable_script_can_be_stepped_through_backward()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle till = await node.SpawnAsync($"import time\nbegan = time.time()\nfor i in range(100_000): pass\n{Sources.Till}", new SpawnOptions { Name = "till" });
+        IProgramHandle till = await node.SpawnAsync(
+            $"import time\nbegan = time.time()\nfor i in range(100_000): pass\n{Sources.Till}",
+            new SpawnOptions { Name = "till" }
+        );
         await Task.WhenAll(till.WriteLineAsync("3"), till.WriteLineAsync("4"));
-        await till.ReadOutputAsync(follow: true).FirstAsync(chunk => chunk.Text.Contains('7', StringComparison.Ordinal));
+        await till.ReadOutputAsync(follow: true)
+            .FirstAsync(chunk => chunk.Text.Contains('7', StringComparison.Ordinal));
 
         IProgramHistory history = await till.OpenHistoryAsync();
         Assert.Contains("total = 7", PythonTraceback.StateOf(history.Machine), StringComparison.Ordinal);

@@ -4,7 +4,9 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Iridium.Actors.Tests.Programs;
 
-/// <summary>Deployments, instances and calls on one node without a cluster. Durable and in-memory services behave alike.</summary>
+/// <summary>
+/// Deployments, instances and calls on one node without a cluster. Durable and in-memory services behave alike.
+/// </summary>
 public sealed class ServiceTests : IDisposable
 {
     private readonly TestStore _store = new();
@@ -27,19 +29,30 @@ public sealed class ServiceTests : IDisposable
         await node.DeployAsync("counter", Sources.Counter, isDurable);
         string[] keys = ["ada", "a/b/c", "ä ?#%:", new string('é', 128), ""];
 
-        foreach (string key in keys) Assert.Equal(key.Length + 1, await node.Client.GetProgram("counter", key).Call<int>("add", key.Length + 1));
+        foreach (string key in keys)
+            Assert.Equal(key.Length + 1, await node.Client.GetProgram("counter", key).Call<int>("add", key.Length + 1));
         Assert.Equal(10, await node.Client.GetProxy<ICounter>("counter", "ada").AddAsync(6));
 
         List<ProgramDescription> listed = await node.Client.ListProgramsAsync().ToListAsync();
         Assert.Equal(keys.Order(StringComparer.Ordinal), listed.Select(one => one.Id.Key));
-        Assert.All(listed, one => Assert.Equal((ProgramStatus.Waiting, "local", 1, isDurable), (one.Status, one.Node, one.Version, one.IsDurable)));
-        Assert.Equal(new ProgramVariable("total", "10") { Type = "int" }, Assert.Single(await node.Client.GetProgram("counter", "ada").GetVariablesAsync()));
+        Assert.All(listed, one =>
+            Assert.Equal(
+                (ProgramStatus.Waiting, "local", 1, isDurable),
+                (one.Status, one.Node, one.Version, one.IsDurable)
+            )
+        );
+        Assert.Equal(
+            new ProgramVariable("total", "10") { Type = "int" },
+            Assert.Single(await node.Client.GetProgram("counter", "ada").GetVariablesAsync())
+        );
     }
 
     [Theory, MemberData(nameof(Durability))]
     public async Task A_flood_of_calls_runs_once_each_and_in_order(bool isDurable)
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => (options.Limits.MaxQueuedCalls, options.Limits.MaxPendingCalls) = (50, 500));
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
+            (options.Limits.MaxQueuedCalls, options.Limits.MaxPendingCalls) = (50, 500)
+        );
         IProgramHandle counter = await node.DeployAsync("counter", Sources.Counter, isDurable);
 
         int[] totals = await Task.WhenAll(Enumerable.Range(0, 3000).Select(_ => counter.Call<int>("add", 1)).ToArray());
@@ -50,21 +63,41 @@ public sealed class ServiceTests : IDisposable
     [Theory, MemberData(nameof(Durability))]
     public async Task What_a_function_does_wrong_is_a_python_exception_and_the_program_continues(bool isDurable)
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => (options.Vm.MaxCallFuel, options.Vm.MaxHeapBytes) = (500_000, 1 << 20));
-        IProgramHandle program = await node.DeployAsync("counter", $"{Sources.Counter}\ndef spin():\n    while True: pass\ndef grow():\n    add(100)\n    return 'x' * 5_000_000", isDurable);
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
+            (options.Vm.MaxCallFuel, options.Vm.MaxHeapBytes) = (500_000, 1 << 20)
+        );
+        IProgramHandle program = await node.DeployAsync(
+            "counter",
+            $"{Sources.Counter}\ndef spin():\n    while True: pass\ndef grow():\n    add(100)\n"
+                + $"    return 'x' * 5_000_000",
+            isDurable
+        );
         await program.Call("add", 1);
 
         var raised = await Assert.ThrowsAsync<UncaughtException>(() => program.Call("fail"));
-        Assert.Equal(("KeyError", true), (raised.Type, raised.Traceback.Contains("counter.py:10", StringComparison.Ordinal)));
+        Assert.Equal(
+            ("KeyError", true),
+            (raised.Type, raised.Traceback.Contains("counter.py:10", StringComparison.Ordinal))
+        );
         Assert.Equal("Fuel", (await Assert.ThrowsAsync<LimitException>(() => program.Call("spin"))).Limit);
         Assert.Equal("Memory", (await Assert.ThrowsAsync<LimitException>(() => program.Call("grow"))).Limit);
 
         Assert.Equal(2, await program.Call<int>("add", 1));
-        Assert.Equal((2, "grow"), (await program.DescribeAsync()) is var described ? (described.Failures, described.LastFailure!.Function) : default);
+        Assert.Equal(
+            (2, "grow"),
+            (await program.DescribeAsync()) is var described
+                ? (described.Failures, described.LastFailure!.Function)
+                : default
+        );
     }
 
     [Theory]
-    [InlineData("sys.exit()"), InlineData("sys.exit(3)"), InlineData("sys.exit('fatal')"), InlineData("raise SystemExit")]
+    [
+        InlineData("sys.exit()"),
+        InlineData("sys.exit(3)"),
+        InlineData("sys.exit('fatal')"),
+        InlineData("raise SystemExit")
+    ]
     public async Task An_exit_is_a_failure_and_never_the_result_of_an_earlier_call(string statement)
     {
         string source = $"import sys\ndef secret(): return 'card'\ndef stop(): {statement}";
@@ -78,7 +111,11 @@ public sealed class ServiceTests : IDisposable
             Assert.Equal("SystemExit", (await Assert.ThrowsAsync<UncaughtException>(() => program.Call("stop"))).Type);
             Assert.Equal("SystemExit", Assert.Throws<UncaughtException>(() => embedded.Call<string>("stop")).Type);
         }
-        await node.Client.DeployAsync("early", node.Compile("import sys\nsys.exit(1)", "early.py"), new DeployOptions { SkipPlan = true });
+        await node.Client.DeployAsync(
+            "early",
+            node.Compile("import sys\nsys.exit(1)", "early.py"),
+            new DeployOptions { SkipPlan = true }
+        );
         await Assert.ThrowsAsync<UncaughtException>(() => node.Client.GetProgram("early").StartAsync());
     }
 
@@ -88,13 +125,19 @@ public sealed class ServiceTests : IDisposable
     public async Task Only_the_functions_that_a_program_defines_can_be_called(string function)
     {
         bool wasCharged = false;
-        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium => iridium.AddHostFunctions(host => host.Add("charge", () => wasCharged = true)));
-        IProgramHandle program = await node.DeployAsync("counter", $"from host import charge\nfrom math import sqrt\n{Sources.Counter}\ndef pay(): charge()");
+        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
+            iridium.AddHostFunctions(host => host.Add("charge", () => wasCharged = true))
+        );
+        IProgramHandle program = await node.DeployAsync(
+            "counter",
+            $"from host import charge\nfrom math import sqrt\n{Sources.Counter}\ndef pay(): charge()"
+        );
 
         var missing = await Assert.ThrowsAsync<MissingFunctionException>(() => program.Call(function));
 
         Assert.False(wasCharged);
-        if (function == "charge") Assert.Contains("add, echo, fail, pay", missing.Message, StringComparison.Ordinal);
+        if (function == "charge")
+            Assert.Contains("add, echo, fail, pay", missing.Message, StringComparison.Ordinal);
     }
 
     /// <summary>Cases 4 and 5.</summary>
@@ -103,8 +146,12 @@ public sealed class ServiceTests : IDisposable
     public async Task A_timeout_ends_the_wait_and_not_the_call(bool isDurable, bool hasKey)
     {
         var mailed = new TaskCompletionSource();
-        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium => iridium.AddHostFunctions(host => host.Add("mail", () => mailed.Task)));
-        IProgramHandle program = await node.DeployAsync("payment", """
+        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
+            iridium.AddHostFunctions(host => host.Add("mail", () => mailed.Task))
+        );
+        IProgramHandle program = await node.DeployAsync(
+            "payment",
+            """
             from host import mail
             steps = []
             def pay(cents):
@@ -116,20 +163,34 @@ public sealed class ServiceTests : IDisposable
                     steps.append("finally")
                 return len(steps)
             def status(): return steps
-            """, isDurable);
+            """,
+            isDurable
+        );
         await program.StartAsync();
-        var impatient = new CallOptions { Timeout = TimeSpan.FromMilliseconds(50), IdempotencyKey = hasKey ? "order 17" : null };
+        var impatient = new CallOptions
+        {
+            Timeout = TimeSpan.FromMilliseconds(50),
+            IdempotencyKey = hasKey ? "order 17" : null,
+        };
 
-        var running = await Assert.ThrowsAsync<CallTimeoutException>(() => program.CallAsync<int>("pay", [5], impatient));
-        var queued = await Assert.ThrowsAsync<CallTimeoutException>(() => program.CallAsync<int>("pay", [6], impatient with { IdempotencyKey = null }));
+        var running = await Assert.ThrowsAsync<CallTimeoutException>(() =>
+            program.CallAsync<int>("pay", [5], impatient)
+        );
+        var queued = await Assert.ThrowsAsync<CallTimeoutException>(() =>
+            program.CallAsync<int>("pay", [6], impatient with { IdempotencyKey = null })
+        );
         Assert.Contains($"{queued.CallId}", queued.Message, StringComparison.Ordinal);
         Assert.Contains("outcome is unknown", queued.Message, StringComparison.Ordinal);
         Assert.False(await node.Client.IsCompletedAsync(queued.CallId));
         mailed.SetResult();
 
         Assert.Equal(6, await node.Client.GetResultAsync<int>(CallId.Parse($"{queued.CallId}")));
-        if (hasKey) Assert.Equal(3, await program.CallAsync<int>("pay", [5], impatient with { Timeout = null }));
-        Assert.Equal("""[5,"invoice","finally",6,"invoice","finally"]""", (await program.Call<JsonElement>("status")).GetRawText());
+        if (hasKey)
+            Assert.Equal(3, await program.CallAsync<int>("pay", [5], impatient with { Timeout = null }));
+        Assert.Equal(
+            """[5,"invoice","finally",6,"invoice","finally"]""",
+            (await program.Call<JsonElement>("status")).GetRawText()
+        );
         Assert.Equal(3, await node.Client.GetResultAsync<int>(running.CallId));
     }
 
@@ -137,15 +198,24 @@ public sealed class ServiceTests : IDisposable
     public async Task A_call_that_fails_after_its_caller_has_timed_out_is_logged_and_shown()
     {
         var mailed = new TaskCompletionSource();
-        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium => iridium.AddHostFunctions(host => host.Add("mail", () => mailed.Task)));
-        IProgramHandle program = await node.DeployAsync("payment", "from host import mail\ndef pay():\n    mail()\n    raise ValueError('declined')\ndef ping(): pass");
+        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
+            iridium.AddHostFunctions(host => host.Add("mail", () => mailed.Task))
+        );
+        IProgramHandle program = await node.DeployAsync(
+            "payment",
+            "from host import mail\ndef pay():\n    mail()\n    raise ValueError('declined')\ndef ping(): pass"
+        );
         await program.StartAsync();
-        await Assert.ThrowsAsync<CallTimeoutException>(() => program.CallAsync<int>("pay", [], new CallOptions { Timeout = TimeSpan.FromMilliseconds(50) }));
+        await Assert.ThrowsAsync<CallTimeoutException>(() =>
+            program.CallAsync<int>("pay", [], new CallOptions { Timeout = TimeSpan.FromMilliseconds(50) })
+        );
         // Requests arrive in order, so the program now knows of the timeout.
         await program.SendAsync("ping", []);
         mailed.SetResult();
 
-        ProgramFailure failure = (await TestNode.Until(program, described => described.LastFailure is not null)).LastFailure!;
+        ProgramFailure failure = (
+            await TestNode.Until(program, described => described.LastFailure is not null)
+        ).LastFailure!;
         Assert.Equal(("pay", "ValueError"), (failure.Function, failure.Type));
         Assert.Contains(node.Log, line => line.Contains("declined", StringComparison.Ordinal));
     }
@@ -159,7 +229,10 @@ public sealed class ServiceTests : IDisposable
         IProgramHandle counter = await node.DeployAsync("counter", Sources.Counter, isDurable);
         var once = new CallOptions { IdempotencyKey = "order 17" };
 
-        Assert.All(await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => counter.CallAsync<int>("add", [5], once))), total => Assert.Equal(5, total));
+        Assert.All(
+            await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => counter.CallAsync<int>("add", [5], once))),
+            total => Assert.Equal(5, total)
+        );
         await Assert.ThrowsAsync<IdempotencyKeyConflictException>(() => counter.CallAsync<int>("add", [6], once));
         await Assert.ThrowsAsync<IdempotencyKeyConflictException>(() => counter.SendAsync("echo", [5], once));
         Assert.Equal(5, await node.Client.GetResultAsync<int>(await counter.SendAsync("add", [5], once)));
@@ -182,10 +255,16 @@ public sealed class ServiceTests : IDisposable
 
     /// <summary>Case 19.</summary>
     [Theory, MemberData(nameof(Durability))]
-    public async Task A_program_that_ends_itself_returns_its_result_and_keeps_its_name_until_it_is_deleted(bool isDurable)
+    public async Task A_program_that_ends_itself_returns_its_result_and_keeps_its_name_until_it_is_deleted(
+        bool isDurable
+    )
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle program = await node.DeployAsync("counter", $"from iridium import end, me\n{Sources.Counter}\ndef close():\n    end(me())\n    return total", isDurable);
+        IProgramHandle program = await node.DeployAsync(
+            "counter",
+            $"from iridium import end, me\n{Sources.Counter}\ndef close():\n    end(me())\n    return total",
+            isDurable
+        );
         await program.Call("add", 4);
 
         Assert.Equal(4, await program.Call<int>("close"));
@@ -201,8 +280,14 @@ public sealed class ServiceTests : IDisposable
     public async Task Failed_top_level_code_releases_the_name(bool isDurable)
     {
         int attempts = 0;
-        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium => iridium.AddHostFunctions(host => host.Add("attempt", () => ++attempts)));
-        IProgramHandle program = await node.DeployAsync("counter", $"from host import attempt\nassert attempt() > 2, 'not yet'\n{Sources.Counter}", isDurable);
+        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
+            iridium.AddHostFunctions(host => host.Add("attempt", () => ++attempts))
+        );
+        IProgramHandle program = await node.DeployAsync(
+            "counter",
+            $"from host import attempt\nassert attempt() > 2, 'not yet'\n{Sources.Counter}",
+            isDurable
+        );
 
         Assert.Equal("AssertionError", (await Assert.ThrowsAsync<UncaughtException>(() => program.StartAsync())).Type);
         await Assert.ThrowsAsync<UncaughtException>(() => program.Call("add", 1));
@@ -211,18 +296,24 @@ public sealed class ServiceTests : IDisposable
     }
 
     [Theory, MemberData(nameof(Durability))]
-    public async Task Terminating_or_deleting_a_program_fails_the_calls_that_wait_and_does_not_run_them_again(bool isDurable)
+    public async Task Terminating_or_deleting_a_program_fails_the_calls_that_wait_and_does_not_run_them_again(
+        bool isDurable
+    )
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
         await node.DeployAsync("slow", "import time\ndef nap(): time.sleep(3600)", isDurable);
-        (IProgramHandle terminated, IProgramHandle deleted) = (node.Client.GetProgram("slow", "a"), node.Client.GetProgram("slow", "b"));
+        (IProgramHandle terminated, IProgramHandle deleted) = (
+            node.Client.GetProgram("slow", "a"),
+            node.Client.GetProgram("slow", "b")
+        );
         Task[] calls = [terminated.Call("nap"), terminated.Call("nap"), deleted.Call("nap"), deleted.Call("nap")];
         await Task.WhenAll(terminated.SendAsync("nap", []), deleted.SendAsync("nap", []));
 
         await terminated.TerminateAsync();
         await deleted.DeleteAsync();
 
-        foreach (Task call in calls) await Assert.ThrowsAsync<ProgramEndedException>(() => call);
+        foreach (Task call in calls)
+            await Assert.ThrowsAsync<ProgramEndedException>(() => call);
         await Assert.ThrowsAsync<ProgramEndedException>(() => terminated.TerminateAsync());
         await Assert.ThrowsAsync<ProgramNotFoundException>(() => deleted.DescribeAsync());
     }
@@ -234,12 +325,16 @@ public sealed class ServiceTests : IDisposable
 
         Assert.True((await node.Client.DeployAsync("counter", node.Compile(Sources.Counter, "counter.py"))).IsNew);
         Assert.False((await node.Client.DeployAsync("counter", node.Compile(Sources.Counter, "counter.py"))).IsNew);
-        await Assert.ThrowsAsync<DeploymentRejectedException>(() => node.DeployAsync("counter", Sources.Counter, isDurable: false));
+        await Assert.ThrowsAsync<DeploymentRejectedException>(() =>
+            node.DeployAsync("counter", Sources.Counter, isDurable: false)
+        );
         await Assert.ThrowsAsync<InvalidScriptException>(() => node.DeployAsync("broken", "def ("));
 
         await node.Client.GetProgram("counter", "ada").Call("add", 1);
         Assert.True(await node.Client.DeleteDeploymentAsync("counter"));
-        await Assert.ThrowsAsync<ProgramNotFoundException>(() => node.Client.GetProgram("counter", "ada").Call("add", 1));
+        await Assert.ThrowsAsync<ProgramNotFoundException>(() =>
+            node.Client.GetProgram("counter", "ada").Call("add", 1)
+        );
         Assert.Equal(0, await (await node.DeployAsync("counter", "def add(number): return 0")).Call<int>("add", 1));
     }
 
@@ -247,19 +342,39 @@ public sealed class ServiceTests : IDisposable
     [Fact]
     public async Task Invalid_input_is_rejected_at_the_door()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => options.Limits.MaxPayloadBytes = 1000);
-        IProgramHandle counter = await node.DeployAsync("counter", $"{Sources.Counter}\ndef large(): return 'x' * 2000");
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
+            options.Limits.MaxPayloadBytes = 1000
+        );
+        IProgramHandle counter = await node.DeployAsync(
+            "counter",
+            $"{Sources.Counter}\ndef large(): return 'x' * 2000"
+        );
         IIridiumClient client = node.Client;
 
-        foreach (string? key in new[] { null, ".", "..", "a\nb", "\0", new string('é', 129), "\uD800" }) Assert.ThrowsAny<ArgumentException>(() => client.GetProgram("counter", key!));
-        foreach (string? name in new[] { null, "", "a/b" }) Assert.ThrowsAny<ArgumentException>(() => client.GetProgram(name!));
-        foreach (string? tenant in new[] { null, "", "a:b" }) Assert.ThrowsAny<ArgumentException>(() => client.ForTenant(tenant!));
+        foreach (string? key in new[] { null, ".", "..", "a\nb", "\0", new string('é', 129), "\uD800" })
+            Assert.ThrowsAny<ArgumentException>(() => client.GetProgram("counter", key!));
+        foreach (string? name in new[] { null, "", "a/b" })
+            Assert.ThrowsAny<ArgumentException>(() => client.GetProgram(name!));
+        foreach (string? tenant in new[] { null, "", "a:b" })
+            Assert.ThrowsAny<ArgumentException>(() => client.ForTenant(tenant!));
         await Assert.ThrowsAsync<ArgumentNullException>(() => counter.CallAsync<int>(null!, []));
         await Assert.ThrowsAsync<ArgumentNullException>(() => counter.CallAsync<int>("add", null!));
-        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => counter.CallAsync<int>("add", [1], new CallOptions { Timeout = TimeSpan.Zero }));
-        await Assert.ThrowsAsync<ProgramRejectedException>(() => client.SpawnAsync(new ProgramImage("x", new byte[] { 1, 2, 3 })));
-        await Assert.ThrowsAsync<CallNotFoundException>(() => client.GetResultAsync<int>(new CallId("counter", "nonsense")));
-        Assert.Contains("max-payload-bytes", (await Assert.ThrowsAsync<PayloadTooLargeException>(() => counter.Call("echo", new string('x', 2000)))).Message, StringComparison.Ordinal);
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() =>
+            counter.CallAsync<int>("add", [1], new CallOptions { Timeout = TimeSpan.Zero })
+        );
+        await Assert.ThrowsAsync<ProgramRejectedException>(() =>
+            client.SpawnAsync(new ProgramImage("x", new byte[] { 1, 2, 3 }))
+        );
+        await Assert.ThrowsAsync<CallNotFoundException>(() =>
+            client.GetResultAsync<int>(new CallId("counter", "nonsense"))
+        );
+        Assert.Contains(
+            "max-payload-bytes",
+            (
+                await Assert.ThrowsAsync<PayloadTooLargeException>(() => counter.Call("echo", new string('x', 2000)))
+            ).Message,
+            StringComparison.Ordinal
+        );
         await Assert.ThrowsAsync<UncaughtException>(() => counter.Call("large"));
 
         Assert.Equal(1, await counter.Call<int>("add", 1));
@@ -272,7 +387,9 @@ public sealed class ServiceTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(store: null);
 
         await Assert.ThrowsAsync<StoreUnavailableException>(() => node.DeployAsync("counter", Sources.Counter));
-        await Assert.ThrowsAsync<StoreUnavailableException>(() => node.SpawnAsync("pass", new SpawnOptions { Name = "durable" }));
+        await Assert.ThrowsAsync<StoreUnavailableException>(() =>
+            node.SpawnAsync("pass", new SpawnOptions { Name = "durable" })
+        );
         await Assert.ThrowsAsync<StoreUnavailableException>(() => node.Client.GetProgram("counter").Call("add", 1));
 
         Assert.Equal("2\n", await (await node.SpawnAsync("print(1 + 1)")).OutputAsync());
@@ -283,15 +400,21 @@ public sealed class ServiceTests : IDisposable
     public async Task A_program_can_use_much_of_the_library_and_its_secrets_are_its_own(bool isDurable)
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        await node.DeployAsync("tokens", """
+        await node.DeployAsync(
+            "tokens",
+            """
             import asyncio, calendar, csv, decimal, hmac, logging, re, secrets, statistics, uuid, zoneinfo
             from iridium import info
             async def make():
                 await asyncio.sleep(0)
                 return [info().key, secrets.token_hex(), str(uuid.uuid4()), str(statistics.mean([1, 2]))]
-            """, isDurable);
+            """,
+            isDurable
+        );
 
-        string[][] made = await Task.WhenAll(Enumerable.Range(0, 5).Select(key => node.Client.GetProgram("tokens", $"{key}").Call<string[]>("make")));
+        string[][] made = await Task.WhenAll(
+            Enumerable.Range(0, 5).Select(key => node.Client.GetProgram("tokens", $"{key}").Call<string[]>("make"))
+        );
 
         Assert.Equal(["0", "1", "2", "3", "4"], made.Select(one => one[0]));
         Assert.Equal(10, made.SelectMany(one => one[1..3]).Distinct().Count());

@@ -13,34 +13,78 @@ public sealed class StoreMembershipTests
     [InlineData(600, 0, false, "Join")]
     [InlineData(10, 60, true, "Join")]
     [InlineData(10, 60, false, "Found")]
-    public void A_cluster_is_founded_only_if_the_members_stay_silent_while_the_store_is_up(int age, int observed, bool listens, string expected)
+    public void A_cluster_is_founded_only_if_the_members_stay_silent_while_the_store_is_up(
+        int age,
+        int observed,
+        bool listens,
+        string expected
+    )
     {
-        var member = new MemberRecord(new NodeRecord(2, "other", "akka.tcp://test@host2:1", "machine2/1") { Age = TimeSpan.FromSeconds(age) }, true, null);
-        MemberDecision decision = MembershipPolicy.Decide(new MemberSituation(Self, false) { Observed = TimeSpan.FromSeconds(observed), Listening = listens ? [2] : [] }, [member]);
+        var member = new MemberRecord(
+            new NodeRecord(2, "other", "akka.tcp://test@host2:1", "machine2/1") { Age = TimeSpan.FromSeconds(age) },
+            true,
+            null
+        );
+        MemberDecision decision = MembershipPolicy.Decide(
+            new MemberSituation(Self, false)
+            {
+                Observed = TimeSpan.FromSeconds(observed),
+                Listening = listens ? [2] : [],
+            },
+            [member]
+        );
         Assert.Equal((expected, expected == "Found" ? 1 : 0), ($"{decision.Action}", decision.Evicted.Count));
     }
 
     [Fact]
-    public void An_evicted_member_stops() => Assert.Equal(MemberAction.Stop, MembershipPolicy.Decide(new MemberSituation(Self, true), []).Action);
+    public void An_evicted_member_stops() =>
+        Assert.Equal(MemberAction.Stop, MembershipPolicy.Decide(new MemberSituation(Self, true), []).Action);
 
-    /// <summary>Each letter is a node's store, the oldest first; it is uppercase if the store has deployments. The oldest hosts programs.</summary>
+    /// <summary>
+    /// Each letter is a node's store, the oldest first; it is uppercase if the store has deployments. The oldest hosts
+    /// programs.
+    /// </summary>
     [Theory]
     [InlineData("ab", "a")]
     [InlineData("aB", "b")]
     [InlineData("ABB", "b")]
     [InlineData("Abb", "a")]
     [InlineData("aaB", "a")]
-    public void The_store_in_use_loses_only_to_one_that_is_better(string stores, string expected) => Assert.Equal(expected, StoreElection.Elect(stores.Select((store, index) =>
-        new NodeProfile(index, "n", []) { StoreId = $"{char.ToLowerInvariant(store)}", StoreHasDeployments = char.IsUpper(store), AcceptsNamedPrograms = index == 0 }))[0].StoreId);
+    public void The_store_in_use_loses_only_to_one_that_is_better(string stores, string expected) =>
+        Assert.Equal(
+            expected,
+            StoreElection
+                .Elect(
+                    stores.Select(
+                        (store, index) =>
+                            new NodeProfile(index, "n", [])
+                            {
+                                StoreId = $"{char.ToLowerInvariant(store)}",
+                                StoreHasDeployments = char.IsUpper(store),
+                                AcceptsNamedPrograms = index == 0,
+                            }
+                    )
+                )[0]
+                .StoreId
+        );
 
     [Fact]
     public async Task Nodes_that_start_together_form_one_cluster()
     {
         using var store = new TestStore();
-        TestNode[] nodes = await Task.WhenAll("abc".Select(alias => Task.Run(() => TestNode.StartAsync(store.Location, $"{alias}", extend: akka => akka.WithStoreMembership()))));
-        await TestNode.Until(() => nodes.All(node => node.Cluster.Status.IsReady && node.Services.Membership.View.Nodes.Length == 3));
+        TestNode[] nodes = await Task.WhenAll(
+            "abc".Select(alias =>
+                Task.Run(() =>
+                    TestNode.StartAsync(store.Location, $"{alias}", extend: akka => akka.WithStoreMembership())
+                )
+            )
+        );
+        await TestNode.Until(() =>
+            nodes.All(node => node.Cluster.Status.IsReady && node.Services.Membership.View.Nodes.Length == 3)
+        );
 
-        // Unlike an eviction, this statement takes no advisory lock and can precede the node's admission, so a heartbeat can restore the row.
+        // Unlike an eviction, this statement takes no advisory lock and can precede the node's admission, so a
+        // heartbeat can restore the row.
         await TestNode.Until(() =>
         {
             store.Execute("DELETE FROM iridium_member WHERE alias = 'c'");
@@ -54,8 +98,10 @@ public sealed class StoreMembershipTests
     [Fact]
     public async Task An_oldest_member_with_the_wrong_store_yields_and_applies_the_limits_of_the_cluster()
     {
-        using TestStore store = new(), other = new();
-        await using TestNode wrong = await TestNode.StartAsync(other.Location, "wrong"), right = await TestNode.StartAsync(store.Location, "right");
+        using TestStore store = new(),
+            other = new();
+        await using TestNode wrong = await TestNode.StartAsync(other.Location, "wrong"),
+            right = await TestNode.StartAsync(store.Location, "right");
         await right.DeployAsync("counter", Sources.Counter, tenant: "acme");
         await TestNode.JoinAsync(wrong, right);
         await TestNode.Until(() => right.Services.Session.HasLease && wrong.Services.Session.Store is null);
@@ -72,15 +118,23 @@ public sealed class StoreMembershipTests
     {
         using var store = new TestStore();
         TestNode first = await TestNode.StartAsync(store.Location);
-        await (await first.DeployAsync("chatty", """
-            import logging
-            def say(count):
-                for number in range(count):
-                    logging.getLogger("shop").warning("stock is %d", number)
-            """)).Call("say", 1);
+        await (
+            await first.DeployAsync(
+                "chatty",
+                """
+                import logging
+                def say(count):
+                    for number in range(count):
+                        logging.getLogger("shop").warning("stock is %d", number)
+                """
+            )
+        ).Call("say", 1);
         await first.CrashAsync();
         store.ExpireLeases();
-        Assert.Equal("Program chatty of tenant default, logger shop, trace none: stock is 0", Assert.Single(first.Log, line => line.Contains("stock", StringComparison.Ordinal)));
+        Assert.Equal(
+            "Program chatty of tenant default, logger shop, trace none: stock is 0",
+            Assert.Single(first.Log, line => line.Contains("stock", StringComparison.Ordinal))
+        );
 
         await using TestNode second = await TestNode.StartAsync(store.Location);
         await second.Client.GetProgram("chatty").Call("say", 0);

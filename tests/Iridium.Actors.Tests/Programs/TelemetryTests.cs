@@ -12,17 +12,26 @@ public sealed class TelemetryTests
         using var listener = new ActivityListener
         {
             ShouldListenTo = source => source.Name == "Iridium",
-            Sample = (ref options) => options.Parent.TraceFlags == ActivityTraceFlags.Recorded ? ActivitySamplingResult.AllDataAndRecorded : ActivitySamplingResult.None,
+            Sample = (ref options) =>
+                options.Parent.TraceFlags == ActivityTraceFlags.Recorded
+                    ? ActivitySamplingResult.AllDataAndRecorded
+                    : ActivitySamplingResult.None,
         };
         ActivitySource.AddActivityListener(listener);
-        await using TestNode node = await TestNode.StartAsync(":memory:", build: iridium => iridium.AddHostFunctions(
-            host => host.Add("trace", () => $"{Activity.Current?.OperationName} {Activity.Current?.TraceId}")));
-        IProgramHandle front = await node.DeployAsync("front", """
+        await using TestNode node = await TestNode.StartAsync(":memory:", build: iridium =>
+            iridium.AddHostFunctions(host =>
+                host.Add("trace", () => $"{Activity.Current?.OperationName} {Activity.Current?.TraceId}")
+            )
+        );
+        IProgramHandle front = await node.DeployAsync(
+            "front",
+            """
             from host import trace
             from iridium import instance
             def ask(): return instance("front", "back").reply()
             def reply(): return trace()
-            """);
+            """
+        );
 
         using (Activity request = new Activity("request") { ActivityTraceFlags = ActivityTraceFlags.Recorded }.Start())
             Assert.Equal($"host.trace {request.TraceId}", await front.Call<string>("ask"));
@@ -38,15 +47,20 @@ public sealed class TelemetryTests
         {
             ShouldListenTo = source => source.Name == "Iridium",
             // Other tests run in this process, and must stay untraced.
-            Sample = (ref options) => options.Parent.TraceFlags == ActivityTraceFlags.Recorded || options.Links?.Any() == true
-                ? ActivitySamplingResult.AllDataAndRecorded : ActivitySamplingResult.None,
+            Sample = (ref options) =>
+                options.Parent.TraceFlags == ActivityTraceFlags.Recorded || options.Links?.Any() == true
+                    ? ActivitySamplingResult.AllDataAndRecorded
+                    : ActivitySamplingResult.None,
             ActivityStopped = spans.Enqueue,
         };
         ActivitySource.AddActivityListener(listener);
         using var store = new TestStore();
-        await using TestNode a = await TestNode.StartAsync(store.Location, "a", build: AddPing), b = await TestNode.StartAsync(store.Location, "b", build: AddPing);
+        await using TestNode a = await TestNode.StartAsync(store.Location, "a", build: AddPing),
+            b = await TestNode.StartAsync(store.Location, "b", build: AddPing);
         await TestNode.JoinAsync(a, b);
-        IProgramHandle relay = await a.DeployAsync("relay", """
+        IProgramHandle relay = await a.DeployAsync(
+            "relay",
+            """
             import asyncio
             from host import ping
             from iridium import instance, send
@@ -57,25 +71,36 @@ public sealed class TelemetryTests
             def end():
                 ping()
                 raise KeyError()
-            """);
+            """
+        );
         IProgramHandle far = a.Client.GetProgram("relay", "far");
         await relay.StartAsync("a");
         await far.StartAsync("b");
 
-        using (new Activity("request") { ActivityTraceFlags = ActivityTraceFlags.Recorded }.Start()) await relay.Call("begin");
+        using (new Activity("request") { ActivityTraceFlags = ActivityTraceFlags.Recorded }.Start())
+            await relay.Call("begin");
         Activity Span(string name) => Assert.Single(spans, span => span.DisplayName == name);
         await TestNode.Until(() => spans.Count(span => span.DisplayName is "run relay.later" or "run relay.end") == 2);
         await far.MoveAsync("a");
         Assert.NotEmpty((await far.OpenHistoryAsync()).GetTimeline());
 
         Assert.Equal(Span("call relay.begin").SpanId, Span("run relay.begin").ParentSpanId);
-        foreach ((Activity cause, Activity effect) in new[] { (Span("run relay.begin"), Span("run relay.later")), (Span("run relay.later"), Span("run relay.end")) })
+        foreach (
+            (Activity cause, Activity effect) in new[]
+            {
+                (Span("run relay.begin"), Span("run relay.later")),
+                (Span("run relay.later"), Span("run relay.end")),
+            }
+        )
         {
             Assert.Equal(cause.SpanId, Assert.Single(effect.Links).Context.SpanId);
             Assert.NotEqual(cause.TraceId, effect.TraceId);
         }
         Assert.Equal(Span("run relay.end").SpanId, Span("host.ping").ParentSpanId);
-        Assert.Equal(("b", "KeyError"), (Span("run relay.end").GetTagItem("iridium.node"), Span("run relay.end").GetTagItem("error.type")));
+        Assert.Equal(
+            ("b", "KeyError"),
+            (Span("run relay.end").GetTagItem("iridium.node"), Span("run relay.end").GetTagItem("error.type"))
+        );
 
         static void AddPing(IIridiumBuilder iridium) => iridium.AddHostFunctions(host => host.Add("ping", () => 1));
     }
@@ -87,7 +112,8 @@ public sealed class TelemetryTests
         await (await node.DeployAsync("counter", Sources.Counter, tenant: "acme")).Call("add", 1);
         (object real, object madeUp) = (node.Services.Tenants["acme"], await node.Services.Tenants.GetAsync("made-up"));
 
-        for (int number = 0; number < 6000; number++) _ = node.Services.Tenants[$"t{number}"];
+        for (int number = 0; number < 6000; number++)
+            _ = node.Services.Tenants[$"t{number}"];
 
         Assert.Same(real, node.Services.Tenants["acme"]);
         Assert.NotSame(madeUp, node.Services.Tenants["made-up"]);
@@ -100,9 +126,12 @@ public sealed class TelemetryTests
         using var listener = new MeterListener();
         listener.InstrumentPublished = (instrument, subscriber) =>
         {
-            if (instrument.Name == "iridium.call.duration") subscriber.EnableMeasurementEvents(instrument);
+            if (instrument.Name == "iridium.call.duration")
+                subscriber.EnableMeasurementEvents(instrument);
         };
-        listener.SetMeasurementEventCallback<double>((_, _, tags, _) => calls.Enqueue(string.Join(' ', tags.ToArray().Select(tag => tag.Value))));
+        listener.SetMeasurementEventCallback<double>(
+            (_, _, tags, _) => calls.Enqueue(string.Join(' ', tags.ToArray().Select(tag => tag.Value)))
+        );
         listener.Start();
         await using TestNode node = await TestNode.StartAsync(":memory:");
         await node.DeployAsync("measured", Sources.Counter, tenant: "metered");
@@ -113,7 +142,12 @@ public sealed class TelemetryTests
         await Assert.ThrowsAsync<Palladium.MissingFunctionException>(() => counter.Call("made_up"));
 
         Assert.Equal(
-            ["metered measured add", "metered measured fail UncaughtException", "metered measured _OTHER MissingFunctionException"],
-            calls.Where(call => call.StartsWith("metered ", StringComparison.Ordinal)));
+            [
+                "metered measured add",
+                "metered measured fail UncaughtException",
+                "metered measured _OTHER MissingFunctionException",
+            ],
+            calls.Where(call => call.StartsWith("metered ", StringComparison.Ordinal))
+        );
     }
 }

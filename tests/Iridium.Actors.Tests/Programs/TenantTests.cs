@@ -21,9 +21,16 @@ public sealed class TenantTests : IDisposable
     [Fact]
     public async Task Tenants_share_no_names_and_no_values_and_a_deleted_tenant_leaves_nothing()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => options.Modules.Kv = true);
-        const string Source = "import kv\nfrom iridium import find, info\ndef visit(): return [info().tenant, kv.add('visits'), find('secret') is not None]";
-        (IProgramHandle acme, IProgramHandle globex) = (await node.DeployAsync("site", Source, tenant: "acme"), await node.DeployAsync("site", Source, tenant: "globex"));
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
+            options.Modules.Kv = true
+        );
+        const string Source =
+            "import kv\nfrom iridium import find, info\n"
+            + "def visit(): return [info().tenant, kv.add('visits'), find('secret') is not None]";
+        (IProgramHandle acme, IProgramHandle globex) = (
+            await node.DeployAsync("site", Source, tenant: "acme"),
+            await node.DeployAsync("site", Source, tenant: "globex")
+        );
         await (await node.DeployAsync("secret", Sources.Counter, tenant: "acme")).StartAsync();
         await acme.Call("visit");
 
@@ -36,18 +43,25 @@ public sealed class TenantTests : IDisposable
         Assert.Equal("""["acme",1,false]""", await VisitAsync(await node.DeployAsync("site", Source, tenant: "acme")));
         Assert.Equal("""["globex",2,false]""", await VisitAsync(globex));
 
-        static async Task<string> VisitAsync(IProgramHandle site) => (await site.Call<System.Text.Json.JsonElement>("visit")).GetRawText();
+        static async Task<string> VisitAsync(IProgramHandle site) =>
+            (await site.Call<System.Text.Json.JsonElement>("visit")).GetRawText();
     }
 
     [Fact]
     public async Task A_program_that_sends_to_itself_pauses_at_its_tenants_limit_of_stored_bytes()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle program = await node.DeployAsync("writer", "from iridium import send\ndef write(text): send(write, text, after=0.01)", tenant: "acme");
+        IProgramHandle program = await node.DeployAsync(
+            "writer",
+            "from iridium import send\ndef write(text): send(write, text, after=0.01)",
+            tenant: "acme"
+        );
         await program.Call("write", new string('x', 1000));
 
         await node.Tenants.SetLimitsAsync("acme", new TenantLimits { MaxStoredBytes = 1 });
-        ProgramDescription paused = await TestNode.Until(program, described => described.Status == ProgramStatus.Stalled);
+        ProgramDescription paused = await TestNode.Until(program, described =>
+            described.Status == ProgramStatus.Stalled
+        );
         Assert.Contains("MaxStoredBytes", paused.Detail, StringComparison.Ordinal);
 
         await node.Tenants.SetLimitsAsync("acme", new TenantLimits());
@@ -61,7 +75,8 @@ public sealed class TenantTests : IDisposable
         await using (TestNode first = await TestNode.StartAsync(_store.Location))
         {
             IProgramHandle counter = await first.DeployAsync("counter", Sources.Counter, tenant: "acme");
-            for (int count = 0; count < 10; count++) await counter.Call("add", 1);
+            for (int count = 0; count < 10; count++)
+                await counter.Call("add", 1);
             before = (await first.Tenants.GetAsync("acme"))!.Usage;
             await first.CrashAsync();
         }
@@ -78,17 +93,26 @@ public sealed class TenantTests : IDisposable
     public async Task Each_limit_rejects_with_its_name_and_a_rejected_call_has_no_effect()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle counter = await node.DeployAsync("counter", $"{Sources.Counter}\n{Fat}\ndef work(): return sum(i for i in range(100_000))", tenant: "acme");
+        IProgramHandle counter = await node.DeployAsync(
+            "counter",
+            $"{Sources.Counter}\n{Fat}\ndef work(): return sum(i for i in range(100_000))",
+            tenant: "acme"
+        );
         await counter.Call("work");
 
         await node.Tenants.SetLimitsAsync("acme", new TenantLimits { MaxPrograms = 1, MaxFuelPerCall = 100_000 });
-        await RejectedAsync(() => node.Client.ForTenant("acme").GetProgram("counter", "second").Call("add", 1), "MaxPrograms");
+        await RejectedAsync(
+            () => node.Client.ForTenant("acme").GetProgram("counter", "second").Call("add", 1),
+            "MaxPrograms"
+        );
         LimitException exceeded = await Assert.ThrowsAsync<LimitException>(() => counter.Call("work"));
         Assert.Equal("Fuel", exceeded.Limit);
         Assert.Equal(
-            "work() was aborted: it needs more than 100,000 fuel (the tenant's max-fuel-per-call). Make it do less, or raise the limit with `iridium tenants limits acme max-fuel-per-call=N`."
+            "work() was aborted: it needs more than 100,000 fuel (the tenant's max-fuel-per-call). "
+                + "Make it do less, or raise the limit with `iridium tenants limits acme max-fuel-per-call=N`."
                 + " Variables stay as the call left them, and no finally block has run.",
-            exceeded.Message);
+            exceeded.Message
+        );
         Assert.Matches(@"^counter\.py:\d+  def work\(\).*\nwork\(\) was aborted", exceeded.Traceback);
 
         await node.Tenants.SetLimitsAsync("acme", new TenantLimits { MaxProgramMemoryBytes = 1 << 20 });
@@ -106,7 +130,11 @@ public sealed class TenantTests : IDisposable
         Assert.Single(await node.Client.ForTenant("acme").ListProgramsAsync().ToListAsync());
 
         static async Task RejectedAsync(Func<Task> call, string limit) =>
-            Assert.Contains(limit, (await Assert.ThrowsAsync<QuotaExceededException>(call)).Message, StringComparison.Ordinal);
+            Assert.Contains(
+                limit,
+                (await Assert.ThrowsAsync<QuotaExceededException>(call)).Message,
+                StringComparison.Ordinal
+            );
     }
 
     /// <summary>Row 21 of the reliability table.</summary>
@@ -115,12 +143,23 @@ public sealed class TenantTests : IDisposable
     {
         using var opened = new ManualResetEventSlim();
         int inside = 0;
-        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium => iridium.AddHostFunctions(host => host
-            .Add("block", () => { Interlocked.Increment(ref inside); opened.Wait(); }).Add("quick", () => 1)));
+        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
+            iridium.AddHostFunctions(host =>
+                host.Add("block", () =>
+                    {
+                        Interlocked.Increment(ref inside);
+                        opened.Wait();
+                    })
+                    .Add("quick", () => 1)
+            )
+        );
         const string Source = "from host import block, quick\ndef slow(): block()\ndef fast(): return quick()";
         await node.Tenants.SetLimitsAsync("hostile", new TenantLimits { MaxConcurrentHostCalls = 20 });
         await node.DeployAsync("caller", Source, tenant: "hostile");
-        IProgramHandle[] hostile = [.. Enumerable.Range(0, 40).Select(key => node.Client.ForTenant("hostile").GetProgram("caller", $"{key}"))];
+        IProgramHandle[] hostile =
+        [
+            .. Enumerable.Range(0, 40).Select(key => node.Client.ForTenant("hostile").GetProgram("caller", $"{key}")),
+        ];
         CallId[] calls = await Task.WhenAll(hostile.Select(program => program.SendAsync("slow", [])));
         await TestNode.Until(() => inside == 20);
 
@@ -135,11 +174,17 @@ public sealed class TenantTests : IDisposable
     [Fact]
     public async Task Many_busy_programs_of_one_tenant_get_no_more_than_one_of_another_and_can_be_suspended()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => (options.Vm.Threads, options.Vm.Jit) = (1, false));
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
+            (options.Vm.Threads, options.Vm.Jit) = (1, false)
+        );
         const string Hog = "def go():\n    while True: pass";
         IProgramHandle victim = await node.DeployAsync("hog", Hog, tenant: "victim");
         await node.DeployAsync("hog", Hog, tenant: "hostile");
-        await Task.WhenAll(Enumerable.Range(0, 50).Select(key => node.Client.ForTenant("hostile").GetProgram("hog", $"{key}").SendAsync("go", [])));
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, 50)
+                .Select(key => node.Client.ForTenant("hostile").GetProgram("hog", $"{key}").SendAsync("go", []))
+        );
         await victim.SendAsync("go", []);
 
         (long hostile, long own) = (await FuelAsync("hostile"), await FuelAsync("victim"));
@@ -148,7 +193,9 @@ public sealed class TenantTests : IDisposable
         Assert.InRange(await FuelAsync("victim") - own, 20_000_000, long.MaxValue);
 
         await node.Tenants.SuspendAsync("hostile");
-        await Assert.ThrowsAsync<TenantSuspendedException>(() => node.Client.ForTenant("hostile").GetProgram("hog", "0").Call("go"));
+        await Assert.ThrowsAsync<TenantSuspendedException>(() =>
+            node.Client.ForTenant("hostile").GetProgram("hog", "0").Call("go")
+        );
         await TestNode.Until(() => node.Services.Memory.Programs == 1);
         hostile = await FuelAsync("hostile");
         await node.Tenants.ResumeAsync("hostile");
@@ -164,14 +211,21 @@ public sealed class TenantTests : IDisposable
     public async Task Programs_that_together_exceed_a_budget_take_turns_in_memory(bool isTenants)
     {
         const long Budget = 20 << 20;
-        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => options.Node.MemoryBudgetBytes = isTenants ? 0 : Budget);
-        if (isTenants) await node.Tenants.SetLimitsAsync("acme", new TenantLimits { MaxMemoryBytes = Budget });
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
+            options.Node.MemoryBudgetBytes = isTenants ? 0 : Budget
+        );
+        if (isTenants)
+            await node.Tenants.SetLimitsAsync("acme", new TenantLimits { MaxMemoryBytes = Budget });
         await node.DeployAsync("fat", Fat, tenant: "acme");
         IProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
 
         for (int round = 1; round <= 2; round++)
         {
-            Task<int[]> grown = Task.WhenAll(Enumerable.Range(0, 12).Select(key => node.Client.ForTenant("acme").GetProgram("fat", $"{key}").Call<int>("grow")));
+            Task<int[]> grown = Task.WhenAll(
+                Enumerable
+                    .Range(0, 12)
+                    .Select(key => node.Client.ForTenant("acme").GetProgram("fat", $"{key}").Call<int>("grow"))
+            );
             Assert.Equal(round, await counter.Call<int>("add", 1));
             Assert.All(await grown, count => Assert.Equal(40, count));
             await TestNode.Until(() => node.Services.Tenants["acme"].Memory.Used <= Budget);
@@ -182,12 +236,17 @@ public sealed class TenantTests : IDisposable
     [Fact]
     public async Task A_tenant_that_holds_every_place_on_a_node_does_not_keep_others_out()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => options.Node.MaxActivePrograms = 2);
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
+            options.Node.MaxActivePrograms = 2
+        );
         await node.DeployAsync("counter", Sources.Counter, isDurable: false, tenant: "hostile");
-        foreach (string key in (string[])["a", "b"]) await node.Client.ForTenant("hostile").GetProgram("counter", key).StartAsync();
+        foreach (string key in (string[])["a", "b"])
+            await node.Client.ForTenant("hostile").GetProgram("counter", key).StartAsync();
         await node.DeployAsync("counter", Sources.Counter);
 
-        int[] totals = await Task.WhenAll(Enumerable.Range(0, 3).Select(key => node.Client.GetProgram("counter", $"{key}").Call<int>("add", 1)));
+        int[] totals = await Task.WhenAll(
+            Enumerable.Range(0, 3).Select(key => node.Client.GetProgram("counter", $"{key}").Call<int>("add", 1))
+        );
 
         Assert.Equal([1, 1, 1], totals);
     }
@@ -195,37 +254,59 @@ public sealed class TenantTests : IDisposable
     [Fact]
     public async Task Calls_that_time_out_on_one_blocked_program_leave_room_for_calls_to_others()
     {
-        await using TestNode node = await TestNode.StartAsync(
-            _store.Location, configure: options => (options.Limits.MaxPendingCalls, options.Limits.MaxQueuedCalls) = (8, 1));
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
+            (options.Limits.MaxPendingCalls, options.Limits.MaxQueuedCalls) = (8, 1)
+        );
         IProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
-        IProgramHandle blocked = await node.DeployAsync("blocked", "import time\ndef block(): time.sleep(86400)\ndef ping(): return 1");
+        IProgramHandle blocked = await node.DeployAsync(
+            "blocked",
+            "import time\ndef block(): time.sleep(86400)\ndef ping(): return 1"
+        );
         await blocked.SendAsync("block", []);
 
         var impatient = new CallOptions { Timeout = TimeSpan.FromMilliseconds(1) };
         Exception? last = null;
-        for (int call = 0; call < 10; call++) last = await Record.ExceptionAsync(() => blocked.CallAsync<int>("ping", [], impatient));
+        for (int call = 0; call < 10; call++)
+            last = await Record.ExceptionAsync(() => blocked.CallAsync<int>("ping", [], impatient));
 
         Assert.Contains("'blocked'", Assert.IsType<QuotaExceededException>(last).Message, StringComparison.Ordinal);
         Assert.Equal(1, await counter.Call<int>("add", 1));
         await blocked.TerminateAsync();
-        await TestNode.Until(async () => await Record.ExceptionAsync(() => blocked.Call("ping")) is ProgramEndedException);
+        await TestNode.Until(async () =>
+            await Record.ExceptionAsync(() => blocked.Call("ping")) is ProgramEndedException
+        );
     }
 
     [Fact]
     public async Task A_burst_of_calls_to_one_blocked_program_leaves_room_for_calls_to_others()
     {
-        await using TestNode node = await TestNode.StartAsync(
-            _store.Location, configure: options => (options.Limits.MaxPendingCalls, options.Limits.MaxQueuedCalls) = (16, 1));
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
+            (options.Limits.MaxPendingCalls, options.Limits.MaxQueuedCalls) = (16, 1)
+        );
         IProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
-        IProgramHandle blocked = await node.DeployAsync("blocked", "import time\ndef block(): time.sleep(86400)\ndef ping(): return 1");
+        IProgramHandle blocked = await node.DeployAsync(
+            "blocked",
+            "import time\ndef block(): time.sleep(86400)\ndef ping(): return 1"
+        );
         await blocked.SendAsync("block", []);
 
-        Task[] burst = [.. Enumerable.Range(0, 100).Select(_ => blocked.CallAsync<int>("ping", [], new CallOptions { Timeout = Timeout.InfiniteTimeSpan }))];
+        Task[] burst =
+        [
+            .. Enumerable
+                .Range(0, 100)
+                .Select(_ =>
+                    blocked.CallAsync<int>("ping", [], new CallOptions { Timeout = Timeout.InfiniteTimeSpan })
+                ),
+        ];
 
-        Assert.Equal(Enumerable.Range(1, 50), await Task.WhenAll(Enumerable.Range(0, 50).Select(_ => counter.Call<int>("add", 1)).ToArray()));
+        Assert.Equal(
+            Enumerable.Range(1, 50),
+            await Task.WhenAll(Enumerable.Range(0, 50).Select(_ => counter.Call<int>("add", 1)).ToArray())
+        );
         Assert.DoesNotContain(burst, call => call.IsCompleted);
         await blocked.TerminateAsync();
-        foreach (Task call in burst) await Assert.ThrowsAsync<ProgramEndedException>(() => call);
+        foreach (Task call in burst)
+            await Assert.ThrowsAsync<ProgramEndedException>(() => call);
     }
 
     [Fact]
@@ -236,7 +317,11 @@ public sealed class TenantTests : IDisposable
         IProgramHandle first = await node.SpawnAsync("input()");
         await TestNode.Until(() => node.Services.Memory.Programs == 1);
 
-        Assert.Contains("MaxPrograms", (await Assert.ThrowsAsync<QuotaExceededException>(() => node.SpawnAsync("input()"))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "MaxPrograms",
+            (await Assert.ThrowsAsync<QuotaExceededException>(() => node.SpawnAsync("input()"))).Message,
+            StringComparison.Ordinal
+        );
 
         await first.TerminateAsync();
         await TestNode.Until(() => node.Services.Memory.Programs == 0);
@@ -246,7 +331,9 @@ public sealed class TenantTests : IDisposable
     [Fact]
     public async Task A_change_of_limits_does_not_start_the_programs_that_wait_for_memory()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => options.Node.MaxActivePrograms = 1);
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
+            options.Node.MaxActivePrograms = 1
+        );
         IProgramHandle script = await node.SpawnAsync("input()");
         await TestNode.Until(() => node.Services.Memory.Programs == 1);
         IProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
@@ -258,22 +345,41 @@ public sealed class TenantTests : IDisposable
         await script.TerminateAsync();
         Assert.Equal(1, await counter.Call<int>("add", 1));
 
-        Task<IResponse> StartUnlessBusyAsync() => node.Services.Outbox.SendAsync(
-            new PendingRequest(counter.Id, new Invoke("", [], CallMode.Call)) { FailsWhenBusy = true }, TestNode.Patience, CancellationToken.None);
+        Task<IResponse> StartUnlessBusyAsync() =>
+            node.Services.Outbox.SendAsync(
+                new PendingRequest(counter.Id, new Invoke("", [], CallMode.Call)) { FailsWhenBusy = true },
+                TestNode.Patience,
+                CancellationToken.None
+            );
     }
 
-    /// <summary>Otherwise, more callers than places can passivate each other's programs between their attempts for ever.</summary>
+    /// <summary>
+    /// Otherwise, more callers than places can passivate each other's programs between their attempts for ever.
+    /// </summary>
     [Fact]
     public async Task A_repeated_request_waits_for_the_memory_of_its_program()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => options.Node.MaxActivePrograms = 1);
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
+            options.Node.MaxActivePrograms = 1
+        );
         IProgramHandle script = await node.SpawnAsync("input()");
         await TestNode.Until(() => node.Services.Memory.Programs == 1);
         IProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
         var start = new Invoke("", [], CallMode.Call);
         Assert.IsType<Busy>(
-            await node.Services.Outbox.SendAsync(new PendingRequest(counter.Id, start) { FailsWhenBusy = true }, TestNode.Patience, CancellationToken.None));
-        var request = new Request(counter.Id, start) { Correlation = 1, Sender = 1, Number = 1, Creation = Creation.FromDeployment };
+            await node.Services.Outbox.SendAsync(
+                new PendingRequest(counter.Id, start) { FailsWhenBusy = true },
+                TestNode.Patience,
+                CancellationToken.None
+            )
+        );
+        var request = new Request(counter.Id, start)
+        {
+            Correlation = 1,
+            Sender = 1,
+            Number = 1,
+            Creation = Creation.FromDeployment,
+        };
         using var caller = Akka.Actor.Inbox.Create(node.System);
 
         caller.Send(node.Services.Routes.Entities, request with { Attempt = 2 });
@@ -289,7 +395,9 @@ public sealed class TenantTests : IDisposable
     public async Task A_throttled_program_continues_when_its_limit_is_raised()
     {
         // The check for idleness would wake the program too.
-        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => options.Node.PassivateAfter = TimeSpan.FromHours(1));
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
+            options.Node.PassivateAfter = TimeSpan.FromHours(1)
+        );
         IProgramHandle hog = await node.DeployAsync("hog", "def go():\n    while True: pass", tenant: "acme");
         await hog.StartAsync();
         await node.Tenants.SetLimitsAsync("acme", new TenantLimits { MaxFuelPerSecond = 1 });
@@ -305,12 +413,16 @@ public sealed class TenantTests : IDisposable
     [Fact]
     public async Task In_memory_programs_are_rejected_when_the_node_is_full()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => options.Node.MaxActivePrograms = 2);
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
+            options.Node.MaxActivePrograms = 2
+        );
         IProgramHandle[] scripts = [await node.SpawnAsync("input()"), await node.SpawnAsync("input()")];
         await TestNode.Until(() => node.Services.Memory.Programs == 2);
 
         await Assert.ThrowsAsync<ProgramRejectedException>(() => node.SpawnAsync("pass"));
-        await Assert.ThrowsAsync<ProgramRejectedException>(async () => await (await node.DeployAsync("counter", Sources.Counter, isDurable: false)).StartAsync());
+        await Assert.ThrowsAsync<ProgramRejectedException>(async () =>
+            await (await node.DeployAsync("counter", Sources.Counter, isDurable: false)).StartAsync()
+        );
 
         await scripts[0].TerminateAsync();
         await TestNode.Until(() => node.Services.Memory.Programs == 1);

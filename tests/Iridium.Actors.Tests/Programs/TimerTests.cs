@@ -68,15 +68,32 @@ public sealed class TimerTests : IDisposable
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
         IProgramHandle timers = await node.DeployAsync("timers", Source);
-        foreach ((Func<Task> call, string text) in new (Func<Task>, string)[]
+        foreach (
+            (Func<Task> call, string text) in new (Func<Task>, string)[]
+            {
+                (
+                    () =>
+                        timers.CallAsync<object>(
+                            "later",
+                            [],
+                            new() { NamedArguments = new Dictionary<string, object?> { ["after"] = -1 } }
+                        ),
+                    "not negative"
+                ),
+                (() => timers.Call("nan"), "finite"),
+                (() => timers.Call("both"), "not both"),
+                (() => timers.Call("recur", "61 * * * *", "UTC"), "is invalid"),
+                (() => timers.Call("recur", "", "UTC"), "is invalid"),
+                (() => timers.Call("recur", "0 0 30 2 *", "UTC"), "never occurs"),
+                (() => timers.Call("recur", "* * * * *", "Mars"), "no time zone"),
+            }
+        )
         {
-            (() => timers.CallAsync<object>("later", [], new() { NamedArguments = new Dictionary<string, object?> { ["after"] = -1 } }), "not negative"),
-            (() => timers.Call("nan"), "finite"), (() => timers.Call("both"), "not both"), (() => timers.Call("recur", "61 * * * *", "UTC"), "is invalid"),
-            (() => timers.Call("recur", "", "UTC"), "is invalid"), (() => timers.Call("recur", "0 0 30 2 *", "UTC"), "never occurs"),
-            (() => timers.Call("recur", "* * * * *", "Mars"), "no time zone"),
-        })
-        {
-            Assert.Contains(text, (await Assert.ThrowsAsync<UncaughtException>(call)).Message, StringComparison.Ordinal);
+            Assert.Contains(
+                text,
+                (await Assert.ThrowsAsync<UncaughtException>(call)).Message,
+                StringComparison.Ordinal
+            );
         }
     }
 
@@ -86,7 +103,11 @@ public sealed class TimerTests : IDisposable
     [InlineData("30 2 * * *", "2026-10-25T00:30Z", "2026-10-26T01:30Z")]
     [InlineData("30 * * * *", "2026-10-25T00:30Z", "2026-10-25T01:30Z")]
     [InlineData("*/2 * * * * *", "2026-01-01T00:00:00.5Z", "2026-01-01T00:00:02Z")]
-    public void Cron_follows_changes_of_the_clocks(string expression, string after, string expected) => Assert.Equal(
-        DateTimeOffset.Parse(expected, CultureInfo.InvariantCulture),
-        new CronRule { Expression = expression, Zone = "Europe/Berlin" }.Next(DateTimeOffset.Parse(after, CultureInfo.InvariantCulture)));
+    public void Cron_follows_changes_of_the_clocks(string expression, string after, string expected) =>
+        Assert.Equal(
+            DateTimeOffset.Parse(expected, CultureInfo.InvariantCulture),
+            new CronRule { Expression = expression, Zone = "Europe/Berlin" }.Next(
+                DateTimeOffset.Parse(after, CultureInfo.InvariantCulture)
+            )
+        );
 }

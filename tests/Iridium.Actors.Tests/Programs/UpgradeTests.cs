@@ -3,7 +3,10 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Iridium.Actors.Tests.Programs;
 
-/// <summary>Versions, plans, canaries, rollbacks and restores on a node. The rules of the merge itself are tested with the compiler.</summary>
+/// <summary>
+/// Versions, plans, canaries, rollbacks and restores on a node. The rules of the merge itself are tested with the
+/// compiler.
+/// </summary>
 public sealed class UpgradeTests : IDisposable
 {
     private const string Migration = """
@@ -20,26 +23,36 @@ public sealed class UpgradeTests : IDisposable
 
     public void Dispose() => _store.Dispose();
 
-    private static string Counter(int factor) => $"""
-        from iridium import info
-        total = 0
-        def add(number):
-            global total
-            total += number * {factor}
-            return total
-        def put(value):
-            global total
-            total = value
-        def version(): return info().version
-        """;
+    private static string Counter(int factor) =>
+        $"""
+            from iridium import info
+            total = 0
+            def add(number):
+                global total
+                total += number * {factor}
+                return total
+            def put(value):
+                global total
+                total = value
+            def version(): return info().version
+            """;
 
-    private static Task<Deployment> DeployAsync(TestNode node, string source, DeployOptions? options = null, params (string, string)[] modules) =>
-        node.Client.DeployAsync("counter", node.Compile(source, "counter.py", modules), options);
+    private static Task<Deployment> DeployAsync(
+        TestNode node,
+        string source,
+        DeployOptions? options = null,
+        params (string, string)[] modules
+    ) => node.Client.DeployAsync("counter", node.Compile(source, "counter.py", modules), options);
 
     private static IProgramHandle Instance(TestNode node, object key) => node.Client.GetProgram("counter", $"{key}");
 
-    private static async Task<string> UsageAsync(TestNode node) => string.Join(
-        ", ", (await node.Client.GetDeploymentHandle("counter").GetStatusAsync()).Versions.Select(used => $"v{used.Version}: {used.Instances} ({used.Rejected})"));
+    private static async Task<string> UsageAsync(TestNode node) =>
+        string.Join(
+            ", ",
+            (await node.Client.GetDeploymentHandle("counter").GetStatusAsync()).Versions.Select(used =>
+                $"v{used.Version}: {used.Instances} ({used.Rejected})"
+            )
+        );
 
     [Theory, InlineData(true), InlineData(false)]
     public async Task An_active_instance_keeps_its_state_through_a_deploy_and_a_rollback(bool isDurable)
@@ -50,14 +63,29 @@ public sealed class UpgradeTests : IDisposable
 
         Deployment second = await DeployAsync(node, Counter(2));
         Assert.Equal((2, 1L, 1L), (second.Version, second.Plan!.Tried, second.Plan.Instances));
-        if (isDurable) Assert.EndsWith("Replayed 1 recent call: 1 different\n  counter  add(5)  5 -> 10", second.Plan.ToText(), StringComparison.Ordinal);
+        if (isDurable)
+            Assert.EndsWith(
+                "Replayed 1 recent call: 1 different\n  counter  add(5)  5 -> 10",
+                second.Plan.ToText(),
+                StringComparison.Ordinal
+            );
         Assert.Equal(7, await counter.Call<int>("add", 1));
         Assert.False((await DeployAsync(node, Counter(2))).IsNew);
 
         Deployment third = await node.Client.GetDeploymentHandle("counter").RollbackAsync();
         Assert.Equal((3, 1), (third.Version, third.RolledBackTo));
-        Assert.Equal((8, 3, 3), (await counter.Call<int>("add", 1), await counter.Call<int>("version"), (await counter.DescribeAsync()).Version));
-        Assert.Equal([1, 2, 3], (await node.Client.GetDeploymentHandle("counter").ListVersionsAsync()).Select(one => one.Version));
+        Assert.Equal(
+            (8, 3, 3),
+            (
+                await counter.Call<int>("add", 1),
+                await counter.Call<int>("version"),
+                (await counter.DescribeAsync()).Version
+            )
+        );
+        Assert.Equal(
+            [1, 2, 3],
+            (await node.Client.GetDeploymentHandle("counter").ListVersionsAsync()).Select(one => one.Version)
+        );
     }
 
     [Fact]
@@ -78,7 +106,10 @@ public sealed class UpgradeTests : IDisposable
 
         foreach (string version in (string[])["v2", "v3"])
         {
-            await node.DeployAsync("dunning", "def unrelated():\n    return 1\n" + Dunning.Replace("v1", version, StringComparison.Ordinal));
+            await node.DeployAsync(
+                "dunning",
+                "def unrelated():\n    return 1\n" + Dunning.Replace("v1", version, StringComparison.Ordinal)
+            );
             Assert.Equal(version, await program.Call<string>("version"));
         }
 
@@ -92,19 +123,35 @@ public sealed class UpgradeTests : IDisposable
         await using (TestNode first = await TestNode.StartAsync(_store.Location))
         {
             await DeployAsync(first, Counter(1));
-            await Task.WhenAll(Instance(first, "a").Call("add", 1), Instance(first, "b").Call("add", 2), Instance(first, "c").Call("put", "many"));
+            await Task.WhenAll(
+                Instance(first, "a").Call("add", 1),
+                Instance(first, "b").Call("add", 2),
+                Instance(first, "c").Call("put", "many")
+            );
         }
         await using TestNode node = await TestNode.StartAsync(_store.Location);
         IDeploymentHandle deployment = node.Client.GetDeploymentHandle("counter");
 
-        var rejected = await Assert.ThrowsAsync<DeploymentRejectedException>(() => DeployAsync(node, Counter(1) + Migration));
-        Assert.Equal(("counter/c", 1), (rejected.Plan!.Rejections.Single().Program, (await node.Client.GetDeploymentAsync("counter"))!.Version));
+        var rejected = await Assert.ThrowsAsync<DeploymentRejectedException>(() =>
+            DeployAsync(node, Counter(1) + Migration)
+        );
+        Assert.Equal(
+            ("counter/c", 1),
+            (rejected.Plan!.Rejections.Single().Program, (await node.Client.GetDeploymentAsync("counter"))!.Version)
+        );
         await DeployAsync(node, Counter(1) + Migration, new DeployOptions { Force = true });
         Assert.Equal("v1: 3 (0)", await UsageAsync(node));
         Assert.Equal(101, await Instance(node, "a").Call<int>("add", 1));
         // That call was accepted before the upgrade, and ran after it.
         Assert.DoesNotContain((await Instance(node, "a").OpenHistoryAsync()).GetTimeline(), entry => entry.End is null);
-        Assert.Contains("to_cents", (await Assert.ThrowsAsync<DeploymentRejectedException>(() => DeployAsync(node, Counter(3), new DeployOptions { Force = true }))).Message);
+        Assert.Contains(
+            "to_cents",
+            (
+                await Assert.ThrowsAsync<DeploymentRejectedException>(() =>
+                    DeployAsync(node, Counter(3), new DeployOptions { Force = true })
+                )
+            ).Message
+        );
 
         Assert.Equal(new UpgradeSummary(1, 1, 0), await deployment.UpgradeAsync());
         Assert.Equal("v1: 1 (1), v2: 2 (0)", await UsageAsync(node));
@@ -132,11 +179,19 @@ public sealed class UpgradeTests : IDisposable
         await DeployAsync(node, Counter(3), new DeployOptions { CanaryPercent = 30, SkipPlan = true });
         Assert.Equal(during.Select(version => version == 2 ? 3 : 1), await VersionsAsync(40));
 
-        Assert.Equal(1, (await node.Client.GetDeploymentHandle("counter").RollbackAsync(new DeployOptions { SkipPlan = true, CanaryPercent = 50 })).RolledBackTo);
+        Assert.Equal(
+            1,
+            (
+                await node
+                    .Client.GetDeploymentHandle("counter")
+                    .RollbackAsync(new DeployOptions { SkipPlan = true, CanaryPercent = 50 })
+            ).RolledBackTo
+        );
         Assert.Null((await node.Client.GetDeploymentHandle("counter").PromoteAsync()).Canary);
         Assert.All(await VersionsAsync(40), version => Assert.Equal(4, version));
 
-        Task<int[]> VersionsAsync(int keys) => Task.WhenAll(Enumerable.Range(0, keys).Select(key => Instance(node, key).Call<int>("version")));
+        Task<int[]> VersionsAsync(int keys) =>
+            Task.WhenAll(Enumerable.Range(0, keys).Select(key => Instance(node, key).Call<int>("version")));
     }
 
     [Fact]
@@ -158,7 +213,9 @@ public sealed class UpgradeTests : IDisposable
                 while True: rounds += 1
             def count(): return rounds
             """;
-        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => (options.Vm.MaxHeapBytes, options.Vm.MaxCallFuel) = (1 << 20, 3_000_000));
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
+            (options.Vm.MaxHeapBytes, options.Vm.MaxCallFuel) = (1 << 20, 3_000_000)
+        );
         IProgramHandle program = await node.DeployAsync("counter", Source);
         // Any upgrade drops the top-level code's garbage, whose collection takes fuel from this call.
         await Assert.ThrowsAsync<Palladium.LimitException>(() => program.Call("churn"));
@@ -167,55 +224,90 @@ public sealed class UpgradeTests : IDisposable
         // Large requests raise MemoryError, and small ones abort. Both are undone.
         foreach (int size in (int[])[100_000, 10])
         {
-            Assert.StartsWith("counter.py:5  while True", (await Assert.ThrowsAsync<Palladium.LimitException>(() => program.Call("fill", size))).Traceback);
+            Assert.StartsWith(
+                "counter.py:5  while True",
+                (await Assert.ThrowsAsync<Palladium.LimitException>(() => program.Call("fill", size))).Traceback
+            );
             Assert.Equal(0, await program.QueryAsync<int>("len(hoard)"));
         }
 
-        Assert.EndsWith("Replayed 5 recent calls: 5 the same", (await node.Client.GetDeploymentHandle("counter").PlanAsync(node.Compile($"\n{Source}", "counter.py"))).ToText());
-        Assert.Equal(["fill", "fill", "spin", "count", "churn"], (await program.OpenHistoryAsync()).GetTimeline().Where(entry => entry.Kind == TimelineEntryKind.Call).Select(entry => entry.Name));
+        Assert.EndsWith(
+            "Replayed 5 recent calls: 5 the same",
+            (
+                await node.Client.GetDeploymentHandle("counter").PlanAsync(node.Compile($"\n{Source}", "counter.py"))
+            ).ToText()
+        );
+        Assert.Equal(
+            ["fill", "fill", "spin", "count", "churn"],
+            (await program.OpenHistoryAsync())
+                .GetTimeline()
+                .Where(entry => entry.Kind == TimelineEntryKind.Call)
+                .Select(entry => entry.Name)
+        );
     }
 
     [Fact]
     public async Task The_plan_shows_the_part_of_a_long_value_that_differs_and_no_variables_of_imported_modules()
     {
-        static string Report(int number) => $$"""
-            import host, tables
-            log = []
-            def page(): return {"title": "a", "body": "x" * 200 + "{{number}}"}
-            def rows(): return [{"id": id} | ({"new": 0} if id == 90 and {{number}} == 2 else {}) for id in range(100)]
-            def save(): host.save([0] * 200 + [{{number}}])
-            """;
+        static string Report(int number) =>
+            $$"""
+                import host, tables
+                log = []
+                def page(): return {"title": "a", "body": "x" * 200 + "{{number}}"}
+                def rows(): return [{"id": id} | ({"new": 0} if id == 90 and {{number}} == 2 else {}) for id in range(100)]
+                def save(): host.save([0] * 200 + [{{number}}])
+                """;
         (string, string) tables = ("tables", "first, second = [], []");
-        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium => iridium.AddHostFunctions(host => host.Add("save", (int[] numbers) => 0)));
+        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
+            iridium.AddHostFunctions(host => host.Add("save", (int[] numbers) => 0))
+        );
         IProgramHandle program = await node.DeployAsync("report", Report(1), modules: tables);
-        foreach (string function in (string[])["page", "rows", "save"]) await program.Call(function);
+        foreach (string function in (string[])["page", "rows", "save"])
+            await program.Call(function);
 
-        DeploymentPlan plan = await node.Client.GetDeploymentHandle("report").PlanAsync(node.Compile(Report(2), "report.py", tables));
+        DeploymentPlan plan = await node
+            .Client.GetDeploymentHandle("report")
+            .PlanAsync(node.Compile(Report(2), "report.py", tables));
 
         Assert.Equal("log, tables.*", plan.Items.Single(item => item.Kind == PlanItemKind.Kept).Text);
         string lead = new('x', 20);
         Assert.Equal(
-            [$"result['body'][180:]: '{lead}1' -> '{lead}2'", "result[90]['new']: (missing) -> 0", "calls host.save() differently: args[0][200]: 1 -> 2"],
-            plan.Differences.Select(difference => difference.Description));
+            [
+                $"result['body'][180:]: '{lead}1' -> '{lead}2'",
+                "result[90]['new']: (missing) -> 0",
+                "calls host.save() differently: args[0][200]: 1 -> 2",
+            ],
+            plan.Differences.Select(difference => difference.Description)
+        );
     }
 
     [Fact]
     public async Task The_plan_replays_host_results_calls_nothing_and_is_charged()
     {
-        static string Shop(string price) => $"""
-            import host, random, time
-            def buy(item): return host.charge(item, {price})
-            def stamp(): return [time.time(), random.random()]
-            """;
+        static string Shop(string price) =>
+            $"""
+                import host, random, time
+                def buy(item): return host.charge(item, {price})
+                def stamp(): return [time.time(), random.random()]
+                """;
         int charges = 0;
-        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium => iridium.AddHostFunctions(host => host.Add("charge", (string item, int cents) => ++charges)));
+        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
+            iridium.AddHostFunctions(host => host.Add("charge", (string item, int cents) => ++charges))
+        );
         IProgramHandle shop = await node.DeployAsync("shop", Shop("1190"));
-        foreach (string item in (string[])["tea", "jam"]) await Task.WhenAll(shop.Call("stamp"), shop.Call("buy", item));
+        foreach (string item in (string[])["tea", "jam"])
+            await Task.WhenAll(shop.Call("stamp"), shop.Call("buy", item));
         long fuel = (await node.Tenants.GetAsync(ProgramId.DefaultTenant))!.Usage.Fuel;
 
-        DeploymentPlan plan = await node.Client.GetDeploymentHandle("shop").PlanAsync(node.Compile(Shop("1200 if item == 'tea' else 1190"), "shop.py"));
+        DeploymentPlan plan = await node
+            .Client.GetDeploymentHandle("shop")
+            .PlanAsync(node.Compile(Shop("1200 if item == 'tea' else 1190"), "shop.py"));
 
-        Assert.EndsWith("Replayed 4 recent calls: 3 the same, 1 different\n  shop  buy('tea')  calls charge('tea', 1200), was charge('tea', 1190)", plan.ToText());
+        Assert.EndsWith(
+            "Replayed 4 recent calls: 3 the same, 1 different\n"
+                + "  shop  buy('tea')  calls charge('tea', 1200), was charge('tea', 1190)",
+            plan.ToText()
+        );
         Assert.Equal((2, 1), (charges, (await shop.DescribeAsync()).Version));
         Assert.True(plan.Fuel > 0);
         Assert.Equal(fuel + plan.Fuel, (await node.Tenants.GetAsync(ProgramId.DefaultTenant))!.Usage.Fuel);
@@ -227,13 +319,25 @@ public sealed class UpgradeTests : IDisposable
     [InlineData("from iridium import migration\n@migration\ndef broken(old): raise KeyError('x')", "broken")]
     public async Task A_deploy_that_fails_changes_nothing(string addition, string word)
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => (options.Vm.MaxCallFuel, options.Vm.MaxHeapBytes) = (1_000_000, 1 << 20));
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
+            (options.Vm.MaxCallFuel, options.Vm.MaxHeapBytes) = (1_000_000, 1 << 20)
+        );
         IProgramHandle counter = await node.DeployAsync("counter", Counter(1));
         await counter.Call("add", 5);
 
-        Assert.Contains(word, (await Assert.ThrowsAsync<DeploymentRejectedException>(() => DeployAsync(node, $"{Counter(2)}\n{addition}"))).Message);
+        Assert.Contains(
+            word,
+            (
+                await Assert.ThrowsAsync<DeploymentRejectedException>(() =>
+                    DeployAsync(node, $"{Counter(2)}\n{addition}")
+                )
+            ).Message
+        );
 
-        Assert.Equal((6, 1), (await counter.Call<int>("add", 1), (await node.Client.GetDeploymentAsync("counter"))!.Version));
+        Assert.Equal(
+            (6, 1),
+            (await counter.Call<int>("add", 1), (await node.Client.GetDeploymentAsync("counter"))!.Version)
+        );
     }
 
     [Theory]
@@ -241,9 +345,18 @@ public sealed class UpgradeTests : IDisposable
     [InlineData("rate = {}['vat']", "KeyError: 'vat'")]
     public async Task A_top_level_that_fails_in_every_new_instance_is_not_deployed(string addition, string word)
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => options.Vm.MaxCallFuel = 1_000_000);
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
+            options.Vm.MaxCallFuel = 1_000_000
+        );
 
-        Assert.Contains(word, (await Assert.ThrowsAsync<DeploymentRejectedException>(() => DeployAsync(node, $"{Counter(1)}\n{addition}"))).Message);
+        Assert.Contains(
+            word,
+            (
+                await Assert.ThrowsAsync<DeploymentRejectedException>(() =>
+                    DeployAsync(node, $"{Counter(1)}\n{addition}")
+                )
+            ).Message
+        );
 
         Assert.Equal(1, (await DeployAsync(node, $"{Counter(1)}\ntotal = int(info().key)")).Version);
         Assert.Equal(8, await Instance(node, 7).Call<int>("add", 1));
@@ -252,16 +365,26 @@ public sealed class UpgradeTests : IDisposable
     [Fact]
     public async Task A_plan_reserves_memory_and_stops_at_an_endless_migration()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => options.Vm.MaxCallFuel = 1_000_000);
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
+            options.Vm.MaxCallFuel = 1_000_000
+        );
         await DeployAsync(node, Counter(1));
         await Task.WhenAll(Enumerable.Range(0, 5).Select(key => Instance(node, key).Call("add", 1)));
         IDeploymentHandle deployment = node.Client.GetDeploymentHandle("counter");
 
-        DeploymentPlan endless = await deployment.PlanAsync(node.Compile($"{Counter(1)}{Migration}\n    while True: pass", "counter.py"));
+        DeploymentPlan endless = await deployment.PlanAsync(
+            node.Compile($"{Counter(1)}{Migration}\n    while True: pass", "counter.py")
+        );
         Assert.Equal((1, 1, 5), (endless.Rejected, endless.Tried, endless.Instances));
 
         // The five instances just fit, so there is room for a copy only if one of them is passivated.
-        await node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxMemoryBytes = (await node.Services.Tenants.GetAsync(ProgramId.DefaultTenant)).Memory.Used + 1000 });
+        await node.Tenants.SetLimitsAsync(
+            ProgramId.DefaultTenant,
+            new TenantLimits
+            {
+                MaxMemoryBytes = (await node.Services.Tenants.GetAsync(ProgramId.DefaultTenant)).Memory.Used + 1000,
+            }
+        );
         Assert.Equal(5, (await deployment.PlanAsync(node.Compile(Counter(2), "counter.py"))).Tried);
         await TestNode.Until(() => node.Services.Memory.Programs < 5);
     }
@@ -272,17 +395,30 @@ public sealed class UpgradeTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(_store.Location);
         await DeployAsync(node, Counter(1));
 
-        Task<Deployment>[] deploys = [.. Enumerable.Range(2, 2).Select(factor => Task.Run(() => DeployAsync(node, Counter(factor), new DeployOptions { ExpectedVersion = 1 })))];
-        await Task.WhenAll(deploys.ToArray<Task>()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        Task<Deployment>[] deploys =
+        [
+            .. Enumerable
+                .Range(2, 2)
+                .Select(factor =>
+                    Task.Run(() => DeployAsync(node, Counter(factor), new DeployOptions { ExpectedVersion = 1 }))
+                ),
+        ];
+        await Task.WhenAll(deploys.ToArray<Task>())
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
-        Assert.Contains("Another deploy", deploys.Single(deploy => deploy.IsFaulted).Exception!.InnerException!.Message);
+        Assert.Contains(
+            "Another deploy",
+            deploys.Single(deploy => deploy.IsFaulted).Exception!.InnerException!.Message
+        );
         Assert.Equal(2, (await node.Client.GetDeploymentAsync("counter"))!.Version);
     }
 
     [Fact]
     public async Task A_script_is_upgraded_while_it_waits_for_a_line()
     {
-        static string Till(string word) => $"def show(total): print('{word}', total)\ntotal = 0\nif __name__ == '__main__':\n    while (line := input()):\n        total += int(line)\n        show(total)";
+        static string Till(string word) =>
+            $"def show(total): print('{word}', total)\ntotal = 0\nif __name__ == '__main__':\n"
+            + $"    while (line := input()):\n        total += int(line)\n        show(total)";
         await using TestNode node = await TestNode.StartAsync(_store.Location);
         IProgramHandle till = await node.SpawnAsync(Till("old"), new SpawnOptions { Name = "till" });
         await till.WriteLineAsync("1");
@@ -312,7 +448,13 @@ public sealed class UpgradeTests : IDisposable
         await DeployAsync(node, Parent, null, ("worker", Counter(1)));
         await Instance(node, "a").Call("add", 5);
 
-        await DeployAsync(node, $"{Parent}\n@migration\ndef listen(old):\n    send(receive, 'timer', after=60)\n    watch(child, receive, 'ended')", null, ("worker", Counter(2)));
+        await DeployAsync(
+            node,
+            $"{Parent}\n@migration\ndef listen(old):\n    send(receive, 'timer', after=60)\n"
+                + $"    watch(child, receive, 'ended')",
+            null,
+            ("worker", Counter(2))
+        );
 
         Assert.Equal(7, await Instance(node, "a").Call<int>("add", 1));
         Assert.Equal(9, await Instance(node, "b").Call<int>("add", 1));
@@ -336,13 +478,19 @@ public sealed class UpgradeTests : IDisposable
 
         Assert.Equal((6, 1), (await counter.Call<int>("add", 1), await counter.Call<int>("version")));
         Assert.Equal(502, await counter.CallAsync<int>("add", [1], once));
-        Assert.Contains("restored", (await Assert.ThrowsAsync<ProgramRejectedException>(() => node.Client.GetResultAsync<int>(delayed))).Message);
+        Assert.Contains(
+            "restored",
+            (await Assert.ThrowsAsync<ProgramRejectedException>(() => node.Client.GetResultAsync<int>(delayed))).Message
+        );
         Assert.Equal(new UpgradeSummary(0, 0, 1), await node.Client.GetDeploymentHandle("counter").UpgradeAsync());
         IProgramHistory history = await counter.OpenHistoryAsync();
         history.GoTo(history.Start);
         history.GoTo(history.End);
         Assert.Equal(history.End, history.Position);
-        Assert.Equal([TimelineEntryKind.Restore, TimelineEntryKind.Upgrade], history.GetTimeline().Select(entry => entry.Kind).Where(kind => kind >= TimelineEntryKind.Upgrade));
+        Assert.Equal(
+            [TimelineEntryKind.Restore, TimelineEntryKind.Upgrade],
+            history.GetTimeline().Select(entry => entry.Kind).Where(kind => kind >= TimelineEntryKind.Upgrade)
+        );
         await Assert.ThrowsAsync<ProgramRejectedException>(() => counter.RestoreAsync(RestorePoint.AtEvent(1000)));
 
         await DeployAsync(node, Counter(3) + Migration);

@@ -9,46 +9,54 @@ public sealed class VirtualTimeTests
     public void The_sample_tests_pass() => AssertPass(5, Sample("test_workflows")!.Text);
 
     [Fact]
-    public void Advancing_runs_the_tasks_and_timers_that_become_due() => AssertPass(2, """
-        import asyncio, time
-        import iridium.testing
-        from iridium import send
-        from iridium.testing import advance
-        seen = []
-        async def remind(name):
-            await asyncio.sleep(50)
-            seen.append(name)
-        def test_tasks_and_timers():
-            began = time.time()
-            asyncio.create_task(remind("task"))
-            send(remind, "timer", after=50)
-            send(remind, "cancelled", after=1).cancel()
-            advance(99)
-            assert seen == ["task"]
-            iridium.testing.advance(1)
-            assert seen == ["task", "timer"]
-            assert round(time.time() - began) == 100
-        async def test_sleep():
-            await asyncio.sleep(365 * 24 * 3600)
-        """);
+    public void Advancing_runs_the_tasks_and_timers_that_become_due() =>
+        AssertPass(
+            2,
+            """
+            import asyncio, time
+            import iridium.testing
+            from iridium import send
+            from iridium.testing import advance
+            seen = []
+            async def remind(name):
+                await asyncio.sleep(50)
+                seen.append(name)
+            def test_tasks_and_timers():
+                began = time.time()
+                asyncio.create_task(remind("task"))
+                send(remind, "timer", after=50)
+                send(remind, "cancelled", after=1).cancel()
+                advance(99)
+                assert seen == ["task"]
+                iridium.testing.advance(1)
+                assert seen == ["task", "timer"]
+                assert round(time.time() - began) == 100
+            async def test_sleep():
+                await asyncio.sleep(365 * 24 * 3600)
+            """
+        );
 
     [Fact]
-    public void Advancing_completes_the_work_that_is_due_at_its_very_end() => AssertPass(1, """
-        import asyncio
-        from iridium.testing import advance
-        seen = []
-        async def step(): await asyncio.sleep(0)
-        async def work():
-            await asyncio.sleep(10)
-            for _ in range(20): await asyncio.gather(step(), step())
-            seen.append("done")
-            await asyncio.sleep(1)
-            seen.append("too early")
-        def test_end():
-            asyncio.create_task(work())
-            advance(10)
-            assert seen == ["done"]
-        """);
+    public void Advancing_completes_the_work_that_is_due_at_its_very_end() =>
+        AssertPass(
+            1,
+            """
+            import asyncio
+            from iridium.testing import advance
+            seen = []
+            async def step(): await asyncio.sleep(0)
+            async def work():
+                await asyncio.sleep(10)
+                for _ in range(20): await asyncio.gather(step(), step())
+                seen.append("done")
+                await asyncio.sleep(1)
+                seen.append("too early")
+            def test_end():
+                asyncio.create_task(work())
+                advance(10)
+                assert seen == ["done"]
+            """
+        );
 
     private static void AssertPass(int count, string source)
     {
@@ -60,5 +68,8 @@ public sealed class VirtualTimeTests
     }
 
     private static PythonModule? Sample(string name, [CallerFilePath] string here = "") =>
-        Path.Combine(Path.GetDirectoryName(here)!, $"../../../src/samples/programs/{name}.py") is var path && File.Exists(path) ? new PythonModule(File.ReadAllText(path), $"{name}.py") : null;
+        Path.Combine(Path.GetDirectoryName(here)!, $"../../../src/samples/programs/{name}.py") is var path
+        && File.Exists(path)
+            ? new PythonModule(File.ReadAllText(path), $"{name}.py")
+            : null;
 }

@@ -72,7 +72,14 @@ public sealed class WorkflowTests : IDisposable
         await node.Client.GetProgram("order", "approved").Call("approve");
         Assert.Equal("approved", await node.Client.GetResultAsync<string>(placed["approved"]));
         Assert.True(await node.Client.CancelAsync(placed["cancelled"]));
-        Assert.Equal("CancelledError", (await Assert.ThrowsAsync<UncaughtException>(() => node.Client.GetResultAsync<string>(placed["cancelled"]))).Type);
+        Assert.Equal(
+            "CancelledError",
+            (
+                await Assert.ThrowsAsync<UncaughtException>(() =>
+                    node.Client.GetResultAsync<string>(placed["cancelled"])
+                )
+            ).Type
+        );
         _time.Advance(TimeSpan.FromHours(2));
         Assert.Equal("expired", await node.Client.GetResultAsync<string>(placed["expired"]));
     }
@@ -81,12 +88,18 @@ public sealed class WorkflowTests : IDisposable
     public async Task A_passivated_workflow_describes_its_tasks_after_a_restart_and_continues()
     {
         CallId placed;
-        await using (TestNode first = await TestNode.StartAsync(_store.Location, configure: options => options.Node.PassivateAfter = TimeSpan.FromMilliseconds(1)))
+        await using (
+            TestNode first = await TestNode.StartAsync(_store.Location, configure: options =>
+                options.Node.PassivateAfter = TimeSpan.FromMilliseconds(1)
+            )
+        )
         {
             IProgramHandle waiting = await first.DeployAsync("order", Order);
             placed = await waiting.SendAsync("place", []);
             await waiting.SendAsync("review", []);
-            await TestNode.Until(waiting, described => described is { Status: ProgramStatus.Passivated, Tasks.Length: 2 });
+            await TestNode.Until(waiting, described =>
+                described is { Status: ProgramStatus.Passivated, Tasks.Length: 2 }
+            );
         }
         await using TestNode node = await TestNode.StartAsync(_store.Location);
         IProgramHandle order = node.Client.GetProgram("order");
@@ -95,7 +108,16 @@ public sealed class WorkflowTests : IDisposable
         Assert.Equal(ProgramStatus.Passivated, description.Status);
         Assert.Equal(
             [("place", "order.py", 5, "Event approved", 1.0), ("review", "order.py", 11, "Event approved", 2.0)],
-            description.Tasks.Select(task => (task.Function, task.File, task.Line, task.WaitsFor, Math.Round((task.Until - description.CreatedAt)?.TotalHours ?? 0))));
+            description.Tasks.Select(task =>
+                (
+                    task.Function,
+                    task.File,
+                    task.Line,
+                    task.WaitsFor,
+                    Math.Round((task.Until - description.CreatedAt)?.TotalHours ?? 0)
+                )
+            )
+        );
         Assert.Equal(placed.ToString(), description.Tasks[0].Call);
 
         await order.Call("approve");
@@ -118,7 +140,9 @@ public sealed class WorkflowTests : IDisposable
         IProgramHandle order = node.Client.GetProgram("order");
         await order.StartAsync();
 
-        ProgramDescription description = await TestNode.Until(order, described => described.Status == ProgramStatus.Waiting);
+        ProgramDescription description = await TestNode.Until(order, described =>
+            described.Status == ProgramStatus.Waiting
+        );
 
         Assert.Equal("Event approved", Assert.Single(description.Tasks).WaitsFor);
     }
@@ -129,7 +153,11 @@ public sealed class WorkflowTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(_store.Location);
         IProgramHandle order = await node.DeployAsync("order", Order);
 
-        Assert.Contains("deadlock", (await Assert.ThrowsAsync<UncaughtException>(() => order.Call("block"))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "deadlock",
+            (await Assert.ThrowsAsync<UncaughtException>(() => order.Call("block"))).Message,
+            StringComparison.Ordinal
+        );
 
         await TestNode.Until(async () => await order.Call<int>("others") == 0);
     }
@@ -137,8 +165,9 @@ public sealed class WorkflowTests : IDisposable
     [Fact]
     public async Task Tasks_timers_and_host_calls_have_named_limits_that_can_be_caught()
     {
-        await using TestNode node = await StartWithHangingHostAsync(
-            options => (options.Limits.MaxTasks, options.Limits.MaxTimers, options.Limits.MaxHostCallsInFlight) = (100, 100, 3));
+        await using TestNode node = await StartWithHangingHostAsync(options =>
+            (options.Limits.MaxTasks, options.Limits.MaxTimers, options.Limits.MaxHostCallsInFlight) = (100, 100, 3)
+        );
         IProgramHandle greedy = await node.DeployAsync("greedy", Greedy);
 
         Assert.Matches("^99: .*iridium.limits.max-tasks", await greedy.Call<string>("tasks"));
@@ -153,9 +182,14 @@ public sealed class WorkflowTests : IDisposable
     {
         TaskCompletionSource<string> page = new();
         await using TestNode node = await TestNode.StartAsync(
-            _store.Location, configure: options => options.Limits.MaxUnclaimedResultBytes = 1500, build: iridium => iridium.AddHostFunctions(host => host.Add("fetch", () => page.Task)));
+            _store.Location,
+            configure: options => options.Limits.MaxUnclaimedResultBytes = 1500,
+            build: iridium => iridium.AddHostFunctions(host => host.Add("fetch", () => page.Task))
+        );
         // The blocked call runs no task, so both results stay unclaimed until it is cancelled.
-        IProgramHandle reader = await node.DeployAsync("reader", """
+        IProgramHandle reader = await node.DeployAsync(
+            "reader",
+            """
             import asyncio, time
             from host import fetch
             from iridium import call
@@ -163,7 +197,8 @@ public sealed class WorkflowTests : IDisposable
                 pages = await asyncio.gather(call(fetch), call(fetch), return_exceptions=True)
                 return sorted(str(len(page)) if isinstance(page, str) else repr(page) for page in pages)
             def block(): time.sleep(3600)
-            """);
+            """
+        );
         CallId read = await reader.SendAsync("read", []);
         await TestNode.Until(reader, described => described.Tasks.Length == 3);
         CallId blocked = await reader.SendAsync("block", []);
@@ -181,7 +216,9 @@ public sealed class WorkflowTests : IDisposable
     [Fact]
     public async Task A_late_host_function_raises_HostTimeout()
     {
-        await using TestNode node = await StartWithHangingHostAsync(options => options.Limits.HostCallTimeout = TimeSpan.FromMilliseconds(10));
+        await using TestNode node = await StartWithHangingHostAsync(options =>
+            options.Limits.HostCallTimeout = TimeSpan.FromMilliseconds(10)
+        );
         IProgramHandle greedy = await node.DeployAsync("greedy", Greedy);
 
         Assert.Equal("HostTimeout True", await greedy.Call<string>("late", true));
@@ -192,9 +229,13 @@ public sealed class WorkflowTests : IDisposable
     {
         IProgramStore store = node.Services.Session.Store!;
         StoredHistory history = await store.LoadHistoryAsync((await store.FindProgramAsync(program.Id))!.Instance);
-        return history.Entries.SelectMany(entry => JournalEntry.Parser.ParseFrom(entry.Data.Span).Events).Count(recorded => recorded.OperationCompleted is not null);
+        return history
+            .Entries.SelectMany(entry => JournalEntry.Parser.ParseFrom(entry.Data.Span).Events)
+            .Count(recorded => recorded.OperationCompleted is not null);
     }
 
-    private Task<TestNode> StartWithHangingHostAsync(Action<IridiumOptions> configure) => TestNode.StartAsync(
-        _store.Location, configure: configure, build: iridium => iridium.AddHostFunctions(host => host.Add("hang", () => new TaskCompletionSource().Task)));
+    private Task<TestNode> StartWithHangingHostAsync(Action<IridiumOptions> configure) =>
+        TestNode.StartAsync(_store.Location, configure: configure, build: iridium =>
+            iridium.AddHostFunctions(host => host.Add("hang", () => new TaskCompletionSource().Task))
+        );
 }

@@ -36,13 +36,27 @@ public sealed class DebuggerTests
     [MemberData(nameof(WithSnapshots))]
     public void The_timeline_has_calls_and_host_calls_with_their_arguments_and_results(bool snapshots)
     {
-        IEnumerable<string> entries = Run(snapshots).GetTimeline().Select(entry => $"{entry.Kind} {entry.Name}({entry.Arguments}) {entry.Failure?.Type ?? entry.Result}");
+        IEnumerable<string> entries = Run(snapshots)
+            .GetTimeline()
+            .Select(entry => $"{entry.Kind} {entry.Name}({entry.Arguments}) {entry.Failure?.Type ?? entry.Result}");
 
         Assert.Equal(
-        [
-            "Call touch() None", "Call sell('tea') ZeroDivisionError", "HostCall charge('0')", "Call reprice('jam', 5) None", "Call reprice('tea', 0) 3",
-            "Call sell('tea') 2", "HostCall charge('300')", "TopLevel program.py() ",
-        ], entries.Select(entry => entry.StartsWith("HostCall", StringComparison.Ordinal) ? entry[..(entry.IndexOf(')') + 1)].Replace("host.", "") : entry));
+            [
+                "Call touch() None",
+                "Call sell('tea') ZeroDivisionError",
+                "HostCall charge('0')",
+                "Call reprice('jam', 5) None",
+                "Call reprice('tea', 0) 3",
+                "Call sell('tea') 2",
+                "HostCall charge('300')",
+                "TopLevel program.py() ",
+            ],
+            entries.Select(entry =>
+                entry.StartsWith("HostCall", StringComparison.Ordinal)
+                    ? entry[..(entry.IndexOf(')') + 1)].Replace("host.", "")
+                    : entry
+            )
+        );
     }
 
     [Theory]
@@ -53,7 +67,10 @@ public sealed class DebuggerTests
 
         history.GoTo(history.GetTimeline().First(entry => entry.Failure is not null));
         Assert.Equal("sell:10", Where(history));
-        Assert.Equal(["item = 'tea'", "cents = 0"], history.GetVariables(frame: 0).Variables.Select(variable => $"{variable.Name} = {variable.Value}"));
+        Assert.Equal(
+            ["item = 'tea'", "cents = 0"],
+            history.GetVariables(frame: 0).Variables.Select(variable => $"{variable.Name} = {variable.Value}")
+        );
         long failure = history.Position;
 
         Assert.Equal(new VariableChange(null, "0", IsByLine: true), history.RunBackToChange("cents", frame: 0));
@@ -100,7 +117,9 @@ public sealed class DebuggerTests
     [MemberData(nameof(WithSnapshots))]
     public void A_step_over_an_await_stays_in_its_task(bool snapshots)
     {
-        SimulatedProgram program = _world.Add("program", """
+        SimulatedProgram program = _world.Add(
+            "program",
+            """
             import asyncio, host
             from iridium import call
             approved = asyncio.Event()
@@ -110,7 +129,8 @@ public sealed class DebuggerTests
                 raise KeyError(item)
             def approve():
                 approved.set()
-            """);
+            """
+        );
         program.WantsSnapshot = () => snapshots && program.Runtime!.NeedsCommit;
         SimulatedSender client = _world.AddClient();
         client.Call("program", "place", "tea");
@@ -119,7 +139,10 @@ public sealed class DebuggerTests
         ProgramHistory history = ProgramHistoryTests.Open(program);
         List<TimelineEntry> timeline = [.. history.GetTimeline()];
 
-        Assert.Equal(["place('tea')", "charge('tea')", "approve()", "program.py()"], timeline.Select(entry => $"{entry.Name}({entry.Arguments})".Replace("host.", "")));
+        Assert.Equal(
+            ["place('tea')", "charge('tea')", "approve()", "program.py()"],
+            timeline.Select(entry => $"{entry.Name}({entry.Arguments})".Replace("host.", ""))
+        );
         history.GoTo(timeline[0]);
         Assert.Equal("place:7", Where(history));
         Assert.Equal(["place:6", "place:5"], Walk(history, StepKind.Over, -1, 2));
@@ -131,7 +154,9 @@ public sealed class DebuggerTests
     [Fact]
     public void The_last_change_names_its_part_and_is_not_a_query_of_a_shared_time_zone()
     {
-        SimulatedProgram program = _world.Add("program", """
+        SimulatedProgram program = _world.Add(
+            "program",
+            """
             from datetime import datetime, timedelta, tzinfo
             class Zone(tzinfo):
                 def utcoffset(self, moment): return timedelta(0)
@@ -142,29 +167,46 @@ public sealed class DebuggerTests
             def pay():
                 invoices[40].paid = 5
                 datetime(2026, 2, 1, tzinfo=zone)
-            """);
+            """
+        );
         _world.AddClient().Call("program", "pay");
         _world.Run();
         ProgramHistory history = ProgramHistoryTests.Open(program);
 
-        Assert.Equal(new VariableChange("0", "5", IsByLine: true) { Part = "invoices[40].paid" }, history.RunBackToChange("invoices"));
+        Assert.Equal(
+            new VariableChange("0", "5", IsByLine: true) { Part = "invoices[40].paid" },
+            history.RunBackToChange("invoices")
+        );
         Assert.Equal("pay:9", Where(history));
     }
 
     [Fact]
     public void An_object_shows_its_fields_after_vars_was_used_on_it()
     {
-        SimulatedProgram program = _world.Add("program", "class Invoice: pass\ninvoice = Invoice()\ninvoice.paid = 1\ninvoice.settled = vars(invoice).pop('paid')");
+        SimulatedProgram program = _world.Add(
+            "program",
+            "class Invoice: pass\ninvoice = Invoice()\ninvoice.paid = 1\ninvoice.settled = vars(invoice).pop('paid')"
+        );
         _world.Run();
 
-        Assert.Equal("Invoice(settled=1)", Assert.Single(ProgramHistoryTests.Open(program).GetVariables().Variables).Value);
+        Assert.Equal(
+            "Invoice(settled=1)",
+            Assert.Single(ProgramHistoryTests.Open(program).GetVariables().Variables).Value
+        );
     }
 
     [Fact]
     public void A_long_call_is_replayed_for_one_timeline_only()
     {
-        SimulatedProgram program = _world.Add("program", "def spin(count):\n    for number in range(count): pass\n    return count");
-        (SimulatedSender client, var cache, var engine) = (_world.AddClient(), new TimelineCache(), new CountingEngine());
+        SimulatedProgram program = _world.Add(
+            "program",
+            "def spin(count):\n    for number in range(count): pass\n    return count"
+        );
+        (SimulatedSender client, var cache, var engine) = (
+            _world.AddClient(),
+            new TimelineCache(),
+            new CountingEngine()
+        );
         program.WantsSnapshot = () => program.Runtime!.NeedsCommit;
         Spin(100_000);
         Spin(2);
@@ -191,32 +233,51 @@ public sealed class DebuggerTests
         VariablePage page = Run(snapshots: false).GetVariables(new VariableQuery("sold", Offset: 6_999, Count: 2));
 
         Assert.Equal(10_000, page.Total);
-        Assert.Equal(["sold[6999] = 6999", "sold[7000] = 7005"], page.Variables.Select(variable => $"{variable.Path} = {variable.Value}"));
+        Assert.Equal(
+            ["sold[6999] = 6999", "sold[7000] = 7005"],
+            page.Variables.Select(variable => $"{variable.Path} = {variable.Value}")
+        );
     }
 
     [Fact]
     public void Every_path_in_the_tree_leads_to_its_value_and_looking_changes_nothing()
     {
-        SimulatedProgram program = _world.Add("program", """
+        SimulatedProgram program = _world.Add(
+            "program",
+            """
             class Box:
                 def __init__(self, item): self.item = item
             data = {"it's \\": [Box({7: [1]})], (1, 2): {(3,)}, 'long': 'x' * 2500, 'plain': [object()]}
-            """);
+            """
+        );
         _world.Run();
         ProgramHistory history = ProgramHistoryTests.Open(program);
         byte[] before = Snapshot.Take(history.Machine);
 
-        Assert.Equal([@"data['it\'s \\'][0].item[7][0]", "data{1}{0}[0]", "data['long']{0}", "data['long']{1}", "data['plain'][0]"], Leaves(""));
+        Assert.Equal(
+            [
+                @"data['it\'s \\'][0].item[7][0]",
+                "data{1}{0}[0]",
+                "data['long']{0}",
+                "data['long']{1}",
+                "data['plain'][0]",
+            ],
+            Leaves("")
+        );
         Assert.Equal(before, Snapshot.Take(history.Machine));
 
         IEnumerable<string> Leaves(string path) =>
-            history.GetVariables(new VariableQuery(path)).Variables.SelectMany(variable => variable.Count == 0 ? [variable.Path] : Leaves(variable.Path));
+            history
+                .GetVariables(new VariableQuery(path))
+                .Variables.SelectMany(variable => variable.Count == 0 ? [variable.Path] : Leaves(variable.Path));
     }
 
     [Fact]
     public void A_library_object_shows_its_state_and_a_users_object_all_its_fields()
     {
-        SimulatedProgram program = _world.Add("program", """
+        SimulatedProgram program = _world.Add(
+            "program",
+            """
             import asyncio, contextvars, dataclasses, fractions, io, ipaddress, pathlib, threading, types
             import xml.etree.ElementTree as xml
             @dataclasses.dataclass
@@ -232,25 +293,42 @@ public sealed class DebuggerTests
                 global task
                 task = asyncio.create_task(order._approved.wait(), name='approval')
                 await asyncio.sleep(0)
-            """);
+            """
+        );
         _world.AddClient().Call("program", "wait");
         _world.Run();
         Machine machine = program.Runtime!.Execution.Current!.Machine;
 
-        Assert.Equal(["Order(_approved=Event(is_set=False, waiters=1))", "Queue(maxsize=5, items=deque(['tea']), unfinished_tasks=1)"], Read("")[..2]);
+        Assert.Equal(
+            [
+                "Order(_approved=Event(is_set=False, waiters=1))",
+                "Queue(maxsize=5, items=deque(['tea']), unfinished_tasks=1)",
+            ],
+            Read("")[..2]
+        );
         Assert.Equal(["False", "1"], Read("order._approved"));
         Assert.Equal(["'tea'"], Read("queue.items"));
         Assert.Equal(["'approval'", "'pending'"], Read("task"));
         Assert.Equal(
             [
-                "Lock(locked=False, waiters=0)", "BoundedSemaphore(value=2, waiters=0)", "Condition(lock=Lock(locked=False, waiters=0), waiters=0)",
-                "ContextVar(name='user')", "Fraction(1, 3)", "StringIO(content='a', appended=[], position=0)", "IPv4Address(address=1)",
-                "PurePosixPath(root='/', names=['a', 'b'])", "Event(is_set=False)", "Semaphore(value=1)", "ElementTree(root=Element(tag='a', attrib={}, children=[]))",
+                "Lock(locked=False, waiters=0)",
+                "BoundedSemaphore(value=2, waiters=0)",
+                "Condition(lock=Lock(locked=False, waiters=0), waiters=0)",
+                "ContextVar(name='user')",
+                "Fraction(1, 3)",
+                "StringIO(content='a', appended=[], position=0)",
+                "IPv4Address(address=1)",
+                "PurePosixPath(root='/', names=['a', 'b'])",
+                "Event(is_set=False)",
+                "Semaphore(value=1)",
+                "ElementTree(root=Element(tag='a', attrib={}, children=[]))",
             ],
-            Read("others")[..^1]);
+            Read("others")[..^1]
+        );
         Assert.Equal(["7"], Read("others[11]"));
 
-        string[] Read(string path) => [.. VariableReader.Read(machine, 0, new VariableQuery(path)).Variables.Select(variable => variable.Value)];
+        string[] Read(string path) =>
+            [.. VariableReader.Read(machine, 0, new VariableQuery(path)).Variables.Select(variable => variable.Value)];
     }
 
     private static string Where(ProgramHistory history) => $"{history.Frames[0].Function}:{history.Frames[0].Line}";
@@ -263,7 +341,16 @@ public sealed class DebuggerTests
         SimulatedProgram program = _world.Add("program", Shop);
         program.WantsSnapshot = () => snapshots && program.Runtime!.NeedsCommit;
         SimulatedSender client = _world.AddClient();
-        foreach (object[] call in (object[][])[["sell", "tea"], ["reprice", "tea", 0], ["reprice", "jam", 5], ["sell", "tea"], ["touch"]])
+        foreach (
+            object[] call in (object[][])
+                [
+                    ["sell", "tea"],
+                    ["reprice", "tea", 0],
+                    ["reprice", "jam", 5],
+                    ["sell", "tea"],
+                    ["touch"],
+                ]
+        )
         {
             client.Call("program", (string)call[0], call[1..]);
             _world.Run();

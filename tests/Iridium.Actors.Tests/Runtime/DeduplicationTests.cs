@@ -3,7 +3,10 @@ using Iridium.Actors.Runtime;
 
 namespace Iridium.Actors.Tests.Runtime;
 
-/// <summary>What a program remembers of its senders across a snapshot. A call whose sender was dropped runs again when it is repeated.</summary>
+/// <summary>
+/// What a program remembers of its senders across a snapshot. A call whose sender was dropped runs again when it is
+/// repeated.
+/// </summary>
 public sealed class DeduplicationTests
 {
     private const long Day = TimeSpan.MillisecondsPerDay;
@@ -14,7 +17,8 @@ public sealed class DeduplicationTests
     public void Large_results_displace_other_results_but_no_senders()
     {
         ByteString value = ByteString.CopyFrom(new byte[16 << 20]);
-        for (int sender = 1; sender <= 8; sender++) _inbox.Complete(Accept(sender, at: sender), new CallResult { Value = value }, now: sender);
+        for (int sender = 1; sender <= 8; sender++)
+            _inbox.Complete(Accept(sender, at: sender), new CallResult { Value = value }, now: sender);
 
         DeduplicationTable restored = Restore();
 
@@ -37,7 +41,13 @@ public sealed class DeduplicationTests
 
     private Call Accept(long sender, long at)
     {
-        var call = new Call { Sender = sender, Number = 1, At = at, Function = "approve" };
+        var call = new Call
+        {
+            Sender = sender,
+            Number = 1,
+            At = at,
+            Function = "approve",
+        };
         _inbox.Accept(call);
         return call;
     }

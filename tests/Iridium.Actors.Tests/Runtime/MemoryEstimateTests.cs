@@ -35,7 +35,15 @@ public sealed class MemoryEstimateTests
                 bytes(5_000_000)
             """;
         var machine = new Machine(PythonScript.Compile(Source).Verified, new Vm.Isa.Limits { HeapBytes = 16 << 20 });
-        _program = new ProgramMachine(machine, Guid.Empty, new RecordedLimits(), tenant: "", host: null, module: "", new MachineState());
+        _program = new ProgramMachine(
+            machine,
+            Guid.Empty,
+            new RecordedLimits(),
+            tenant: "",
+            host: null,
+            module: "",
+            new MachineState()
+        );
         Finish();
     }
 

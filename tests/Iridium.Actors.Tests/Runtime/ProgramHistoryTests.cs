@@ -48,18 +48,25 @@ public sealed class ProgramHistoryTests
             while True: total = total * 1 + 2 - 1
         """;
 
-    private readonly CrashingWorld _world = new(0, CrashingWorld.Faults.None) { Engine = new Debugger(), SliceFuel = 1 };
+    private readonly CrashingWorld _world = new(0, CrashingWorld.Faults.None)
+    {
+        Engine = new Debugger(),
+        SliceFuel = 1,
+    };
 
     /// <summary>A position has several states if the machine was given a reply or a call there.</summary>
     private readonly SortedDictionary<long, HashSet<string>> _states = [];
 
-    /// <summary>The history shows these positions after the reply, which a long slice hides from the observer.</summary>
+    /// <summary>
+    /// The history shows these positions after the reply, which a long slice hides from the observer.
+    /// </summary>
     private readonly HashSet<long> _waits = [];
 
     [Theory]
     [InlineData(ScriptCrashTests.AssemblyTill)]
     [InlineData(Sources.Till)]
-    public void Every_instruction_of_a_script_is_found_in_both_directions(string source) => WalkBothWays(RunScript(source));
+    public void Every_instruction_of_a_script_is_found_in_both_directions(string source) =>
+        WalkBothWays(RunScript(source));
 
     [Fact]
     public void Every_instruction_of_a_service_is_found_in_both_directions()
@@ -69,7 +76,8 @@ public sealed class ProgramHistoryTests
         client.Call("program", "add", 1);
         client.Call("program", "charge", "a");
         client.Call("program", "missing");
-        // A slice that fails a call also starts the next, and so would hide the state between the two from the observer.
+        // A slice that fails a call also starts the next, and so would hide the state between the two from the
+        // observer.
         _world.Run();
         client.Call("program", "add", "text");
 
@@ -95,7 +103,8 @@ public sealed class ProgramHistoryTests
         ProgramHistory history = Finish(program);
 
         history.GoTo(0);
-        while (history.Step(StepKind.Instruction)) continue;
+        while (history.Step(StepKind.Instruction))
+            continue;
 
         Assert.Equal(program.Runtime!.Execution.Fuel, history.Position);
         Assert.Equal(StateOf(program.Runtime.Execution.Current!.Machine), StateOf(history.Machine));
@@ -107,7 +116,9 @@ public sealed class ProgramHistoryTests
         (_world.Engine, _world.SliceFuel) = (Interpreter.Instance, 150_000);
         ProgramHistory history = RunScript(Long);
         Assert.InRange(history.End, 1_200_000, 1_300_000);
-        foreach (long position in _states.Keys.Reverse().Where(position => position > 1000 && !_waits.Contains(position)))
+        foreach (
+            long position in _states.Keys.Reverse().Where(position => position > 1000 && !_waits.Contains(position))
+        )
         {
             history.GoTo(position);
             AssertAt(position, history);
@@ -119,7 +130,9 @@ public sealed class ProgramHistoryTests
     [Fact]
     public void Lines_of_Python_are_steps_in_both_directions()
     {
-        ProgramHistory history = RunScript("total = 0\nfor n in range(3):\n    if n == 1:\n        print(n)\nprint(total)");
+        ProgramHistory history = RunScript(
+            "total = 0\nfor n in range(3):\n    if n == 1:\n        print(n)\nprint(total)"
+        );
         history.GoTo(0);
         List<(long Position, int Line)> stops = [];
         do stops.Add((history.Position, PythonLocation.Of(history.Machine)!.Line));
@@ -135,16 +148,33 @@ public sealed class ProgramHistoryTests
         }
     }
 
-    internal static ProgramHistory Open(SimulatedProgram program, IEngine? engine = null, TimelineCache? cache = null) => new(
-        HistorySegment.Split(program.Context, [.. program.Store.Snapshots.Select(ItemOf)], [.. program.Store.Entries.Select(ItemOf)]),
-        engine ?? new JitEngine(hotFuel: 1), reached: 0, cache ?? new TimelineCache(), instance: 1);
+    internal static ProgramHistory Open(
+        SimulatedProgram program,
+        IEngine? engine = null,
+        TimelineCache? cache = null
+    ) =>
+        new(
+            HistorySegment.Split(
+                program.Context,
+                [.. program.Store.Snapshots.Select(ItemOf)],
+                [.. program.Store.Entries.Select(ItemOf)]
+            ),
+            engine ?? new JitEngine(hotFuel: 1),
+            reached: 0,
+            cache ?? new TimelineCache(),
+            instance: 1
+        );
 
-    private static HistoryItem ItemOf((long SequenceNr, ReadOnlyMemory<byte> Data) stored) => new(stored.SequenceNr, DateTimeOffset.UnixEpoch, stored.Data);
+    private static HistoryItem ItemOf((long SequenceNr, ReadOnlyMemory<byte> Data) stored) =>
+        new(stored.SequenceNr, DateTimeOffset.UnixEpoch, stored.Data);
 
-    /// <summary>Compares strings by value: a restored machine holds copies of the library's strings, such as "TypeError".</summary>
+    /// <summary>
+    /// Compares strings by value: a restored machine holds copies of the library's strings, such as "TypeError".
+    /// </summary>
     private static string StateOf(Machine machine)
     {
-        if (machine.Values is null) return Convert.ToHexString(Snapshot.Take(machine));
+        if (machine.Values is null)
+            return Convert.ToHexString(Snapshot.Take(machine));
         var to = new ByteWriter();
         SnapshotWriter.Write(machine.Values, to);
         return $"{machine.FuelUsed} {Convert.ToHexString(to.Written)}";
@@ -156,7 +186,8 @@ public sealed class ProgramHistoryTests
         program.WantsSnapshot = () => _world.Steps % 7 == 0 && program.Runtime!.CanRun;
         program.Observer = runtime =>
         {
-            if (runtime.Execution.Current!.Machine.PendingRequest is not null) _waits.Add(runtime.Execution.Fuel);
+            if (runtime.Execution.Current!.Machine.PendingRequest is not null)
+                _waits.Add(runtime.Execution.Fuel);
             _states.TryAdd(runtime.Execution.Fuel, []);
             _states[runtime.Execution.Fuel].Add(StateOf(runtime.Execution.Current!.Machine));
         };
@@ -167,7 +198,8 @@ public sealed class ProgramHistoryTests
     {
         SimulatedProgram program = Observe(source, ProgramKind.Script);
         SimulatedSender client = _world.AddClient();
-        foreach (string line in new[] { "3", "4", "5", "" }) client.Submit("program", new WriteLine(line));
+        foreach (string line in new[] { "3", "4", "5", "" })
+            client.Submit("program", new WriteLine(line));
         return Finish(program);
     }
 
@@ -199,6 +231,9 @@ public sealed class ProgramHistoryTests
     private void AssertAt(long position, ProgramHistory history)
     {
         Assert.Equal(position, history.Position);
-        Assert.True(_states[position].Contains(StateOf(history.Machine)), $"The machine at {position} ({history.Machine.State}) differs from the live one.");
+        Assert.True(
+            _states[position].Contains(StateOf(history.Machine)),
+            $"The machine at {position} ({history.Machine.State}) differs from the live one."
+        );
     }
 }

@@ -36,7 +36,11 @@ public sealed class ReplayTests
 
     /// <summary>Other source stands for an engine that computes something else.</summary>
     [Theory]
-    [InlineData("host.charge(item)", "host.charge(item * 2)", "it calls host.charge() where it had called another function or passed other arguments")]
+    [InlineData(
+        "host.charge(item)",
+        "host.charge(item * 2)",
+        "it calls host.charge() where it had called another function or passed other arguments"
+    )]
     [InlineData("host.charge(item)", "time.time()", "it does not make a host call that it had made")]
     [InlineData("time.time() and 1", "time.time() and 2", "a call has another result than it had")]
     [InlineData("time.time() and 1", "1", "it waits where it had continued")]
@@ -63,22 +67,31 @@ public sealed class ReplayTests
         runtime.Activate(_world.Now);
 
         Assert.Equal(ProgramStatus.Completed, runtime.Execution.Status);
-        Assert.Equal(Engine.Current, JournalEntry.Parser.ParseFrom(runtime.TakeCommit(withSnapshot: false).Entry).Events.Single().EngineChanged);
+        Assert.Equal(
+            Engine.Current,
+            JournalEntry.Parser.ParseFrom(runtime.TakeCommit(withSnapshot: false).Entry).Events.Single().EngineChanged
+        );
     }
 
     [Fact]
     public void A_journal_that_lacks_an_input_diverges()
     {
         (long, ReadOnlyMemory<byte>)[] original = [.. _program.Store.Entries];
-        foreach (ProgramEvent.KindOneofCase lost in new[]
-        {
-            ProgramEvent.KindOneofCase.CallAccepted, ProgramEvent.KindOneofCase.HostCallCompleted, ProgramEvent.KindOneofCase.ClockRead,
-            ProgramEvent.KindOneofCase.TimerFired, ProgramEvent.KindOneofCase.Exited,
-        })
+        foreach (
+            ProgramEvent.KindOneofCase lost in new[]
+            {
+                ProgramEvent.KindOneofCase.CallAccepted,
+                ProgramEvent.KindOneofCase.HostCallCompleted,
+                ProgramEvent.KindOneofCase.ClockRead,
+                ProgramEvent.KindOneofCase.TimerFired,
+                ProgramEvent.KindOneofCase.Exited,
+            }
+        )
         {
             ChangeEvents(happened =>
             {
-                if (happened.KindCase == lost) happened.ClearKind();
+                if (happened.KindCase == lost)
+                    happened.ClearKind();
             });
             Diverges(Source);
             _program.Store.Entries.Clear();
@@ -115,10 +128,12 @@ public sealed class ReplayTests
 
     private static void Replay(ProgramRuntime runtime)
     {
-        while (runtime.IsRecovering) runtime.RunSlice(Interpreter.Instance, 1000, default);
+        while (runtime.IsRecovering)
+            runtime.RunSlice(Interpreter.Instance, 1000, default);
     }
 
-    private ProgramRuntime Recover(string source) => _program.Store.Recover(_program.Context with { Image = _program.Host.Compile(source) });
+    private ProgramRuntime Recover(string source) =>
+        _program.Store.Recover(_program.Context with { Image = _program.Host.Compile(source) });
 
     private string Diverges(string source)
     {
@@ -135,7 +150,8 @@ public sealed class ReplayTests
         for (int index = 0; index < entries.Count; index++)
         {
             JournalEntry entry = JournalEntry.Parser.ParseFrom(entries[index].Data.Span);
-            foreach (ProgramEvent happened in entry.Events) change(happened);
+            foreach (ProgramEvent happened in entry.Events)
+                change(happened);
             entries[index] = (entries[index].SequenceNr, entry.ToByteArray());
         }
     }

@@ -9,8 +9,8 @@ using Iridium.Vm.Image;
 namespace Iridium.Actors.Tests.Runtime;
 
 /// <summary>
-/// The host of one program in the <see cref="CrashingWorld"/>. Its function <c>host.charge(what)</c> returns another number each time, and
-/// checks that each <c>what</c> has exactly one idempotency key and each key one <c>what</c>.
+/// The host of one program in the <see cref="CrashingWorld"/>. Its function <c>host.charge(what)</c> returns another
+/// number each time, and checks that each <c>what</c> has exactly one idempotency key and each key one <c>what</c>.
 /// </summary>
 internal sealed class SimulatedHost
 {
@@ -25,15 +25,22 @@ internal sealed class SimulatedHost
     private (IdempotencyKey Key, string What) _latest;
     private int _calls;
 
-    public SimulatedHost() => Functions = new HostFunctions().Add("charge", (IdempotencyKey key, string what) =>
-    {
-        _latest = (key, what);
-        return ++_calls;
-    }).Add("flaky", int (IdempotencyKey key, string what) =>
-    {
-        _latest = (key, what);
-        throw new IOException();
-    }, new HostFunctionOptions { Retry = new RetryPolicy { InitialDelay = TimeSpan.FromSeconds(5) } });
+    public SimulatedHost() =>
+        Functions = new HostFunctions()
+            .Add("charge", (IdempotencyKey key, string what) =>
+            {
+                _latest = (key, what);
+                return ++_calls;
+            })
+            .Add(
+                "flaky",
+                int (IdempotencyKey key, string what) =>
+                {
+                    _latest = (key, what);
+                    throw new IOException();
+                },
+                new HostFunctionOptions { Retry = new RetryPolicy { InitialDelay = TimeSpan.FromSeconds(5) } }
+            );
 
     public HostFunctions Functions { get; }
 
@@ -41,16 +48,32 @@ internal sealed class SimulatedHost
     public string Charged => string.Join(" ", _keys.Keys);
 
     /// <param name="source">Assembly if it starts with <c>.data</c>; otherwise Python.</param>
-    public VerifiedImage Compile(string source) => Images.GetOrAdd(source, _ => source.StartsWith(".data", StringComparison.Ordinal)
-        ? Verifier.Verify(Assembler.Assemble(source).Image!).Image!
-        : Verifier.Verify(PythonScript.Compile(source, "program.py", host: Functions).Image!, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!);
+    public VerifiedImage Compile(string source) =>
+        Images.GetOrAdd(source, _ =>
+            source.StartsWith(".data", StringComparison.Ordinal)
+                ? Verifier.Verify(Assembler.Assemble(source).Image!).Image!
+                : Verifier
+                    .Verify(
+                        PythonScript.Compile(source, "program.py", host: Functions).Image!,
+                        Vm.Isa.Limits.Default,
+                        StandardLibrary.Instance
+                    )
+                    .Image!
+        );
 
-    public static VerifiedImage Reload(VerifiedImage image) => Reloaded.GetValue(image, _ => Verifier.Verify(image.ToBytes(), Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!);
+    public static VerifiedImage Reload(VerifiedImage image) =>
+        Reloaded.GetValue(image, _ =>
+            Verifier.Verify(image.ToBytes(), Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!
+        );
 
     /// <returns>Null if the node crashes.</returns>
     public HostResultData? Perform(HostCallRequest request)
     {
-        HostResultData result = Assert.IsType<HostCallRequest.HostFunction>(request).Prepare()(CancellationToken.None).GetAwaiter().GetResult();
+        HostResultData result = Assert
+            .IsType<HostCallRequest.HostFunction>(request)
+            .Prepare()(CancellationToken.None)
+            .GetAwaiter()
+            .GetResult();
         Assert.Equal(result.Retry is null ? "" : "flaky() failed", result.Message);
         (IdempotencyKey key, string what) = _latest;
         _keys.TryAdd(what, key);

@@ -4,7 +4,10 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Actors.Tests.Runtime;
 
-/// <summary>A client's or an activation's outbox in the <see cref="CrashingWorld"/>. It checks that a call never has two results.</summary>
+/// <summary>
+/// A client's or an activation's outbox in the <see cref="CrashingWorld"/>. It checks that a call never has two
+/// results.
+/// </summary>
 /// <param name="completed">Null for a client, which reads the result of a sent call from the store.</param>
 internal sealed class SimulatedSender(CrashingWorld world, long id, Action<long, IResponse>? completed = null)
 {
@@ -35,7 +38,8 @@ internal sealed class SimulatedSender(CrashingWorld world, long id, Action<long,
 
         public bool IsInChannel => Response is null && Body is Invoke or WriteLine;
 
-        public override string ToString() => Response is null ? $"{Body} to {program} has no response" : TextOf(Response);
+        public override string ToString() =>
+            Response is null ? $"{Body} to {program} has no response" : TextOf(Response);
     }
 
     public IEnumerable<Exchange> Pending => _exchanges.Where(exchange => exchange.Response is null);
@@ -43,7 +47,8 @@ internal sealed class SimulatedSender(CrashingWorld world, long id, Action<long,
     public static Invoke Invocation(string function, params object?[] arguments) =>
         new(function, ProgramCalls.Arguments(ValueReader.For(Naming.Default), arguments), CallMode.Call);
 
-    public Exchange Call(string program, string function, params object?[] arguments) => Submit(program, Invocation(function, arguments));
+    public Exchange Call(string program, string function, params object?[] arguments) =>
+        Submit(program, Invocation(function, arguments));
 
     public Exchange Submit(string program, IRequest body) => Submit(new Exchange(program, _exchanges.Count + 1, body));
 
@@ -56,19 +61,31 @@ internal sealed class SimulatedSender(CrashingWorld world, long id, Action<long,
 
     public void Retransmit()
     {
-        foreach (Exchange exchange in Pending) Transmit(exchange);
+        foreach (Exchange exchange in Pending)
+            Transmit(exchange);
     }
 
     public void TimeOutAnyCall()
     {
-        if (Pending.ToArray() is { Length: > 0 } waiting) Detach(waiting[world.Random.Next(waiting.Length)].Number);
+        if (Pending.ToArray() is { Length: > 0 } waiting)
+            Detach(waiting[world.Random.Next(waiting.Length)].Number);
     }
 
     /// <summary>Stops waiting for a call, whose result is then retained.</summary>
     public void Detach(long number)
     {
-        if (Pending.FirstOrDefault(one => one.Number == number) is { Body: Invoke { Mode: CallMode.Call, IdempotencyKey: null } call } exchange)
-            Restart(exchange, call with { Mode = CallMode.Send, Arguments = exchange.IsAccepted ? [] : call.Arguments });
+        if (
+            Pending.FirstOrDefault(one => one.Number == number) is
+            { Body: Invoke { Mode: CallMode.Call, IdempotencyKey: null } call } exchange
+        )
+            Restart(
+                exchange,
+                call with
+                {
+                    Mode = CallMode.Send,
+                    Arguments = exchange.IsAccepted ? [] : call.Arguments,
+                }
+            );
     }
 
     /// <summary>Drops everything, because the activation that sent it is gone.</summary>
@@ -79,7 +96,8 @@ internal sealed class SimulatedSender(CrashingWorld world, long id, Action<long,
         Exchange exchange = _byCorrelation[(int)request.Correlation];
         if (response is Returned or Failed { Kind: FailureKind.Raised or FailureKind.Limit or FailureKind.Faulted })
             Assert.Equal(exchange.Result ??= TextOf(response), TextOf(response));
-        if (exchange.Response is not null || exchange.Correlation != request.Correlation || response is Busy or Resend) return;
+        if (exchange.Response is not null || exchange.Correlation != request.Correlation || response is Busy or Resend)
+            return;
         if (response is Accepted && exchange.Body is Invoke { Mode: CallMode.Call } or GetResult)
         {
             world.HasChanged |= !exchange.IsAccepted;
@@ -96,15 +114,18 @@ internal sealed class SimulatedSender(CrashingWorld world, long id, Action<long,
         completed?.Invoke(exchange.Number, response);
     }
 
-    private static string TextOf(IResponse response) => response switch
-    {
-        Returned { Value: [] } => "",
-        Returned returned => $"{new ValueWriter(Naming.Default).Write<object?>(DataReader.ToValue(Meter.Unlimited(), returned.Value)) ?? "None"}",
-        Failed failed => $"{failed.Kind} {failed.Type}".TrimEnd(),
-        _ => response.GetType().Name,
-    };
+    private static string TextOf(IResponse response) =>
+        response switch
+        {
+            Returned { Value: [] } => "",
+            Returned returned =>
+                $"{new ValueWriter(Naming.Default).Write<object?>(DataReader.ToValue(Meter.Unlimited(), returned.Value)) ?? "None"}",
+            Failed failed => $"{failed.Kind} {failed.Type}".TrimEnd(),
+            _ => response.GetType().Name,
+        };
 
-    private GetResult FetchOf(Exchange exchange) => new(CallKey.Of(id, exchange.Number, ((Invoke)exchange.Body).IdempotencyKey).ToString(), Waits: true);
+    private GetResult FetchOf(Exchange exchange) =>
+        new(CallKey.Of(id, exchange.Number, ((Invoke)exchange.Body).IdempotencyKey).ToString(), Waits: true);
 
     private void Restart(Exchange exchange, IRequest body)
     {
@@ -115,15 +136,25 @@ internal sealed class SimulatedSender(CrashingWorld world, long id, Action<long,
 
     private void Transmit(Exchange exchange)
     {
-        Exchange[] channel = exchange.IsInChannel ? [.. _exchanges.Where(one => one.IsInChannel && one.Program == exchange.Program)] : [];
-        IRequest body = exchange is { IsAccepted: true, Body: Invoke { Mode: CallMode.Call } } ? FetchOf(exchange) : exchange.Body;
+        Exchange[] channel = exchange.IsInChannel
+            ? [.. _exchanges.Where(one => one.IsInChannel && one.Program == exchange.Program)]
+            : [];
+        IRequest body = exchange is { IsAccepted: true, Body: Invoke { Mode: CallMode.Call } }
+            ? FetchOf(exchange)
+            : exchange.Body;
         world.Send(
             new Request(new ProgramId(ProgramId.DefaultTenant, exchange.Program), body)
             {
-                Correlation = exchange.Correlation, Attempt = ++exchange.Attempt, Sender = id, Number = exchange.Number,
-                Previous = exchange.IsAccepted ? 0 : channel.LastOrDefault(one => one.Number < exchange.Number && !one.IsAccepted)?.Number ?? 0,
+                Correlation = exchange.Correlation,
+                Attempt = ++exchange.Attempt,
+                Sender = id,
+                Number = exchange.Number,
+                Previous = exchange.IsAccepted
+                    ? 0
+                    : channel.LastOrDefault(one => one.Number < exchange.Number && !one.IsAccepted)?.Number ?? 0,
                 Acknowledged = exchange.Acknowledged ?? channel.FirstOrDefault()?.Number ?? 0,
             },
-            this);
+            this
+        );
     }
 }

@@ -5,7 +5,9 @@ using Iridium.Actors.Runtime;
 
 namespace Iridium.Actors.Tests.Runtime;
 
-/// <summary>What is committed of one program in the <see cref="CrashingWorld"/>. It checks that each commit continues the last.</summary>
+/// <summary>
+/// What is committed of one program in the <see cref="CrashingWorld"/>. It checks that each commit continues the last.
+/// </summary>
 internal sealed class SimulatedStore
 {
     private readonly Dictionary<CallKey, CallResult> _results = [];
@@ -19,7 +21,8 @@ internal sealed class SimulatedStore
 
     public void Write(RuntimeCommit commit)
     {
-        if (commit.Entry is not null) Entries.Add((Entries.Count + 1, commit.Entry));
+        if (commit.Entry is not null)
+            Entries.Add((Entries.Count + 1, commit.Entry));
         Assert.Equal(Entries.Count, commit.SequenceNr);
         if (commit.Snapshot is not null)
         {
@@ -29,7 +32,8 @@ internal sealed class SimulatedStore
         Assert.Distinct(commit.Results.Select(one => one.Key));
         foreach ((CallKey key, CallResult result) in commit.Results)
         {
-            if (_results.TryGetValue(key, out CallResult? earlier)) Assert.Equal((earlier.Failure, earlier.Value), (result.Failure, result.Value));
+            if (_results.TryGetValue(key, out CallResult? earlier))
+                Assert.Equal((earlier.Failure, earlier.Value), (result.Failure, result.Value));
             _results[key] = CallResult.Parser.ParseFrom(result.ToByteArray());
         }
         foreach (OutputChunk chunk in commit.Output)
@@ -45,7 +49,14 @@ internal sealed class SimulatedStore
     public void ExpireResults() => _results.Clear();
 
     /// <summary>Restores the program from its latest snapshot.</summary>
-    public ProgramRuntime Recover(ProgramContext context) => Snapshots is [.., var (sequenceNr, snapshot)]
-        ? ProgramRuntime.Recover(context, snapshot, sequenceNr, Entries.Skip((int)sequenceNr).Select(entry => entry.Data), _output.Length)
-        : ProgramRuntime.Recover(context, null, 0, Entries.Select(entry => entry.Data), _output.Length);
+    public ProgramRuntime Recover(ProgramContext context) =>
+        Snapshots is [.., var (sequenceNr, snapshot)]
+            ? ProgramRuntime.Recover(
+                context,
+                snapshot,
+                sequenceNr,
+                Entries.Skip((int)sequenceNr).Select(entry => entry.Data),
+                _output.Length
+            )
+            : ProgramRuntime.Recover(context, null, 0, Entries.Select(entry => entry.Data), _output.Length);
 }

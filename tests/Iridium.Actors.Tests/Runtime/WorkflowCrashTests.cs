@@ -113,7 +113,10 @@ public class WorkflowCrashTests
         world.Run(until: () => paid.Response is not null);
         ProgramRuntime runtime = order.Runtime!;
 
-        Assert.Equal((ProgramStatus.Waiting, true, null, 0), (runtime.Execution.Status, runtime.IsIdle, runtime.NextWakeUp, runtime.Tasks.Length));
+        Assert.Equal(
+            (ProgramStatus.Waiting, true, null, 0),
+            (runtime.Execution.Status, runtime.IsIdle, runtime.NextWakeUp, runtime.Tasks.Length)
+        );
         Assert.True(runtime.Execution.Current!.Calls!.IsParked);
         SimulatedSender.Exchange same = client.Call("order", "is_same", paid.ToString());
         world.Run();
@@ -121,16 +124,20 @@ public class WorkflowCrashTests
     }
 
     [Fact, Trait("Category", "Long")]
-    public void A_parked_workflow_agrees_with_its_journal() => CrashingWorld.CheckEveryStep(10, "Limit Fuel, 6, a b c deposit", world =>
-    {
-        (SimulatedProgram order, SimulatedSender client) = (world.Add("order", Checkout), world.AddClient());
-        order.ChangeLimits(limits => limits.CallFuel = 60_000);
-        client.Call("order", "pay");
-        world.Run();
-        (SimulatedSender.Exchange spoil, SimulatedSender.Exchange count) = (client.Call("order", "spoil"), client.Call("order", "count"));
-        world.Run();
-        return $"{spoil}, {count}, {string.Join(" ", order.Host.Charged.Split(' ').Order())}";
-    });
+    public void A_parked_workflow_agrees_with_its_journal() =>
+        CrashingWorld.CheckEveryStep(10, "Limit Fuel, 6, a b c deposit", world =>
+        {
+            (SimulatedProgram order, SimulatedSender client) = (world.Add("order", Checkout), world.AddClient());
+            order.ChangeLimits(limits => limits.CallFuel = 60_000);
+            client.Call("order", "pay");
+            world.Run();
+            (SimulatedSender.Exchange spoil, SimulatedSender.Exchange count) = (
+                client.Call("order", "spoil"),
+                client.Call("order", "count")
+            );
+            world.Run();
+            return $"{spoil}, {count}, {string.Join(" ", order.Host.Charged.Split(' ').Order())}";
+        });
 
     [Fact]
     public void A_first_call_is_undone_to_the_end_of_the_top_level_code()
@@ -138,89 +145,112 @@ public class WorkflowCrashTests
         var world = new CrashingWorld(0, CrashingWorld.Faults.None);
         (SimulatedProgram order, SimulatedSender client) = (world.Add("order", Checkout), world.AddClient());
         order.ChangeLimits(limits => limits.CallFuel = 60_000);
-        (SimulatedSender.Exchange spoil, SimulatedSender.Exchange count) = (client.Call("order", "spoil"), client.Call("order", "count"));
+        (SimulatedSender.Exchange spoil, SimulatedSender.Exchange count) = (
+            client.Call("order", "spoil"),
+            client.Call("order", "count")
+        );
         world.Run();
 
         Assert.Equal("Limit Fuel, 3, deposit", $"{spoil}, {count}, {order.Host.Charged}");
     }
 
     [Fact, Trait("Category", "Long")]
-    public void An_approval_and_a_fan_out_happen_once() => CrashingWorld.CheckEveryStep(20, "3 None 2 placed a b c d e", world =>
-    {
-        (SimulatedProgram order, SimulatedSender client) = (world.Add("order", Order), world.AddClient());
-        SimulatedSender.Exchange[] calls = [client.Call("order", "place", "a", "b", "c"), client.Call("order", "approve"), client.Call("order", "inline", "d", "e")];
-        world.Run();
-        return $"{string.Join(" ", calls.AsEnumerable())} {History(world, client, "order")} {string.Join(" ", order.Host.Charged.Split(' ').Order())}";
-    });
+    public void An_approval_and_a_fan_out_happen_once() =>
+        CrashingWorld.CheckEveryStep(20, "3 None 2 placed a b c d e", world =>
+        {
+            (SimulatedProgram order, SimulatedSender client) = (world.Add("order", Order), world.AddClient());
+            SimulatedSender.Exchange[] calls =
+            [
+                client.Call("order", "place", "a", "b", "c"),
+                client.Call("order", "approve"),
+                client.Call("order", "inline", "d", "e"),
+            ];
+            world.Run();
+            return $"{string.Join(" ", calls.AsEnumerable())} {History(world, client, "order")} {string.Join(" ", order.Host.Charged.Split(' ').Order())}";
+        });
 
     [Fact, Trait("Category", "Long")]
-    public void Timers_fire_in_order_and_other_programs_are_asked_once() => CrashingWorld.CheckEveryStep(20, "120 expired 100 expired 200, asked asked asked", world =>
-    {
-        world.Add("order", Order);
-        world.Add("other", Order);
-        SimulatedSender client = world.AddClient();
-        client.Call("order", "expire", 200);
-        client.Call("order", "expire", 100);
-        SimulatedSender.Exchange sum = client.Call("order", "quotes");
-        world.Run();
-        return $"{sum} {History(world, client, "order")}, {History(world, client, "other")}";
-    });
+    public void Timers_fire_in_order_and_other_programs_are_asked_once() =>
+        CrashingWorld.CheckEveryStep(20, "120 expired 100 expired 200, asked asked asked", world =>
+        {
+            world.Add("order", Order);
+            world.Add("other", Order);
+            SimulatedSender client = world.AddClient();
+            client.Call("order", "expire", 200);
+            client.Call("order", "expire", 100);
+            SimulatedSender.Exchange sum = client.Call("order", "quotes");
+            world.Run();
+            return $"{sum} {History(world, client, "order")}, {History(world, client, "other")}";
+        });
 
     [Fact, Trait("Category", "Long")]
-    public void A_step_that_exceeds_a_limit_is_undone_and_fails_only_its_call() => CrashingWorld.CheckEveryStep(12, "Limit Fuel, free, finally, _broken KeyError, spin Fuel", world =>
-    {
-        (SimulatedProgram order, SimulatedSender client) = (world.Add("order", Order), world.AddClient());
-        order.ChangeLimits(limits => limits.CallFuel = 60_000);
-        client.Call("order", "detach");
-        world.Run();
-        (SimulatedSender.Exchange spin, SimulatedSender.Exchange locked) = (client.Call("order", "spin"), client.Call("order", "locked"));
-        world.Run();
-        return $"{spin}, {locked}, {History(world, client, "order")}, {order.Failures}";
-    });
+    public void A_step_that_exceeds_a_limit_is_undone_and_fails_only_its_call() =>
+        CrashingWorld.CheckEveryStep(12, "Limit Fuel, free, finally, _broken KeyError, spin Fuel", world =>
+        {
+            (SimulatedProgram order, SimulatedSender client) = (world.Add("order", Order), world.AddClient());
+            order.ChangeLimits(limits => limits.CallFuel = 60_000);
+            client.Call("order", "detach");
+            world.Run();
+            (SimulatedSender.Exchange spin, SimulatedSender.Exchange locked) = (
+                client.Call("order", "spin"),
+                client.Call("order", "locked")
+            );
+            world.Run();
+            return $"{spin}, {locked}, {History(world, client, "order")}, {order.Failures}";
+        });
 
     [Theory, Trait("Category", "Long")]
     [InlineData("place")]
     [InlineData("nap")]
-    public void Cancelling_raises_in_a_task_and_in_a_blocked_plain_call(string function) => CrashingWorld.CheckEveryStep(15, "Raised CancelledError", world =>
-    {
-        (SimulatedProgram order, SimulatedSender client) = (world.Add("order", Order), world.AddClient());
-        SimulatedSender.Exchange call = client.Call("order", function);
-        world.Run(until: () => order.Runtime is { IsLive: true, IsIdle: true, IsSettled: true, NextWakeUp: not null });
-        world.AddClient().Submit("order", new CancelCall(CallKey.Of(1, 1, null).ToString()));
-        // Time stands still until the request has arrived, or the call would time out first.
-        world.IsTimeFrozen = true;
-        world.Run();
-        return call.ToString();
-    });
+    public void Cancelling_raises_in_a_task_and_in_a_blocked_plain_call(string function) =>
+        CrashingWorld.CheckEveryStep(15, "Raised CancelledError", world =>
+        {
+            (SimulatedProgram order, SimulatedSender client) = (world.Add("order", Order), world.AddClient());
+            SimulatedSender.Exchange call = client.Call("order", function);
+            world.Run(until: () =>
+                order.Runtime is { IsLive: true, IsIdle: true, IsSettled: true, NextWakeUp: not null }
+            );
+            world.AddClient().Submit("order", new CancelCall(CallKey.Of(1, 1, null).ToString()));
+            // Time stands still until the request has arrived, or the call would time out first.
+            world.IsTimeFrozen = true;
+            world.Run();
+            return call.ToString();
+        });
 
     [Fact, Trait("Category", "Long")]
-    public void Retries_are_durable_and_keep_their_key() => CrashingWorld.CheckEveryStep(15, "HostFailure HostFailure after 30 s, flaky a flaky b", world =>
-    {
-        SimulatedProgram order = world.Add("order", Order);
-        SimulatedSender.Exchange call = world.AddClient().Call("order", "retry");
-        world.Run();
-        return $"{call}, {order.Host.Charged}";
-    });
+    public void Retries_are_durable_and_keep_their_key() =>
+        CrashingWorld.CheckEveryStep(15, "HostFailure HostFailure after 30 s, flaky a flaky b", world =>
+        {
+            SimulatedProgram order = world.Add("order", Order);
+            SimulatedSender.Exchange call = world.AddClient().Call("order", "retry");
+            world.Run();
+            return $"{call}, {order.Host.Charged}";
+        });
 
     [Fact, Trait("Category", "Long")]
-    public void Schedules_and_timers_run_until_a_step_that_is_not_undone_cancels_them() => CrashingWorld.CheckEveryStep(12, "True, Limit Fuel, Thu-08 Fri-08 Mon-08 reminded", world =>
-    {
-        (SimulatedProgram order, SimulatedSender client) = (world.Add("order", Order), world.AddClient());
-        order.ChangeLimits(limits => limits.CallFuel = 60_000);
-        (SimulatedSender.Exchange plan, SimulatedSender.Exchange regret) = (client.Call("order", "plan"), client.Call("order", "regret"));
-        world.Run();
-        return $"{plan}, {regret}, {History(world, client, "order")}";
-    });
+    public void Schedules_and_timers_run_until_a_step_that_is_not_undone_cancels_them() =>
+        CrashingWorld.CheckEveryStep(12, "True, Limit Fuel, Thu-08 Fri-08 Mon-08 reminded", world =>
+        {
+            (SimulatedProgram order, SimulatedSender client) = (world.Add("order", Order), world.AddClient());
+            order.ChangeLimits(limits => limits.CallFuel = 60_000);
+            (SimulatedSender.Exchange plan, SimulatedSender.Exchange regret) = (
+                client.Call("order", "plan"),
+                client.Call("order", "regret")
+            );
+            world.Run();
+            return $"{plan}, {regret}, {History(world, client, "order")}";
+        });
 
     [Fact, Trait("Category", "Long")]
-    public void A_failure_is_reported_although_the_call_that_created_its_task_still_waits() => CrashingWorld.CheckEveryStep(4, "_broken KeyError", world =>
-    {
-        SimulatedProgram order = world.Add("order", Order);
-        SimulatedSender.Exchange call = world.AddClient().Call("order", "neglect");
-        world.Run(until: () => order.Failures.Length > 0);
-        Assert.Null(call.Response);
-        return order.Failures;
-    });
+    public void A_failure_is_reported_although_the_call_that_created_its_task_still_waits() =>
+        CrashingWorld.CheckEveryStep(4, "_broken KeyError", world =>
+        {
+            SimulatedProgram order = world.Add("order", Order);
+            SimulatedSender.Exchange call = world.AddClient().Call("order", "neglect");
+            world.Run(until: () => order.Failures.Length > 0);
+            Assert.Null(call.Response);
+            return order.Failures;
+        });
 
     [Fact]
     public void A_waiting_call_does_not_keep_its_sender_s_later_results_in_memory()
@@ -236,7 +266,9 @@ public class WorkflowCrashTests
         }
 
         Assert.Single(ProgramSnapshot.Parser.ParseFrom(order.Runtime!.Fork().Snapshot).Senders.Single().Results);
-        SimulatedSender.Exchange repeated = client.Submit(new SimulatedSender.Exchange("order", number: 2, SimulatedSender.Invocation("history")));
+        SimulatedSender.Exchange repeated = client.Submit(
+            new SimulatedSender.Exchange("order", number: 2, SimulatedSender.Invocation("history"))
+        );
         world.AddClient().Call("order", "approve");
         world.Run();
         Assert.Equal("placed 1", $"{repeated} {placed}");
@@ -252,7 +284,10 @@ public class WorkflowCrashTests
         world.Run(until: () => order.Runtime is { IsIdle: true, IsSettled: true, Pending: 1 });
 
         ProgramTask task = Assert.Single(order.Runtime!.Tasks);
-        Assert.Equal(("place", 7, "await asyncio.wait_for(approved.wait(), 3 * 24 * 3600)", "Event approved"), (task.Function, task.Line, task.Source, task.WaitsFor));
+        Assert.Equal(
+            ("place", 7, "await asyncio.wait_for(approved.wait(), 3 * 24 * 3600)", "Event approved"),
+            (task.Function, task.Line, task.Source, task.WaitsFor)
+        );
         Assert.Equal(order.Runtime.NextWakeUp, task.Until);
     }
 

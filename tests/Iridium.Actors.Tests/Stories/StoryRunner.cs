@@ -16,7 +16,9 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Actors.Tests.Stories;
 
-/// <summary>Takes the steps of a <see cref="Story"/> in a <see cref="CrashingWorld"/>, and so in virtual time.</summary>
+/// <summary>
+/// Takes the steps of a <see cref="Story"/> in a <see cref="CrashingWorld"/>, and so in virtual time.
+/// </summary>
 /// <remarks>
 /// <code>
 /// deploy VERSION [--force], rollback, spawn VERSION   [=> rejected WORD]
@@ -34,7 +36,12 @@ internal sealed partial class StoryRunner
     private const int MaxSettlingSteps = 300;
 
     private readonly Story _story;
-    private readonly CrashingWorld _world = new(0, CrashingWorld.Faults.None) { SliceFuel = 100_000, IsTimeFrozen = true, PausesBetweenSteps = true };
+    private readonly CrashingWorld _world = new(0, CrashingWorld.Faults.None)
+    {
+        SliceFuel = 100_000,
+        IsTimeFrozen = true,
+        PausesBetweenSteps = true,
+    };
     private readonly SimulatedSender _client;
     private readonly List<string> _versions = [];
     private readonly Dictionary<string, SimulatedSender.Exchange> _sent = [];
@@ -50,7 +57,9 @@ internal sealed partial class StoryRunner
         _world.Factory = name => name.Split('/')[0] == Name ? Create(name, _current!) : null;
     }
 
-    /// <summary>Whether the steps' expectations are checked. If not, a deploy that is expected to be rejected is left out.</summary>
+    /// <summary>
+    /// Whether the steps' expectations are checked. If not, a deploy that is expected to be rejected is left out.
+    /// </summary>
     public bool Checks { get; init; } = true;
 
     /// <summary>Is called for each new program.</summary>
@@ -63,11 +72,23 @@ internal sealed partial class StoryRunner
         HostFunctions? host = _story.Read(version, "host") is null ? new SimulatedHost().Functions : null;
         if (!_compiled.TryGetValue((version, before, after), out PythonScript? script))
         {
-            _compiled[(version, before, after)] = script = PythonScript.Compile($"{before}{_story.Read(version, "main")}{after}", $"{Name}.py",
-                module => _story.Read(version, $"{module}.__init__") is { } package ? new PythonModule(package, $"{module}/__init__.py", IsPackage: true)
-                    : _story.Read(version, module) is { } source ? new PythonModule(source, $"{module}.py") : null, host);
+            _compiled[(version, before, after)] = script = PythonScript.Compile(
+                $"{before}{_story.Read(version, "main")}{after}",
+                $"{Name}.py",
+                module =>
+                    _story.Read(version, $"{module}.__init__") is { } package
+                        ? new PythonModule(package, $"{module}/__init__.py", IsPackage: true)
+                    : _story.Read(version, module) is { } source ? new PythonModule(source, $"{module}.py")
+                    : null,
+                host
+            );
         }
-        var template = Template.For(script.Verified, Convert.ToHexString(script.Verified.Hash.Span), $"{Name}.py", kind);
+        var template = Template.For(
+            script.Verified,
+            Convert.ToHexString(script.Verified.Hash.Span),
+            $"{Name}.py",
+            kind
+        );
         (template.Deployment, template.Version, template.IsDurable) = (Name, number, true);
         return new ProgramVersion(template, script.Verified);
     }
@@ -81,22 +102,37 @@ internal sealed partial class StoryRunner
             (bool succeeds, string outcome) = Take(parts[0], isRejected: parts is [_, ['r', 'e', 'j', ..]]);
             Settle();
             _transcript.Append($"{step}: {(succeeds ? outcome : "failed")}\n");
-            bool isExpected = parts is not [_, var expected] ? succeeds
-                : expected.Split(' ', 2) is ["error" or "rejected", var word] ? !succeeds && outcome.Contains(word, StringComparison.Ordinal)
+            bool isExpected =
+                parts is not [_, var expected] ? succeeds
+                : expected.Split(' ', 2) is ["error" or "rejected", var word]
+                    ? !succeeds && outcome.Contains(word, StringComparison.Ordinal)
                 : succeeds && JsonNode.DeepEquals(JsonNode.Parse(expected), JsonNode.Parse(outcome));
             Assert.True(isExpected || !Checks, $"{step}\n    {outcome}");
         }
-        foreach ((string name, SimulatedProgram program) in _world.Programs) _transcript.Append($"{name}: {LineNumber().Replace(program.Output, "")}\n");
+        foreach ((string name, SimulatedProgram program) in _world.Programs)
+            _transcript.Append($"{name}: {LineNumber().Replace(program.Output, "")}\n");
         return $"{_transcript}";
     }
 
     private static (bool, string) OutcomeOf(byte[] value) =>
-        (true, new ValueWriter(Naming.Default).Write<JsonElement>(DataReader.ToValue(Meter.Unlimited(), value)).GetRawText());
+        (
+            true,
+            new ValueWriter(Naming.Default)
+                .Write<JsonElement>(DataReader.ToValue(Meter.Unlimited(), value))
+                .GetRawText()
+        );
 
     private static Invoke InvocationOf(string function, string arguments)
     {
         List<object?> values = [];
-        for (var reader = new Utf8JsonReader(Encoding.UTF8.GetBytes(arguments), new JsonReaderOptions { AllowMultipleValues = true }); arguments.Length > 0 && reader.Read();)
+        for (
+            var reader = new Utf8JsonReader(
+                Encoding.UTF8.GetBytes(arguments),
+                new JsonReaderOptions { AllowMultipleValues = true }
+            );
+            arguments.Length > 0 && reader.Read();
+
+        )
             values.Add(JsonElement.ParseValue(ref reader));
         return SimulatedSender.Invocation(function, [.. values]);
     }
@@ -110,31 +146,58 @@ internal sealed partial class StoryRunner
         string rest = step[words[0].Length..].TrimStart();
         switch (words[0])
         {
-            case "deploy" or "spawn" or "rollback" when isRejected && !Checks: break;
-            case "deploy" or "spawn": return Deploy(words[1], words[0] == "spawn" ? ProgramKind.Script : ProgramKind.Service, forces: words[2] == "--force");
-            case "rollback": return Deploy(_versions[^2], ProgramKind.Service, forces: false);
-            case "plan": return !Checks ? (true, "") : (words[1] == "not" ? !_plan.Contains(rest[4..], StringComparison.Ordinal) : _plan.Contains(rest, StringComparison.Ordinal), _plan);
-            case "call": return Await(_client.Submit($"{Name}/{words[1]}", InvocationOf(words[2], words[3])));
+            case "deploy" or "spawn" or "rollback" when isRejected && !Checks:
+                break;
+            case "deploy" or "spawn":
+                return Deploy(
+                    words[1],
+                    words[0] == "spawn" ? ProgramKind.Script : ProgramKind.Service,
+                    forces: words[2] == "--force"
+                );
+            case "rollback":
+                return Deploy(_versions[^2], ProgramKind.Service, forces: false);
+            case "plan":
+                return !Checks
+                    ? (true, "")
+                    : (
+                        words[1] == "not"
+                            ? !_plan.Contains(rest[4..], StringComparison.Ordinal)
+                            : _plan.Contains(rest, StringComparison.Ordinal),
+                        _plan
+                    );
+            case "call":
+                return Await(_client.Submit($"{Name}/{words[1]}", InvocationOf(words[2], words[3])));
             case "send":
                 string[] named = $" {words[3]}".Split(" as ");
-                _sent[named[1]] = _client.Submit($"{Name}/{words[1]}", InvocationOf(words[2], named[0].Trim()) with { Mode = CallMode.Send });
+                _sent[named[1]] = _client.Submit(
+                    $"{Name}/{words[1]}",
+                    InvocationOf(words[2], named[0].Trim()) with
+                    {
+                        Mode = CallMode.Send,
+                    }
+                );
                 break;
-            case "result": return Await(_sent[rest]);
+            case "result":
+                return Await(_sent[rest]);
             case "cancel":
                 _client.Submit(_sent[rest].Program, new CancelCall(CallKey.Of(1, _sent[rest].Number, null).ToString()));
                 break;
-            case "query" or "version": return Query($"{Name}/{words[1]}", words[0] == "query" ? $"{words[2]} {words[3]}" : "info().version");
+            case "query" or "version":
+                return Query($"{Name}/{words[1]}", words[0] == "query" ? $"{words[2]} {words[3]}" : "info().version");
             case "line":
                 _client.Submit(Name, new WriteLine(rest));
                 break;
-            case "output": return (true, JsonSerializer.Serialize(_world.Programs[Name].Output));
+            case "output":
+                return (true, JsonSerializer.Serialize(_world.Programs[Name].Output));
             case "kill":
-                foreach (SimulatedProgram program in _world.Programs.Values) program.Crash();
+                foreach (SimulatedProgram program in _world.Programs.Values)
+                    program.Crash();
                 break;
             case "sleep":
                 Sleep(_world.Now.AddSeconds(double.Parse(rest, CultureInfo.InvariantCulture)));
                 break;
-            default: throw new ArgumentException($"Unknown step: {step}");
+            default:
+                throw new ArgumentException($"Unknown step: {step}");
         }
         return (true, "");
     }
@@ -148,7 +211,20 @@ internal sealed partial class StoryRunner
     private void Sleep(DateTimeOffset end)
     {
         for (; _world.Now < end; Settle())
-            _world.Wait(TimeSpan.FromTicks(Math.Max(10, (_world.Programs.Values.Select(program => program.Runtime!.NextWakeUp).Append(end).Min()!.Value - _world.Now).Ticks)));
+            _world.Wait(
+                TimeSpan.FromTicks(
+                    Math.Max(
+                        10,
+                        (
+                            _world
+                                .Programs.Values.Select(program => program.Runtime!.NextWakeUp)
+                                .Append(end)
+                                .Min()!
+                                .Value - _world.Now
+                        ).Ticks
+                    )
+                )
+            );
     }
 
     private (bool, string) Await(SimulatedSender.Exchange call)
@@ -156,20 +232,33 @@ internal sealed partial class StoryRunner
         _world.IsTimeFrozen = false;
         _world.Run(until: () => call.Response is not null);
         _world.IsTimeFrozen = true;
-        return call.Response is Returned returned ? OutcomeOf(returned.Value) : (false, call.Response is Failed failed ? $"{failed.Message}\n{failed.Traceback}" : $"{call}");
+        return call.Response is Returned returned
+            ? OutcomeOf(returned.Value)
+            : (false, call.Response is Failed failed ? $"{failed.Message}\n{failed.Traceback}" : $"{call}");
     }
 
     private (bool, string) Query(string name, string expression)
     {
-        if (_world.Programs.GetValueOrDefault(name)?.Runtime is not { Execution.Current: { } current } runtime) return (false, $"There is no program '{name}'.");
+        if (_world.Programs.GetValueOrDefault(name)?.Runtime is not { Execution.Current: { } current } runtime)
+            return (false, $"There is no program '{name}'.");
         _world.Run(until: () => runtime.IsBlocked || runtime.IsBetweenSteps);
         try
         {
-            var host = new QueryHost(runtime.ResultWithoutEffect, _ => new HostReply.Milliseconds(0), runtime.Limits.CallFuel, runtime.Limits.PayloadBytes);
+            var host = new QueryHost(
+                runtime.ResultWithoutEffect,
+                _ => new HostReply.Milliseconds(0),
+                runtime.Limits.CallFuel,
+                runtime.Limits.PayloadBytes
+            );
             current = runtime.Execution.Current!;
-            var evaluation = new QueryEvaluation(QueryCompiler.Compile(current.Machine.Image, current.Module, expression), current.Machine, host);
+            var evaluation = new QueryEvaluation(
+                QueryCompiler.Compile(current.Machine.Image, current.Module, expression),
+                current.Machine,
+                host
+            );
             while (true)
-                if (evaluation.Run(Interpreter.Instance, runtime.Limits.CallFuel) is { } result) return OutcomeOf(result);
+                if (evaluation.Run(Interpreter.Instance, runtime.Limits.CallFuel) is { } result)
+                    return OutcomeOf(result);
         }
         catch (Exception failure) when (failure is PythonException or InvalidScriptException)
         {
@@ -179,16 +268,42 @@ internal sealed partial class StoryRunner
 
     private (bool, string) Deploy(string version, ProgramKind kind, bool forces)
     {
-        if (_versions is [.., var latest] && latest == version) return (true, "");
+        if (_versions is [.., var latest] && latest == version)
+            return (true, "");
         _versions.Add(version);
         ProgramVersion target = Compile(_versions.Count, kind);
-        SimulatedProgram[] programs = [.. _world.Programs.Values.Where(program => !program.Runtime!.Execution.HasEnded)];
+        SimulatedProgram[] programs =
+        [
+            .. _world.Programs.Values.Where(program => !program.Runtime!.Execution.HasEnded),
+        ];
         var builder = new PlanBuilder(new Candidate(target, default, null, _current), programs.Length);
         foreach (SimulatedProgram program in Checks ? programs : [])
         {
-            var history = new InstanceHistory(program.Context, new StoredHistory(Stored(program.Store.Snapshots), Stored(program.Store.Entries)));
-            Call[] watches = [.. _watches.Where(one => one.Watcher == program.Context.Id.Name).Select(one => new Call { Function = one.Watch.Function, Arguments = one.Watch.Arguments.ToByteString() })];
-            builder.Try(new UpgradeTrial(program.Context, new UpgradeOffer(target, watches), Interpreter.Instance, _world.Now, default), history, calls: 20);
+            var history = new InstanceHistory(
+                program.Context,
+                new StoredHistory(Stored(program.Store.Snapshots), Stored(program.Store.Entries))
+            );
+            Call[] watches =
+            [
+                .. _watches
+                    .Where(one => one.Watcher == program.Context.Id.Name)
+                    .Select(one => new Call
+                    {
+                        Function = one.Watch.Function,
+                        Arguments = one.Watch.Arguments.ToByteString(),
+                    }),
+            ];
+            builder.Try(
+                new UpgradeTrial(
+                    program.Context,
+                    new UpgradeOffer(target, watches),
+                    Interpreter.Instance,
+                    _world.Now,
+                    default
+                ),
+                history,
+                calls: 20
+            );
         }
         _plan = builder.Build().ToText();
         if (builder.Rejected > 0 && !forces)
@@ -197,11 +312,14 @@ internal sealed partial class StoryRunner
             return (false, _plan);
         }
         _current = target;
-        foreach (SimulatedProgram program in programs) program.Deploy(target);
-        if (kind == ProgramKind.Script && programs.Length == 0) Create(Name, target);
+        foreach (SimulatedProgram program in programs)
+            program.Deploy(target);
+        if (kind == ProgramKind.Script && programs.Length == 0)
+            Create(Name, target);
         return (true, "");
 
-        static StoredEntry[] Stored(List<(long SequenceNr, ReadOnlyMemory<byte> Data)> rows) => [.. rows.Select(row => new StoredEntry(row.SequenceNr, default, row.Data))];
+        static StoredEntry[] Stored(List<(long SequenceNr, ReadOnlyMemory<byte> Data)> rows) =>
+            [.. rows.Select(row => new StoredEntry(row.SequenceNr, default, row.Data))];
     }
 
     private SimulatedProgram Create(string name, ProgramVersion code)
@@ -219,15 +337,32 @@ internal sealed partial class StoryRunner
             case HostCallRequest.Start start:
                 string name = start.Name.Length > 0 ? start.Name : $"{start.Module}-{_world.Programs.Count}";
                 if (!_world.Programs.ContainsKey(name))
-                    Create(name, _current! with { Template = new Template(_current.Template) { Module = start.Module, Kind = (int)ProgramKind.Service } });
+                    Create(
+                        name,
+                        _current! with
+                        {
+                            Template = new Template(_current.Template)
+                            {
+                                Module = start.Module,
+                                Kind = (int)ProgramKind.Service,
+                            },
+                        }
+                    );
                 return HostResultData.OfProgram(name);
-            case HostCallRequest.Find find: return _world.Programs.ContainsKey(find.Program) ? HostResultData.OfProgram(find.Program) : HostResultData.None;
+            case HostCallRequest.Find find:
+                return _world.Programs.ContainsKey(find.Program)
+                    ? HostResultData.OfProgram(find.Program)
+                    : HostResultData.None;
             case HostCallRequest.Watch watch:
                 _watches.Add((watch.Program ?? caller.Context.Id.Name, watch));
                 break;
             case HostCallRequest.End end:
                 _client.Submit(end.Program, new Terminate());
-                foreach ((string watcher, HostCallRequest.Watch watch) in _watches.Where(one => one.Watch.Watched == end.Program))
+                foreach (
+                    (string watcher, HostCallRequest.Watch watch) in _watches.Where(one =>
+                        one.Watch.Watched == end.Program
+                    )
+                )
                     _client.Submit(watcher, new Invoke(watch.Function, watch.Arguments, CallMode.OneWay));
                 _watches.RemoveAll(one => one.Watch.Watched == end.Program);
                 break;

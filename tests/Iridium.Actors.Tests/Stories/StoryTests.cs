@@ -5,7 +5,9 @@ using Xunit.Abstractions;
 
 namespace Iridium.Actors.Tests.Stories;
 
-/// <summary>The rules of docs/upgrades.md and docs/workflows.md, one story each, and the properties that hold for all programs.</summary>
+/// <summary>
+/// The rules of docs/upgrades.md and docs/workflows.md, one story each, and the properties that hold for all programs.
+/// </summary>
 public sealed class StoryTests(ITestOutputHelper output)
 {
     /// <summary>Empties what it can reach, and then fails.</summary>
@@ -21,9 +23,13 @@ public sealed class StoryTests(ITestOutputHelper output)
 
     private static readonly Dictionary<string, Story> ByTitle = Story.All.ToDictionary(story => story.Title);
 
-    /// <summary>The variable <c>IRIDIUM_STORIES</c> names a folder of further stories; see <see cref="Story.InFolders"/>.</summary>
-    private static readonly Dictionary<string, Story> Programs = ByTitle.Values.Concat(Story.SampleScripts)
-        .Concat(Environment.GetEnvironmentVariable("IRIDIUM_STORIES") is { } folder ? Story.InFolders(folder) : []).ToDictionary(story => story.Title);
+    /// <summary>
+    /// The variable <c>IRIDIUM_STORIES</c> names a folder of further stories; see <see cref="Story.InFolders"/>.
+    /// </summary>
+    private static readonly Dictionary<string, Story> Programs = ByTitle
+        .Values.Concat(Story.SampleScripts)
+        .Concat(Environment.GetEnvironmentVariable("IRIDIUM_STORIES") is { } folder ? Story.InFolders(folder) : [])
+        .ToDictionary(story => story.Title);
 
     public static TheoryData<string> Titles => new(ByTitle.Keys);
 
@@ -42,7 +48,13 @@ public sealed class StoryTests(ITestOutputHelper output)
             long fuel = -1;
             program.Observer = runtime =>
             {
-                if (!runtime.IsLive || !runtime.Upgrades.IsPossible || runtime.Upgrades.IsPending || runtime.Execution.Fuel == fuel) return;
+                if (
+                    !runtime.IsLive
+                    || !runtime.Upgrades.IsPossible
+                    || runtime.Upgrades.IsPending
+                    || runtime.Execution.Fuel == fuel
+                )
+                    return;
                 outcomes.Add(UpgradeInPlace(runner, program, runtime));
                 fuel = runtime.Execution.Fuel;
             };
@@ -51,19 +63,37 @@ public sealed class StoryTests(ITestOutputHelper output)
         string disturbed = runner.Run();
 
         output.WriteLine($"{outcomes.Count(outcome => outcome.Rejection is null)} of {outcomes.Count} points upgraded");
-        Assert.All(outcomes, outcome => Assert.Contains("not allowed during an upgrade", outcome.Rejection ?? "not allowed during an upgrade"));
-        Assert.Empty(outcomes.SelectMany(outcome => outcome.Report.Changed.Concat(outcome.Report.Added).Concat(outcome.Report.Removed)));
-        if (!outcomes.SelectMany(outcome => outcome.Report.Warnings).Any(warning => warning.EndsWith("start again", StringComparison.Ordinal)))
-            Assert.Equal(new StoryRunner(Programs[title]) { Checks = false }.Run().Split('\n'), disturbed.Split('\n'));
+        Assert.All(outcomes, outcome =>
+            Assert.Contains("not allowed during an upgrade", outcome.Rejection ?? "not allowed during an upgrade")
+        );
+        Assert.Empty(
+            outcomes.SelectMany(outcome =>
+                outcome.Report.Changed.Concat(outcome.Report.Added).Concat(outcome.Report.Removed)
+            )
+        );
+        if (
+            !outcomes
+                .SelectMany(outcome => outcome.Report.Warnings)
+                .Any(warning => warning.EndsWith("start again", StringComparison.Ordinal))
+        )
+            Assert.Equal(
+                new StoryRunner(Programs[title]) { Checks = false }
+                    .Run()
+                    .Split('\n'),
+                disturbed.Split('\n')
+            );
     }
 
     private static UpgradeOutcome UpgradeInPlace(StoryRunner runner, SimulatedProgram program, ProgramRuntime runtime)
     {
         (int version, byte[] before) = (runtime.Version, Snapshot.Take(runtime.Execution.Current!.Machine));
         // A child does not run the main module, and so has no such migration.
-        if (program.Context.Template.Module.Length == 0) Assert.NotNull(Try(runner.Compile(version, program.Context.Template.ProgramKind, after: Vandal)).Rejection);
+        if (program.Context.Template.Module.Length == 0)
+            Assert.NotNull(Try(runner.Compile(version, program.Context.Template.ProgramKind, after: Vandal)).Rejection);
         Assert.Equal(before, Snapshot.Take(runtime.Execution.Current.Machine));
-        UpgradeOutcome outcome = Try(runner.Compile(version, program.Context.Template.ProgramKind, before: "# A comment.\n"));
+        UpgradeOutcome outcome = Try(
+            runner.Compile(version, program.Context.Template.ProgramKind, before: "# A comment.\n")
+        );
         // The story's own deploys count on from here.
         outcome.Code?.Template.Version = version;
         return outcome;

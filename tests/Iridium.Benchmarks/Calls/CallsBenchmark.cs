@@ -77,13 +77,17 @@ internal sealed class CallsBenchmark : IBenchmark
     public IEnumerable<Figure> Run(BenchmarkOptions options)
     {
         if (options.Wants("rule"))
-            foreach (Figure figure in RunRule(options)) yield return figure;
+            foreach (Figure figure in RunRule(options))
+                yield return figure;
         if (options.Wants("add"))
-            foreach (Figure figure in RunAdd(options)) yield return figure;
+            foreach (Figure figure in RunAdd(options))
+                yield return figure;
         if (options.Wants("remote"))
-            foreach (Figure figure in RunRemote(options)) yield return figure;
+            foreach (Figure figure in RunRemote(options))
+                yield return figure;
         if (options.Wants("stored"))
-            foreach (Figure figure in Durable.DurableBenchmark.Calls(options)) yield return figure;
+            foreach (Figure figure in Durable.DurableBenchmark.Calls(options))
+                yield return figure;
     }
 
     private static List<Figure> RunAdd(BenchmarkOptions options)
@@ -95,21 +99,35 @@ internal sealed class CallsBenchmark : IBenchmark
         node.Client.DeployAsync("counter", script, new DeployOptions { IsDurable = false }).Wait();
         IProgramHandle[] programs = [.. numbers.Select(number => node.Start("counter", $"{number}"))];
         IActorRef[] actors = [.. numbers.Select(_ => node.System.ActorOf(Props.Create(() => new Adder())))];
-        IAdderGrain[] grains = [.. numbers.Select(number => silo.Services.GetRequiredService<IGrainFactory>().GetGrain<IAdderGrain>(number))];
+        IAdderGrain[] grains =
+        [
+            .. numbers.Select(number =>
+                silo.Services.GetRequiredService<IGrainFactory>().GetGrain<IAdderGrain>(number)
+            ),
+        ];
         // Programs run on their own threads. This shows the cost of the thread switches.
         IActorRef beside = node.System.ActorOf(Props.Create(() => new Adder()).WithDispatcher("iridium.vm-dispatcher"));
         List<Figure> figures =
         [
             .. Duel.Run(
-                $"add(5) to {Programs} at once", "us", options.Rounds,
-                () => TimeAll(programs, one => one.CallAsync<long>("add", [5])), "1 x grain",
-                ("Akka.NET Ask", () => TimeAll(actors, one => one.Ask<long>(5L))), ("Orleans grain", () => TimeAll(grains, one => one.Add(5)))),
+                $"add(5) to {Programs} at once",
+                "us",
+                options.Rounds,
+                () => TimeAll(programs, one => one.CallAsync<long>("add", [5])),
+                "1 x grain",
+                ("Akka.NET Ask", () => TimeAll(actors, one => one.Ask<long>(5L))),
+                ("Orleans grain", () => TimeAll(grains, one => one.Add(5)))
+            ),
             .. Duel.Run(
-                "add(5), one after the other", "us", options.Rounds,
-                () => Time(Sequential, () => programs[0].CallAsync<long>("add", [5])), "3 x Ask",
+                "add(5), one after the other",
+                "us",
+                options.Rounds,
+                () => Time(Sequential, () => programs[0].CallAsync<long>("add", [5])),
+                "3 x Ask",
                 ("Akka.NET Ask", () => Time(Sequential, () => actors[0].Ask<long>(5L))),
                 ("Ask, our threads", () => Time(Sequential, () => beside.Ask<long>(5L))),
-                ("Orleans grain", () => Time(Sequential, () => grains[0].Add(5)))),
+                ("Orleans grain", () => Time(Sequential, () => grains[0].Add(5)))
+            ),
         ];
         silo.StopAsync().Wait();
         return figures;
@@ -120,32 +138,69 @@ internal sealed class CallsBenchmark : IBenchmark
         // Named programs on two nodes need a store that both can open, even if they are not durable.
         using var store = new Durable.BenchmarkStore();
         using var node = new BenchmarkNode(iridium => iridium.Store.Location = store.Location);
-        using var other = new BenchmarkNode(iridium => (iridium.Node.Alias, iridium.Store.Location) = ("other", store.Location), node);
-        node.Client.DeployAsync("counter", PythonScript.Compile(Counter, "counter.py"), new DeployOptions { IsDurable = false }).Wait();
+        using var other = new BenchmarkNode(
+            iridium => (iridium.Node.Alias, iridium.Store.Location) = ("other", store.Location),
+            node
+        );
+        node.Client.DeployAsync(
+                "counter",
+                PythonScript.Compile(Counter, "counter.py"),
+                new DeployOptions { IsDurable = false }
+            )
+            .Wait();
         IProgramHandle far = node.Start("counter", "far", node: "other");
         other.System.ActorOf(Props.Create(() => new Adder()), "adder");
-        IActorRef farActor = node.System.ActorSelection($"{other.Address}/user/adder").ResolveOne(TimeSpan.FromMinutes(1)).Result;
-        return [.. Duel.Run(
-            "add(5) on another node", "us", options.Rounds, () => Time(Sequential / 4, () => far.CallAsync<long>("add", [5])), "1.5 x Ask",
-            ("Akka.NET Ask", () => Time(Sequential / 4, () => farActor.Ask<long>(5L))))];
+        IActorRef farActor = node
+            .System.ActorSelection($"{other.Address}/user/adder")
+            .ResolveOne(TimeSpan.FromMinutes(1))
+            .Result;
+        return
+        [
+            .. Duel.Run(
+                "add(5) on another node",
+                "us",
+                options.Rounds,
+                () => Time(Sequential / 4, () => far.CallAsync<long>("add", [5])),
+                "1.5 x Ask",
+                ("Akka.NET Ask", () => Time(Sequential / 4, () => farActor.Ask<long>(5L)))
+            ),
+        ];
     }
 
     private static IEnumerable<Figure> RunRule(BenchmarkOptions options)
     {
-        JsonElement order = JsonSerializer.SerializeToElement(new
-        {
-            customer = "Ada Lovelace", country = "NL", express = true, note = new string('x', 545),
-            lines = Enumerable.Range(1, 10).Select(number => new { item = $"lamp-{number}", count = number, cents = 450 }),
-        });
+        JsonElement order = JsonSerializer.SerializeToElement(
+            new
+            {
+                customer = "Ada Lovelace",
+                country = "NL",
+                express = true,
+                note = new string('x', 545),
+                lines = Enumerable
+                    .Range(1, 10)
+                    .Select(number => new
+                    {
+                        item = $"lamp-{number}",
+                        count = number,
+                        cents = 450,
+                    }),
+            }
+        );
         PythonProgram rules = PythonScript.Compile(Rule, "rules.py").Start();
         using var engine = new Engine();
         engine.Execute(JavaScriptRule);
         string json = order.GetRawText();
         var parser = new Jint.Native.Json.JsonParser(engine);
         return Duel.Run(
-            $"a rule on an event of {json.Length} bytes", "us", options.Rounds,
-            () => Time(Events, () => Task.FromResult(rules.Call<List<string>>("problems", order))), "10 us",
-            ("Jint", () => Time(Events, () => Task.FromResult(engine.Invoke("problems", parser.Parse(json)).AsArray().Length))));
+            $"a rule on an event of {json.Length} bytes",
+            "us",
+            options.Rounds,
+            () => Time(Events, () => Task.FromResult(rules.Call<List<string>>("problems", order))),
+            "10 us",
+            ("Jint", () =>
+                Time(Events, () => Task.FromResult(engine.Invoke("problems", parser.Parse(json)).AsArray().Length))
+            )
+        );
     }
 
     private static double Time<T>(int count, Func<Task<T>> call)
@@ -155,7 +210,8 @@ internal sealed class CallsBenchmark : IBenchmark
         async Task<double> Measure()
         {
             long start = Stopwatch.GetTimestamp();
-            for (int index = 0; index < count; index++) await call().ConfigureAwait(false);
+            for (int index = 0; index < count; index++)
+                await call().ConfigureAwait(false);
             return Stopwatch.GetElapsedTime(start).TotalMicroseconds / count;
         }
     }
@@ -163,10 +219,14 @@ internal sealed class CallsBenchmark : IBenchmark
     private static double TimeAll<T>(T[] all, Func<T, Task<long>> call)
     {
         long start = Stopwatch.GetTimestamp();
-        Task.WhenAll(all.Select(async one =>
-        {
-            for (int index = 0; index < CallsEach; index++) await call(one).ConfigureAwait(false);
-        })).Wait();
+        Task.WhenAll(
+                all.Select(async one =>
+                {
+                    for (int index = 0; index < CallsEach; index++)
+                        await call(one).ConfigureAwait(false);
+                })
+            )
+            .Wait();
         return Stopwatch.GetElapsedTime(start).TotalMicroseconds / (all.Length * CallsEach);
     }
 

@@ -36,18 +36,25 @@ internal sealed class ProgramsBenchmark : IBenchmark
         yield return Duel.Once("a reply, nothing beside it", "ms", () => Slowest(plain));
         Spawn(node, Endless, Loops);
         yield return Duel.Once($"a reply beside {Loops} loops", "ms", () => Slowest(plain), "50");
-        yield return Duel.Once($"a program's start beside {Loops} loops", "ms", () => Time(() => Spawn(node, Short, 1)), "100");
+        yield return Duel.Once(
+            $"a program's start beside {Loops} loops",
+            "ms",
+            () => Time(() => Spawn(node, Short, 1)),
+            "100"
+        );
 
         void Start(int first, int count)
         {
-            for (int number = first; number < first + count; number++) node.Start("adder", $"{number}");
+            for (int number = first; number < first + count; number++)
+                node.Start("adder", $"{number}");
         }
     }
 
     private static void Spawn(BenchmarkNode node, string source, int count)
     {
         var image = new ProgramImage("bench", Assembler.Assemble(source).Image!);
-        for (int number = 0; number < count; number++) node.Client.SpawnAsync(image).Wait();
+        for (int number = 0; number < count; number++)
+            node.Client.SpawnAsync(image).Wait();
     }
 
     /// <summary>The 99th percentile of an actor's reply times.</summary>

@@ -70,7 +70,8 @@ internal sealed class TenantsBenchmark : IBenchmark
 
     public string Verb => "tenants";
 
-    public string Summary => "a counter's latency beside another tenant's busy programs: --filter chain, loops, natives or hostile";
+    public string Summary =>
+        "a counter's latency beside another tenant's busy programs: --filter chain, loops, natives or hostile";
 
     public IEnumerable<Figure> Run(BenchmarkOptions options)
     {
@@ -80,7 +81,10 @@ internal sealed class TenantsBenchmark : IBenchmark
         IProgramHandle counter = node.Start("counter", "");
         TimeSpan round = TimeSpan.FromSeconds(2) * options.Scale;
         IIridiumClient[] one = [node.Client.ForTenant("busy")];
-        IIridiumClient[] many = [.. Enumerable.Range(0, 40).Select(number => node.Client.ForTenant($"hostile{number}"))];
+        IIridiumClient[] many =
+        [
+            .. Enumerable.Range(0, 40).Select(number => node.Client.ForTenant($"hostile{number}")),
+        ];
         node.Client.DeployAsync("slow", PythonScript.Compile(SlowCounter)).Wait();
         (string, IProgramHandle, IIridiumClient[], string, int)[] attacks =
         [
@@ -89,18 +93,34 @@ internal sealed class TenantsBenchmark : IBenchmark
         ];
         foreach ((string name, IProgramHandle called, IIridiumClient[] tenants, string source, int count) in attacks)
         {
-            if (!options.Wants(name)) continue;
+            if (!options.Wants(name))
+                continue;
             yield return Duel.Run(
-                name, "ms", options.Rounds,
-                () => Beside(tenants, source, count, () => Latencies(called, round, omitsPauses: true).Max()),
-                "50 ms", ("alone", () => Latencies(called, round, omitsPauses: true).Max())).Single();
+                    name,
+                    "ms",
+                    options.Rounds,
+                    () => Beside(tenants, source, count, () => Latencies(called, round, omitsPauses: true).Max()),
+                    "50 ms",
+                    ("alone", () => Latencies(called, round, omitsPauses: true).Max())
+                )
+                .Single();
         }
-        foreach ((string name, string source, int count) in ((string, string, int)[])[("a chain of iterators", Chain, 1), ("100 endless loops", Loop, 100)])
+        foreach (
+            (string name, string source, int count) in ((string, string, int)[])
+                [("a chain of iterators", Chain, 1), ("100 endless loops", Loop, 100)]
+        )
         {
-            if (!options.Wants(name)) continue;
+            if (!options.Wants(name))
+                continue;
             yield return Duel.Run(
-                $"p50 beside {name}", "ms", options.Rounds, () => Beside(one, source, count, () => Median(counter, round)),
-                Target, ("alone", () => Median(counter, round))).Single();
+                    $"p50 beside {name}",
+                    "ms",
+                    options.Rounds,
+                    () => Beside(one, source, count, () => Median(counter, round)),
+                    Target,
+                    ("alone", () => Median(counter, round))
+                )
+                .Single();
         }
     }
 
@@ -108,8 +128,14 @@ internal sealed class TenantsBenchmark : IBenchmark
     private static double Beside(IIridiumClient[] tenants, string source, int count, Func<double> measure)
     {
         PythonScript script = tenants[0].Compile(source, "busy.py");
-        foreach (IIridiumClient tenant in tenants) tenant.DeployAsync("busy", script).Wait();
-        IProgramHandle[] programs = [.. tenants.SelectMany(tenant => Enumerable.Range(0, count).Select(number => tenant.GetProgram("busy", $"{number}")))];
+        foreach (IIridiumClient tenant in tenants)
+            tenant.DeployAsync("busy", script).Wait();
+        IProgramHandle[] programs =
+        [
+            .. tenants.SelectMany(tenant =>
+                Enumerable.Range(0, count).Select(number => tenant.GetProgram("busy", $"{number}"))
+            ),
+        ];
         Task.WaitAll(programs.Select(program => program.SendAsync("begin", [])));
         double result = measure();
         if (programs[0].DescribeAsync().Result is { Status: not ProgramStatus.Running, Pending: 0 } idle)
@@ -120,17 +146,24 @@ internal sealed class TenantsBenchmark : IBenchmark
         return result;
     }
 
-    private static double Median(IProgramHandle counter, TimeSpan duration) => Duel.Median(Latencies(counter, duration));
+    private static double Median(IProgramHandle counter, TimeSpan duration) =>
+        Duel.Median(Latencies(counter, duration));
 
-    /// <summary>The milliseconds of each call, without pauses for garbage collection if <paramref name="omitsPauses"/> is set.</summary>
+    /// <summary>
+    /// The milliseconds of each call, without pauses for garbage collection if <paramref name="omitsPauses"/> is set.
+    /// </summary>
     private static List<double> Latencies(IProgramHandle counter, TimeSpan duration, bool omitsPauses = false)
     {
         List<double> times = [];
-        for (long start = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(start) < duration;)
+        for (long start = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(start) < duration; )
         {
             (long sent, TimeSpan paused) = (Stopwatch.GetTimestamp(), GC.GetTotalPauseDuration());
             counter.CallAsync<long>("add", [1]).Wait();
-            times.Add((Stopwatch.GetElapsedTime(sent) - (omitsPauses ? GC.GetTotalPauseDuration() - paused : default)).TotalMilliseconds);
+            times.Add(
+                (
+                    Stopwatch.GetElapsedTime(sent) - (omitsPauses ? GC.GetTotalPauseDuration() - paused : default)
+                ).TotalMilliseconds
+            );
         }
         return times;
     }

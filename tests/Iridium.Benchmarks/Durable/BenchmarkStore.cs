@@ -14,7 +14,8 @@ internal sealed class BenchmarkStore : IDisposable
     {
         string schema = $"bench_{Guid.NewGuid():N}";
         Location = Postgres is null ? Path.Combine(Folder, "programs.db") : $"{Postgres};Search Path={schema}";
-        if (Postgres is null) return;
+        if (Postgres is null)
+            return;
         using var server = NpgsqlDataSource.Create(Postgres);
         server.CreateCommand($"CREATE SCHEMA {schema}").ExecuteNonQuery();
     }
@@ -28,20 +29,36 @@ internal sealed class BenchmarkStore : IDisposable
     public string Location { get; }
 
     /// <summary>Returns the size of the data and its indexes, without the write-ahead log.</summary>
-    public long Bytes() => Convert.ToInt64(Execute(IsPostgreSql
-        ? "SELECT SUM(pg_total_relation_size(oid)) FROM pg_class WHERE relkind = 'r' AND relnamespace = to_regnamespace(current_schema())"
-        : "SELECT page_count * page_size FROM pragma_page_count(), pragma_page_size()"));
+    public long Bytes() =>
+        Convert.ToInt64(
+            Execute(
+                IsPostgreSql
+                    ? "SELECT SUM(pg_total_relation_size(oid)) FROM pg_class WHERE relkind = 'r' AND "
+                        + "relnamespace = to_regnamespace(current_schema())"
+                    : "SELECT page_count * page_size FROM pragma_page_count(), pragma_page_size()"
+            )
+        );
 
-    /// <summary>Adds passivated copies of one instance's catalog row, because creating a million instances takes minutes. The copies have no state.</summary>
+    /// <summary>
+    /// Adds passivated copies of one instance's catalog row, because creating a million instances takes minutes. The
+    /// copies have no state.
+    /// </summary>
     /// <param name="first">The first instance id, which also makes the key.</param>
     public void CopyCatalogRow(string program, int count, int first = 1)
     {
-        const string Same = "tenant, origin, created_at, epoch, exit_code, restarts, calls, fuel, memory_bytes, failures, billed_bytes, billed_sequence, held_version, last_failure";
-        Execute($"""
-            WITH RECURSIVE numbers(n) AS (SELECT {first} UNION ALL SELECT n + 1 FROM numbers WHERE n < {first + count - 1})
+        const string Same =
+            "tenant, origin, created_at, epoch, exit_code, restarts, calls, fuel, memory_bytes, failures, "
+            + "billed_bytes, billed_sequence, held_version, last_failure";
+        Execute(
+            $"""
+            WITH RECURSIVE numbers(n) AS (SELECT {first} UNION ALL SELECT n + 1 FROM numbers WHERE n < {first
+                + count
+                - 1})
             INSERT INTO iridium_program (instance, name, status, {Same})
-            SELECT n, '{program.Split('/')[0]}/' || (10000000 + n), {(int)ProgramStatus.Passivated}, {Same} FROM numbers, iridium_program WHERE name = '{program}'
-            """);
+            SELECT n, '{program.Split('/')[0]}/' || (10000000 + n), {(int)
+                ProgramStatus.Passivated}, {Same} FROM numbers, iridium_program WHERE name = '{program}'
+            """
+        );
     }
 
     public object? Execute(string sql)

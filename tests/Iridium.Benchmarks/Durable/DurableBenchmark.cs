@@ -6,7 +6,10 @@ using Iridium.Palladium;
 
 namespace Iridium.Benchmarks.Durable;
 
-/// <summary>What durability costs, beside a persistent actor on the same kind of database, and how long output pauses when a node leaves.</summary>
+/// <summary>
+/// What durability costs, beside a persistent actor on the same kind of database, and how long output pauses when a
+/// node leaves.
+/// </summary>
 internal sealed class DurableBenchmark : IBenchmark
 {
     private const int Sequential = 2000;
@@ -19,17 +22,21 @@ internal sealed class DurableBenchmark : IBenchmark
     public IEnumerable<Figure> Run(BenchmarkOptions options)
     {
         (string Name, Func<BenchmarkOptions, IEnumerable<Figure>> Run)[] parts =
-            [("lines", Lines), ("computes", Computes), ("failover", Silences)];
+        [
+            ("lines", Lines),
+            ("computes", Computes),
+            ("failover", Silences),
+        ];
         return parts.Where(part => options.Wants(part.Name)).SelectMany(part => part.Run(options));
     }
 
     public static List<Figure> Calls(BenchmarkOptions options) =>
         BesidePersist("a call", options, "1.2", null, (client, name) =>
-    {
-        client.DeployAsync("counter", PythonScript.Compile(CallsBenchmark.Counter)).Wait();
-        IProgramHandle counter = client.GetProgram("counter", name);
-        return () => counter.CallAsync<long>("add", [5]);
-    });
+        {
+            client.DeployAsync("counter", PythonScript.Compile(CallsBenchmark.Counter)).Wait();
+            IProgramHandle counter = client.GetProgram("counter", name);
+            return () => counter.CallAsync<long>("add", [5]);
+        });
 
     private static List<Figure> Lines(BenchmarkOptions options) =>
         BesidePersist("a line", options, "1.3; PostgreSQL 1.6", "1.18", (client, name) =>
@@ -42,12 +49,19 @@ internal sealed class DurableBenchmark : IBenchmark
 
     /// <param name="start">Starts a program of this name, and returns the operation to time.</param>
     private static List<Figure> BesidePersist(
-        string what, BenchmarkOptions options, string targetOfOne, string? targetOfAll,
-        Func<IIridiumClient, string, Func<Task>> start)
+        string what,
+        BenchmarkOptions options,
+        string targetOfOne,
+        string? targetOfAll,
+        Func<IIridiumClient, string, Func<Task>> start
+    )
     {
         using var store = new BenchmarkStore();
         using var journal = new BenchmarkStore();
-        using var node = new BenchmarkNode(iridium => iridium.Store.Location = store.Location, hocon: Persister.Configure(journal));
+        using var node = new BenchmarkNode(
+            iridium => iridium.Store.Location = store.Location,
+            hocon: Persister.Configure(journal)
+        );
         Func<Task>[] ours = [.. Enumerable.Range(0, Programs).Select(number => start(node.Client, $"program{number}"))];
         Func<Task>[] bare =
         [
@@ -57,13 +71,21 @@ internal sealed class DurableBenchmark : IBenchmark
         return
         [
             .. Duel.Run(
-                $"{what}, {Programs} at once, {BenchmarkStore.Kind}", "us", options.Rounds, () =>
-                    Time(ours, options.Scaled(100)), targetOfAll,
-                ("Persist", () => Time(bare, options.Scaled(100)))),
+                $"{what}, {Programs} at once, {BenchmarkStore.Kind}",
+                "us",
+                options.Rounds,
+                () => Time(ours, options.Scaled(100)),
+                targetOfAll,
+                ("Persist", () => Time(bare, options.Scaled(100)))
+            ),
             .. Duel.Run(
-                $"{what}, stored, {BenchmarkStore.Kind}", "us", options.Rounds, () =>
-                    Time(ours[..1], options.Scaled(Sequential)), targetOfOne,
-                ("Persist", () => Time(bare[..1], options.Scaled(Sequential)))),
+                $"{what}, stored, {BenchmarkStore.Kind}",
+                "us",
+                options.Rounds,
+                () => Time(ours[..1], options.Scaled(Sequential)),
+                targetOfOne,
+                ("Persist", () => Time(bare[..1], options.Scaled(Sequential)))
+            ),
         ];
     }
 
@@ -71,38 +93,63 @@ internal sealed class DurableBenchmark : IBenchmark
     {
         using var store = new BenchmarkStore();
         using var node = new BenchmarkNode(iridium => iridium.Store.Location = store.Location);
-        var image = ProgramImage.FromScript(PythonScript.Compile("""
-            def main(numbers):
-                for _ in range(2500):
-                    for index in range(len(numbers)): numbers[index] = (numbers[index] * 31 + index) & 0xFFFFFF
-            main(list(range(60_000)))
-            """));
+        var image = ProgramImage.FromScript(
+            PythonScript.Compile(
+                """
+                def main(numbers):
+                    for _ in range(2500):
+                        for index in range(len(numbers)): numbers[index] = (numbers[index] * 31 + index) & 0xFFFFFF
+                main(list(range(60_000)))
+                """
+            )
+        );
         return
         [
-            .. Duel.Run("computes with 1 MB", "s", options.Rounds, () => RunToEnd($"p{Guid.NewGuid()}"), "1.03", ("not durable", () => RunToEnd(null))),
+            .. Duel.Run(
+                "computes with 1 MB",
+                "s",
+                options.Rounds,
+                () => RunToEnd($"p{Guid.NewGuid()}"),
+                "1.03",
+                ("not durable", () => RunToEnd(null))
+            ),
         ];
 
-        double RunToEnd(string? name) => Seconds(() => node.Client.SpawnAsync(image, new SpawnOptions { Name = name }).Result.WaitForExitAsync().Wait());
+        double RunToEnd(string? name) =>
+            Seconds(() =>
+                node.Client.SpawnAsync(image, new SpawnOptions { Name = name }).Result.WaitForExitAsync().Wait()
+            );
     }
 
     private static IEnumerable<Figure> Silences(BenchmarkOptions options) =>
         from one in new (string Name, string Fault, bool IsBusy, string Target)[]
         {
-            ("kill -9", "KILL", false, "4"), ("kill -9, both cores busy", "KILL", true, "6"),
+            ("kill -9", "KILL", false, "4"),
+            ("kill -9, both cores busy", "KILL", true, "6"),
             ("SIGSTOP", "STOP", false, "12"),
-            ("SIGTERM", "TERM", false, "2"), ("!drain", "!drain node3", false, "2"),
+            ("SIGTERM", "TERM", false, "2"),
+            ("!drain", "!drain node3", false, "2"),
             ("!move", "!move ticker node2", false, "2"),
         }
         select Duel.Once(
-            $"silence: {one.Name}", "s",
+            $"silence: {one.Name}",
+            "s",
             () => Duel.Median(Enumerable.Range(0, options.Rounds).Select(_ => Failover.Measure(one.Fault, one.IsBusy))),
-            one.Target);
+            one.Target
+        );
 
     private static double Time(Func<Task>[] all, int each) =>
-        1e6 / (all.Length * each) * Seconds(() => Task.WaitAll(all.Select(async one =>
-    {
-        for (int count = 0; count < each; count++) await one().ConfigureAwait(false);
-    })));
+        1e6
+        / (all.Length * each)
+        * Seconds(() =>
+            Task.WaitAll(
+                all.Select(async one =>
+                {
+                    for (int count = 0; count < each; count++)
+                        await one().ConfigureAwait(false);
+                })
+            )
+        );
 
     private static double Seconds(Action act)
     {

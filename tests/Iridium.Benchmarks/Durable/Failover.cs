@@ -16,20 +16,28 @@ internal sealed class Failover : IDisposable
     private Failover(bool isBusy)
     {
         string root = Start.StartBenchmark.Root();
-        string config = Path.Combine(_store.Folder, "store.conf"), ticker = Path.Combine(_store.Folder, "ticker.py");
+        string config = Path.Combine(_store.Folder, "store.conf"),
+            ticker = Path.Combine(_store.Folder, "ticker.py");
         File.WriteAllText(config, $"iridium.store.location = \"{_store.Location}\"");
         File.WriteAllText(ticker, "import time\nwhile True:\n    print('tick')\n    time.sleep(0.02)\n");
-        _shell = Process.Start(new ProcessStartInfo(
-            Path.Combine(root, "scripts", "iridium"),
-            ["dev", "--nodes=3", $"--config={config}", $"--data-root-dir={_store.Folder}"])
-        {
-            RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true,
-        })!;
+        _shell = Process.Start(
+            new ProcessStartInfo(
+                Path.Combine(root, "scripts", "iridium"),
+                ["dev", "--nodes=3", $"--config={config}", $"--data-root-dir={_store.Folder}"]
+            )
+            {
+                RedirectStandardInput = true,
+                RedirectStandardOutput = true,
+                RedirectStandardError = true,
+            }
+        )!;
         _shell.BeginErrorReadLine();
-        for (int news = 0; news < 5; news++) Read("node. joined|Hello from");
+        for (int news = 0; news < 5; news++)
+            Read("node. joined|Hello from");
         Type($"!spawn {ticker} --durable --on node3");
         _victim = Read(@"on node3 \(process (\d+)").Groups[1].Value;
-        for (int node = 1; isBusy && node <= 2; node++) Type($"!spawn {root}/src/samples/endless.iasm --on node{node}");
+        for (int node = 1; isBusy && node <= 2; node++)
+            Type($"!spawn {root}/src/samples/endless.iasm --on node{node}");
         Ticks(150);
     }
 
@@ -39,8 +47,10 @@ internal sealed class Failover : IDisposable
     public static double Measure(string fault, bool isBusy)
     {
         using var cluster = new Failover(isBusy) { _longestSilence = 0, _isPaused = fault == "STOP" };
-        if (fault.StartsWith('!')) cluster.Type(fault);
-        else cluster.Signal(fault);
+        if (fault.StartsWith('!'))
+            cluster.Type(fault);
+        else
+            cluster.Signal(fault);
         cluster.Read("resumed on node[12]");
         cluster.Ticks(20);
         return cluster._longestSilence;
@@ -48,7 +58,8 @@ internal sealed class Failover : IDisposable
 
     public void Dispose()
     {
-        if (_isPaused) Signal("KILL");
+        if (_isPaused)
+            Signal("KILL");
         Type("!quit");
         _shell.StandardOutput.ReadToEnd();
         _shell.WaitForExit();
@@ -62,7 +73,8 @@ internal sealed class Failover : IDisposable
 
     private void Ticks(int count)
     {
-        for (; count > 0; count--) Read(@"\| tick");
+        for (; count > 0; count--)
+            Read(@"\| tick");
     }
 
     private Match Read(string pattern)
@@ -74,7 +86,8 @@ internal sealed class Failover : IDisposable
                 _longestSilence = Math.Max(_longestSilence, Stopwatch.GetElapsedTime(_lastLine).TotalSeconds);
                 _lastLine = Stopwatch.GetTimestamp();
             }
-            if (Regex.Match(line, pattern) is { Success: true } match) return match;
+            if (Regex.Match(line, pattern) is { Success: true } match)
+                return match;
         }
         throw new InvalidOperationException($"The cluster exited before it printed: {pattern}");
     }

@@ -29,7 +29,9 @@ internal sealed record ServerSettings(string Store, string Alias = "node1")
 /// <param name="Transactions">The store's write transactions, except renewals of the lease.</param>
 internal sealed record ServerStatus(long Transactions);
 
-/// <summary>A node in a process of its own, which serves counters at the same URL as Restate. It stops when its input is closed.</summary>
+/// <summary>
+/// A node in a process of its own, which serves counters at the same URL as Restate. It stops when its input is closed.
+/// </summary>
 internal static class CounterServer
 {
     public const string Verb = "serve";
@@ -47,19 +49,24 @@ internal static class CounterServer
         var client = app.Services.GetRequiredService<IIridiumClient>();
         var cluster = app.Services.GetRequiredService<IIridiumCluster>();
         app.MapPost("/counter/{key}/add", (string key, [Microsoft.AspNetCore.Mvc.FromBody] long number) =>
-            client.GetProgram("counter", key).CallAsync<long>("add", [number]));
+            client.GetProgram("counter", key).CallAsync<long>("add", [number])
+        );
         app.MapPost("/counter/{key}/start", async (string key, string node) =>
         {
             IProgramHandle program = client.GetProgram("counter", key);
             await program.StartAsync(node);
             return (await program.DescribeAsync()).Node;
         });
-        app.MapPost("/deploy", () => client.DeployAsync("counter", client.Compile(CallsBenchmark.Counter, "counter.py")));
+        app.MapPost("/deploy", () =>
+            client.DeployAsync("counter", client.Compile(CallsBenchmark.Counter, "counter.py"))
+        );
         WorkflowsBenchmark.Map(app, client);
         app.MapPost("/list", (ProgramQuery query) => TimePageAsync(client, query));
         app.MapGet("/status", () => new ServerStatus(Interlocked.Read(ref _transactions)));
         app.MapPost("/wait/passivated", (CancellationToken aborted) => active.WhenNone().WaitAsync(aborted));
-        app.MapPost("/wait/members", (int count, CancellationToken aborted) => WaitForMembersAsync(cluster, count, aborted));
+        app.MapPost("/wait/members", (int count, CancellationToken aborted) =>
+            WaitForMembersAsync(cluster, count, aborted)
+        );
         await app.StartAsync();
         await cluster.WaitUntilReadyAsync();
         Console.WriteLine($"{Ready}{app.Urls.Single()}");
@@ -72,19 +79,29 @@ internal static class CounterServer
     {
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
-        builder.Logging.AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace)
-            .SetMinimumLevel(LogLevel.Warning).AddFilter("Akka", settings.Port is null ? LogLevel.Warning : LogLevel.None);
-        builder.Services.AddRoutingCore().AddIridium(options =>
-        {
-            (options.Store.Location, options.Node.Alias) = (settings.Store, settings.Alias);
-            options.Node.PassivateAfter = settings.PassivateAfter ?? options.Node.PassivateAfter;
-        }).AddHostFunctions(WorkflowsBenchmark.AddFunctions);
+        builder
+            .Logging.AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace)
+            .SetMinimumLevel(LogLevel.Warning)
+            .AddFilter("Akka", settings.Port is null ? LogLevel.Warning : LogLevel.None);
+        builder
+            .Services.AddRoutingCore()
+            .AddIridium(options =>
+            {
+                (options.Store.Location, options.Node.Alias) = (settings.Store, settings.Alias);
+                options.Node.PassivateAfter = settings.PassivateAfter ?? options.Node.PassivateAfter;
+            })
+            .AddHostFunctions(WorkflowsBenchmark.AddFunctions);
         builder.Services.AddAkka("bench", akka =>
         {
-            akka.ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory().LogLevel = Akka.Event.LogLevel.WarningLevel);
+            akka.ConfigureLoggers(loggers =>
+                loggers.ClearLoggers().AddLoggerFactory().LogLevel = Akka.Event.LogLevel.WarningLevel
+            );
             if (settings.Port is { } port)
             {
-                akka.WithRemoting("127.0.0.1", port).WithClustering(new ClusterOptions { SeedNodes = [$"akka.tcp://bench@127.0.0.1:{settings.SeedPort}"] })
+                akka.WithRemoting("127.0.0.1", port)
+                    .WithClustering(
+                        new ClusterOptions { SeedNodes = [$"akka.tcp://bench@127.0.0.1:{settings.SeedPort}"] }
+                    )
                     .WithFastFailover();
             }
             akka.WithIridium();
@@ -93,13 +110,24 @@ internal static class CounterServer
     }
 
     /// <summary>Waits until this many members are up and have introduced themselves.</summary>
-    private static async Task WaitForMembersAsync(IIridiumCluster cluster, int count, CancellationToken cancellationToken)
+    private static async Task WaitForMembersAsync(
+        IIridiumCluster cluster,
+        int count,
+        CancellationToken cancellationToken
+    )
     {
         // The subscription comes first, so that no change is missed.
-        await using IAsyncEnumerator<NodeEvent> events = cluster.SubscribeAsync(cancellationToken).GetAsyncEnumerator(cancellationToken);
-        while ((await cluster.GetMembersAsync(cancellationToken)).Count(member => member is { Status: "Up", Alias: not null }) < count)
+        await using IAsyncEnumerator<NodeEvent> events = cluster
+            .SubscribeAsync(cancellationToken)
+            .GetAsyncEnumerator(cancellationToken);
+        while (
+            (await cluster.GetMembersAsync(cancellationToken)).Count(member =>
+                member is { Status: "Up", Alias: not null }
+            ) < count
+        )
         {
-            if (!await events.MoveNextAsync()) throw new InvalidOperationException("The node stopped before the cluster had formed.");
+            if (!await events.MoveNextAsync())
+                throw new InvalidOperationException("The node stopped before the cluster had formed.");
         }
     }
 
@@ -109,7 +137,8 @@ internal static class CounterServer
         int count = 0;
         await foreach (ProgramDescription _ in client.ListProgramsAsync(query))
         {
-            if (++count == PageSize) break;
+            if (++count == PageSize)
+                break;
         }
         return Stopwatch.GetElapsedTime(start).TotalMilliseconds;
     }
@@ -119,15 +148,19 @@ internal static class CounterServer
         var listener = new MeterListener();
         listener.InstrumentPublished = (instrument, _) =>
         {
-            if (instrument is { Meter.Name: "Iridium", Name: "iridium.store.transactions" }) listener.EnableMeasurementEvents(instrument);
+            if (instrument is { Meter.Name: "Iridium", Name: "iridium.store.transactions" })
+                listener.EnableMeasurementEvents(instrument);
         };
-        listener.SetMeasurementEventCallback<long>((_, count, tags, _) =>
-        {
-            foreach (KeyValuePair<string, object?> tag in tags)
+        listener.SetMeasurementEventCallback<long>(
+            (_, count, tags, _) =>
             {
-                if (tag is { Key: "db.operation.name", Value: not "lease" }) Interlocked.Add(ref _transactions, count);
+                foreach (KeyValuePair<string, object?> tag in tags)
+                {
+                    if (tag is { Key: "db.operation.name", Value: not "lease" })
+                        Interlocked.Add(ref _transactions, count);
+                }
             }
-        });
+        );
         listener.Start();
         return listener;
     }

@@ -5,10 +5,14 @@ using System.Net.NetworkInformation;
 namespace Iridium.Benchmarks.Instances;
 
 /// <summary>What a round of calls achieved.</summary>
-/// <param name="CpuMilliseconds">Per call, in the server's own processes. It excludes the clients and a PostgreSQL server.</param>
+/// <param name="CpuMilliseconds">
+/// Per call, in the server's own processes. It excludes the clients and a PostgreSQL server.
+/// </param>
 internal sealed record Load(double PerSecond, double CpuMilliseconds, double MedianMilliseconds);
 
-/// <summary>A server with a durable counter for each key, and the clients that call it over HTTP and check its replies.</summary>
+/// <summary>
+/// A server with a durable counter for each key, and the clients that call it over HTTP and check its replies.
+/// </summary>
 internal abstract class CounterService : IDisposable
 {
     public const int Clients = 64;
@@ -20,7 +24,11 @@ internal abstract class CounterService : IDisposable
     private int _created;
 
     /// <summary>How many counters <see cref="Create"/> has made.</summary>
-    public int Created { get => _created; set => _created = value; }
+    public int Created
+    {
+        get => _created;
+        set => _created = value;
+    }
 
     /// <summary>Whether <see cref="Create"/> runs workflows of three durable steps in place of counters.</summary>
     public bool IsWorkflow { get; set; }
@@ -32,13 +40,21 @@ internal abstract class CounterService : IDisposable
     /// <summary>Returns distinct keys in no particular order, as user ids arrive.</summary>
     public static string Key(int number) => $"user-{unchecked((uint)number * 2654435761):x8}";
 
-    /// <remarks>It is below the ephemeral range, where a node that asks for port 0 could take it before its owner has started.</remarks>
+    /// <remarks>
+    /// It is below the ephemeral range, where a node that asks for port 0 could take it before its owner has started.
+    /// </remarks>
     public static int FreePort()
     {
         while (true)
         {
             int port = 20_000 + (Interlocked.Increment(ref _ports) % 10_000);
-            if (IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().All(listener => listener.Port != port)) return port;
+            if (
+                IPGlobalProperties
+                    .GetIPGlobalProperties()
+                    .GetActiveTcpListeners()
+                    .All(listener => listener.Port != port)
+            )
+                return port;
         }
     }
 
@@ -48,23 +64,28 @@ internal abstract class CounterService : IDisposable
         using var body = new ByteArrayContent(json) { Headers = { ContentType = Json } };
         using HttpResponseMessage response = await Http.PostAsync(path, body);
         string text = await response.Content.ReadAsStringAsync();
-        return response.IsSuccessStatusCode ? long.Parse(text) : throw new HttpRequestException($"Calling {key} failed with {response.StatusCode}: {text}");
+        return response.IsSuccessStatusCode
+            ? long.Parse(text)
+            : throw new HttpRequestException($"Calling {key} failed with {response.StatusCode}: {text}");
     }
 
     /// <summary>Makes the first call of new counters, until either limit is reached.</summary>
     public Load Create(int clients, int count, TimeSpan? duration = null) => Run(clients, count, duration, async _ =>
-    {
-        string key = Key(Interlocked.Increment(ref _created) - 1);
-        if (await AddAsync(key) is not 1 and var total) throw new InvalidOperationException($"The new counter {key} returned {total}.");
-    });
+        {
+            string key = Key(Interlocked.Increment(ref _created) - 1);
+            if (await AddAsync(key) is not 1 and var total)
+                throw new InvalidOperationException($"The new counter {key} returned {total}.");
+        });
 
     /// <summary>Calls existing counters in turn, until either limit is reached.</summary>
     /// <param name="pick">Maps the number of a call to the number of a counter.</param>
-    public Load Call(int clients, int count, Func<int, int> pick, TimeSpan? duration = null) => Run(clients, count, duration, async call =>
-    {
-        string key = Key(pick(call));
-        if (await AddAsync(key) < 2) throw new InvalidOperationException($"The counter {key} has lost its state.");
-    });
+    public Load Call(int clients, int count, Func<int, int> pick, TimeSpan? duration = null) =>
+        Run(clients, count, duration, async call =>
+        {
+            string key = Key(pick(call));
+            if (await AddAsync(key) < 2)
+                throw new InvalidOperationException($"The counter {key} has lost its state.");
+        });
 
     public virtual void Dispose()
     {
@@ -77,23 +98,42 @@ internal abstract class CounterService : IDisposable
         }
     }
 
-    protected virtual (string Path, byte[] Body) AddRequest(string key) => (IsWorkflow ? $"/workflow/{key}/run" : $"/counter/{key}/add", "1"u8.ToArray());
+    protected virtual (string Path, byte[] Body) AddRequest(string key) =>
+        (IsWorkflow ? $"/workflow/{key}/run" : $"/counter/{key}/add", "1"u8.ToArray());
 
     private Load Run(int clients, int count, TimeSpan? duration, Func<int, Task> call)
     {
         (double cpu, long start, int calls) = (CpuMilliseconds(), Stopwatch.GetTimestamp(), 0);
-        double[] times = [.. Task.WhenAll(Enumerable.Range(0, clients).Select(async _ =>
-        {
-            List<double> own = [];
-            while (Stopwatch.GetElapsedTime(start) < (duration ?? TimeSpan.MaxValue) && Interlocked.Increment(ref calls) is var number && number <= count)
-            {
-                long sent = Stopwatch.GetTimestamp();
-                await call(number - 1);
-                own.Add(Stopwatch.GetElapsedTime(sent).TotalMilliseconds);
-            }
-            return own;
-        })).GetAwaiter().GetResult().SelectMany(own => own)];
-        return new Load(times.Length / Stopwatch.GetElapsedTime(start).TotalSeconds, (CpuMilliseconds() - cpu) / times.Length, Duel.Median(times));
+        double[] times =
+        [
+            .. Task.WhenAll(
+                    Enumerable
+                        .Range(0, clients)
+                        .Select(async _ =>
+                        {
+                            List<double> own = [];
+                            while (
+                                Stopwatch.GetElapsedTime(start) < (duration ?? TimeSpan.MaxValue)
+                                && Interlocked.Increment(ref calls) is var number
+                                && number <= count
+                            )
+                            {
+                                long sent = Stopwatch.GetTimestamp();
+                                await call(number - 1);
+                                own.Add(Stopwatch.GetElapsedTime(sent).TotalMilliseconds);
+                            }
+                            return own;
+                        })
+                )
+                .GetAwaiter()
+                .GetResult()
+                .SelectMany(own => own),
+        ];
+        return new Load(
+            times.Length / Stopwatch.GetElapsedTime(start).TotalSeconds,
+            (CpuMilliseconds() - cpu) / times.Length,
+            Duel.Median(times)
+        );
     }
 
     private double CpuMilliseconds() => Processes.Sum(process => process.TotalProcessorTime.TotalMilliseconds);

@@ -3,7 +3,9 @@ using Iridium.Benchmarks.Durable;
 
 namespace Iridium.Benchmarks.Instances;
 
-/// <summary>Kills one of three nodes, and measures how long another one waits for the replies of the counters that ran there.</summary>
+/// <summary>
+/// Kills one of three nodes, and measures how long another one waits for the replies of the counters that ran there.
+/// </summary>
 internal sealed class FailoverBenchmark : IBenchmark
 {
     // Enough for their shards to be spread over all nodes.
@@ -15,7 +17,11 @@ internal sealed class FailoverBenchmark : IBenchmark
 
     public IEnumerable<Figure> Run(BenchmarkOptions options)
     {
-        foreach ((int victim, string name) in ((string[])["oldest", "middle", "youngest"]).Index().Where(one => options.Wants(one.Item)))
+        foreach (
+            (int victim, string name) in ((string[])["oldest", "middle", "youngest"])
+                .Index()
+                .Where(one => options.Wants(one.Item))
+        )
         {
             double[] seconds = [.. Enumerable.Range(0, options.Rounds).Select(_ => Measure(victim))];
             yield return Duel.Once($"kill -9 of the {name} node, median", "s", () => Duel.Median(seconds), "2");
@@ -32,23 +38,36 @@ internal sealed class FailoverBenchmark : IBenchmark
             int seed = CounterService.FreePort();
             for (int i = 0; i < 3; i++)
             {
-                nodes.Add(new IridiumService(new ServerSettings(store.Location, $"node{i}") { Port = i == 0 ? seed : CounterService.FreePort(), SeedPort = seed }));
+                nodes.Add(
+                    new IridiumService(
+                        new ServerSettings(store.Location, $"node{i}")
+                        {
+                            Port = i == 0 ? seed : CounterService.FreePort(),
+                            SeedPort = seed,
+                        }
+                    )
+                );
             }
-            foreach (IridiumService node in nodes) node.WaitForMembers(nodes.Count);
+            foreach (IridiumService node in nodes)
+                node.WaitForMembers(nodes.Count);
             IridiumService caller = nodes[(victim + 2) % 3];
             caller.Deploy();
 
             // Every node has run the program before, as in a cluster that has been in use.
-            for (int i = 0; i < nodes.Count; i++) StartAndCall(caller, $"warm{i}", $"node{i}");
+            for (int i = 0; i < nodes.Count; i++)
+                StartAndCall(caller, $"warm{i}", $"node{i}");
             string[] keys = [.. Enumerable.Range(0, Counters).Select(CounterService.Key)];
-            foreach (string key in keys) StartAndCall(caller, key, $"node{victim}");
+            foreach (string key in keys)
+                StartAndCall(caller, key, $"node{victim}");
 
             long start = Stopwatch.GetTimestamp();
             nodes[victim].Kill();
             long[] totals = Task.WhenAll(keys.Select(caller.AddAsync)).Result;
             return totals.All(total => total == 2)
                 ? Stopwatch.GetElapsedTime(start).TotalSeconds
-                : throw new InvalidOperationException($"After two calls each, the counters are at {string.Join(", ", totals)}.");
+                : throw new InvalidOperationException(
+                    $"After two calls each, the counters are at {string.Join(", ", totals)}."
+                );
         }
         finally
         {
@@ -58,7 +77,8 @@ internal sealed class FailoverBenchmark : IBenchmark
 
     private static void StartAndCall(IridiumService caller, string key, string node)
     {
-        if (caller.StartOn(key, node) is var actual && actual != node) throw new InvalidOperationException($"{key} runs on {actual} instead of {node}.");
+        if (caller.StartOn(key, node) is var actual && actual != node)
+            throw new InvalidOperationException($"{key} runs on {actual} instead of {node}.");
         caller.AddAsync(key).Wait();
     }
 }

@@ -2,14 +2,18 @@ using Iridium.Benchmarks.Durable;
 
 namespace Iridium.Benchmarks.Instances;
 
-/// <summary>Durable counters over HTTP on one node with default settings, beside Restate if it runs under <c>scripts/restate</c>.</summary>
+/// <summary>
+/// Durable counters over HTTP on one node with default settings, beside Restate if it runs under
+/// <c>scripts/restate</c>.
+/// </summary>
 internal sealed class InstancesBenchmark : IBenchmark
 {
     private const int Keys = 1000;
 
     public string Verb => "instances";
 
-    public string Summary => "new instances and durable calls over HTTP; beside Restate under scripts/restate: --filter new, calls or one";
+    public string Summary =>
+        "new instances and durable calls over HTTP; beside Restate under scripts/restate: --filter new, calls or one";
 
     public IEnumerable<Figure> Run(BenchmarkOptions options)
     {
@@ -24,21 +28,32 @@ internal sealed class InstancesBenchmark : IBenchmark
         TimeSpan round = TimeSpan.FromSeconds(3) * options.Scale;
         (string Filter, string Name, string? Target, Func<CounterService, Load> Round)[] workloads =
         [
-            ("calls", $"calls on {Keys} keys", "6 x", service => service.Call(CounterService.Clients, int.MaxValue, call => call % Keys, round)),
+            ("calls", $"calls on {Keys} keys", "6 x", service =>
+                service.Call(CounterService.Clients, int.MaxValue, call => call % Keys, round)
+            ),
             ("one", "calls of one client", null, service => service.Call(1, int.MaxValue, _ => 0, round / 4)),
             ("new", "new instances", "2 x", service => service.Create(CounterService.Clients, int.MaxValue, round)),
         ];
         foreach ((string filter, string name, string? target, Func<CounterService, Load> run) in workloads)
         {
-            if (!options.Wants(filter)) continue;
-            List<Load> ours = [], theirs = [];
+            if (!options.Wants(filter))
+                continue;
+            List<Load> ours = [],
+                theirs = [];
 
             // One more round than the duel's own warm-up, because the first ones measure the JIT compilers.
             run(iridium);
-            if (restate is not null) run(restate);
+            if (restate is not null)
+                run(restate);
             yield return Duel.Run(
-                $"{name}, {BenchmarkStore.Kind}", "1/s", options.Rounds, () => Record(ours, iridium), target,
-                restate is null ? [] : [("Restate", () => Record(theirs, restate))]).Single();
+                    $"{name}, {BenchmarkStore.Kind}",
+                    "1/s",
+                    options.Rounds,
+                    () => Record(ours, iridium),
+                    target,
+                    restate is null ? [] : [("Restate", () => Record(theirs, restate))]
+                )
+                .Single();
             yield return Compare($"{name}, server CPU", load => load.CpuMilliseconds);
             yield return Compare($"{name}, p50", load => load.MedianMilliseconds);
 
@@ -48,9 +63,15 @@ internal sealed class InstancesBenchmark : IBenchmark
                 return loads[^1].PerSecond;
             }
 
-            Figure Compare(string figure, Func<Load, double> value) => new(
-                figure, Duel.Median(ours.Skip(1).Select(value)), "ms", restate is null ? null : "Restate",
-                restate is null ? null : Duel.Median(theirs.Skip(1).Select(value)), 0);
+            Figure Compare(string figure, Func<Load, double> value) =>
+                new(
+                    figure,
+                    Duel.Median(ours.Skip(1).Select(value)),
+                    "ms",
+                    restate is null ? null : "Restate",
+                    restate is null ? null : Duel.Median(theirs.Skip(1).Select(value)),
+                    0
+                );
         }
     }
 }

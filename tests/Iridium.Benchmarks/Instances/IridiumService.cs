@@ -13,15 +13,22 @@ internal sealed class IridiumService : CounterService
     public IridiumService(ServerSettings settings)
     {
         long start = Stopwatch.GetTimestamp();
-        string[] arguments = [typeof(CounterServer).Assembly.Location, CounterServer.Verb, JsonSerializer.Serialize(settings)];
-        _process = Process.Start(new ProcessStartInfo("dotnet", arguments) { RedirectStandardInput = true, RedirectStandardOutput = true })!;
+        string[] arguments =
+        [
+            typeof(CounterServer).Assembly.Location,
+            CounterServer.Verb,
+            JsonSerializer.Serialize(settings),
+        ];
+        _process = Process.Start(
+            new ProcessStartInfo("dotnet", arguments) { RedirectStandardInput = true, RedirectStandardOutput = true }
+        )!;
         Processes.Add(_process);
         string? line;
         do
         {
-            line = _process.StandardOutput.ReadLine() ?? throw new InvalidOperationException("The node exited before it was ready.");
-        }
-        while (!line.StartsWith(CounterServer.Ready, StringComparison.Ordinal));
+            line = _process.StandardOutput.ReadLine()
+                ?? throw new InvalidOperationException("The node exited before it was ready.");
+        } while (!line.StartsWith(CounterServer.Ready, StringComparison.Ordinal));
         SecondsToReady = Stopwatch.GetElapsedTime(start).TotalSeconds;
         (Http.BaseAddress, Http.Timeout) = (new Uri(line[CounterServer.Ready.Length..]), TimeSpan.FromMinutes(2));
         _process.StandardOutput.BaseStream.CopyToAsync(Stream.Null);

@@ -3,7 +3,9 @@ using Iridium.Benchmarks.Durable;
 
 namespace Iridium.Benchmarks.Instances;
 
-/// <summary>Creates a million instances on one node with default settings, and compares that node with one that has a thousand.</summary>
+/// <summary>
+/// Creates a million instances on one node with default settings, and compares that node with one that has a thousand.
+/// </summary>
 internal sealed class MillionBenchmark : IBenchmark
 {
     private const int Few = 1000;
@@ -13,12 +15,14 @@ internal sealed class MillionBenchmark : IBenchmark
 
     public string Verb => "million";
 
-    public string Summary => "a million instances on one node: time, memory, and lists, restarts and calls beside a node with 1,000";
+    public string Summary =>
+        "a million instances on one node: time, memory, and lists, restarts and calls beside a node with 1,000";
 
     public IEnumerable<Figure> Run(BenchmarkOptions options)
     {
         int count = Math.Max(Few, options.Scaled(1_000_000 / Steps) * Steps);
-        using BenchmarkStore large = new(), small = new();
+        using BenchmarkStore large = new(),
+            small = new();
         using (var node = new IridiumService(new ServerSettings(large.Location)))
         {
             node.Deploy();
@@ -28,22 +32,45 @@ internal sealed class MillionBenchmark : IBenchmark
                 loads.Add(node.Create(CounterService.Clients, count / Steps));
                 yield return Duel.Once($"creation up to {node.Created}", "1/s", () => loads[^1].PerSecond);
             }
-            yield return Duel.Once($"create {count}", "min", () => loads.Sum(load => count / Steps / load.PerSecond) / 60, "15 for a million");
+            yield return Duel.Once(
+                $"create {count}",
+                "min",
+                () => loads.Sum(load => count / Steps / load.PerSecond) / 60,
+                "15 for a million"
+            );
             yield return Duel.Once("server CPU per instance", "ms", () => loads.Average(load => load.CpuMilliseconds));
             node.WaitUntilPassivated();
             yield return Duel.Once("peak resident memory", "MB", () => node.PeakMemoryBytes / 1e6, "1000");
-            yield return Duel.Once($"size per instance, {BenchmarkStore.Kind}", "bytes", () => large.Bytes() / (double)count, "600 on SQLite");
+            yield return Duel.Once(
+                $"size per instance, {BenchmarkStore.Kind}",
+                "bytes",
+                () => large.Bytes() / (double)count,
+                "600 on SQLite"
+            );
             node.Stop();
         }
-        using (var node = new IridiumService(new ServerSettings(small.Location) { PassivateAfter = TimeSpan.FromSeconds(1) }))
+        using (
+            var node = new IridiumService(
+                new ServerSettings(small.Location) { PassivateAfter = TimeSpan.FromSeconds(1) }
+            )
+        )
         {
             node.Deploy();
             node.Create(CounterService.Clients, Few);
             node.WaitUntilPassivated();
             node.Stop();
         }
-        yield return Duel.Run("restart to ready", "s", options.Rounds, () => Restart(large), Target, ($"with {Few}", () => Restart(small))).Single();
-        foreach (Figure figure in CompareRunning(large, count, small, options.Rounds)) yield return figure;
+        yield return Duel.Run(
+                "restart to ready",
+                "s",
+                options.Rounds,
+                () => Restart(large),
+                Target,
+                ($"with {Few}", () => Restart(small))
+            )
+            .Single();
+        foreach (Figure figure in CompareRunning(large, count, small, options.Rounds))
+            yield return figure;
     }
 
     private static double Restart(BenchmarkStore store)
@@ -53,9 +80,15 @@ internal sealed class MillionBenchmark : IBenchmark
         return node.SecondsToReady;
     }
 
-    private static IEnumerable<Figure> CompareRunning(BenchmarkStore largeStore, int count, BenchmarkStore smallStore, int rounds)
+    private static IEnumerable<Figure> CompareRunning(
+        BenchmarkStore largeStore,
+        int count,
+        BenchmarkStore smallStore,
+        int rounds
+    )
     {
-        using IridiumService large = new(new ServerSettings(largeStore.Location)), small = new(new ServerSettings(smallStore.Location));
+        using IridiumService large = new(new ServerSettings(largeStore.Location)),
+            small = new(new ServerSettings(smallStore.Location));
 
         // Each round needs counters that no earlier round has activated. They are spread over the whole store.
         int perRound = Math.Clamp(Few / (rounds + 1), 1, CallsPerRound);
@@ -63,9 +96,13 @@ internal sealed class MillionBenchmark : IBenchmark
         yield return Compare("call to a passivated instance", node =>
         {
             int first = (activated[node] += perRound) - perRound;
-            return node.Call(1, perRound, call => (first + call) % Few * (node == large ? count / Few : 1)).MedianMilliseconds;
+            return node.Call(1, perRound, call =>
+                (first + call) % Few * (node == large ? count / Few : 1)
+            ).MedianMilliseconds;
         });
-        yield return Compare("call to an active instance", node => node.Call(1, 10 * CallsPerRound, _ => 0).MedianMilliseconds);
+        yield return Compare("call to an active instance", node =>
+            node.Call(1, 10 * CallsPerRound, _ => 0).MedianMilliseconds
+        );
         (string Name, ProgramQuery Query)[] queries =
         [
             ("no filter", new()),
@@ -78,7 +115,9 @@ internal sealed class MillionBenchmark : IBenchmark
         ];
         foreach ((string name, ProgramQuery query) in queries)
         {
-            yield return Compare($"list: {name}", node => Duel.Median(Enumerable.Range(0, 21).Select(_ => node.TimePage(query))));
+            yield return Compare($"list: {name}", node =>
+                Duel.Median(Enumerable.Range(0, 21).Select(_ => node.TimePage(query)))
+            );
         }
 
         Figure Compare(string name, Func<IridiumService, double> measure) =>

@@ -4,7 +4,10 @@ using System.Net.NetworkInformation;
 
 namespace Iridium.Benchmarks.Instances;
 
-/// <summary>Restate's server with its default settings, and the counter on its Node.js SDK. <c>scripts/restate</c> provides both.</summary>
+/// <summary>
+/// Restate's server with its default settings, and the counter on its Node.js SDK. <c>scripts/restate</c> provides
+/// both.
+/// </summary>
 internal sealed class RestateService : CounterService
 {
     private static readonly string? Installation = Environment.GetEnvironmentVariable("IRIDIUM_RESTATE");
@@ -16,11 +19,21 @@ internal sealed class RestateService : CounterService
     /// <returns>Null if Restate is not available.</returns>
     public static RestateService? TryStart()
     {
-        if (Installation is null) return null;
-        if (NetworkInterface.GetAllNetworkInterfaces().Any(
-            network => network.NetworkInterfaceType != NetworkInterfaceType.Loopback && network.GetIPProperties().UnicastAddresses.Count > 0))
+        if (Installation is null)
+            return null;
+        if (
+            NetworkInterface
+                .GetAllNetworkInterfaces()
+                .Any(network =>
+                    network.NetworkInterfaceType != NetworkInterfaceType.Loopback
+                    && network.GetIPProperties().UnicastAddresses.Count > 0
+                )
+        )
         {
-            throw new InvalidOperationException("Restate contacts the internet when it starts. Run the benchmark under scripts/restate, which isolates it.");
+            throw new InvalidOperationException(
+                "Restate contacts the internet when it starts. "
+                    + "Run the benchmark under scripts/restate, which isolates it."
+            );
         }
         var service = new RestateService();
         try
@@ -44,13 +57,27 @@ internal sealed class RestateService : CounterService
     private void Start(string modules)
     {
         // Both log several lines for each call by default, and Iridium logs none.
-        Process handler = Launch("node", [Path.Combine(AppContext.BaseDirectory, "Instances", "counter.cjs")], ("NODE_PATH", modules), ("RESTATE_LOGGING", "ERROR"));
-        string port = handler.StandardOutput.ReadLine() ?? throw new InvalidOperationException("Restate's counter did not start.");
+        Process handler = Launch(
+            "node",
+            [Path.Combine(AppContext.BaseDirectory, "Instances", "counter.cjs")],
+            ("NODE_PATH", modules),
+            ("RESTATE_LOGGING", "ERROR")
+        );
+        string port = handler.StandardOutput.ReadLine()
+            ?? throw new InvalidOperationException("Restate's counter did not start.");
         string package = Directory.GetDirectories(Path.Combine(modules, "@restatedev"), "restate-server-*")[0];
-        Process server = Launch(Path.Combine(package, "bin", "restate-server"), [], ("RESTATE_LOG_FILTER", "off"), ("RESTATE_DISABLE_TELEMETRY", "true"));
+        Process server = Launch(
+            Path.Combine(package, "bin", "restate-server"),
+            [],
+            ("RESTATE_LOG_FILTER", "off"),
+            ("RESTATE_DISABLE_TELEMETRY", "true")
+        );
         handler.StandardOutput.BaseStream.CopyToAsync(Stream.Null);
         server.StandardOutput.BaseStream.CopyToAsync(Stream.Null);
-        Retry(() => Http.PostAsJsonAsync("http://127.0.0.1:9070/deployments", new { uri = $"http://127.0.0.1:{port}" }).Result.EnsureSuccessStatusCode());
+        Retry(() =>
+            Http.PostAsJsonAsync("http://127.0.0.1:9070/deployments", new { uri = $"http://127.0.0.1:{port}" })
+                .Result.EnsureSuccessStatusCode()
+        );
         Retry(() => AddAsync("probe").Wait());
     }
 
@@ -72,8 +99,13 @@ internal sealed class RestateService : CounterService
 
     private Process Launch(string program, string[] arguments, params (string Name, string Value)[] environment)
     {
-        var start = new ProcessStartInfo(program, arguments) { WorkingDirectory = _folder.FullName, RedirectStandardOutput = true };
-        foreach ((string name, string value) in environment) start.Environment[name] = value;
+        var start = new ProcessStartInfo(program, arguments)
+        {
+            WorkingDirectory = _folder.FullName,
+            RedirectStandardOutput = true,
+        };
+        foreach ((string name, string value) in environment)
+            start.Environment[name] = value;
         Processes.Add(Process.Start(start)!);
         return Processes[^1];
     }

@@ -5,7 +5,9 @@ using Iridium.Palladium;
 
 namespace Iridium.Benchmarks.Instances;
 
-/// <summary>Deploys new versions on one node: to passivated instances, to active ones under load, and with a plan.</summary>
+/// <summary>
+/// Deploys new versions on one node: to passivated instances, to active ones under load, and with a plan.
+/// </summary>
 internal sealed class RolloutBenchmark : IBenchmark
 {
     private const int Callers = 16;
@@ -14,7 +16,8 @@ internal sealed class RolloutBenchmark : IBenchmark
 
     public string Verb => "rollout";
 
-    public string Summary => "deploying to a million passivated and a thousand busy instances; the pause of one instance; the plan";
+    public string Summary =>
+        "deploying to a million passivated and a thousand busy instances; the pause of one instance; the plan";
 
     public IEnumerable<Figure> Run(BenchmarkOptions options)
     {
@@ -22,10 +25,13 @@ internal sealed class RolloutBenchmark : IBenchmark
         using var node = new BenchmarkNode(settings => settings.Store.Location = store.Location);
         (string Name, Func<IEnumerable<Figure>> Measure)[] parts =
         [
-            ("plan", () => Plan(node.Client, options)), ("pause", () => Pause(node.Client, options)),
-            ("active", () => Active(node.Client, options.Scaled(1000))), ("passivated", () => Passivated(node.Client, store, options)),
+            ("plan", () => Plan(node.Client, options)),
+            ("pause", () => Pause(node.Client, options)),
+            ("active", () => Active(node.Client, options.Scaled(1000))),
+            ("passivated", () => Passivated(node.Client, store, options)),
         ];
-        foreach (Figure figure in parts.Where(part => options.Wants(part.Name)).SelectMany(part => part.Measure())) yield return figure;
+        foreach (Figure figure in parts.Where(part => options.Wants(part.Name)).SelectMany(part => part.Measure()))
+            yield return figure;
     }
 
     private static double Seconds(Action work)
@@ -35,21 +41,33 @@ internal sealed class RolloutBenchmark : IBenchmark
         return Stopwatch.GetElapsedTime(began).TotalSeconds;
     }
 
-    private static void CallAll(IIridiumClient client, string name, int instances, int calls) => Parallel.ForAsync(
-        0, instances, new ParallelOptions { MaxDegreeOfParallelism = Callers }, async (key, cancellation) =>
-        {
-            for (int call = 0; call < calls; call++) await client.GetProgram(name, $"{key}").CallAsync<int>("add", [1], null, cancellation);
-        }).Wait();
+    private static void CallAll(IIridiumClient client, string name, int instances, int calls) =>
+        Parallel
+            .ForAsync(
+                0,
+                instances,
+                new ParallelOptions { MaxDegreeOfParallelism = Callers },
+                async (key, cancellation) =>
+                {
+                    for (int call = 0; call < calls; call++)
+                        await client.GetProgram(name, $"{key}").CallAsync<int>("add", [1], null, cancellation);
+                }
+            )
+            .Wait();
 
-    private PythonScript NextVersion(IIridiumClient client) => client.Compile($$"""
-        total = 0
-        items = []
-        def add(number):
-            global total
-            total += number
-            return total + {{++_versions}}
-        def fill(count): items.extend({"id": index, "text": str(index).zfill(80)} for index in range(count))
-        """, "counter.py");
+    private PythonScript NextVersion(IIridiumClient client) =>
+        client.Compile(
+            $$"""
+            total = 0
+            items = []
+            def add(number):
+                global total
+                total += number
+                return total + {{++_versions}}
+            def fill(count): items.extend({"id": index, "text": str(index).zfill(80)} for index in range(count))
+            """,
+            "counter.py"
+        );
 
     private double Deploy(IIridiumClient client, string name)
     {
@@ -62,15 +80,28 @@ internal sealed class RolloutBenchmark : IBenchmark
         Deploy(client, "planned");
         CallAll(client, "planned", 100, 20);
         DeploymentPlan plan = null!;
-        Figure time = Duel.Run("plan", "s", options.Rounds, () =>
+        Figure time = Duel.Run(
+                "plan",
+                "s",
+                options.Rounds,
+                () =>
+                {
+                    PythonScript script = NextVersion(client);
+                    return Seconds(() => plan = client.GetDeploymentHandle("planned").PlanAsync(script).Result);
+                },
+                "5"
+            )
+            .Single();
+        yield return time with
         {
-            PythonScript script = NextVersion(client);
-            return Seconds(() => plan = client.GetDeploymentHandle("planned").PlanAsync(script).Result);
-        }, "5").Single();
-        yield return time with { Name = $"plan for {plan.Tried - plan.Rejected} instances and {plan.ReplayedCalls} calls" };
+            Name = $"plan for {plan.Tried - plan.Rejected} instances and {plan.ReplayedCalls} calls",
+        };
     }
 
-    /// <summary>The slowest of the calls that follow each other while a version is deployed. It includes the commits of the upgrade and of that call.</summary>
+    /// <summary>
+    /// The slowest of the calls that follow each other while a version is deployed. It includes the commits of the
+    /// upgrade and of that call.
+    /// </summary>
     private IEnumerable<Figure> Pause(IIridiumClient client, BenchmarkOptions options)
     {
         foreach ((string size, int items, string target) in new[] { ("10 KB", 100, "20"), ("10 MB", 100_000, "1000") })
@@ -79,18 +110,31 @@ internal sealed class RolloutBenchmark : IBenchmark
             Deploy(client, name);
             IProgramHandle program = client.GetProgram(name);
             program.CallAsync<object?>("fill", [items]).Wait();
-            yield return Duel.Run($"pause of an instance with {size} of state", "ms", options.Rounds, () =>
-            {
-                Task deploy = client.DeployAsync(name, NextVersion(client), new DeployOptions { SkipPlan = true });
-                double seconds = 0;
-                for (bool isLast = false; !isLast;)
-                {
-                    isLast = deploy.IsCompleted;
-                    seconds = Math.Max(seconds, Seconds(() => program.CallAsync<int>("add", [1]).Wait()));
-                }
-                deploy.Wait();
-                return program.DescribeAsync().Result.Rejection is { } rejection ? throw new InvalidOperationException(rejection.Reason) : 1000 * seconds;
-            }, target).Single();
+            yield return Duel.Run(
+                    $"pause of an instance with {size} of state",
+                    "ms",
+                    options.Rounds,
+                    () =>
+                    {
+                        Task deploy = client.DeployAsync(
+                            name,
+                            NextVersion(client),
+                            new DeployOptions { SkipPlan = true }
+                        );
+                        double seconds = 0;
+                        for (bool isLast = false; !isLast; )
+                        {
+                            isLast = deploy.IsCompleted;
+                            seconds = Math.Max(seconds, Seconds(() => program.CallAsync<int>("add", [1]).Wait()));
+                        }
+                        deploy.Wait();
+                        return program.DescribeAsync().Result.Rejection is { } rejection
+                            ? throw new InvalidOperationException(rejection.Reason)
+                            : 1000 * seconds;
+                    },
+                    target
+                )
+                .Single();
         }
     }
 
@@ -100,23 +144,38 @@ internal sealed class RolloutBenchmark : IBenchmark
         CallAll(client, "busy", instances, 1);
         int failures = 0;
         using var stop = new CancellationTokenSource();
-        Task load = Task.WhenAll(Enumerable.Range(0, Callers).Select(_ => Task.Run(async () =>
-        {
-            while (!stop.IsCancellationRequested)
+        Task load = Task.WhenAll(
+            Enumerable
+                .Range(0, Callers)
+                .Select(_ =>
+                    Task.Run(async () =>
+                    {
+                        while (!stop.IsCancellationRequested)
+                        {
+                            Task call = client
+                                .GetProgram("busy", $"{Random.Shared.Next(instances)}")
+                                .CallAsync<int>("add", [1]);
+                            await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                            if (!call.IsCompletedSuccessfully)
+                                Interlocked.Increment(ref failures);
+                        }
+                    })
+                )
+        );
+        double seconds =
+            Deploy(client, "busy")
+            + Seconds(() =>
             {
-                Task call = client.GetProgram("busy", $"{Random.Shared.Next(instances)}").CallAsync<int>("add", [1]);
-                await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                if (!call.IsCompletedSuccessfully) Interlocked.Increment(ref failures);
-            }
-        })));
-        double seconds = Deploy(client, "busy") + Seconds(() =>
-        {
-            while (client.GetDeploymentHandle("busy").GetStatusAsync().Result is var status && status.Versions[0].Version == 1)
-            {
-                if (status.Rejections is [var rejection, ..]) throw new InvalidOperationException(rejection.Reason);
-                Thread.Sleep(20);
-            }
-        });
+                while (
+                    client.GetDeploymentHandle("busy").GetStatusAsync().Result is var status
+                    && status.Versions[0].Version == 1
+                )
+                {
+                    if (status.Rejections is [var rejection, ..])
+                        throw new InvalidOperationException(rejection.Reason);
+                    Thread.Sleep(20);
+                }
+            });
         stop.Cancel();
         load.Wait();
         yield return Duel.Once($"{instances} active instances under load: all upgraded", "s", () => seconds, "10");
@@ -130,7 +189,16 @@ internal sealed class RolloutBenchmark : IBenchmark
         Deploy(client, "idle");
         CallAll(client, "idle", 1, 1);
         store.CopyCatalogRow("idle/0", count);
-        yield return Duel.Run($"deploy to {count} passivated instances, no plan", "s", options.Rounds, () => Deploy(client, "idle"), "1").Single();
-        yield return Duel.Once("count them by version", "s", () => Seconds(() => client.GetDeploymentHandle("idle").GetStatusAsync().Wait()));
+        yield return Duel.Run(
+                $"deploy to {count} passivated instances, no plan",
+                "s",
+                options.Rounds,
+                () => Deploy(client, "idle"),
+                "1"
+            )
+            .Single();
+        yield return Duel.Once("count them by version", "s", () =>
+            Seconds(() => client.GetDeploymentHandle("idle").GetStatusAsync().Wait())
+        );
     }
 }

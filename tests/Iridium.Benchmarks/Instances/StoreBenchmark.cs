@@ -9,11 +9,17 @@ internal sealed class StoreBenchmark : IBenchmark
 
     public string Verb => "store";
 
-    public string Summary => "bytes and write commits per instance, and the first call after a start: --filter bytes, commits or first";
+    public string Summary =>
+        "bytes and write commits per instance, and the first call after a start: --filter bytes, commits or first";
 
     public IEnumerable<Figure> Run(BenchmarkOptions options)
     {
-        (string Name, Func<BenchmarkOptions, IEnumerable<Figure>> Run)[] parts = [("bytes", Bytes), ("commits", _ => Commits()), ("first", FirstCalls)];
+        (string Name, Func<BenchmarkOptions, IEnumerable<Figure>> Run)[] parts =
+        [
+            ("bytes", Bytes),
+            ("commits", _ => Commits()),
+            ("first", FirstCalls),
+        ];
         return parts.Where(part => options.Wants(part.Name)).SelectMany(part => part.Run(options));
     }
 
@@ -21,18 +27,27 @@ internal sealed class StoreBenchmark : IBenchmark
     {
         int count = options.Scaled(20_000);
         using var store = new BenchmarkStore();
-        using var node = new IridiumService(new ServerSettings(store.Location) { PassivateAfter = TimeSpan.FromSeconds(2) });
+        using var node = new IridiumService(
+            new ServerSettings(store.Location) { PassivateAfter = TimeSpan.FromSeconds(2) }
+        );
         node.Deploy();
         long before = store.Bytes();
         node.Create(CounterService.Clients, count);
         node.WaitUntilPassivated();
-        yield return Duel.Once($"a passivated counter, {BenchmarkStore.Kind}", "bytes", () => (store.Bytes() - before) / (double)count, "600 on SQLite");
+        yield return Duel.Once(
+            $"a passivated counter, {BenchmarkStore.Kind}",
+            "bytes",
+            () => (store.Bytes() - before) / (double)count,
+            "600 on SQLite"
+        );
     }
 
     private static IEnumerable<Figure> Commits()
     {
         using var store = new BenchmarkStore();
-        using var node = new IridiumService(new ServerSettings(store.Location) { PassivateAfter = TimeSpan.FromSeconds(5) });
+        using var node = new IridiumService(
+            new ServerSettings(store.Location) { PassivateAfter = TimeSpan.FromSeconds(5) }
+        );
         node.Deploy();
         yield return Count("create and call", () => node.Create(1, Sequential), "2");
         yield return Count("call", () => node.Call(1, Sequential, call => call), "1");
@@ -43,7 +58,12 @@ internal sealed class StoreBenchmark : IBenchmark
         {
             long before = node.GetStatus().Transactions;
             work();
-            return Duel.Once($"write commits to {name}", "commits", () => (node.GetStatus().Transactions - before) / (double)Sequential, target);
+            return Duel.Once(
+                $"write commits to {name}",
+                "commits",
+                () => (node.GetStatus().Transactions - before) / (double)Sequential,
+                target
+            );
         }
     }
 
@@ -61,12 +81,20 @@ internal sealed class StoreBenchmark : IBenchmark
         yield return Measure("new", node => node.Create(1, 1));
         yield return Measure("passivated", node => node.Call(1, 1, _ => 0));
 
-        Figure Measure(string kind, Func<IridiumService, Load> call) => Duel.Run($"first call after ready, {kind} instance", "s", options.Rounds, () =>
-        {
-            using var node = new IridiumService(settings) { Created = created++ };
-            double seconds = call(node).MedianMilliseconds / 1000;
-            node.Stop();
-            return seconds;
-        }, "0.3").Single();
+        Figure Measure(string kind, Func<IridiumService, Load> call) =>
+            Duel.Run(
+                    $"first call after ready, {kind} instance",
+                    "s",
+                    options.Rounds,
+                    () =>
+                    {
+                        using var node = new IridiumService(settings) { Created = created++ };
+                        double seconds = call(node).MedianMilliseconds / 1000;
+                        node.Stop();
+                        return seconds;
+                    },
+                    "0.3"
+                )
+                .Single();
     }
 }

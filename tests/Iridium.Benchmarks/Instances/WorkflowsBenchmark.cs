@@ -25,45 +25,91 @@ internal sealed class WorkflowsBenchmark : IBenchmark
             total += 1
         """;
 
-    /// <summary>Under load on two cores, .NET is still optimizing the hot code after 15 s. Both systems get the same time.</summary>
+    /// <summary>
+    /// Under load on two cores, .NET is still optimizing the hot code after 15 s. Both systems get the same time.
+    /// </summary>
     private const int WarmUpSeconds = 18;
 
     public string Verb => "workflows";
 
-    public string Summary => "asyncio workflows; beside Restate under scripts/restate: --filter gather, query, steps or waiting";
+    public string Summary =>
+        "asyncio workflows; beside Restate under scripts/restate: --filter gather, query, steps or waiting";
 
-    public static void AddFunctions(HostFunctions host) => host.Add("step", (long number) => Task.FromResult(number)).Add("slow", () => Task.Delay(500));
+    public static void AddFunctions(HostFunctions host) =>
+        host.Add("step", (long number) => Task.FromResult(number)).Add("slow", () => Task.Delay(500));
 
-    /// <summary>Adds the routes to a <see cref="CounterServer"/>. Short times are measured there, without HTTP.</summary>
+    /// <summary>
+    /// Adds the routes to a <see cref="CounterServer"/>. Short times are measured there, without HTTP.
+    /// </summary>
     public static void Map(WebApplication app, IIridiumClient client)
     {
         IProgramHandle one = client.GetProgram("workflow", "one");
         int waiting = 0;
         app.MapPost("/workflow/deploy", () => client.DeployAsync("workflow", client.Compile(Source, "workflow.py")));
-        app.MapPost("/workflow/{key}/run", (string key, [Microsoft.AspNetCore.Mvc.FromBody] long number) => client.GetProgram("workflow", key).CallAsync<long>("run", [number]));
+        app.MapPost("/workflow/{key}/run", (string key, [Microsoft.AspNetCore.Mvc.FromBody] long number) =>
+            client.GetProgram("workflow", key).CallAsync<long>("run", [number])
+        );
         app.MapPost("/workflow/gather", () => MedianAsync(1, () => one.CallAsync<object?>("fan_out", [])));
         app.MapPost("/workflow/call", () => MedianAsync(2000, () => one.CallAsync<object?>("add", [])));
         app.MapPost("/workflow/query", () => MedianAsync(2000, () => one.QueryAsync<string>("status")));
         app.MapPost("/workflow/heap", () => GC.GetTotalMemory(forceFullCollection: true) / 1e6);
-        app.MapPost("/workflow/wait", (int count) => Parallel.ForAsync(0, count, new ParallelOptions { MaxDegreeOfParallelism = CounterService.Clients },
-            async (_, token) => await client.GetProgram("workflow", CounterService.Key(-Interlocked.Increment(ref waiting))).SendAsync("wait", [], null, token)));
+        app.MapPost("/workflow/wait", (int count) =>
+            Parallel.ForAsync(
+                0,
+                count,
+                new ParallelOptions { MaxDegreeOfParallelism = CounterService.Clients },
+                async (_, token) =>
+                    await client
+                        .GetProgram("workflow", CounterService.Key(-Interlocked.Increment(ref waiting)))
+                        .SendAsync("wait", [], null, token)
+            )
+        );
     }
 
     public IEnumerable<Figure> Run(BenchmarkOptions options)
     {
         using var store = new BenchmarkStore();
-        using var iridium = new IridiumService(new ServerSettings(store.Location) { PassivateAfter = options.Filter == "waiting" ? TimeSpan.FromSeconds(1) : null });
+        using var iridium = new IridiumService(
+            new ServerSettings(store.Location)
+            {
+                PassivateAfter = options.Filter == "waiting" ? TimeSpan.FromSeconds(1) : null,
+            }
+        );
         iridium.Post("/workflow/deploy");
         iridium.Post("/workflow/call");
-        if (options.Wants("gather")) yield return Duel.Run("20 host calls of 500 ms under gather", "ms", options.Rounds, () => Ask("gather"), "600").Single();
-        if (options.Wants("query")) yield return Duel.Run("a query", "ms", options.Rounds, () => Ask("query"), "0.5 x", ("a durable call", () => Ask("call"))).Single();
-        foreach (Figure figure in options.Wants("steps") ? Steps(iridium, options) : []) yield return figure;
-        if (options.Filter != "waiting") yield break;
+        if (options.Wants("gather"))
+            yield return Duel.Run(
+                    "20 host calls of 500 ms under gather",
+                    "ms",
+                    options.Rounds,
+                    () => Ask("gather"),
+                    "600"
+                )
+                .Single();
+        if (options.Wants("query"))
+            yield return Duel.Run(
+                    "a query",
+                    "ms",
+                    options.Rounds,
+                    () => Ask("query"),
+                    "0.5 x",
+                    ("a durable call", () => Ask("call"))
+                )
+                .Single();
+        foreach (Figure figure in options.Wants("steps") ? Steps(iridium, options) : [])
+            yield return figure;
+        if (options.Filter != "waiting")
+            yield break;
         for (int quarter = 1, count = options.Scaled(25_000); quarter <= 4; quarter++)
         {
             iridium.Post($"/workflow/wait?count={count}");
             iridium.WaitUntilPassivated();
-            yield return Duel.Once($"heap with {quarter * count:N0} waiting workflows", "MB", () => Ask("heap"), "no growth");
+            yield return Duel.Once(
+                $"heap with {quarter * count:N0} waiting workflows",
+                "MB",
+                () => Ask("heap"),
+                "no growth"
+            );
         }
 
         double Ask(string what) => double.Parse(iridium.Post($"/workflow/{what}"));
@@ -73,12 +119,28 @@ internal sealed class WorkflowsBenchmark : IBenchmark
     {
         using RestateService? restate = RestateService.TryStart();
         (List<double> ours, List<double> theirs) = ([], []);
-        // Iridium comes last. Its warm-up's instances would otherwise reach their idle timeout, and be passivated, during Restate's rounds.
-        if (restate is not null) Run(restate, WarmUpSeconds);
+        // Iridium comes last. Its warm-up's instances would otherwise reach their idle timeout, and be passivated,
+        // during Restate's rounds.
+        if (restate is not null)
+            Run(restate, WarmUpSeconds);
         Run(iridium, WarmUpSeconds);
         yield return Duel.Run(
-            "workflows of three steps", "1/s", options.Rounds, () => Rate(iridium, ours), "3 x", restate is null ? [] : [("Restate", () => Rate(restate, theirs))]).Single();
-        yield return new Figure("the servers' CPU time for a workflow", Duel.Median(ours), "ms", restate is null ? null : "Restate", restate is null ? null : Duel.Median(theirs), 0);
+                "workflows of three steps",
+                "1/s",
+                options.Rounds,
+                () => Rate(iridium, ours),
+                "3 x",
+                restate is null ? [] : [("Restate", () => Rate(restate, theirs))]
+            )
+            .Single();
+        yield return new Figure(
+            "the servers' CPU time for a workflow",
+            Duel.Median(ours),
+            "ms",
+            restate is null ? null : "Restate",
+            restate is null ? null : Duel.Median(theirs),
+            0
+        );
 
         double Rate(CounterService service, List<double> cpuTimes)
         {

@@ -3,7 +3,9 @@ using Iridium.Benchmarks.Instances;
 
 namespace Iridium.Benchmarks.Operations;
 
-/// <summary>Durable calls through the HTTP API of the <c>iridium</c> tool, with its default settings and so with metrics on.</summary>
+/// <summary>
+/// Durable calls through the HTTP API of the <c>iridium</c> tool, with its default settings and so with metrics on.
+/// </summary>
 internal sealed class ApiBenchmark : IBenchmark
 {
     private const int Keys = 1000;
@@ -22,10 +24,22 @@ internal sealed class ApiBenchmark : IBenchmark
         iridium.Create(CounterService.Clients, Keys);
         restate?.Create(CounterService.Clients, Keys);
         TimeSpan round = TimeSpan.FromSeconds(3) * options.Scale;
-        yield return Compare($"calls on {Keys} keys", "1/s", "4", service => service.Call(CounterService.Clients, int.MaxValue, call => call % Keys, round).PerSecond);
-        yield return Compare("median latency of one client", "ms", "0.25", service => service.Call(1, int.MaxValue, _ => 0, round / 4).MedianMilliseconds);
+        yield return Compare($"calls on {Keys} keys", "1/s", "4", service =>
+            service.Call(CounterService.Clients, int.MaxValue, call => call % Keys, round).PerSecond
+        );
+        yield return Compare("median latency of one client", "ms", "0.25", service =>
+            service.Call(1, int.MaxValue, _ => 0, round / 4).MedianMilliseconds
+        );
 
-        Figure Compare(string name, string unit, string target, Func<CounterService, double> measure) => Duel.Run(
-            $"{name}, {BenchmarkStore.Kind}", unit, options.Rounds, () => measure(iridium), target, restate is null ? [] : [("Restate", () => measure(restate))]).Single();
+        Figure Compare(string name, string unit, string target, Func<CounterService, double> measure) =>
+            Duel.Run(
+                    $"{name}, {BenchmarkStore.Kind}",
+                    unit,
+                    options.Rounds,
+                    () => measure(iridium),
+                    target,
+                    restate is null ? [] : [("Restate", () => measure(restate))]
+                )
+                .Single();
     }
 }

@@ -10,7 +10,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Iridium.Benchmarks.Operations;
 
-/// <summary>The time in which the dashboard serves a page over HTTP. It does not include a browser's rendering, so the size of paged replies is given too.</summary>
+/// <summary>
+/// The time in which the dashboard serves a page over HTTP. It does not include a browser's rendering, so the size of
+/// paged replies is given too.
+/// </summary>
 internal sealed class DashboardBenchmark : IBenchmark
 {
     private const string Service = """
@@ -41,15 +44,22 @@ internal sealed class DashboardBenchmark : IBenchmark
 
     public string Verb => "dashboard";
 
-    public string Summary => "pages with a million programs, steps back in the debugger, and paging: --filter pages, steps or paging";
+    public string Summary =>
+        "pages with a million programs, steps back in the debugger, and paging: --filter pages, steps or paging";
 
     public IEnumerable<Figure> Run(BenchmarkOptions options)
     {
         using var store = new BenchmarkStore();
         using var site = new Site(store.Location);
         site.Client.DeployAsync("shop", site.Client.Compile(Service, "shop.py")).Wait();
-        (string Name, Func<IEnumerable<Figure>> Measure)[] parts = [("steps", () => Steps(site)), ("paging", () => Paging(site, options)), ("pages", () => Pages(site, store, options))];
-        foreach (Figure figure in parts.Where(part => options.Wants(part.Name)).SelectMany(part => part.Measure())) yield return figure;
+        (string Name, Func<IEnumerable<Figure>> Measure)[] parts =
+        [
+            ("steps", () => Steps(site)),
+            ("paging", () => Paging(site, options)),
+            ("pages", () => Pages(site, store, options)),
+        ];
+        foreach (Figure figure in parts.Where(part => options.Wants(part.Name)).SelectMany(part => part.Measure()))
+            yield return figure;
     }
 
     /// <summary>One program in ten has a failure.</summary>
@@ -65,30 +75,68 @@ internal sealed class DashboardBenchmark : IBenchmark
         string middle = $"shop/{10_000_000 + count / 2}";
         string[] pages =
         [
-            "", "programs", $"programs?after={middle}", $"programs?prefix={middle[..^2]}", "programs?deployment=shop&version=1", "programs?status=Passivated",
-            "programs?status=Faulted", "programs?failed=1", "programs?failed=1&status=Faulted", "program?name=shop/good", "debug?name=shop/bad&do=failure",
-            "deployments", "deployment?name=shop", "editor?name=shop",
+            "",
+            "programs",
+            $"programs?after={middle}",
+            $"programs?prefix={middle[..^2]}",
+            "programs?deployment=shop&version=1",
+            "programs?status=Passivated",
+            "programs?status=Faulted",
+            "programs?failed=1",
+            "programs?failed=1&status=Faulted",
+            "program?name=shop/good",
+            "debug?name=shop/bad&do=failure",
+            "deployments",
+            "deployment?name=shop",
+            "editor?name=shop",
         ];
-        foreach (string page in pages) yield return Duel.Run($"{count} programs: /{page}", "ms", options.Rounds, () => site.Get(page).Milliseconds, "1000").Single();
+        foreach (string page in pages)
+            yield return Duel.Run(
+                    $"{count} programs: /{page}",
+                    "ms",
+                    options.Rounds,
+                    () => site.Get(page).Milliseconds,
+                    "1000"
+                )
+                .Single();
     }
 
-    /// <summary>The state is 10,000 dicts with 80 characters each. A short call changes one, and a long one reads all.</summary>
+    /// <summary>
+    /// The state is 10,000 dicts with 80 characters each. A short call changes one, and a long one reads all.
+    /// </summary>
     private static IEnumerable<Figure> Steps(Site site)
     {
-        foreach ((string key, string function, object[] arguments, int calls) in new (string, string, object[], int)[] { ("short", "add", [1], 1000), ("long", "scan", [], 200) })
+        foreach (
+            (string key, string function, object[] arguments, int calls) in new (string, string, object[], int)[]
+            {
+                ("short", "add", [1], 1000),
+                ("long", "scan", [], 200),
+            }
+        )
         {
             site.Call(key, "fill", 10_000);
-            for (int call = 0; call < calls; call++) site.Call(key, function, arguments);
+            for (int call = 0; call < calls; call++)
+                site.Call(key, function, arguments);
             Reply place = site.Get($"debug?name=shop/{key}");
-            yield return Duel.Once($"1 MB of state, {calls} {key} calls: open the debugger", "ms", () => place.Milliseconds);
+            yield return Duel.Once($"1 MB of state, {calls} {key} calls: open the debugger", "ms", () =>
+                place.Milliseconds
+            );
             List<double> times = [];
             for (int step = 0; step < 50; step++)
             {
                 Reply next = site.Get($"{place.Location}&do=back");
-                place = next.Location != place.Location ? next : throw new InvalidOperationException("The debugger did not move.");
+                place =
+                    next.Location != place.Location
+                        ? next
+                        : throw new InvalidOperationException("The debugger did not move.");
                 times.Add(place.Milliseconds);
             }
-            yield return Duel.Once("a step back, median of 50", "ms", () => times.Order().ElementAt(times.Count / 2), "200");
+            yield return Duel.Once(
+                "a step back, median of 50",
+                "ms",
+                () => times.Order().ElementAt(times.Count / 2),
+                "200"
+            );
             yield return Duel.Once("a step back, slowest of 50", "ms", times.Max, "200");
         }
     }
@@ -96,7 +144,8 @@ internal sealed class DashboardBenchmark : IBenchmark
     private static IEnumerable<Figure> Paging(Site site, BenchmarkOptions options)
     {
         const int Count = 100_000;
-        foreach (string function in (string[])["fill", "fill_dict", "shout"]) site.Call("large", function, Count);
+        foreach (string function in (string[])["fill", "fill_dict", "shout"])
+            site.Call("large", function, Count);
         (string Name, string Page, string Expected)[] pages =
         [
             ("last page of a list of 100,000", "variables?name=shop/large&path=items&offset=99900", "items[99999]"),
@@ -104,12 +153,18 @@ internal sealed class DashboardBenchmark : IBenchmark
             ("program with both, last page of 100,000 lines", "program?name=shop/large", "\n99999\n"),
             ("the same, an earlier page", "program?name=shop/large&output=300000", "\n50000\n"),
         ];
-        yield return Duel.Once("program with 100,000 items and lines: first visit", "ms", () => site.Get("program?name=shop/large").Milliseconds);
+        yield return Duel.Once("program with 100,000 items and lines: first visit", "ms", () =>
+            site.Get("program?name=shop/large").Milliseconds
+        );
         foreach ((string name, string page, string expected) in pages)
         {
             yield return Duel.Run(name, "ms", options.Rounds, () => site.Get(page).Milliseconds).Single();
             string html = site.Get(page).Html;
-            yield return Duel.Once("its size", "KB", () => html.Contains(expected, StringComparison.Ordinal) ? html.Length / 1000.0 : throw new InvalidOperationException($"{page} lacks {expected}."));
+            yield return Duel.Once("its size", "KB", () =>
+                html.Contains(expected, StringComparison.Ordinal)
+                    ? html.Length / 1000.0
+                    : throw new InvalidOperationException($"{page} lacks {expected}.")
+            );
         }
     }
 
@@ -126,24 +181,36 @@ internal sealed class DashboardBenchmark : IBenchmark
             WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
             builder.Logging.ClearProviders();
             builder.WebHost.UseUrls("http://127.0.0.1:0");
-            builder.Services.AddIridium(options => (options.Store.Location, options.Vm.Output.Rate) = (store, int.MaxValue));
-            builder.Services.AddAkka("bench", akka => akka.ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory()).WithIridium());
+            builder.Services.AddIridium(options =>
+                (options.Store.Location, options.Vm.Output.Rate) = (store, int.MaxValue)
+            );
+            builder.Services.AddAkka("bench", akka =>
+                akka.ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory()).WithIridium()
+            );
             _application = builder.Build();
             _application.MapIridiumDashboard("/");
             _application.StartAsync().Wait();
-            _http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri(_application.Urls.Single()) };
+            _http = new HttpClient(new SocketsHttpHandler { UseProxy = false })
+            {
+                BaseAddress = new Uri(_application.Urls.Single()),
+            };
         }
 
         public IIridiumClient Client => _application.Services.GetRequiredService<IIridiumClient>();
 
-        public void Call(string key, string function, params object[] arguments) => Client.GetProgram("shop", key).CallAsync<object?>(function, arguments).Wait();
+        public void Call(string key, string function, params object[] arguments) =>
+            Client.GetProgram("shop", key).CallAsync<object?>(function, arguments).Wait();
 
         public Reply Get(string page)
         {
             long began = Stopwatch.GetTimestamp();
             using HttpResponseMessage response = _http.GetAsync(page).Result.EnsureSuccessStatusCode();
             string html = response.Content.ReadAsStringAsync().Result;
-            return new Reply(Stopwatch.GetElapsedTime(began).TotalMilliseconds, html, response.Content.Headers.ContentLocation?.OriginalString);
+            return new Reply(
+                Stopwatch.GetElapsedTime(began).TotalMilliseconds,
+                html,
+                response.Content.Headers.ContentLocation?.OriginalString
+            );
         }
 
         public void Dispose()

@@ -10,17 +10,26 @@ internal sealed class FormationBenchmark : IBenchmark
 
     public string Verb => "formation";
 
-    public string Summary => "ten nodes started at once, to one cluster; run it under scripts/postgres with --rounds 20";
+    public string Summary =>
+        "ten nodes started at once, to one cluster; run it under scripts/postgres with --rounds 20";
 
-    public IEnumerable<Figure> Run(BenchmarkOptions options) => BenchmarkStore.IsPostgreSql
-        ? Enumerable.Range(1, options.Rounds).Select(round => Duel.Once($"ten nodes to one cluster, round {round}", "s", Form, "20"))
-        : throw new InvalidOperationException("This benchmark needs PostgreSQL. Run it under scripts/postgres.");
+    public IEnumerable<Figure> Run(BenchmarkOptions options) =>
+        BenchmarkStore.IsPostgreSql
+            ? Enumerable
+                .Range(1, options.Rounds)
+                .Select(round => Duel.Once($"ten nodes to one cluster, round {round}", "s", Form, "20"))
+            : throw new InvalidOperationException("This benchmark needs PostgreSQL. Run it under scripts/postgres.");
 
     private static double Form()
     {
         using var store = new BenchmarkStore();
         long began = Stopwatch.GetTimestamp();
-        List<ToolService> nodes = [.. Enumerable.Range(1, Nodes).Select(number => new ToolService(store.Location, store.Folder, $"node{number}"))];
+        List<ToolService> nodes =
+        [
+            .. Enumerable
+                .Range(1, Nodes)
+                .Select(number => new ToolService(store.Location, store.Folder, $"node{number}")),
+        ];
         try
         {
             // Asked one after the other, each node would add the time of its first response.

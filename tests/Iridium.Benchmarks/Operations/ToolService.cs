@@ -7,18 +7,34 @@ using Iridium.Benchmarks.Start;
 
 namespace Iridium.Benchmarks.Operations;
 
-/// <summary>A daemon of the <c>iridium</c> tool, called through its HTTP API. <c>IRIDIUM_BINARY</c> selects another build than the script's.</summary>
+/// <summary>
+/// A daemon of the <c>iridium</c> tool, called through its HTTP API. <c>IRIDIUM_BINARY</c> selects another build than
+/// the script's.
+/// </summary>
 internal sealed class ToolService : CounterService
 {
     public ToolService(string store, string folder, string alias, params (string Name, string Value)[] variables)
     {
-        string tool = Environment.GetEnvironmentVariable("IRIDIUM_BINARY") ?? Path.Combine(StartBenchmark.Root(), "scripts", "iridium");
+        string tool = Environment.GetEnvironmentVariable("IRIDIUM_BINARY")
+            ?? Path.Combine(StartBenchmark.Root(), "scripts", "iridium");
         int port = FreePort();
-        var start = new ProcessStartInfo(tool, ["--daemon-mode", $"--node-alias={alias}", "--server-bind-port=0", $"--http-port={port}", $"--data-root-dir={folder}", "--log-level=ERROR"])
+        var start = new ProcessStartInfo(
+            tool,
+            [
+                "--daemon-mode",
+                $"--node-alias={alias}",
+                "--server-bind-port=0",
+                $"--http-port={port}",
+                $"--data-root-dir={folder}",
+                "--log-level=ERROR",
+            ]
+        )
         {
-            RedirectStandardOutput = true, Environment = { ["IRIDIUM_STORE"] = store },
+            RedirectStandardOutput = true,
+            Environment = { ["IRIDIUM_STORE"] = store },
         };
-        foreach ((string name, string value) in variables) start.Environment[name] = value;
+        foreach ((string name, string value) in variables)
+            start.Environment[name] = value;
         Processes.Add(Process.Start(start)!);
         Processes[0].StandardOutput.BaseStream.CopyToAsync(Stream.Null);
         Http.BaseAddress = new Uri($"http://127.0.0.1:{port}");
@@ -28,15 +44,23 @@ internal sealed class ToolService : CounterService
 
     public HttpClient Client => Http;
 
-    public void WaitUntilReady() => PollAsync(async () => (await Http.GetAsync("/health/ready")).IsSuccessStatusCode).Wait();
+    public void WaitUntilReady() =>
+        PollAsync(async () => (await Http.GetAsync("/health/ready")).IsSuccessStatusCode).Wait();
 
-    public Task WaitForMembersAsync(int count) => PollAsync(async () =>
-        (await Http.GetFromJsonAsync<JsonElement>("/api/cluster")).GetProperty("members").EnumerateArray()
-            .Count(member => member.GetProperty("status").GetString() == "up") == count);
+    public Task WaitForMembersAsync(int count) =>
+        PollAsync(async () =>
+            (await Http.GetFromJsonAsync<JsonElement>("/api/cluster"))
+                .GetProperty("members")
+                .EnumerateArray()
+                .Count(member => member.GetProperty("status").GetString() == "up") == count
+        );
 
-    public void Deploy() => Http.PutAsJsonAsync("/api/deployments/counter", new { source = CallsBenchmark.Counter }).Result.EnsureSuccessStatusCode();
+    public void Deploy() =>
+        Http.PutAsJsonAsync("/api/deployments/counter", new { source = CallsBenchmark.Counter })
+            .Result.EnsureSuccessStatusCode();
 
-    protected override (string Path, byte[] Body) AddRequest(string key) => ($"/api/call/counter/{key}/add", "[1]"u8.ToArray());
+    protected override (string Path, byte[] Body) AddRequest(string key) =>
+        ($"/api/call/counter/{key}/add", "[1]"u8.ToArray());
 
     private static async Task PollAsync(Func<Task<bool>> condition)
     {
@@ -46,7 +70,8 @@ internal sealed class ToolService : CounterService
         {
             try
             {
-                if (await condition()) return;
+                if (await condition())
+                    return;
             }
             catch (HttpRequestException)
             {

@@ -25,12 +25,16 @@ internal sealed partial class BenchmarkClock(bool cpuTime)
     public Timed TimeProcess(string program, params string[] arguments)
     {
         double start = IsCpuTime ? ChildSeconds() : Now();
-        using Process process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true })!;
+        using Process process = Process.Start(
+            new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true }
+        )!;
         string output = process.StandardOutput.ReadToEnd();
         process.WaitForExit();
         return process.ExitCode == 0
             ? new Timed((IsCpuTime ? ChildSeconds() : Now()) - start, output)
-            : throw new InvalidOperationException($"`{program} {string.Join(' ', arguments)}` exited with code {process.ExitCode}.");
+            : throw new InvalidOperationException(
+                $"`{program} {string.Join(' ', arguments)}` exited with code {process.ExitCode}."
+            );
     }
 
     private static unsafe double ChildSeconds()

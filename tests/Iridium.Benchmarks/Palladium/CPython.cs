@@ -5,7 +5,9 @@ using System.Text.Json;
 namespace Iridium.Benchmarks.Palladium;
 
 /// <summary>The CPython that Iridium is compared with.</summary>
-/// <param name="Executable">The interpreter itself, without any launcher script that would add to its start time.</param>
+/// <param name="Executable">
+/// The interpreter itself, without any launcher script that would add to its start time.
+/// </param>
 /// <param name="Name">The version and the optimizations of the build, which change its speed by about a third.</param>
 internal sealed record CPython(string Executable, string Name, string WorkerScript, BenchmarkClock Clock)
 {
@@ -17,8 +19,13 @@ internal sealed record CPython(string Executable, string Name, string WorkerScri
         {
             try
             {
-                if (clock.TimeProcess(candidate, workerScript).Output.Split('\n') is not [var executable, var name, var build, ..]) continue;
-                if (!build.StartsWith("3.13.", StringComparison.Ordinal)) continue;
+                if (
+                    clock.TimeProcess(candidate, workerScript).Output.Split('\n')
+                    is not [var executable, var name, var build, ..]
+                )
+                    continue;
+                if (!build.StartsWith("3.13.", StringComparison.Ordinal))
+                    continue;
                 Console.Error.WriteLine($"Baseline: {executable}, CPython {build}. Clock: {clock.Name} time.");
                 return new CPython(executable, name, workerScript, clock);
             }
@@ -28,11 +35,21 @@ internal sealed record CPython(string Executable, string Name, string WorkerScri
             }
         }
         throw new InvalidOperationException(
-            "CPython 3.13 was not found. Install it with `micromamba create -p DIR -c conda-forge python=3.13` and pass --python DIR/bin/python3.");
+            "CPython 3.13 was not found. Install it with `micromamba create -p DIR -c conda-forge python=3.13` "
+                + "and pass --python DIR/bin/python3."
+        );
     }
 
-    public Worker Load(string file) => new(Process.Start(
-        new ProcessStartInfo(Executable, [WorkerScript, file, Clock.Name]) { RedirectStandardInput = true, RedirectStandardOutput = true })!);
+    public Worker Load(string file) =>
+        new(
+            Process.Start(
+                new ProcessStartInfo(Executable, [WorkerScript, file, Clock.Name])
+                {
+                    RedirectStandardInput = true,
+                    RedirectStandardOutput = true,
+                }
+            )!
+        );
 
     /// <summary>A CPython process that has loaded one script and times calls to its functions.</summary>
     internal sealed class Worker(Process process) : IDisposable
@@ -41,7 +58,9 @@ internal sealed record CPython(string Executable, string Name, string WorkerScri
         {
             process.StandardInput.WriteLine(JsonSerializer.Serialize<object[]>([function, .. arguments]));
             return JsonSerializer.Deserialize<Timed>(
-                process.StandardOutput.ReadLine() ?? throw new InvalidOperationException($"CPython failed in {function}()."));
+                process.StandardOutput.ReadLine()
+                    ?? throw new InvalidOperationException($"CPython failed in {function}().")
+            );
         }
 
         public void Dispose()

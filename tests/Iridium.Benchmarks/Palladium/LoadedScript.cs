@@ -14,8 +14,12 @@ internal sealed class LoadedScript
     public LoadedScript(string source, IEngine engine, BenchmarkClock clock)
     {
         _clock = clock;
-        _program = PythonScript.Compile(source, "workload.py").Start(
-            new Limits { Fuel = long.MaxValue, Time = TimeSpan.FromHours(1) }, new PythonHost { Output = text => _output.Append(text) });
+        _program = PythonScript
+            .Compile(source, "workload.py")
+            .Start(
+                new Limits { Fuel = long.MaxValue, Time = TimeSpan.FromHours(1) },
+                new PythonHost { Output = text => _output.Append(text) }
+            );
         _program.Engine = engine;
     }
 

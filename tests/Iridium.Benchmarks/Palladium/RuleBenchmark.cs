@@ -7,8 +7,8 @@ namespace Iridium.Benchmarks.Palladium;
 
 /// <summary>Calls a 20-line rule from C# with an event of about 1 KB, on Iridium and on Jint.</summary>
 /// <remarks>
-/// The event is passed as a record or as JSON text. Iridium copies a record, whereas Jint wraps it and reads only what the rule uses.
-/// Both engines enforce limits on time and steps, as a host of untrusted rules would.
+/// The event is passed as a record or as JSON text. Iridium copies a record, whereas Jint wraps it and reads only what
+/// the rule uses. Both engines enforce limits on time and steps, as a host of untrusted rules would.
 /// </remarks>
 internal static class RuleBenchmark
 {
@@ -74,46 +74,73 @@ internal static class RuleBenchmark
         foreach (string form in (string[])["record", "json"])
         {
             string? expected = null;
-            string warm = $"embedded warm {form}", first = $"embedded first 20000 calls {form}";
+            string warm = $"embedded warm {form}",
+                first = $"embedded first 20000 calls {form}";
             if (options.Wants(warm))
             {
                 object[] events = Events(form);
-                Func<object, Decision> ours = StartIridium(form), theirs = StartJint(form);
+                Func<object, Decision> ours = StartIridium(form),
+                    theirs = StartJint(form);
                 WarmUp.UntilCompiled(() => Time(() => ours, events, clock));
                 WarmUp.UntilCompiled(() => Time(() => theirs, events, clock));
-                yield return Duel.Run(warm, "calls/s", options.Rounds, () => Rate(Time(() => ours, events, clock)), "at least 3",
-                    ("Jint", () => Rate(Time(() => theirs, events, clock)))).Single();
+                yield return Duel.Run(
+                        warm,
+                        "calls/s",
+                        options.Rounds,
+                        () => Rate(Time(() => ours, events, clock)),
+                        "at least 3",
+                        ("Jint", () => Rate(Time(() => theirs, events, clock)))
+                    )
+                    .Single();
             }
             if (options.Wants(first))
             {
-                yield return Duel.Run(first, "calls/s", options.Rounds, () => Rate(InNewProcess("iridium", form, clock)), "at least 1",
-                    ("Jint", () => Rate(InNewProcess("jint", form, clock)))).Single();
+                yield return Duel.Run(
+                        first,
+                        "calls/s",
+                        options.Rounds,
+                        () => Rate(InNewProcess("iridium", form, clock)),
+                        "at least 1",
+                        ("Jint", () => Rate(InNewProcess("jint", form, clock)))
+                    )
+                    .Single();
             }
 
-            double Rate(Timed run) => run.Output == (expected ??= run.Output)
-                ? Calls / run.Seconds
-                : throw new InvalidOperationException($"The rule's decisions differ: {expected} and {run.Output}.");
+            double Rate(Timed run) =>
+                run.Output == (expected ??= run.Output)
+                    ? Calls / run.Seconds
+                    : throw new InvalidOperationException($"The rule's decisions differ: {expected} and {run.Output}.");
         }
     }
 
-    /// <summary>Times loading the engine, compiling the rule and the first calls, in a process that has done none of it yet.</summary>
+    /// <summary>
+    /// Times loading the engine, compiling the rule and the first calls, in a process that has done none of it yet.
+    /// </summary>
     public static int PrintFirstCalls(string engine, string form, string clock)
     {
-        Timed run = Time(() => engine == "jint" ? StartJint(form) : StartIridium(form), Events(form), new BenchmarkClock(clock == "cpu"));
+        Timed run = Time(
+            () => engine == "jint" ? StartJint(form) : StartIridium(form),
+            Events(form),
+            new BenchmarkClock(clock == "cpu")
+        );
         Console.Write(string.Create(CultureInfo.InvariantCulture, $"{run.Seconds:R}\n{run.Output}"));
         return 0;
     }
 
     private static Timed InNewProcess(string engine, string form, BenchmarkClock clock)
     {
-        string[] lines = clock.TimeProcess("dotnet", typeof(RuleBenchmark).Assembly.Location, FirstCallsVerb, engine, form, clock.Name).Output.Split('\n');
+        string[] lines = clock
+            .TimeProcess("dotnet", typeof(RuleBenchmark).Assembly.Location, FirstCallsVerb, engine, form, clock.Name)
+            .Output.Split('\n');
         return new Timed(double.Parse(lines[0], CultureInfo.InvariantCulture), lines[1]);
     }
 
     private static Timed Time(Func<Func<object, Decision>> start, object[] events, BenchmarkClock clock)
     {
-        double began = clock.Now(), total = 0;
-        int reviews = 0, reasons = 0;
+        double began = clock.Now(),
+            total = 0;
+        int reviews = 0,
+            reasons = 0;
         Func<object, Decision> decide = start();
         for (int call = 0; call < Calls; call++)
         {
@@ -134,32 +161,64 @@ internal static class RuleBenchmark
 
     private static Func<object, Decision> StartJint(string form)
     {
-        Engine engine = new Engine(options => options.TimeoutInterval(TimeSpan.FromMinutes(1)).MaxStatements(100_000_000)).Execute(JavaScript);
+        Engine engine = new Engine(options =>
+            options.TimeoutInterval(TimeSpan.FromMinutes(1)).MaxStatements(100_000_000)
+        ).Execute(JavaScript);
         Jint.Native.JsValue function = engine.GetValue(FunctionFor(form));
         return order =>
         {
             Jint.Native.Object.ObjectInstance result = engine.Invoke(function, order).AsObject();
             return new Decision(
-                result["action"].AsString(), result["total"].AsNumber(), [.. result["reasons"].AsArray().Select(reason => reason.AsString())]);
+                result["action"].AsString(),
+                result["total"].AsNumber(),
+                [.. result["reasons"].AsArray().Select(reason => reason.AsString())]
+            );
         };
     }
 
     private static string FunctionFor(string form) => form == "json" ? "decide_json" : "decide";
 
     private static object[] Events(string form) =>
-    [
-        .. from number in Enumerable.Range(0, 64)
-           let order = new Order(
-               $"order-{number:D8}", "2025-03-01T12:00:00Z", "EUR",
-               new Customer($"customer-{number}", $"Customer.{number}@{(number % 7 == 0 ? "Temp" : "mail")}.example", number % 3 == 0 ? "gold" : "basic", number % 5),
-               new Address("12 Station Avenue", "Berlin", "10115", "DE"), new Address("7 Mill Street", "Vienna", "1010", number % 4 == 0 ? "AT" : "DE"),
-               [.. Enumerable.Range(number, 6).Select(line => new Line($"SKU-{line:D5}", $"Product number {line}", line % 9 == 0 ? "gift-card" : "household", 1 + line % 4, 9.75 + line * 2.5))],
-               number % 2 == 0 ? ["SPRING", "NEWSLETTER"] : [])
-           select form == "json" ? JsonSerializer.Serialize(order, JsonSerializerOptions.Web) : (object)order,
-    ];
+        [
+            .. from number in Enumerable.Range(0, 64)
+            let order = new Order(
+                $"order-{number:D8}",
+                "2025-03-01T12:00:00Z",
+                "EUR",
+                new Customer(
+                    $"customer-{number}",
+                    $"Customer.{number}@{(number % 7 == 0 ? "Temp" : "mail")}.example",
+                    number % 3 == 0 ? "gold" : "basic",
+                    number % 5
+                ),
+                new Address("12 Station Avenue", "Berlin", "10115", "DE"),
+                new Address("7 Mill Street", "Vienna", "1010", number % 4 == 0 ? "AT" : "DE"),
+                [
+                    .. Enumerable
+                        .Range(number, 6)
+                        .Select(line => new Line(
+                            $"SKU-{line:D5}",
+                            $"Product number {line}",
+                            line % 9 == 0 ? "gift-card" : "household",
+                            1 + line % 4,
+                            9.75 + line * 2.5
+                        )),
+                ],
+                number % 2 == 0 ? ["SPRING", "NEWSLETTER"] : []
+            )
+            select form == "json" ? JsonSerializer.Serialize(order, JsonSerializerOptions.Web) : (object)order,
+        ];
 
     internal sealed record Order(
-        string Id, string Placed, string Currency, Customer Customer, Address Billing, Address Shipping, List<Line> Lines, List<string> Coupons);
+        string Id,
+        string Placed,
+        string Currency,
+        Customer Customer,
+        Address Billing,
+        Address Shipping,
+        List<Line> Lines,
+        List<string> Coupons
+    );
 
     internal sealed record Customer(string Id, string Email, string Tier, int Orders);
 

@@ -15,13 +15,13 @@ internal static class WarmUp
     public static void UntilCompiled(Action work)
     {
         var total = Stopwatch.StartNew();
-        TimeSpan began, compiled;
+        TimeSpan began,
+            compiled;
         do
         {
             (began, compiled) = (total.Elapsed, JitInfo.GetCompilationTime());
             do work();
             while (total.Elapsed - began < Period);
-        }
-        while (JitInfo.GetCompilationTime() - compiled > 0.03 * (total.Elapsed - began) && total.Elapsed < Limit);
+        } while (JitInfo.GetCompilationTime() - compiled > 0.03 * (total.Elapsed - began) && total.Elapsed < Limit);
     }
 }

@@ -35,9 +35,16 @@ internal sealed class StartBenchmark : IBenchmark
         try
         {
             File.WriteAllText(script, TenLines);
-            foreach (Figure figure in Duel.Run(
-                "a script's first result", "s", options.Rounds, () => SecondsUntil(iridium, ["run", script], "7.00"), "0.25",
-                ("python3", () => SecondsUntil("python3", [script], "7.00"))))
+            foreach (
+                Figure figure in Duel.Run(
+                    "a script's first result",
+                    "s",
+                    options.Rounds,
+                    () => SecondsUntil(iridium, ["run", script], "7.00"),
+                    "0.25",
+                    ("python3", () => SecondsUntil("python3", [script], "7.00"))
+                )
+            )
             {
                 yield return figure;
             }
@@ -46,13 +53,29 @@ internal sealed class StartBenchmark : IBenchmark
         {
             File.Delete(script);
         }
-        if (!options.Wants("a node's prompt")) yield break;
-        foreach (Figure figure in Duel.Run("the prompt", "s", options.Rounds, () => SecondsUntil(iridium, node, Welcome), "0.6"))
+        if (!options.Wants("a node's prompt"))
+            yield break;
+        foreach (
+            Figure figure in Duel.Run(
+                "the prompt",
+                "s",
+                options.Rounds,
+                () => SecondsUntil(iridium, node, Welcome),
+                "0.6"
+            )
+        )
             yield return figure;
-        if (!options.Wants("nodes")) yield break;
-        foreach (Figure figure in Duel.Run(
-            "dev --nodes 3, all three up", "s", options.Rounds,
-            () => SecondsUntil(iridium, ["dev", "--nodes=3"], "node1 joined", "node2 joined", "node3 joined"), "3"))
+        if (!options.Wants("nodes"))
+            yield break;
+        foreach (
+            Figure figure in Duel.Run(
+                "dev --nodes 3, all three up",
+                "s",
+                options.Rounds,
+                () => SecondsUntil(iridium, ["dev", "--nodes=3"], "node1 joined", "node2 joined", "node3 joined"),
+                "3"
+            )
+        )
         {
             yield return figure;
         }
@@ -63,24 +86,31 @@ internal sealed class StartBenchmark : IBenchmark
     {
         long began = Stopwatch.GetTimestamp();
         using Process process = Process.Start(
-            new ProcessStartInfo(program, words) { RedirectStandardInput = true, RedirectStandardOutput = true })!;
+            new ProcessStartInfo(program, words) { RedirectStandardInput = true, RedirectStandardOutput = true }
+        )!;
         List<string> open = [.. texts];
         double seconds = 0;
         while (process.StandardOutput.ReadLine() is { } line)
         {
-            if (open.Count == 0 || open.RemoveAll(line.Contains) == 0 || open.Count > 0) continue;
+            if (open.Count == 0 || open.RemoveAll(line.Contains) == 0 || open.Count > 0)
+                continue;
             seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
             process.StandardInput.Close();
         }
         process.WaitForExit();
-        return open.Count == 0 ? seconds
-            : throw new InvalidOperationException($"`{program} {string.Join(' ', words)}` did not say: {string.Join(", ", open)}");
+        return open.Count == 0
+            ? seconds
+            : throw new InvalidOperationException(
+                $"`{program} {string.Join(' ', words)}` did not say: {string.Join(", ", open)}"
+            );
     }
 
     public static string Root()
     {
         DirectoryInfo? folder = new(AppContext.BaseDirectory);
-        while (folder is not null && !File.Exists(Path.Combine(folder.FullName, "Iridium.Actors.sln"))) folder = folder.Parent;
-        return folder?.FullName ?? throw new InvalidOperationException("Run it from the repository: it starts scripts/iridium.");
+        while (folder is not null && !File.Exists(Path.Combine(folder.FullName, "Iridium.Actors.sln")))
+            folder = folder.Parent;
+        return folder?.FullName
+            ?? throw new InvalidOperationException("Run it from the repository: it starts scripts/iridium.");
     }
 }

@@ -1,8 +1,8 @@
 namespace Iridium.Benchmarks.Vm;
 
 /// <summary>
-/// The five workloads in Lua. Lua 5.4 has 64-bit integers, and LuaJIT has doubles with 32-bit operations, so each narrows a value only where the
-/// result would differ.
+/// The five workloads in Lua. Lua 5.4 has 64-bit integers, and LuaJIT has doubles with 32-bit operations, so each
+/// narrows a value only where the result would differ.
 /// </summary>
 internal static class LuaPrograms
 {
@@ -52,7 +52,8 @@ internal static class LuaPrograms
         end
         """;
 
-    public static readonly IReadOnlyDictionary<string, string> Lua = With("""
+    public static readonly IReadOnlyDictionary<string, string> Lua = With(
+        """
         local function work()
             local a, b, d, f, i = 12345, 6789, 1103515245, 16777215, 0
             local c, e, g
@@ -67,9 +68,11 @@ internal static class LuaPrograms
             until i == 20000000
             return (((a + b) & 0xFFFFFFFF) ~ 0x80000000) - 0x80000000
         end
-        """);
+        """
+    );
 
-    public static readonly IReadOnlyDictionary<string, string> LuaJit = With("""
+    public static readonly IReadOnlyDictionary<string, string> LuaJit = With(
+        """
         local bit = require("bit")
         local tobit, band, bor, bxor = bit.tobit, bit.band, bit.bor, bit.bxor
         local lshift, arshift = bit.lshift, bit.arshift
@@ -87,10 +90,16 @@ internal static class LuaPrograms
             until i == 20000000
             return tobit(a + b)
         end
-        """);
+        """
+    );
 
-    private static Dictionary<string, string> With(string arithmetic) => new()
-    {
-        ["count"] = Count, ["arithmetic"] = arithmetic, ["fib"] = Fib, ["sieve"] = Sieve, ["leibniz"] = Leibniz,
-    };
+    private static Dictionary<string, string> With(string arithmetic) =>
+        new()
+        {
+            ["count"] = Count,
+            ["arithmetic"] = arithmetic,
+            ["fib"] = Fib,
+            ["sieve"] = Sieve,
+            ["leibniz"] = Leibniz,
+        };
 }

@@ -6,10 +6,12 @@ using Iridium.Vm.Jit;
 
 namespace Iridium.Benchmarks.Vm;
 
-/// <summary>The interpreter and the JIT, compared with the same workloads in other languages; and the memory of an idle machine.</summary>
+/// <summary>
+/// The interpreter and the JIT, compared with the same workloads in other languages; and the memory of an idle machine.
+/// </summary>
 /// <remarks>
-/// Each time is the CPU time of a process's second run, because the first includes compilation, page faults and cold caches. <see cref="Duel"/>
-/// describes the rounds and ratios.
+/// Each time is the CPU time of a process's second run, because the first includes compilation, page faults and cold
+/// caches. <see cref="Duel"/> describes the rounds and ratios.
 /// </remarks>
 internal sealed class VmBenchmark : IBenchmark
 {
@@ -31,18 +33,31 @@ internal sealed class VmBenchmark : IBenchmark
             foreach (Figure figure in Compare(workload, others, options))
             {
                 yield return figure;
-                if (!counts || figure is not { Baseline: { } name, Ratio: { } ratio }) continue;
-                if (figure.Name == $"jit {workload.Name}" || name == Unchecked) ratios.Add((name, ratio));
+                if (!counts || figure is not { Baseline: { } name, Ratio: { } ratio })
+                    continue;
+                if (figure.Name == $"jit {workload.Name}" || name == Unchecked)
+                    ratios.Add((name, ratio));
             }
         }
         foreach (IGrouping<string, (string, double Ratio)> group in ratios.GroupBy(one => one.Baseline))
         {
-            if (group.Count() != Workload.Five.Length) continue;
+            if (group.Count() != Workload.Five.Length)
+                continue;
             double mean = Math.Exp(group.Average(one => Math.Log(one.Ratio)));
-            yield return new Figure("jit, geometric mean of five", mean, $"x {group.Key}", null, null, 0,
-                group.Key == Tools.Gcc.Name ? "1.15" : group.Key == Unchecked ? "1.05" : "below 1");
+            yield return new Figure(
+                "jit, geometric mean of five",
+                mean,
+                $"x {group.Key}",
+                null,
+                null,
+                0,
+                group.Key == Tools.Gcc.Name ? "1.15"
+                    : group.Key == Unchecked ? "1.05"
+                    : "below 1"
+            );
         }
-        foreach (Figure figure in SmallThings(options)) yield return figure;
+        foreach (Figure figure in SmallThings(options))
+            yield return figure;
     }
 
     private static IEnumerable<Figure> Compare(Workload workload, Baselines others, BenchmarkOptions options)
@@ -54,42 +69,87 @@ internal sealed class VmBenchmark : IBenchmark
         long instructions = first.FuelUsed;
         double result = first.FloatRegisters[0] != 0 ? first.FloatRegisters[0] : first.Registers[0];
         if (options.Wants($"jit {workload.Name}"))
-            foreach (Figure figure in Duel.Run($"jit {workload.Name}", "ns/instr", options.Rounds,
-                () => Time(jit, image, WholeFuel) / instructions, null,
-                others.For(workload, result, instructions, Tools.Gcc, Tools.LuaJit, Tools.WebAssembly)))
-                yield return figure with { Target = figure.Baseline == Tools.Gcc.Name ? workload.Target : null };
+            foreach (
+                Figure figure in Duel.Run(
+                    $"jit {workload.Name}",
+                    "ns/instr",
+                    options.Rounds,
+                    () => Time(jit, image, WholeFuel) / instructions,
+                    null,
+                    others.For(workload, result, instructions, Tools.Gcc, Tools.LuaJit, Tools.WebAssembly)
+                )
+            )
+                yield return figure with
+                {
+                    Target = figure.Baseline == Tools.Gcc.Name ? workload.Target : null,
+                };
         if (options.Wants($"jit, slices of {SliceFuel}, {workload.Name}"))
-            foreach (Figure figure in Duel.Run($"jit, slices of {SliceFuel}, {workload.Name}", "ns/instr",
-                options.Rounds,
-                () => Time(jit, image, SliceFuel) / instructions, null,
-                ("one slice", () => Time(jit, image, WholeFuel) / instructions))) yield return figure;
+            foreach (
+                Figure figure in Duel.Run(
+                    $"jit, slices of {SliceFuel}, {workload.Name}",
+                    "ns/instr",
+                    options.Rounds,
+                    () => Time(jit, image, SliceFuel) / instructions,
+                    null,
+                    ("one slice", () => Time(jit, image, WholeFuel) / instructions)
+                )
+            )
+                yield return figure;
         if (options.Wants($"fuel checks {workload.Name}"))
         {
             VerifiedImage free = Assemble(workload.Source);
             JitEngine.CompileAll(free, checksFuel: false);
-            foreach (Figure figure in Duel.Run($"fuel checks {workload.Name}", "ns/instr", options.Rounds,
-                () => Time(jit, image, WholeFuel) / instructions, null,
-                (Unchecked, () => Time(jit, free, WholeFuel) / instructions))) yield return figure;
+            foreach (
+                Figure figure in Duel.Run(
+                    $"fuel checks {workload.Name}",
+                    "ns/instr",
+                    options.Rounds,
+                    () => Time(jit, image, WholeFuel) / instructions,
+                    null,
+                    (Unchecked, () => Time(jit, free, WholeFuel) / instructions)
+                )
+            )
+                yield return figure;
         }
         if (options.Wants($"interpreter {workload.Name}"))
-            foreach (Figure figure in Duel.Run($"interpreter {workload.Name}", "ns/instr", options.Rounds,
-                () => Time(Interpreter.Instance, image, WholeFuel) / instructions, null,
-                others.For(workload, result, instructions, Tools.Gcc, Tools.Lua)))
-                yield return figure with { Target = figure.Baseline == Tools.Lua.Name ? "at most 0.667" : null };
+            foreach (
+                Figure figure in Duel.Run(
+                    $"interpreter {workload.Name}",
+                    "ns/instr",
+                    options.Rounds,
+                    () => Time(Interpreter.Instance, image, WholeFuel) / instructions,
+                    null,
+                    others.For(workload, result, instructions, Tools.Gcc, Tools.Lua)
+                )
+            )
+                yield return figure with
+                {
+                    Target = figure.Baseline == Tools.Lua.Name ? "at most 0.667" : null,
+                };
     }
 
     private static IEnumerable<Figure> SmallThings(BenchmarkOptions options)
     {
-        VerifiedImage small =
-            Assemble(".data\n.code\n" + string.Concat(Enumerable.Repeat("inc $0\nadd $0 $0 $1\n", 9)) + "hlt");
+        VerifiedImage small = Assemble(
+            ".data\n.code\n" + string.Concat(Enumerable.Repeat("inc $0\nadd $0 $0 $1\n", 9)) + "hlt"
+        );
         if (options.Wants("first result"))
-            foreach (Figure figure in Duel.Run("first result of 20 instructions", "us", options.Rounds, () =>
-            {
-                var watch = Stopwatch.StartNew();
-                var machine = new Machine(small);
-                Interpreter.Instance.Run(machine, 1000, []);
-                return watch.Elapsed.TotalMicroseconds;
-            }, "50")) yield return figure;
+            foreach (
+                Figure figure in Duel.Run(
+                    "first result of 20 instructions",
+                    "us",
+                    options.Rounds,
+                    () =>
+                    {
+                        var watch = Stopwatch.StartNew();
+                        var machine = new Machine(small);
+                        Interpreter.Instance.Run(machine, 1000, []);
+                        return watch.Elapsed.TotalMicroseconds;
+                    },
+                    "50"
+                )
+            )
+                yield return figure;
         if (options.Wants("a machine that waits"))
             yield return new Figure("a machine that waits", BytesOfWaitingMachine(), "bytes", null, null, 0, "1024");
         if (options.Wants("snapshot"))
@@ -97,12 +157,22 @@ internal sealed class VmBenchmark : IBenchmark
             VerifiedImage image = Assemble(".data\n.code\nload $0 #65472\naloc $0\nload $1 #65532\nsetm $1 $0\nhlt");
             var large = new Machine(image);
             Interpreter.Instance.Run(large, 1000, []);
-            foreach (Figure figure in Duel.Run("snapshot and restore of 64 KiB", "us", options.Rounds, () =>
-            {
-                var watch = Stopwatch.StartNew();
-                for (int i = 0; i < 100; i++) Snapshot.Restore(Snapshot.Take(large), image);
-                return watch.Elapsed.TotalMicroseconds / 100;
-            }, "100")) yield return figure;
+            foreach (
+                Figure figure in Duel.Run(
+                    "snapshot and restore of 64 KiB",
+                    "us",
+                    options.Rounds,
+                    () =>
+                    {
+                        var watch = Stopwatch.StartNew();
+                        for (int i = 0; i < 100; i++)
+                            Snapshot.Restore(Snapshot.Take(large), image);
+                        return watch.Elapsed.TotalMicroseconds / 100;
+                    },
+                    "100"
+                )
+            )
+                yield return figure;
         }
     }
 

@@ -21,26 +21,55 @@ internal static class WasmModule
 
     private static readonly Dictionary<string, byte[]> Codes = new()
     {
-        ["block"] = [0x02, NoResult], ["loop"] = [0x03, NoResult], ["if:i32"] = [0x04, I32], ["else"] = [0x05],
-        ["end"] = [0x0B], ["br_if"] = [0x0D], ["call"] = [0x10],
-        ["get"] = [0x20], ["set"] = [0x21], ["tee"] = [0x22],
-        ["load"] = [0x28, 2, 0], ["store"] = [0x36, 2, 0], ["i32"] = [0x41], ["f64"] = [0x44],
-        ["eq"] = [0x46], ["ne"] = [0x47], ["lt"] = [0x48], ["gt"] = [0x4A], ["le"] = [0x4C], ["ge"] = [0x4E],
-        ["add"] = [0x6A], ["sub"] = [0x6B], ["mul"] = [0x6C], ["and"] = [0x71], ["or"] = [0x72], ["xor"] = [0x73],
-        ["shl"] = [0x74], ["shr"] = [0x75],
-        ["f.add"] = [0xA0], ["f.sub"] = [0xA1], ["f.div"] = [0xA3], ["to_f64"] = [0xB7],
+        ["block"] = [0x02, NoResult],
+        ["loop"] = [0x03, NoResult],
+        ["if:i32"] = [0x04, I32],
+        ["else"] = [0x05],
+        ["end"] = [0x0B],
+        ["br_if"] = [0x0D],
+        ["call"] = [0x10],
+        ["get"] = [0x20],
+        ["set"] = [0x21],
+        ["tee"] = [0x22],
+        ["load"] = [0x28, 2, 0],
+        ["store"] = [0x36, 2, 0],
+        ["i32"] = [0x41],
+        ["f64"] = [0x44],
+        ["eq"] = [0x46],
+        ["ne"] = [0x47],
+        ["lt"] = [0x48],
+        ["gt"] = [0x4A],
+        ["le"] = [0x4C],
+        ["ge"] = [0x4E],
+        ["add"] = [0x6A],
+        ["sub"] = [0x6B],
+        ["mul"] = [0x6C],
+        ["and"] = [0x71],
+        ["or"] = [0x72],
+        ["xor"] = [0x73],
+        ["shl"] = [0x74],
+        ["shr"] = [0x75],
+        ["f.add"] = [0xA0],
+        ["f.sub"] = [0xA1],
+        ["f.div"] = [0xA3],
+        ["to_f64"] = [0xB7],
     };
 
     /// <summary>A module that exports the first function as <c>work</c> and has some zeroed memory.</summary>
     public static byte[] Of(params WasmFunction[] functions) =>
-    [
-        0, .. "asm"u8, 1, 0, 0, 0,
-        .. Section(1, [2, 0x60, 0, 1, F64, 0x60, 1, I32, 1, I32]),
-        .. Section(3, [(byte)functions.Length, .. functions.Select(function => (byte)function.Type)]),
-        .. Section(5, [1, 0, Pages]),
-        .. Section(7, [1, 4, .. "work"u8, 0, 0]),
-        .. Section(10, [(byte)functions.Length, .. functions.SelectMany(Code)]),
-    ];
+        [
+            0,
+            .. "asm"u8,
+            1,
+            0,
+            0,
+            0,
+            .. Section(1, [2, 0x60, 0, 1, F64, 0x60, 1, I32, 1, I32]),
+            .. Section(3, [(byte)functions.Length, .. functions.Select(function => (byte)function.Type)]),
+            .. Section(5, [1, 0, Pages]),
+            .. Section(7, [1, 4, .. "work"u8, 0, 0]),
+            .. Section(10, [(byte)functions.Length, .. functions.SelectMany(Code)]),
+        ];
 
     private static byte[] Section(byte id, byte[] content) => [id, .. Number(content.Length), .. content];
 
@@ -60,11 +89,14 @@ internal static class WasmModule
         return [.. Number(body.Count), .. body];
     }
 
-    /// <summary>LEB128. All values are positive and leave the sign bit clear, so the signed and unsigned encodings agree.</summary>
+    /// <summary>
+    /// LEB128. All values are positive and leave the sign bit clear, so the signed and unsigned encodings agree.
+    /// </summary>
     private static List<byte> Number(int value)
     {
         var bytes = new List<byte>();
-        for (; value > 63; value >>= 7) bytes.Add((byte)(value & 127 | 128));
+        for (; value > 63; value >>= 7)
+            bytes.Add((byte)(value & 127 | 128));
         bytes.Add((byte)value);
         return bytes;
     }

@@ -7,17 +7,26 @@ internal static class WasmPrograms
     {
         ["count"] =
         [
-            new(0, 1, 0, """
+            new(
+                0,
+                1,
+                0,
+                """
                 loop
                     get 0 i32 1 add tee 0 i32 100000000 ne br_if 0
                 end
                 get 0 to_f64
-                """),
+                """
+            ),
         ],
         // The locals are named as in the C version: a b c d e f g i.
         ["arithmetic"] =
         [
-            new(0, 8, 0, """
+            new(
+                0,
+                8,
+                0,
+                """
                 i32 12345 set 0 i32 6789 set 1 i32 1103515245 set 3 i32 16777215 set 5
                 loop
                     get 0 get 1 add set 2
@@ -29,12 +38,17 @@ internal static class WasmPrograms
                     get 7 i32 1 add tee 7 i32 20000000 ne br_if 0
                 end
                 get 0 get 1 add to_f64
-                """),
+                """
+            ),
         ],
         ["fib"] =
         [
             new(0, 0, 0, "i32 32 call 1 to_f64"),
-            new(1, 0, 0, """
+            new(
+                1,
+                0,
+                0,
+                """
                 get 0 i32 2 lt
                 if:i32
                     get 0
@@ -43,12 +57,17 @@ internal static class WasmPrograms
                     get 0 i32 2 sub call 1
                     add
                 end
-                """),
+                """
+            ),
         ],
         // Locals: round, count, number (or address, while clearing), address of a multiple, bytes to the next one.
         ["sieve"] =
         [
-            new(0, 5, 0, """
+            new(
+                0,
+                5,
+                0,
+                """
                 loop
                     i32 0 set 1
                     i32 0 set 2
@@ -72,12 +91,17 @@ internal static class WasmPrograms
                     get 0 i32 1 add tee 0 i32 20 lt br_if 0
                 end
                 get 1 to_f64
-                """),
+                """
+            ),
         ],
         // Locals: counter, sum, denominator, numerator.
         ["leibniz"] =
         [
-            new(0, 1, 3, """
+            new(
+                0,
+                1,
+                3,
+                """
                 i32 20000000 set 0 f64 1 set 2 f64 4 set 3
                 loop
                     get 1 get 3 get 2 f.div f.add set 1
@@ -86,7 +110,8 @@ internal static class WasmPrograms
                     get 0 i32 1 sub tee 0 i32 0 gt br_if 0
                 end
                 get 1
-                """),
+                """
+            ),
         ],
     };
 }

@@ -11,7 +11,9 @@ internal sealed record Workload(string Name, string Source, string C, string CFl
 
     public static readonly Workload[] Five =
     [
-        new("count", """
+        new(
+            "count",
+            """
             .data
             .code
                 load $1 #100000000
@@ -20,14 +22,19 @@ internal sealed record Workload(string Name, string Source, string C, string CFl
                 neq $0 $1
                 djmpe @again
                 hlt
-            """, """
+            """,
+            """
             double work(void) {
                 int i = 0;
                 do { i++; __asm__ volatile("" : "+r"(i)); } while (i != 100000000);
                 return i;
             }
-            """, Target: Each),
-        new("arithmetic", """
+            """,
+            Target: Each
+        ),
+        new(
+            "arithmetic",
+            """
             .data
             .code
                 load $1 #12345
@@ -48,7 +55,8 @@ internal sealed record Workload(string Name, string Source, string C, string CFl
                 djmpe @again
                 add $1 $2 $0
                 hlt
-            """, """
+            """,
+            """
             double work(void) {
                 int a = 12345, b = 6789, c, d = 1103515245, e, f = 16777215, g, i = 0;
                 do {
@@ -61,8 +69,12 @@ internal sealed record Workload(string Name, string Source, string C, string CFl
                 } while (++i != 20000000);
                 return (int)((unsigned)a + b);
             }
-            """, Target: Each),
-        new("fib", """
+            """,
+            Target: Each
+        ),
+        new(
+            "fib",
+            """
             .data
             .code
                 load $1 #2
@@ -83,11 +95,17 @@ internal sealed record Workload(string Name, string Source, string C, string CFl
                 add $0 $3 $0
             base:
                 ret
-            """, """
+            """,
+            """
             int fib(int n) { return n < 2 ? n : fib(n - 1) + fib(n - 2); }
             double work(void) { return fib(32); }
-            """, "-fno-inline -fno-optimize-sibling-calls", Target: Each),
-        new("sieve", """
+            """,
+            "-fno-inline -fno-optimize-sibling-calls",
+            Target: Each
+        ),
+        new(
+            "sieve",
+            """
             .data
             .code
                 load $5 #100000
@@ -128,7 +146,8 @@ internal sealed record Workload(string Name, string Source, string C, string CFl
                 lt $13 $14
                 djmpe @round
                 hlt
-            """, """
+            """,
+            """
             static int sieve[100001];
             double work(void) {
                 int count = 0;
@@ -143,8 +162,12 @@ internal sealed record Workload(string Name, string Source, string C, string CFl
                 }
                 return count;
             }
-            """, Target: Each),
-        new("leibniz", """
+            """,
+            Target: Each
+        ),
+        new(
+            "leibniz",
+            """
             .data
             .code
                 loadf64 $1 #1
@@ -160,7 +183,8 @@ internal sealed record Workload(string Name, string Source, string C, string CFl
                 gt $1 $2
                 djmpe @term
                 hlt
-            """, """
+            """,
+            """
             double work(void) {
                 double sum = 0, denominator = 1, numerator = 4;
                 for (int i = 20000000; i > 0; i--) {
@@ -170,12 +194,16 @@ internal sealed record Workload(string Name, string Source, string C, string CFl
                 }
                 return sum;
             }
-            """, Target: Each),
+            """,
+            Target: Each
+        ),
     ];
 
     public static readonly Workload[] Real =
     [
-        new("text", """
+        new(
+            "text",
+            """
             ; Writes the numbers up to 2,000,000 as decimal text into the heap, and sums the codes of the digits.
             .data
             .code
@@ -201,7 +229,8 @@ internal sealed record Workload(string Name, string Source, string C, string CFl
                 lt $1 $2
                 gotoe @number
                 hlt
-            """, """
+            """,
+            """
             static volatile char text[128];
             double work(void) {
                 int sum = 0;
@@ -211,8 +240,11 @@ internal sealed record Workload(string Name, string Source, string C, string CFl
                 }
                 return sum;
             }
-            """),
-        new("matrix", """
+            """
+        ),
+        new(
+            "matrix",
+            """
             ; The product of two 200 by 200 matrices of f64.
             .data
             .code
@@ -261,7 +293,8 @@ internal sealed record Workload(string Name, string Source, string C, string CFl
                 gotoe @row
                 load $0 #0
                 hlt
-            """, """
+            """,
+            """
             static double m[120000];
             double work(void) {
                 for (int i = 0; i < 80000; i++) m[i] = i + 1;
@@ -275,8 +308,11 @@ internal sealed record Workload(string Name, string Source, string C, string CFl
                 __asm__ volatile("" : : "r"(m) : "memory");
                 return m[119999];
             }
-            """),
-        new("interpreter", """
+            """
+        ),
+        new(
+            "interpreter",
+            """
             ; A machine within the machine: bytes of code, an accumulator, a counter. It counts down from 5,000,000.
             .data
             ; 0 add n to the accumulator, 1 take 1 from the counter, 2 jump to n if the counter is not 0, 3 stop
@@ -308,7 +344,8 @@ internal sealed record Workload(string Name, string Source, string C, string CFl
                 gotoe @next
                 mov $4 $2
                 goto @next
-            """, """
+            """,
+            """
             static const unsigned char code[] = { 0, 7, 0, 3, 1, 0, 2, 0, 3, 0 };
             double work(void) {
                 int accumulator = 0, counter = 5000000, at = 0;
@@ -323,6 +360,7 @@ internal sealed record Workload(string Name, string Source, string C, string CFl
                     else return accumulator;
                 }
             }
-            """),
+            """
+        ),
     ];
 }

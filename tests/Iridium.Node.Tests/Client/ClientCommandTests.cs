@@ -19,7 +19,8 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
         def fail(): return {}["key"]
         """;
 
-    private async Task DeployCounterAsync(params string[] options) => (await node.RunAsync(["deploy", node.Folder.File("counter.py", Counter), .. options])).Succeeded();
+    private async Task DeployCounterAsync(params string[] options) =>
+        (await node.RunAsync(["deploy", node.Folder.File("counter.py", Counter), .. options])).Succeeded();
 
     [Fact]
     public async Task A_program_is_called_inspected_and_deleted()
@@ -37,13 +38,25 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
         (await node.RunAsync("query", "counter/missing", "total")).Failed();
         Assert.Equal("now -5\nnow 1", (await node.RunAsync("logs", "counter/a/b")).Succeeded());
         Assert.Matches(@"(?m)^counter/a/b +\w+ +node1 +1 ", (await node.RunAsync("ps")).Succeeded());
-        Assert.Matches(@"(?s)call +add\(2, times=3\) +1\n.*call +add\(-5\) +-5\n", (await node.RunAsync("history", "counter/a/b")).Succeeded());
+        Assert.Matches(
+            @"(?s)call +add\(2, times=3\) +1\n.*call +add\(-5\) +-5\n",
+            (await node.RunAsync("history", "counter/a/b")).Succeeded()
+        );
         Assert.Matches(@"total +1", (await node.RunAsync("describe", "counter/a/b", "--variables")).Succeeded());
-        Assert.Contains("add(number: int, times: int = 1)", (await node.RunAsync("deployments", "show", "counter")).Succeeded());
+        Assert.Contains(
+            "add(number: int, times: int = 1)",
+            (await node.RunAsync("deployments", "show", "counter")).Succeeded()
+        );
 
         (await node.RunAsync("resume", "counter/a/b")).Failed();
         (await node.RunAsync("terminate", "counter/a/b")).Succeeded();
-        Assert.Equal("terminated", JsonElement.Parse((await node.RunAsync("describe", "counter/a/b", "--output", "json")).Succeeded()).GetProperty("status").GetString());
+        Assert.Equal(
+            "terminated",
+            JsonElement
+                .Parse((await node.RunAsync("describe", "counter/a/b", "--output", "json")).Succeeded())
+                .GetProperty("status")
+                .GetString()
+        );
         Assert.Equal("now -5\nnow 1", (await node.RunAsync("logs", "-f", "counter/a/b")).Succeeded());
         Assert.Equal("Deleted counter/a/b.", (await node.RunAsync("delete", "counter/a/b")).Succeeded());
         (await node.RunAsync("describe", "counter/a/b")).Failed();
@@ -52,7 +65,11 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
     [Fact]
     public async Task Describe_shows_each_waiting_task_with_its_line()
     {
-        string file = node.Folder.File("waiter.py", "import asyncio\napproved = asyncio.Event()\nasync def place():\n    await asyncio.wait_for(approved.wait(), 3600)\ndef ping(): pass");
+        string file = node.Folder.File(
+            "waiter.py",
+            "import asyncio\napproved = asyncio.Event()\nasync def place():\n"
+                + "    await asyncio.wait_for(approved.wait(), 3600)\ndef ping(): pass"
+        );
         (await node.RunAsync("deploy", file)).Succeeded();
         string id = (await node.RunAsync("send", "waiter", "place")).Succeeded();
         (await node.RunAsync("call", "waiter", "ping")).Succeeded();
@@ -70,8 +87,28 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
         await DeployCounterAsync();
         Assert.Equal(
             """[[5,"5","tea","@ada",{"a":[null]},"aGk=","a=1","--flag"],{"size":"L"}]""",
-            (await node.RunAsync("call", "counter", "echo", "5", "\"5\"", "tea", "@ada", """{"a": [null]}""", "aGk=", "\"a=1\"", "size=L", "--", "--flag")).Succeeded());
-        Assert.Contains("did you mean --tenant?", (await node.RunAsync("call", "counter", "echo", "--tennant", "acme")).Failed(ExitCode.Usage));
+            (
+                await node.RunAsync(
+                    "call",
+                    "counter",
+                    "echo",
+                    "5",
+                    "\"5\"",
+                    "tea",
+                    "@ada",
+                    """{"a": [null]}""",
+                    "aGk=",
+                    "\"a=1\"",
+                    "size=L",
+                    "--",
+                    "--flag"
+                )
+            ).Succeeded()
+        );
+        Assert.Contains(
+            "did you mean --tenant?",
+            (await node.RunAsync("call", "counter", "echo", "--tennant", "acme")).Failed(ExitCode.Usage)
+        );
     }
 
     [Theory]
@@ -89,7 +126,10 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
     {
         Directory.CreateDirectory(Path.Combine(node.Folder.Path, "taxes"));
         node.Folder.File("taxes/rates.py", "import kv\ndef rate(): return kv.set('one argument')");
-        string main = node.Folder.File("shop.py", "import billing\nfrom taxes import rates\ndef f(): return billing.x + rates.rate()");
+        string main = node.Folder.File(
+            "shop.py",
+            "import billing\nfrom taxes import rates\ndef f(): return billing.x + rates.rate()"
+        );
         string errors = (await node.RunAsync("deploy", main, "--name", "store")).Failed();
         Assert.Contains("shop.py:1", errors);
         Assert.Contains("taxes/rates.py:2", errors);
@@ -98,7 +138,10 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
         node.Folder.File("billing.py", "x = 1");
         node.Folder.File("taxes/rates.py", "def rate(): return 19");
         Assert.Equal("Deployed store version 1", (await node.RunAsync("deploy", main, "--name", "store")).Succeeded());
-        Assert.Equal("store version 1 is up to date", (await node.RunAsync("deploy", main, "--name", "store")).Succeeded());
+        Assert.Equal(
+            "store version 1 is up to date",
+            (await node.RunAsync("deploy", main, "--name", "store")).Succeeded()
+        );
         Assert.Equal("20", (await node.RunAsync("call", "store", "f")).Succeeded());
         (await node.RunAsync("deployments", "delete", "store")).Succeeded();
     }
@@ -108,9 +151,18 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
     {
         await DeployCounterAsync("--tenant", "acme", "--name", "theirs");
         (await node.RunAsync("call", "theirs", "add", "1")).Failed();
-        Assert.Contains("max-programs=1\n", (await node.RunAsync("tenants", "limits", "acme", "max-programs=1")).Succeeded());
-        Assert.Contains("max-programs=1\n", (await node.RunAsync("tenants", "limits", "acme", "max-calls-per-second=1000")).Succeeded());
-        Assert.Contains("max-stored-bytes=default (no limit)\nmax-program-memory-bytes=default (67108864)\n", (await node.RunAsync("tenants", "limits", "acme")).Succeeded());
+        Assert.Contains(
+            "max-programs=1\n",
+            (await node.RunAsync("tenants", "limits", "acme", "max-programs=1")).Succeeded()
+        );
+        Assert.Contains(
+            "max-programs=1\n",
+            (await node.RunAsync("tenants", "limits", "acme", "max-calls-per-second=1000")).Succeeded()
+        );
+        Assert.Contains(
+            "max-stored-bytes=default (no limit)\nmax-program-memory-bytes=default (67108864)\n",
+            (await node.RunAsync("tenants", "limits", "acme")).Succeeded()
+        );
         (await node.RunAsync("call", "theirs/1", "add", "1", "--tenant", "acme")).Succeeded();
         (await node.RunAsync("call", "theirs/2", "add", "1", "--tenant", "acme")).Failed();
         Assert.Matches(@"acme +active +1 ", (await node.RunAsync("tenants")).Succeeded());
@@ -119,27 +171,58 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
     [Fact]
     public async Task A_limit_can_have_commas_or_a_unit()
     {
-        string limits = (await node.RunAsync("tenants", "limits", "units", "max-fuel-per-call=5,000,000", "max-program-memory-bytes=128MiB")).Succeeded();
+        string limits = (
+            await node.RunAsync(
+                "tenants",
+                "limits",
+                "units",
+                "max-fuel-per-call=5,000,000",
+                "max-program-memory-bytes=128MiB"
+            )
+        ).Succeeded();
         Assert.Matches("(?s)max-program-memory-bytes=134217728\n.*max-fuel-per-call=5000000\n", limits);
-        Assert.Contains("max-memory-bytes must be a size, but is `1,5GiB`", (await node.RunAsync("tenants", "limits", "units", "max-memory-bytes=1,5GiB")).Failed(ExitCode.Usage));
-        Assert.Contains("max-programs must be a whole number", (await node.RunAsync("tenants", "limits", "units", "max-programs=1KiB")).Failed(ExitCode.Usage));
-        Assert.Contains("too large", (await node.RunAsync("tenants", "limits", "units", "max-program-memory-bytes=2GiB")).Failed(ExitCode.Usage));
-        Assert.Contains("`max-fuel` is not a limit", (await node.RunAsync("tenants", "limits", "units", "max-fuel=1")).Failed(ExitCode.Usage));
+        Assert.Contains(
+            "max-memory-bytes must be a size, but is `1,5GiB`",
+            (await node.RunAsync("tenants", "limits", "units", "max-memory-bytes=1,5GiB")).Failed(ExitCode.Usage)
+        );
+        Assert.Contains(
+            "max-programs must be a whole number",
+            (await node.RunAsync("tenants", "limits", "units", "max-programs=1KiB")).Failed(ExitCode.Usage)
+        );
+        Assert.Contains(
+            "too large",
+            (await node.RunAsync("tenants", "limits", "units", "max-program-memory-bytes=2GiB")).Failed(ExitCode.Usage)
+        );
+        Assert.Contains(
+            "`max-fuel` is not a limit",
+            (await node.RunAsync("tenants", "limits", "units", "max-fuel=1")).Failed(ExitCode.Usage)
+        );
         (await node.RunAsync("tenants", "delete", "units")).Succeeded();
     }
 
     [Fact]
     public async Task A_result_has_no_private_attributes()
     {
-        (await node.RunAsync("deploy", node.Folder.File("shapes.py", """
-            from fractions import Fraction
-            class Box:
-                def __init__(self, **values): vars(self).update(values)
-            def shown(): return [Fraction(1, 8), {Fraction(2): Box()}, Box(size=1, _cache=Box(_items=[]))]
-            def hidden(): return [Box(_items=[1])]
-            """))).Succeeded();
+        (
+            await node.RunAsync(
+                "deploy",
+                node.Folder.File(
+                    "shapes.py",
+                    """
+                    from fractions import Fraction
+                    class Box:
+                        def __init__(self, **values): vars(self).update(values)
+                    def shown(): return [Fraction(1, 8), {Fraction(2): Box()}, Box(size=1, _cache=Box(_items=[]))]
+                    def hidden(): return [Box(_items=[1])]
+                    """
+                )
+            )
+        ).Succeeded();
         Assert.Equal("""["1/8",{"2":{}},{"size":1}]""", (await node.RunAsync("call", "shapes", "shown")).Succeeded());
-        Assert.Contains("A Box has only private attributes", (await node.RunAsync("call", "shapes", "hidden")).Failed());
+        Assert.Contains(
+            "A Box has only private attributes",
+            (await node.RunAsync("call", "shapes", "hidden")).Failed()
+        );
     }
 
     [Fact]
@@ -147,25 +230,38 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
     {
         using var folder = new TemporaryFolder();
         (await node.RunAsync("stubs", folder.Path)).Succeeded();
-        Assert.Equal(["iridium", "kv.pyi"], Directory.GetFileSystemEntries(folder.Path).Select(Path.GetFileName).Order());
+        Assert.Equal(
+            ["iridium", "kv.pyi"],
+            Directory.GetFileSystemEntries(folder.Path).Select(Path.GetFileName).Order()
+        );
         var files = new PythonFiles(Path.Combine(folder.Path, "shop.py"), 100_000);
-        Assert.Contains("missing 1 required", Assert.Single(Palladium.PythonScript.Compile("import kv\nkv.set('tea')", find: files.Find).Errors).Message);
+        Assert.Contains(
+            "missing 1 required",
+            Assert.Single(Palladium.PythonScript.Compile("import kv\nkv.set('tea')", find: files.Find).Errors).Message
+        );
     }
 
     [Fact]
     public async Task Pbm_prints_the_cluster_programs_and_actors()
     {
-        async Task<string> PbmAsync(string words) => (await node.RunAsync(["pbm", node.Address, .. words.Split(' ')])).Succeeded();
+        async Task<string> PbmAsync(string words) =>
+            (await node.RunAsync(["pbm", node.Address, .. words.Split(' ')])).Succeeded();
         await DeployCounterAsync();
         Assert.Equal("6", await PbmAsync("""program call -p counter/pbm -f add -a [2] -n {"times":3}"""));
         Assert.Matches(@"(?m)^counter/pbm \| node1 \| counter.py \| \w+ \| [\d,]+$", await PbmAsync("program show"));
         string address = await PbmAsync("cluster leader");
-        Assert.Matches($@"^{address} \| \[alias-node1\] \| up \| reachable \| \S+\nCount: 1 nodes$", await PbmAsync("cluster show"));
+        Assert.Matches(
+            $@"^{address} \| \[alias-node1\] \| up \| reachable \| \S+\nCount: 1 nodes$",
+            await PbmAsync("cluster show")
+        );
         Assert.EndsWith($"| leader {address} | 1 members, 0 unreachable", await PbmAsync("cluster status"));
         Assert.EndsWith("""{"kind":"count","nodes":1}""", await PbmAsync("cluster show --output json"));
         Assert.Equal("no other member is unreachable", await PbmAsync("cluster down-unreachable"));
         Assert.Matches(@"^iridium\n(  .*\n)*  node", await PbmAsync("actor hierarchy -s /user/iridium --depth 1"));
-        Assert.Contains("is not a member", (await node.RunAsync("pbm", node.Address, "cluster", "down", "nobody")).Failed());
+        Assert.Contains(
+            "is not a member",
+            (await node.RunAsync("pbm", node.Address, "cluster", "down", "nobody")).Failed()
+        );
         Assert.Contains("cluster tail", (await node.RunAsync("pbm", "help")).Succeeded());
     }
 
@@ -175,25 +271,40 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
     [InlineData("cluster down -a", "`-a` needs a value")]
     [InlineData("actor hierarchy --dept 3", "`--dept` is not an argument")]
     public async Task A_wrong_pbm_command_is_a_usage_error(string words, string message) =>
-        Assert.Contains(message, (await node.RunAsync(["pbm", node.Address, .. words.Split(' ')])).Failed(ExitCode.Usage));
+        Assert.Contains(
+            message,
+            (await node.RunAsync(["pbm", node.Address, .. words.Split(' ')])).Failed(ExitCode.Usage)
+        );
 
     [Fact]
     public async Task No_api_at_the_address_is_exit_code_7()
     {
         using var unused = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         unused.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        Assert.Contains("no node replied", (await node.RunAsync("ps", "--server", $"{unused.LocalEndPoint}")).Failed(ExitCode.NotReached));
-        Assert.Contains("MapIridiumApi", (await node.RunAsync("ps", "--server", $"http://{node.Address}/other")).Failed(ExitCode.NotReached));
+        Assert.Contains(
+            "no node replied",
+            (await node.RunAsync("ps", "--server", $"{unused.LocalEndPoint}")).Failed(ExitCode.NotReached)
+        );
+        Assert.Contains(
+            "MapIridiumApi",
+            (await node.RunAsync("ps", "--server", $"http://{node.Address}/other")).Failed(ExitCode.NotReached)
+        );
     }
 
     [Fact]
     public async Task The_tool_serves_health_and_metrics_and_keeps_an_audit_log()
     {
         await DeployCounterAsync();
-        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri($"http://{node.Address}") };
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false })
+        {
+            BaseAddress = new Uri($"http://{node.Address}"),
+        };
         Assert.Equal("Healthy", await http.GetStringAsync("/health/live"));
         Assert.Equal("Healthy", await http.GetStringAsync("/health/ready"));
         Assert.Contains("iridium_store_transactions", await http.GetStringAsync("/metrics"));
-        Assert.Contains("PUT /api/deployments/counter -> 20", await File.ReadAllTextAsync(Path.Combine(node.Folder.Path, "audit-node1.log")));
+        Assert.Contains(
+            "PUT /api/deployments/counter -> 20",
+            await File.ReadAllTextAsync(Path.Combine(node.Folder.Path, "audit-node1.log"))
+        );
     }
 }

@@ -22,7 +22,10 @@ public sealed record Outcome(ExitCode Code, string Output, string Errors)
     }
 }
 
-/// <summary>The <c>iridium</c> tool as a daemon in a child process. Client commands run in this process. It is also a class fixture.</summary>
+/// <summary>
+/// The <c>iridium</c> tool as a daemon in a child process. Client commands run in this process. It is also a class
+/// fixture.
+/// </summary>
 public class Daemon : IAsyncLifetime
 {
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
@@ -42,10 +45,19 @@ public class Daemon : IAsyncLifetime
     public async Task InitializeAsync()
     {
         string config = Folder.File("node.conf", "iridium.modules.kv = on");
-        _process = Start(["--daemon-mode", "--node-alias=node1", "--server-bind-port=0", "--http-port=0", "--output=json", $"--config={config}", .. Arguments]);
+        _process = Start([
+            "--daemon-mode",
+            "--node-alias=node1",
+            "--server-bind-port=0",
+            "--http-port=0",
+            "--output=json",
+            $"--config={config}",
+            .. Arguments,
+        ]);
         Task<string> errors = _process.StandardError.ReadToEndAsync();
         string? line;
-        do line = await _process.StandardOutput.ReadLineAsync().WaitAsync(Patience) ?? throw new InvalidOperationException(await errors);
+        do line = await _process.StandardOutput.ReadLineAsync().WaitAsync(Patience)
+            ?? throw new InvalidOperationException(await errors);
         while (!line.StartsWith('{'));
         Variables["IRIDIUM_SERVER"] = Address = JsonElement.Parse(line).GetProperty("http").ToString();
     }
@@ -53,7 +65,8 @@ public class Daemon : IAsyncLifetime
     /// <summary>Stops the daemon gracefully.</summary>
     public async Task StopAsync()
     {
-        if (_process is null) return;
+        if (_process is null)
+            return;
         _process.StandardInput.Close();
         await _process.WaitForExitAsync().WaitAsync(Patience);
     }
@@ -71,23 +84,40 @@ public class Daemon : IAsyncLifetime
     public async Task<Outcome> RunProcessAsync(params string[] words)
     {
         using Process process = Start(words);
-        Task<string> output = process.StandardOutput.ReadToEndAsync(), errors = process.StandardError.ReadToEndAsync();
+        Task<string> output = process.StandardOutput.ReadToEndAsync(),
+            errors = process.StandardError.ReadToEndAsync();
         await process.WaitForExitAsync().WaitAsync(Patience);
         return new Outcome((ExitCode)process.ExitCode, await output, await errors);
     }
 
     public async Task<Outcome> RunAsync(params string[] words)
     {
-        using StringWriter output = new() { NewLine = "\n" }, errors = new();
+        using StringWriter output = new() { NewLine = "\n" },
+            errors = new();
         using var patience = new CancellationTokenSource(Patience);
         try
         {
-            ExitCode code = await (new IridiumCommand(Variables.GetValueOrDefault, _ => FileSettings.None).Read(words) switch
-            {
-                Invocation.Client client => client.RunAsync(client.Settings.Resolve().Options!.Json, output, errors, patience.Token),
-                Invocation.Pbm pbm => PbmClient.RunAsync(pbm.Endpoint, pbm.Words, null, pbm.Settings.Resolve().Options!.Json, output, errors, patience.Token),
-                var other => throw new UserErrorException(Assert.IsType<Invocation.Rejected>(other).Error),
-            });
+            ExitCode code = await (
+                new IridiumCommand(Variables.GetValueOrDefault, _ => FileSettings.None).Read(words) switch
+                {
+                    Invocation.Client client => client.RunAsync(
+                        client.Settings.Resolve().Options!.Json,
+                        output,
+                        errors,
+                        patience.Token
+                    ),
+                    Invocation.Pbm pbm => PbmClient.RunAsync(
+                        pbm.Endpoint,
+                        pbm.Words,
+                        null,
+                        pbm.Settings.Resolve().Options!.Json,
+                        output,
+                        errors,
+                        patience.Token
+                    ),
+                    var other => throw new UserErrorException(Assert.IsType<Invocation.Rejected>(other).Error),
+                }
+            );
             return new Outcome(code, $"{output}", $"{errors}");
         }
         catch (UserErrorException error)
@@ -101,10 +131,13 @@ public class Daemon : IAsyncLifetime
     {
         var start = new ProcessStartInfo(Path.Combine(AppContext.BaseDirectory, "iridium"), words)
         {
-            RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true,
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
             Environment = { ["IRIDIUM_DATA_ROOT_DIR"] = Folder.Path, ["IRIDIUM_ENDS_WITH_INPUT"] = "1" },
         };
-        foreach ((string name, string value) in Variables) start.Environment[name] = value;
+        foreach ((string name, string value) in Variables)
+            start.Environment[name] = value;
         return Process.Start(start)!;
     }
 }

@@ -5,9 +5,11 @@ namespace Iridium.Node.Tests.Client;
 
 public sealed class RolloutCommandTests(Daemon node) : IClassFixture<Daemon>
 {
-    private const string Migration = "from iridium import migration\n@migration\ndef check(old): assert old['total'] < 100\n";
+    private const string Migration =
+        "from iridium import migration\n@migration\ndef check(old): assert old['total'] < 100\n";
 
-    private static string Counter(string amount) => $"total = 0\ndef add(number):\n    global total\n    total += {amount}\n    return total\n";
+    private static string Counter(string amount) =>
+        $"total = 0\ndef add(number):\n    global total\n    total += {amount}\n    return total\n";
 
     [Fact]
     public async Task A_deployment_is_upgraded_rolled_back_and_restored()
@@ -33,13 +35,22 @@ public sealed class RolloutCommandTests(Daemon node) : IClassFixture<Daemon>
         Assert.Matches("rejected +counter: .*check", rejected.Output);
         await RunAsync("deploy", file, "--force");
         Assert.Equal(ExitCode.Stopped, (await node.RunAsync("upgrade", "counter")).Code);
-        Assert.Matches(@"1 on v2 \(1 rejected\)\n(.*\n)*counter rejected version 3: .*check", await RunAsync("deployments"));
+        Assert.Matches(
+            @"1 on v2 \(1 rejected\)\n(.*\n)*counter rejected version 3: .*check",
+            await RunAsync("deployments")
+        );
 
-        Assert.Equal("Deployed counter version 4, with the source of version 2; 5 % of keys get it until `iridium promote counter`",
-            await RunAsync("rollback", "counter", "--no-plan", "--canary", "5"));
+        Assert.Equal(
+            "Deployed counter version 4, with the source of version 2; 5 % of keys get it until `iridium "
+                + "promote counter`",
+            await RunAsync("rollback", "counter", "--no-plan", "--canary", "5")
+        );
         Assert.Equal("All keys of counter get version 4.", await RunAsync("promote", "counter"));
         Assert.Equal("107", await RunAsync("call", "counter", "add", "1"));
-        Assert.Equal("Restored counter. It stays on version 2 until the next deploy.", await RunAsync("restore", "counter", "--to", "before-upgrade"));
+        Assert.Equal(
+            "Restored counter. It stays on version 2 until the next deploy.",
+            await RunAsync("restore", "counter", "--to", "before-upgrade")
+        );
         Assert.Equal("105", await RunAsync("call", "counter", "add", "0"));
         Assert.Contains("before-upgrade", (await node.RunAsync("restore", "counter", "--to", "yesterday")).Failed());
     }
@@ -58,9 +69,15 @@ public sealed class RolloutCommandTests(Daemon node) : IClassFixture<Daemon>
             await SaveAsync("VAT = 200\n", "changed   rates.VAT 19 -> 200");
 
             await watcher.StandardInput.WriteAsync("n\ny\n");
-            await SaveAsync("VAT = 200\n" + Migration.Replace("assert old['total'] < 100", "pass"), "migration check()");
+            await SaveAsync(
+                "VAT = 200\n" + Migration.Replace("assert old['total'] < 100", "pass"),
+                "migration check()"
+            );
             await ReadUntilAsync(watcher.StandardError, "Nothing was deployed.");
-            await SaveAsync("VAT = 7\n" + Migration.Replace("assert old['total'] < 100", "pass"), "Deployed watched version 3");
+            await SaveAsync(
+                "VAT = 7\n" + Migration.Replace("assert old['total'] < 100", "pass"),
+                "Deployed watched version 3"
+            );
             Assert.Equal("7", await RunAsync("call", "watched", "vat"));
         }
         finally
@@ -78,7 +95,13 @@ public sealed class RolloutCommandTests(Daemon node) : IClassFixture<Daemon>
 
     private static async Task ReadUntilAsync(StreamReader lines, string text)
     {
-        while (!(await lines.ReadLineAsync().WaitAsync(Daemon.Patience) ?? throw new EndOfStreamException(text)).Contains(text, StringComparison.Ordinal)) continue;
+        while (
+            !(await lines.ReadLineAsync().WaitAsync(Daemon.Patience) ?? throw new EndOfStreamException(text)).Contains(
+                text,
+                StringComparison.Ordinal
+            )
+        )
+            continue;
     }
 
     private async Task<string> RunAsync(params string[] words) => (await node.RunAsync(words)).Succeeded();

@@ -27,11 +27,25 @@ public sealed class SecuredNodeTests : IAsyncLifetime
     [Fact]
     public void Unsafe_settings_are_rejected()
     {
-        static string Rejection(NodeSettings settings) => Assert.Throws<UserErrorException>(() => new HttpSecurity(settings)).Message;
+        static string Rejection(NodeSettings settings) =>
+            Assert.Throws<UserErrorException>(() => new HttpSecurity(settings)).Message;
         Assert.Contains("needs HTTPS", Rejection(new() { Http = Everywhere }));
-        Assert.Contains("only on loopback", Rejection(new() { RemoteAccess = true, RemoteShell = Everywhere, Insecure = true }));
+        Assert.Contains(
+            "only on loopback",
+            Rejection(
+                new()
+                {
+                    RemoteAccess = true,
+                    RemoteShell = Everywhere,
+                    Insecure = true,
+                }
+            )
+        );
         Assert.Contains("an audience", Rejection(new() { JwtAuthority = "https://login.example" }));
-        Assert.Contains("not an HTTPS URL", Rejection(new() { JwtAuthority = "http://login.example", JwtAudience = "iridium" }));
+        Assert.Contains(
+            "not an HTTPS URL",
+            Rejection(new() { JwtAuthority = "http://login.example", JwtAudience = "iridium" })
+        );
         Assert.Contains("cannot be loaded", Rejection(new() { HttpCertificate = _node.Folder.File("empty.pem", "") }));
         Assert.False(new HttpSecurity(new() { Insecure = true }).IsOpenToNetwork);
     }
@@ -44,10 +58,28 @@ public sealed class SecuredNodeTests : IAsyncLifetime
         var names = new SubjectAlternativeNameBuilder();
         names.AddIpAddress(IPAddress.Loopback);
         request.CertificateExtensions.Add(names.Build());
-        using X509Certificate2 certificate = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+        using X509Certificate2 certificate = request.CreateSelfSigned(
+            DateTimeOffset.UtcNow.AddDays(-1),
+            DateTimeOffset.UtcNow.AddDays(1)
+        );
         string pem = _node.Folder.File("node.pem", certificate.ExportCertificatePem());
-        _node.Arguments = ["--http-host=0.0.0.0", $"--http-certificate={pem}", $"--http-key={_node.Folder.File("node.key", key.ExportPkcs8PrivateKeyPem())}"];
-        Assert.Contains("iridium store token", (await _node.RunProcessAsync(["--daemon-mode", "--server-bind-port=0", "--http-port=0", .. _node.Arguments])).Failed(ExitCode.Usage));
+        _node.Arguments =
+        [
+            "--http-host=0.0.0.0",
+            $"--http-certificate={pem}",
+            $"--http-key={_node.Folder.File("node.key", key.ExportPkcs8PrivateKeyPem())}",
+        ];
+        Assert.Contains(
+            "iridium store token",
+            (
+                await _node.RunProcessAsync([
+                    "--daemon-mode",
+                    "--server-bind-port=0",
+                    "--http-port=0",
+                    .. _node.Arguments,
+                ])
+            ).Failed(ExitCode.Usage)
+        );
 
         string admin = (await _node.RunProcessAsync("store", "token", "root")).Succeeded();
         await _node.InitializeAsync();
@@ -70,31 +102,58 @@ public sealed class SecuredNodeTests : IAsyncLifetime
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         await using WebApplication other = builder.Build();
         JsonWebKey published = JsonWebKeyConverter.ConvertFromRSASecurityKey(key);
-        other.MapGet("/.well-known/openid-configuration", () => new { issuer = other.Urls.Single(), jwks_uri = $"{other.Urls.Single()}/keys" });
-        other.MapGet("/keys", () => new { keys = new[] { new { kty = "RSA", kid = "1", n = published.N, e = published.E } } });
+        other.MapGet("/.well-known/openid-configuration", () =>
+            new { issuer = other.Urls.Single(), jwks_uri = $"{other.Urls.Single()}/keys" }
+        );
+        other.MapGet("/keys", () => new
+            {
+                keys = new[]
+                {
+                    new
+                    {
+                        kty = "RSA",
+                        kid = "1",
+                        n = published.N,
+                        e = published.E,
+                    },
+                },
+            });
         other.MapPost("/v1/{signal}", async (string signal, HttpRequest request) =>
         {
             string body = await new StreamReader(request.Body, Encoding.Latin1).ReadToEndAsync();
             exported.AddOrUpdate(signal, body, (_, earlier) => earlier + body);
         });
         await other.StartAsync();
-        string Jwt(string audience) => new JsonWebTokenHandler().CreateToken(new SecurityTokenDescriptor
-        {
-            Issuer = other.Urls.Single(), Audience = audience, SigningCredentials = new SigningCredentials(key, SecurityAlgorithms.RsaSha256),
-            Claims = new Dictionary<string, object> { ["sub"] = "ada", ["iridium_role"] = new[] { "admin" } },
-        });
+        string Jwt(string audience) =>
+            new JsonWebTokenHandler().CreateToken(
+                new SecurityTokenDescriptor
+                {
+                    Issuer = other.Urls.Single(),
+                    Audience = audience,
+                    SigningCredentials = new SigningCredentials(key, SecurityAlgorithms.RsaSha256),
+                    Claims = new Dictionary<string, object> { ["sub"] = "ada", ["iridium_role"] = new[] { "admin" } },
+                }
+            );
 
         _node.Arguments = [$"--jwt-authority={other.Urls.Single()}", "--jwt-audience=iridium"];
-        (_node.Variables["OTEL_EXPORTER_OTLP_ENDPOINT"], _node.Variables["OTEL_EXPORTER_OTLP_PROTOCOL"]) = (other.Urls.Single(), "http/protobuf");
+        (_node.Variables["OTEL_EXPORTER_OTLP_ENDPOINT"], _node.Variables["OTEL_EXPORTER_OTLP_PROTOCOL"]) = (
+            other.Urls.Single(),
+            "http/protobuf"
+        );
         _node.Variables["OTEL_EXPORTER_OTLP_TRACES_ENDPOINT"] = $"{other.Urls.Single()}/v1/spans";
         await _node.InitializeAsync();
         (await _node.RunAsync("deployments")).Failed();
         _node.Variables["IRIDIUM_TOKEN"] = Jwt("another service");
         (await _node.RunAsync("deployments")).Failed();
         _node.Variables["IRIDIUM_TOKEN"] = Jwt("iridium");
-        _node.Variables["IRIDIUM_TOKEN"] = (await _node.RunAsync("token", "create", "shop", "--role", "read,call", "--tenant", "acme")).Succeeded();
+        _node.Variables["IRIDIUM_TOKEN"] = (
+            await _node.RunAsync("token", "create", "shop", "--role", "read,call", "--tenant", "acme")
+        ).Succeeded();
         (await _node.RunAsync("deployments")).Succeeded();
-        Assert.Contains("bound to the tenant acme", (await _node.RunAsync("deployments", "--tenant", "default")).Failed());
+        Assert.Contains(
+            "bound to the tenant acme",
+            (await _node.RunAsync("deployments", "--tenant", "default")).Failed()
+        );
 
         await _node.StopAsync();
         Assert.Contains("POST /api/tokens", exported["spans"]);

@@ -19,7 +19,8 @@ public sealed class BackgroundReadsTests
 
         using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         string? result;
-        while ((result = await ReadAsync(next.Task)) is null) deadline.Token.ThrowIfCancellationRequested();
+        while ((result = await ReadAsync(next.Task)) is null)
+            deadline.Token.ThrowIfCancellationRequested();
         Assert.Equal("timeline", result);
     }
 

@@ -20,13 +20,22 @@ public sealed class DashboardAccessTests(DashboardHost host)
     [InlineData("editor?name=notes")]
     public async Task A_page_needs_a_login_with_the_role_read_and_stays_in_its_tenant(string page)
     {
-        using HttpClient anonymous = Client(), reader = await LogInAsync("read"), caller = await LogInAsync("call");
+        using HttpClient anonymous = Client(),
+            reader = await LogInAsync("read"),
+            caller = await LogInAsync("call");
         string own = $"ops/ui/{string.Format(null, page, "acme")}";
 
         Assert.Equal(HttpStatusCode.Redirect, (await anonymous.GetAsync(own)).StatusCode);
         Assert.Equal(HttpStatusCode.Forbidden, (await caller.GetAsync(own)).StatusCode);
         Assert.DoesNotContain("rival", await reader.GetStringAsync(own));
-        Assert.Equal(HttpStatusCode.Forbidden, (await reader.GetAsync($"ops/ui/{string.Format(null, page, "rival")}{(page.Contains('?') ? '&' : '?')}tenant=rival")).StatusCode);
+        Assert.Equal(
+            HttpStatusCode.Forbidden,
+            (
+                await reader.GetAsync(
+                    $"ops/ui/{string.Format(null, page, "rival")}{(page.Contains('?') ? '&' : '?')}tenant=rival"
+                )
+            ).StatusCode
+        );
     }
 
     [Theory]
@@ -51,13 +60,35 @@ public sealed class DashboardAccessTests(DashboardHost host)
         using HttpClient client = await LogInAsync("admin");
         await client.PostAsync("ops/ui/deploy?name=rates&version=0", Form("source", "VAT = 19\nFEE = 1"));
 
-        HttpResponseMessage plan = await client.PostAsync("ops/ui/plan?name=rates&file=rates.py&version=1", Form("source", "VAT = 20\nFEE = 1"));
+        HttpResponseMessage plan = await client.PostAsync(
+            "ops/ui/plan?name=rates&file=rates.py&version=1",
+            Form("source", "VAT = 20\nFEE = 1")
+        );
         Assert.Contains("Deploy version 2", await plan.Content.ReadAsStringAsync());
-        string failing = await (await client.PostAsync("ops/ui/plan?name=rates&file=rates.py&version=1", Form("source", "VAT = 1 / 0"))).Content.ReadAsStringAsync();
-        Assert.Equal((true, false), (failing.Contains("ZeroDivisionError", StringComparison.Ordinal), failing.Contains("Deploy version", StringComparison.Ordinal)));
+        string failing = await (
+            await client.PostAsync("ops/ui/plan?name=rates&file=rates.py&version=1", Form("source", "VAT = 1 / 0"))
+        ).Content.ReadAsStringAsync();
+        Assert.Equal(
+            (true, false),
+            (
+                failing.Contains("ZeroDivisionError", StringComparison.Ordinal),
+                failing.Contains("Deploy version", StringComparison.Ordinal)
+            )
+        );
         foreach (HttpStatusCode expected in new[] { HttpStatusCode.OK, HttpStatusCode.Conflict })
-            Assert.Equal(expected, (await client.PostAsync("ops/ui/deploy?name=rates&file=rates.py&version=1", Form("source", $"VAT = 20\nFEE = 1 # {expected}"))).StatusCode);
-        Assert.Matches("(?s)removed.*VAT = 19.*added.*VAT = 20", await client.GetStringAsync("ops/ui/deployment?name=rates"));
+            Assert.Equal(
+                expected,
+                (
+                    await client.PostAsync(
+                        "ops/ui/deploy?name=rates&file=rates.py&version=1",
+                        Form("source", $"VAT = 20\nFEE = 1 # {expected}")
+                    )
+                ).StatusCode
+            );
+        Assert.Matches(
+            "(?s)removed.*VAT = 19.*added.*VAT = 20",
+            await client.GetStringAsync("ops/ui/deployment?name=rates")
+        );
         await client.PostAsync("ops/ui/rollback?name=rates&version=2", Form("", ""));
         Assert.Contains("rollback to v1", await client.GetStringAsync("ops/ui/deployment?name=rates"));
     }
@@ -67,14 +98,23 @@ public sealed class DashboardAccessTests(DashboardHost host)
     {
         using HttpClient client = await LogInAsync("admin");
         IProgramHandle notes = host.Acme.GetProgram("notes", "restored");
-        foreach (string text in new[] { "first", "second" }) await notes.CallAsync<string>("write", [text]);
+        foreach (string text in new[] { "first", "second" })
+            await notes.CallAsync<string>("write", [text]);
         long? first = (await notes.OpenHistoryAsync()).GetTimeline().Last(entry => entry.Name == "write").SequenceNr;
 
-        (await client.PostAsync("ops/ui/restore?name=notes/restored", Form("to", $"{first}"))).EnsureSuccessStatusCode();
+        (
+            await client.PostAsync("ops/ui/restore?name=notes/restored", Form("to", $"{first}"))
+        ).EnsureSuccessStatusCode();
 
         Assert.Equal("first", await notes.QueryAsync<string>("text"));
         await notes.CallAsync<string>("write", ["third"]);
-        Assert.Equal(["'third'", "'second'", "'first'"], (await notes.OpenHistoryAsync()).GetTimeline().Where(entry => entry.Name == "write").Select(entry => entry.Arguments));
+        Assert.Equal(
+            ["'third'", "'second'", "'first'"],
+            (await notes.OpenHistoryAsync())
+                .GetTimeline()
+                .Where(entry => entry.Name == "write")
+                .Select(entry => entry.Arguments)
+        );
     }
 
     [Fact]
@@ -86,17 +126,30 @@ public sealed class DashboardAccessTests(DashboardHost host)
 
         Assert.Equal("./ui/", (await client.GetAsync("ops/ui")).Headers.Location?.OriginalString);
         Assert.Equal(HttpStatusCode.OK, (await client.GetAsync("ops/ui/")).StatusCode);
-        Assert.Equal(HttpStatusCode.Forbidden, (await client.PostAsync("ops/ui/delete?name=notes/of-acme", Form("", ""))).StatusCode);
+        Assert.Equal(
+            HttpStatusCode.Forbidden,
+            (await client.PostAsync("ops/ui/delete?name=notes/of-acme", Form("", ""))).StatusCode
+        );
     }
 
     /// <summary>The routes come from the host, so that one that is added later is covered too.</summary>
     [Fact]
     public async Task Every_form_rejects_forged_requests_other_tenants_and_identities_without_its_role()
     {
-        string[] forms = [.. host.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>()
-            .Where(endpoint => endpoint.Metadata.GetMetadata<HttpMethodMetadata>()?.HttpMethods is ["POST"])
-            .Select(endpoint => endpoint.RoutePattern.RawText!).Where(route => route.StartsWith("/ops/ui/", StringComparison.Ordinal)).Select(route => route["/ops/ui/".Length..])];
-        using HttpClient admin = await LogInAsync("admin"), reader = await LogInAsync("read"), plainForm = await LogInAsync("admin"), otherSite = await LogInAsync("admin");
+        string[] forms =
+        [
+            .. host
+                .Services.GetRequiredService<EndpointDataSource>()
+                .Endpoints.OfType<RouteEndpoint>()
+                .Where(endpoint => endpoint.Metadata.GetMetadata<HttpMethodMetadata>()?.HttpMethods is ["POST"])
+                .Select(endpoint => endpoint.RoutePattern.RawText!)
+                .Where(route => route.StartsWith("/ops/ui/", StringComparison.Ordinal))
+                .Select(route => route["/ops/ui/".Length..]),
+        ];
+        using HttpClient admin = await LogInAsync("admin"),
+            reader = await LogInAsync("read"),
+            plainForm = await LogInAsync("admin"),
+            otherSite = await LogInAsync("admin");
         plainForm.DefaultRequestHeaders.Clear();
         otherSite.DefaultRequestHeaders.Add("Origin", "http://127.0.0.1:1");
 
@@ -105,11 +158,18 @@ public sealed class DashboardAccessTests(DashboardHost host)
         {
             (HttpClient Client, string Address)[] attempts =
             [
-                (plainForm, $"ops/ui/{form}?name=notes"), (otherSite, $"ops/ui/{form}?name=notes"), (admin, $"ops/ui/{form}?name=notes&tenant=rival"),
-                .. form == "query" ? [] : new[] { (reader, $"ops/ui/{form}?name=notes"), (admin, $"view/{form}?name=notes") },
+                (plainForm, $"ops/ui/{form}?name=notes"),
+                (otherSite, $"ops/ui/{form}?name=notes"),
+                (admin, $"ops/ui/{form}?name=notes&tenant=rival"),
+                .. form == "query"
+                    ? []
+                    : new[] { (reader, $"ops/ui/{form}?name=notes"), (admin, $"view/{form}?name=notes") },
             ];
             foreach ((HttpClient client, string address) in attempts)
-                Assert.Equal((address, HttpStatusCode.Forbidden), (address, (await client.PostAsync(address, Form("to", "1"))).StatusCode));
+                Assert.Equal(
+                    (address, HttpStatusCode.Forbidden),
+                    (address, (await client.PostAsync(address, Form("to", "1"))).StatusCode)
+                );
         }
     }
 
@@ -119,31 +179,43 @@ public sealed class DashboardAccessTests(DashboardHost host)
         using HttpClient client = await LogInAsync("admin");
         (string Page, string Parameters)[] pages =
         [
-            ("programs?", "tenant prefix after deployment version"), ("program?name=notes/of-acme&", "name node skip output"),
-            ("variables?name=notes/of-acme&", "path frame offset at"), ("debug?name=notes/of-acme&do=change&path=text&", "path frame at end break"),
-            ("deployment?name=notes&", "name version file"), ("editor?name=notes&", "name file line"),
+            ("programs?", "tenant prefix after deployment version"),
+            ("program?name=notes/of-acme&", "name node skip output"),
+            ("variables?name=notes/of-acme&", "path frame offset at"),
+            ("debug?name=notes/of-acme&do=change&path=text&", "path frame at end break"),
+            ("deployment?name=notes&", "name version file"),
+            ("editor?name=notes&", "name file line"),
         ];
 
-        foreach (string address in
-            from page in pages
+        foreach (
+            string address in from page in pages
             from parameter in page.Parameters.Split(' ')
             from value in (string[])[DashboardHost.Hostile, "\0\n/../", $"{long.MaxValue}"]
-            select $"ops/ui/{page.Page.Replace("?", $"?{parameter}={Uri.EscapeDataString(value)}&")}")
+            select $"ops/ui/{page.Page.Replace("?", $"?{parameter}={Uri.EscapeDataString(value)}&")}"
+        )
         {
             HttpResponseMessage response = await client.GetAsync(address);
             string html = await response.Content.ReadAsStringAsync();
-            Assert.True((int)response.StatusCode < 500 && !html.Contains("<img src=x", StringComparison.Ordinal), $"{address}: {response.StatusCode}");
+            Assert.True(
+                (int)response.StatusCode < 500 && !html.Contains("<img src=x", StringComparison.Ordinal),
+                $"{address}: {response.StatusCode}"
+            );
         }
     }
 
     [Fact]
     public async Task A_token_signs_in()
     {
-        IssuedToken issued = await host.Services.GetRequiredService<IIridiumTokens>().CreateAsync("viewer", IridiumRoles.Read, "acme");
+        IssuedToken issued = await host
+            .Services.GetRequiredService<IIridiumTokens>()
+            .CreateAsync("viewer", IridiumRoles.Read, "acme");
         using HttpClient client = Client();
 
         await client.PostAsync("tokens/sign-in", Form("token", $"{issued.Secret}x"));
-        Assert.Contains("The token is invalid", await (await client.GetAsync("tokens/programs")).Content.ReadAsStringAsync());
+        Assert.Contains(
+            "The token is invalid",
+            await (await client.GetAsync("tokens/programs")).Content.ReadAsStringAsync()
+        );
         await client.PostAsync("tokens/sign-in", Form("token", issued.Secret));
         Assert.Contains("notes/of-acme", await client.GetStringAsync("tokens/programs"));
     }
@@ -152,28 +224,56 @@ public sealed class DashboardAccessTests(DashboardHost host)
     public async Task Every_route_rejects_no_token_another_tenants_token_too_weak_a_role_and_other_sites()
     {
         IIridiumTokens tokens = host.Services.GetRequiredService<IIridiumTokens>();
-        string admin = (await tokens.CreateAsync("admin", IridiumRoles.Admin, "acme")).Secret, reader = (await tokens.CreateAsync("reader", IridiumRoles.Read, "acme")).Secret;
+        string admin = (await tokens.CreateAsync("admin", IridiumRoles.Admin, "acme")).Secret,
+            reader = (await tokens.CreateAsync("reader", IridiumRoles.Read, "acme")).Secret;
         string caller = (await tokens.CreateAsync("caller", IridiumRoles.Call, "acme")).Secret;
-        (HttpMethod Method, string Path)[] routes = [.. host.RoutesUnder("tokens").Where(route => route.Path is not ("tokens/sign-in" or "tokens/assets/{file}"))];
+        (HttpMethod Method, string Path)[] routes =
+        [
+            .. host.RoutesUnder("tokens")
+                .Where(route => route.Path is not ("tokens/sign-in" or "tokens/assets/{file}")),
+        ];
         Assert.True(routes.Length > 20);
         using HttpClient client = Client();
         foreach ((HttpMethod method, string path) in routes)
         {
             async Task<int> StatusAsync(string token, string query = "", string? origin = null, string form = "")
             {
-                using var request = new HttpRequestMessage(method, $"{path.TrimEnd('/')}{(path.TrimEnd('/') == "tokens" ? "/" : "")}?{query}");
-                if (method == HttpMethod.Post) request.Content = new StringContent(form, null, "application/x-www-form-urlencoded");
+                using var request = new HttpRequestMessage(
+                    method,
+                    $"{path.TrimEnd('/')}{(path.TrimEnd('/') == "tokens" ? "/" : "")}?{query}"
+                );
+                if (method == HttpMethod.Post)
+                    request.Content = new StringContent(form, null, "application/x-www-form-urlencoded");
                 request.Headers.Authorization = new("Bearer", token);
-                if (origin is not null) request.Headers.Add("Origin", origin);
+                if (origin is not null)
+                    request.Headers.Add("Origin", origin);
                 return (int)(await client.SendAsync(request)).StatusCode;
             }
 
             Assert.Equal((path, 401), (path, await StatusAsync($"{IssuedToken.SecretPrefix}wrong")));
             Assert.Equal((path, 403), (path, await StatusAsync(admin, "tenant=rival&name=notes/of-rival")));
             Assert.Equal((path, 403), (path, await StatusAsync(admin, origin: "https://evil.example")));
-            Assert.Equal((path, 403), (path, await StatusAsync(method == HttpMethod.Get || path == "tokens/query" ? caller : reader)));
-            foreach (string name in new[] { "", "nobody", "%0A", "notes/%00", new string('x', 300), "x/0&node=%20", "notes/of-nobody&version=99999999999&skip=99999999999" })
-                Assert.InRange(await StatusAsync(admin, $"name={name}", form: "source=%00&to=%FF&expression=%"), 200, 499);
+            Assert.Equal(
+                (path, 403),
+                (path, await StatusAsync(method == HttpMethod.Get || path == "tokens/query" ? caller : reader))
+            );
+            foreach (
+                string name in new[]
+                {
+                    "",
+                    "nobody",
+                    "%0A",
+                    "notes/%00",
+                    new string('x', 300),
+                    "x/0&node=%20",
+                    "notes/of-nobody&version=99999999999&skip=99999999999",
+                }
+            )
+                Assert.InRange(
+                    await StatusAsync(admin, $"name={name}", form: "source=%00&to=%FF&expression=%"),
+                    200,
+                    499
+                );
         }
     }
 
@@ -182,15 +282,28 @@ public sealed class DashboardAccessTests(DashboardHost host)
     {
         using HttpClient client = Client();
 
-        Assert.Equal(HttpStatusCode.RequestEntityTooLarge, (await client.PostAsync("tokens/sign-in", Form("token", new string('x', 10_000)))).StatusCode);
-        Assert.Equal(HttpStatusCode.BadRequest, (await client.PostAsync("tokens/sign-in", Form(new string('x', 3000), ""))).StatusCode);
-        Assert.Equal(HttpStatusCode.Forbidden, (await client.PostAsync("tokens/sign-in", new MultipartFormDataContent())).StatusCode);
+        Assert.Equal(
+            HttpStatusCode.RequestEntityTooLarge,
+            (await client.PostAsync("tokens/sign-in", Form("token", new string('x', 10_000)))).StatusCode
+        );
+        Assert.Equal(
+            HttpStatusCode.BadRequest,
+            (await client.PostAsync("tokens/sign-in", Form(new string('x', 3000), ""))).StatusCode
+        );
+        Assert.Equal(
+            HttpStatusCode.Forbidden,
+            (await client.PostAsync("tokens/sign-in", new MultipartFormDataContent())).StatusCode
+        );
     }
 
     private static FormUrlEncodedContent Form(string name, string value) => new([KeyValuePair.Create(name, value)]);
 
     private HttpClient Client() =>
-        new(new HttpClientHandler { AllowAutoRedirect = false }) { BaseAddress = host.Address, DefaultRequestHeaders = { { "Iridium-Dashboard", "1" } } };
+        new(new HttpClientHandler { AllowAutoRedirect = false })
+        {
+            BaseAddress = host.Address,
+            DefaultRequestHeaders = { { "Iridium-Dashboard", "1" } },
+        };
 
     private async Task<HttpClient> LogInAsync(string role)
     {

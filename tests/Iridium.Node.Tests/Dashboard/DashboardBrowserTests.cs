@@ -14,10 +14,16 @@ public sealed class DashboardBrowserTests(DashboardHost host) : IClassFixture<Da
     [Fact]
     public async Task An_operator_finds_and_fixes_the_bug_of_the_demo_and_sees_a_node_fail()
     {
-        using Process demo = Process.Start(new ProcessStartInfo(Path.Combine(AppContext.BaseDirectory, "iridium"), "dev --demo --http-port 0 --server-bind-port 0")
-        {
-            RedirectStandardInput = true, RedirectStandardOutput = true,
-        })!;
+        using Process demo = Process.Start(
+            new ProcessStartInfo(
+                Path.Combine(AppContext.BaseDirectory, "iridium"),
+                "dev --demo --http-port 0 --server-bind-port 0"
+            )
+            {
+                RedirectStandardInput = true,
+                RedirectStandardOutput = true,
+            }
+        )!;
         try
         {
             string address = await ReadAddressAsync(demo).WaitAsync(TimeSpan.FromMinutes(2));
@@ -52,7 +58,8 @@ public sealed class DashboardBrowserTests(DashboardHost host) : IClassFixture<Da
         finally
         {
             demo.StandardInput.Close();
-            if (!demo.WaitForExit(TimeSpan.FromSeconds(30))) demo.Kill(entireProcessTree: true);
+            if (!demo.WaitForExit(TimeSpan.FromSeconds(30)))
+                demo.Kill(entireProcessTree: true);
         }
     }
 
@@ -108,7 +115,9 @@ public sealed class DashboardBrowserTests(DashboardHost host) : IClassFixture<Da
     [Fact]
     public async Task A_new_tenant_signs_in_and_is_told_what_to_do_next()
     {
-        IssuedToken issued = await host.Services.GetRequiredService<IIridiumTokens>().CreateAsync("newcomer", IridiumRoles.Read, "new");
+        IssuedToken issued = await host
+            .Services.GetRequiredService<IIridiumTokens>()
+            .CreateAsync("newcomer", IridiumRoles.Read, "new");
         await using DashboardTab tab = await DashboardTab.OpenAsync();
 
         await tab.Page.GoToAsync($"{host.Address}tokens/");
@@ -149,7 +158,10 @@ public sealed class DashboardBrowserTests(DashboardHost host) : IClassFixture<Da
     private static async Task FixBugAsync(DashboardTab tab, string address)
     {
         await tab.FollowAsync("a", "Edit the code");
-        await tab.Page.EvaluateFunctionAsync("() => { const area = document.querySelector('textarea'); area.selectionStart = area.selectionEnd = area.value.indexOf('discount))') + 8; }");
+        await tab.Page.EvaluateFunctionAsync(
+            "() => { const area = document.querySelector('textarea'); area.selectionStart = area.selectionEnd "
+                + "= area.value.indexOf('discount))') + 8; }"
+        );
         await tab.Page.Keyboard.TypeAsync("s");
         await tab.ShowsAsync(".line.doubtful", "discounts");
         await tab.Page.Keyboard.PressAsync("Backspace");
@@ -182,18 +194,37 @@ public sealed class DashboardBrowserTests(DashboardHost host) : IClassFixture<Da
     }
 
     private static Task<int> CountCallsAsync(DashboardTab tab) =>
-        tab.Page.EvaluateExpressionAsync<int>("parseInt(document.querySelector('.chart .grow').textContent.replace(',', ''))");
+        tab.Page.EvaluateExpressionAsync<int>(
+            "parseInt(document.querySelector('.chart .grow').textContent.replace(',', ''))"
+        );
 
     private static async Task<string> ReadAddressAsync(Process demo)
     {
         string output = "";
-        while (!output.Contains("The demo shop", StringComparison.Ordinal)) output += $"{await demo.StandardOutput.ReadLineAsync() ?? throw new EndOfStreamException(output)}\n";
-        Assert.True(output.Contains("is open", StringComparison.Ordinal) && output.Contains("node3 joined", StringComparison.Ordinal), output);
+        while (!output.Contains("The demo shop", StringComparison.Ordinal))
+            output += $"{await demo.StandardOutput.ReadLineAsync() ?? throw new EndOfStreamException(output)}\n";
+        Assert.True(
+            output.Contains("is open", StringComparison.Ordinal)
+                && output.Contains("node3 joined", StringComparison.Ordinal),
+            output
+        );
         _ = demo.StandardOutput.ReadToEndAsync();
         return Regex.Match(output, @"The dashboard is at (\S+)").Groups[1].Value;
     }
 
-    private static Process ChildOf(Process parent, string alias) => Process.GetProcessById(int.Parse(
-        Directory.GetDirectories($"/proc/{parent.Id}/task").SelectMany(thread => File.ReadAllText($"{thread}/children").Split(' ', StringSplitOptions.RemoveEmptyEntries))
-            .Single(child => File.ReadAllText($"/proc/{child}/cmdline").Contains($"--node-alias={alias}", StringComparison.Ordinal)), CultureInfo.InvariantCulture));
+    private static Process ChildOf(Process parent, string alias) =>
+        Process.GetProcessById(
+            int.Parse(
+                Directory
+                    .GetDirectories($"/proc/{parent.Id}/task")
+                    .SelectMany(thread =>
+                        File.ReadAllText($"{thread}/children").Split(' ', StringSplitOptions.RemoveEmptyEntries)
+                    )
+                    .Single(child =>
+                        File.ReadAllText($"/proc/{child}/cmdline")
+                            .Contains($"--node-alias={alias}", StringComparison.Ordinal)
+                    ),
+                CultureInfo.InvariantCulture
+            )
+        );
 }

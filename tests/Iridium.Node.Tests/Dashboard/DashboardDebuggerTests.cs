@@ -5,11 +5,17 @@ using Iridium.Palladium;
 
 namespace Iridium.Node.Tests.Dashboard;
 
-/// <summary>The debugger's page across an upgrade, for a call, a task and a script. Each step is checked by the source line that the page marks.</summary>
+/// <summary>
+/// The debugger's page across an upgrade, for a call, a task and a script. Each step is checked by the source line that
+/// the page marks.
+/// </summary>
 [Collection(nameof(DashboardHost))]
 public sealed class DashboardDebuggerTests(DashboardHost host) : IAsyncLifetime
 {
-    private readonly HttpClient _http = new(new HttpClientHandler { AllowAutoRedirect = false }) { BaseAddress = host.Address };
+    private readonly HttpClient _http = new(new HttpClientHandler { AllowAutoRedirect = false })
+    {
+        BaseAddress = host.Address,
+    };
     private string _place = "";
 
     public Task InitializeAsync() => _http.GetAsync("login?role=read");
@@ -37,7 +43,10 @@ public sealed class DashboardDebuggerTests(DashboardHost host) : IAsyncLifetime
         await Assert.ThrowsAsync<UncaughtException>(() => program.CallAsync<object>("divide", []));
 
         _place = "debug?name=rate";
-        Assert.Equal(["return 1 // rate  # new", "rate = value  # old", "return 1 // rate  # new", "rate = value  # old"], await StepAsync("failure", "change&path=rate", "step", "back"));
+        Assert.Equal(
+            ["return 1 // rate  # new", "rate = value  # old", "return 1 // rate  # new", "rate = value  # old"],
+            await StepAsync("failure", "change&path=rate", "step", "back")
+        );
     }
 
     [Fact]
@@ -49,7 +58,8 @@ public sealed class DashboardDebuggerTests(DashboardHost host) : IAsyncLifetime
         await DeployAsync("blame", Source, "new");
         await program.CallAsync<object>("add", []);
         long point = (await program.OpenHistoryAsync()).GetTimeline().First().SequenceNr!.Value;
-        for (int call = 0; call < 2; call++) await program.CallAsync<object>("add", []);
+        for (int call = 0; call < 2; call++)
+            await program.CallAsync<object>("add", []);
         await program.RestoreAsync(RestorePoint.AtEvent(point));
         await program.CallAsync<object>("add", []);
         IProgramHistory history = await program.OpenHistoryAsync();
@@ -83,8 +93,17 @@ public sealed class DashboardDebuggerTests(DashboardHost host) : IAsyncLifetime
 
         _place = "debug?name=task";
         Assert.Equal(
-            ["raise KeyError()  # new", "check()  # old", "await approved.wait()  # old", "version = \"old\"", "await approved.wait()  # old", "check()  # old", "raise KeyError()  # new"],
-            await StepAsync("failure", "back", "previous", "previous", "next", "next", "step"));
+            [
+                "raise KeyError()  # new",
+                "check()  # old",
+                "await approved.wait()  # old",
+                "version = \"old\"",
+                "await approved.wait()  # old",
+                "check()  # old",
+                "raise KeyError()  # new",
+            ],
+            await StepAsync("failure", "back", "previous", "previous", "next", "next", "step")
+        );
     }
 
     [Theory]
@@ -101,9 +120,14 @@ public sealed class DashboardDebuggerTests(DashboardHost host) : IAsyncLifetime
                 await _wait([item])
             """;
         string name = isDurable ? "stored" : "memory";
-        await host.Acme.DeployAsync(name, host.Acme.Compile(Source, "locals.py"), new DeployOptions { IsDurable = isDurable });
+        await host.Acme.DeployAsync(
+            name,
+            host.Acme.Compile(Source, "locals.py"),
+            new DeployOptions { IsDurable = isDurable }
+        );
         IProgramHandle program = host.Acme.GetProgram(name);
-        foreach (string item in (string[])["tea", "jam"]) await program.SendAsync("place", [item]);
+        foreach (string item in (string[])["tea", "jam"])
+            await program.SendAsync("place", [item]);
         await program.QueryAsync<int>("1");
         long fuel = (await program.DescribeAsync()).Fuel;
 
@@ -113,8 +137,14 @@ public sealed class DashboardDebuggerTests(DashboardHost host) : IAsyncLifetime
         Assert.Contains("'jam'", WebUtility.HtmlDecode(await GetAsync(LinksOf(locals)[0])));
         Assert.Equal(fuel, (await program.DescribeAsync()).Fuel);
 
-        static string[] LinksOf(string page) => [.. Regex.Matches(page, "data-source=\"(.*?)\"").Select(match => WebUtility.HtmlDecode(match.Groups[1].Value))];
-        Task<string> GetAsync(string relative) => _http.GetStringAsync(new Uri(new Uri(host.Address, "ops/ui/"), relative));
+        static string[] LinksOf(string page) =>
+            [
+                .. Regex
+                    .Matches(page, "data-source=\"(.*?)\"")
+                    .Select(match => WebUtility.HtmlDecode(match.Groups[1].Value)),
+            ];
+        Task<string> GetAsync(string relative) =>
+            _http.GetStringAsync(new Uri(new Uri(host.Address, "ops/ui/"), relative));
     }
 
     [Fact]
@@ -122,21 +152,31 @@ public sealed class DashboardDebuggerTests(DashboardHost host) : IAsyncLifetime
     {
         IProgramHandle program = await DeployWithLibraryAsync("migrated", "total = 0\ndef ping(): pass");
         await program.CallAsync<object>("ping", []);
-        await DeployWithLibraryAsync("migrated", "from iridium import migration\ntotal = 0\ndef ping(): pass\n@migration\ndef to_cents(old): pass");
+        await DeployWithLibraryAsync(
+            "migrated",
+            "from iridium import migration\ntotal = 0\ndef ping(): pass\n@migration\ndef to_cents(old): pass"
+        );
         await program.CallAsync<object>("ping", []);
 
-        Assert.Matches(@"(?s)version 1 to 2, migrated by to_cents\(\).*data-path=""total"".*data-path=""library""", await LoadProgramAsync("migrated"));
+        Assert.Matches(
+            @"(?s)version 1 to 2, migrated by to_cents\(\).*data-path=""total"".*data-path=""library""",
+            await LoadProgramAsync("migrated")
+        );
     }
 
     [Fact]
     public async Task The_page_of_a_deployment_shows_changed_files_and_the_others_on_demand()
     {
-        foreach (int rate in (int[])[19, 20]) await DeployWithLibraryAsync("vendored", $"RATE = {rate}");
+        foreach (int rate in (int[])[19, 20])
+            await DeployWithLibraryAsync("vendored", $"RATE = {rate}");
 
         string page = await _http.GetStringAsync("ops/ui/deployment?name=vendored");
         Assert.Matches("(?s)RATE = 20.*file=library.py", page);
         Assert.DoesNotContain("VENDORED", page);
-        Assert.Matches("(?s)Unchanged from version 1.*VENDORED", await _http.GetStringAsync("ops/ui/deployment?name=vendored&file=library.py"));
+        Assert.Matches(
+            "(?s)Unchanged from version 1.*VENDORED",
+            await _http.GetStringAsync("ops/ui/deployment?name=vendored&file=library.py")
+        );
     }
 
     [Fact]
@@ -161,8 +201,14 @@ public sealed class DashboardDebuggerTests(DashboardHost host) : IAsyncLifetime
 
         _place = "debug?name=script";
         Assert.Equal(
-            ["total += int(line)  # new", "add(input())  # old", "total += int(line)  # old", "total += int(line)  # new"],
-            await StepAsync("failure", "back", "change&path=total", "continue&break=script.py:6"));
+            [
+                "total += int(line)  # new",
+                "add(input())  # old",
+                "total += int(line)  # old",
+                "total += int(line)  # new",
+            ],
+            await StepAsync("failure", "back", "change&path=total", "continue&break=script.py:6")
+        );
     }
 
     private async Task<IProgramHandle> DeployAsync(string name, string source, string version)
@@ -173,32 +219,57 @@ public sealed class DashboardDebuggerTests(DashboardHost host) : IAsyncLifetime
 
     private async Task<IProgramHandle> DeployWithLibraryAsync(string name, string source)
     {
-        await host.Acme.DeployAsync(name, host.Acme.Compile($"import library\n{source}", $"{name}.py", module => module == "library" ? new PythonModule("VENDORED = 1", "library.py") : null));
+        await host.Acme.DeployAsync(
+            name,
+            host.Acme.Compile($"import library\n{source}", $"{name}.py", module =>
+                module == "library" ? new PythonModule("VENDORED = 1", "library.py") : null
+            )
+        );
         return host.Acme.GetProgram(name);
     }
 
-    /// <summary>Refreshes a program's page as its script does, until nothing is loading. Each request waits for the replay.</summary>
+    /// <summary>
+    /// Refreshes a program's page as its script does, until nothing is loading. Each request waits for the replay.
+    /// </summary>
     private async Task<string> LoadProgramAsync(string name)
     {
         using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         while (true)
         {
             string page = await _http.GetStringAsync($"ops/ui/program?name={name}", deadline.Token);
-            if (!page.Contains("data-loading", StringComparison.Ordinal)) return page;
+            if (!page.Contains("data-loading", StringComparison.Ordinal))
+                return page;
         }
     }
 
     private Task<IProgramHandle> SpawnAsync(string source, string version) =>
-        host.Acme.SpawnAsync(ProgramImage.FromScript(host.Acme.Compile(source.Replace("VERSION", version), "script.py")), new SpawnOptions { Name = "script" });
+        host.Acme.SpawnAsync(
+            ProgramImage.FromScript(host.Acme.Compile(source.Replace("VERSION", version), "script.py")),
+            new SpawnOptions { Name = "script" }
+        );
 
     private async Task<List<string>> StepAsync(params string[] commands)
     {
         List<string> lines = [];
         foreach (string command in commands)
         {
-            HttpResponseMessage page = (await _http.GetAsync($"ops/ui/{_place}&do={command}")).EnsureSuccessStatusCode();
+            HttpResponseMessage page = (
+                await _http.GetAsync($"ops/ui/{_place}&do={command}")
+            ).EnsureSuccessStatusCode();
             _place = page.Content.Headers.ContentLocation!.OriginalString;
-            lines.Add(WebUtility.HtmlDecode(Regex.Match(await page.Content.ReadAsStringAsync(), "(?s)class=\"line current\".*?<code>(.*?)</code>").Groups[1].Value).Trim());
+            lines.Add(
+                WebUtility
+                    .HtmlDecode(
+                        Regex
+                            .Match(
+                                await page.Content.ReadAsStringAsync(),
+                                "(?s)class=\"line current\".*?<code>(.*?)</code>"
+                            )
+                            .Groups[1]
+                            .Value
+                    )
+                    .Trim()
+            );
         }
         return lines;
     }

@@ -10,50 +10,75 @@ namespace Iridium.Node.Tests.Documentation;
 /// <summary>Keeps the documentation true: its links, its generated sections, and its code.</summary>
 public sealed class DocumentationTests
 {
-    private const string Samples = "src/samples/programs", BillingScripts = "src/samples/Billing/Scripts";
+    private const string Samples = "src/samples/programs",
+        BillingScripts = "src/samples/Billing/Scripts";
 
     [Fact]
-    public void Links_lead_to_existing_files_and_headings() => Assert.Empty(
-        from page in Page.All
-        from link in page.Links
-        where !link.StartsWith("http", StringComparison.Ordinal)
-        let parts = link.Split('#')
-        let target = parts[0].Length == 0 ? page : new Page(Path.Combine(Path.GetDirectoryName(page.Name)!, parts[0]))
-        where !Path.Exists(target.Path) || (parts.Length > 1 && !target.Anchors.Contains(parts[1]))
-        select $"{page.Name}: {link}");
+    public void Links_lead_to_existing_files_and_headings() =>
+        Assert.Empty(
+            from page in Page.All
+            from link in page.Links
+            where !link.StartsWith("http", StringComparison.Ordinal)
+            let parts = link.Split('#')
+            let target = parts[0].Length == 0
+                ? page
+                : new Page(Path.Combine(Path.GetDirectoryName(page.Name)!, parts[0]))
+            where !Path.Exists(target.Path) || (parts.Length > 1 && !target.Anchors.Contains(parts[1]))
+            select $"{page.Name}: {link}"
+        );
 
     /// <summary>These are the only relative links that <c>dotnet pack</c> rewrites for NuGet.</summary>
     [Fact]
-    public void Package_readmes_link_only_through_the_root_of_the_repository() => Assert.Empty(
-        from page in Page.All
-        where page.Name.StartsWith("src/Iridium.", StringComparison.Ordinal)
-        from link in page.Links
-        where !link.StartsWith("../../", StringComparison.Ordinal) && !link.StartsWith("https://", StringComparison.Ordinal)
-        select $"{page.Name}: {link}");
+    public void Package_readmes_link_only_through_the_root_of_the_repository() =>
+        Assert.Empty(
+            from page in Page.All
+            where page.Name.StartsWith("src/Iridium.", StringComparison.Ordinal)
+            from link in page.Links
+            where
+                !link.StartsWith("../../", StringComparison.Ordinal)
+                && !link.StartsWith("https://", StringComparison.Ordinal)
+            select $"{page.Name}: {link}"
+        );
 
     [Fact]
     public void The_index_lists_every_page() =>
-        Assert.Empty(Page.FilesIn("docs", "*.md").Select(Path.GetFileName).Except([.. new Page("docs/README.md").Links, "README.md"]));
+        Assert.Empty(
+            Page.FilesIn("docs", "*.md")
+                .Select(Path.GetFileName)
+                .Except([.. new Page("docs/README.md").Links, "README.md"])
+        );
 
     [Fact]
-    public void The_readme_has_at_most_200_lines() => Assert.InRange(File.ReadLines(new Page("README.md").Path).Count(), 1, 200);
+    public void The_readme_has_at_most_200_lines() =>
+        Assert.InRange(File.ReadLines(new Page("README.md").Path).Count(), 1, 200);
 
     [Fact]
     public void Every_exit_code_is_documented() =>
-        Assert.All(Enum.GetValues<ExitCode>(), code => Assert.Contains($"\n| {(int)code} | ", new Page("docs/cli.md").Text));
+        Assert.All(Enum.GetValues<ExitCode>(), code =>
+            Assert.Contains($"\n| {(int)code} | ", new Page("docs/cli.md").Text)
+        );
 
     [Fact]
-    public void Every_CSharp_block_is_a_compiled_snippet() => Assert.Empty(
-        from page in Page.All from block in page.Blocks where block is { Language: "csharp", Snippet: "" } select $"{page.Name}: {block.Text}");
+    public void Every_CSharp_block_is_a_compiled_snippet() =>
+        Assert.Empty(
+            from page in Page.All
+            from block in page.Blocks
+            where block is { Language: "csharp", Snippet: "" }
+            select $"{page.Name}: {block.Text}"
+        );
 
-    /// <summary>A block can import the named blocks of its page, the samples, and the fake host functions of the samples.</summary>
+    /// <summary>
+    /// A block can import the named blocks of its page, the samples, and the fake host functions of the samples.
+    /// </summary>
     [Fact]
-    public void Every_Python_block_compiles() => Assert.Empty(
-        from page in Page.All
-        let blocks = page.Blocks.Where(block => block.Language == "python").ToArray()
-        from block in blocks
-        from error in PythonScript.Compile(block.Text, page.Name, name => FindModule(name, blocks)).Errors
-        select error.ToString());
+    public void Every_Python_block_compiles() =>
+        Assert.Empty(
+            from page in Page.All
+            let blocks = page.Blocks.Where(block => block.Language == "python").ToArray()
+            from block in blocks
+            from error in PythonScript.Compile(block.Text, page.Name, name => FindModule(name, blocks)).Errors
+            select error.ToString()
+        );
 
     [Fact]
     public async Task Snippets_and_generated_sections_are_current()
@@ -64,18 +89,22 @@ public sealed class DocumentationTests
         foreach (Page page in Page.All)
         {
             string current = page.Refresh(snippets.Read, section => section switch
-            {
-                "module" => References.Module(),
-                "node-options" => References.NodeOptions(),
-                "commands" => References.Commands(),
-                "pbm" => References.PbmHelp(),
-                "shell" => References.ShellCommands(),
-                "routes" => References.Routes(api),
-                "configuration" => References.Configuration(),
-                _ => throw new InvalidOperationException($"{page.Name} asks for the unknown section {section}."),
-            });
-            if (Environment.GetEnvironmentVariable("UPDATE_GOLDEN") == "1") File.WriteAllText(page.Path, current);
-            Assert.True(current == page.Text, $"{page.Name} is out of date. Run scripts/update-docs, and review the difference.");
+                {
+                    "module" => References.Module(),
+                    "node-options" => References.NodeOptions(),
+                    "commands" => References.Commands(),
+                    "pbm" => References.PbmHelp(),
+                    "shell" => References.ShellCommands(),
+                    "routes" => References.Routes(api),
+                    "configuration" => References.Configuration(),
+                    _ => throw new InvalidOperationException($"{page.Name} asks for the unknown section {section}."),
+                });
+            if (Environment.GetEnvironmentVariable("UPDATE_GOLDEN") == "1")
+                File.WriteAllText(page.Path, current);
+            Assert.True(
+                current == page.Text,
+                $"{page.Name} is out of date. Run scripts/update-docs, and review the difference."
+            );
         }
     }
 
@@ -83,7 +112,10 @@ public sealed class DocumentationTests
     public void The_Python_tests_of_the_Billing_sample_pass()
     {
         var output = new StringWriter();
-        new TestCommand(output, output, false, Limits.Default).Run([Path.Combine(Page.Root, BillingScripts)], CancellationToken.None);
+        new TestCommand(output, output, false, Limits.Default).Run(
+            [Path.Combine(Page.Root, BillingScripts)],
+            CancellationToken.None
+        );
         Assert.Equal("2 passed, 0 failed.\n", output.ToString());
     }
 
@@ -91,7 +123,12 @@ public sealed class DocumentationTests
     public void The_sandbox_example_runs() => Assert.Equal(["we do not deliver to CH"], Embedding.CheckOrder());
 
     private static PythonModule? FindModule(string name, CodeBlock[] blocks) =>
-        blocks.LastOrDefault(block => Path.GetFileNameWithoutExtension(block.File) == name) is { } named ? new PythonModule(named.Text, named.File)
-        : new[] { $"{Samples}/{name}.py", $"{BillingScripts}/{name}.pyi" }.Select(file => Path.Combine(Page.Root, file)).FirstOrDefault(File.Exists) is { } path
-            ? new PythonModule(File.ReadAllText(path), Path.GetFileName(path)) : null;
+        blocks.LastOrDefault(block => Path.GetFileNameWithoutExtension(block.File) == name) is { } named
+            ? new PythonModule(named.Text, named.File)
+        : new[] { $"{Samples}/{name}.py", $"{BillingScripts}/{name}.pyi" }
+            .Select(file => Path.Combine(Page.Root, file))
+            .FirstOrDefault(File.Exists)
+            is { } path
+            ? new PythonModule(File.ReadAllText(path), Path.GetFileName(path))
+        : null;
 }

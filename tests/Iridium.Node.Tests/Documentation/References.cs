@@ -11,106 +11,204 @@ using Iridium.Palladium;
 
 namespace Iridium.Node.Tests.Documentation;
 
-/// <summary>Generates the reference sections of the documentation from the tables that the product itself uses.</summary>
+/// <summary>
+/// Generates the reference sections of the documentation from the tables that the product itself uses.
+/// </summary>
 internal static partial class References
 {
-    [GeneratedRegex("""^(?<indent> *)(?<header>(?:async def|def|class) (?<name>\w+).*):(?: \.\.\.\n|\n *"{3}(?<text>(?s:.*?))"{3}\n(?<fields>(?: +\w+: \w+\n)*))""", RegexOptions.Multiline)]
+    [GeneratedRegex(
+        """^(?<indent> *)(?<header>(?:async def|def|class) (?<name>\w+).*):(?: \.\.\.\n|\n *"{3}(?<text>(?s:.*?))"{3}\n(?<fields>(?: +\w+: \w+\n)*))""",
+        RegexOptions.Multiline
+    )]
     private static partial Regex Declaration { get; }
 
     public static string Module()
     {
         var page = new StringBuilder();
-        foreach (PythonModule stub in new HostFunctions().GetStubs().Where(stub => stub.File.StartsWith("iridium/", StringComparison.Ordinal)))
+        foreach (
+            PythonModule stub in new HostFunctions()
+                .GetStubs()
+                .Where(stub => stub.File.StartsWith("iridium/", StringComparison.Ordinal))
+        )
         {
-            string module = stub.File.EndsWith("testing.pyi", StringComparison.Ordinal) ? "testing." : "", owner = "";
-            foreach (IGrouping<string, Match> overloads in Declaration.Matches(stub.Text).GroupBy(declaration => declaration.Groups["name"].Value))
+            string module = stub.File.EndsWith("testing.pyi", StringComparison.Ordinal) ? "testing." : "",
+                owner = "";
+            foreach (
+                IGrouping<string, Match> overloads in Declaration
+                    .Matches(stub.Text)
+                    .GroupBy(declaration => declaration.Groups["name"].Value)
+            )
             {
                 GroupCollection last = overloads.Last().Groups;
                 Assert.True(last["text"].Success, $"{overloads.Key} has no docstring in {stub.File}.");
                 bool isMember = last["indent"].Length > 0;
-                if (!isMember) owner = overloads.Key;
+                if (!isMember)
+                    owner = overloads.Key;
                 string headers = string.Concat(overloads.Select(overload => $"{overload.Groups["header"]}\n"));
-                page.Append($"### {module}{(isMember ? $"{owner}." : "")}{overloads.Key}\n\n```pyi\n{headers}{last["fields"]}```\n\n");
+                page.Append(
+                    $"### {module}{(isMember ? $"{owner}." : "")}{overloads.Key}\n\n```pyi\n"
+                        + $"{headers}{last["fields"]}```\n\n"
+                );
                 page.Append($"{Regex.Replace(last["text"].Value, "(?m)^ +", "").Trim()}\n\n");
             }
         }
         return page.ToString();
     }
 
-    public static string NodeOptions() => Table(["Option", "Default", "Meaning"], SettingTable.All.Select(setting => new[]
-    {
-        Code(setting.Option + (setting.Letter is { } letter ? $", -{letter}" : "")), DefaultOf(setting.Key, setting.Default), setting.Meaning,
-    }));
+    public static string NodeOptions() =>
+        Table(
+            ["Option", "Default", "Meaning"],
+            SettingTable.All.Select(setting =>
+                new[]
+                {
+                    Code(setting.Option + (setting.Letter is { } letter ? $", -{letter}" : "")),
+                    DefaultOf(setting.Key, setting.Default),
+                    setting.Meaning,
+                }
+            )
+        );
 
-    public static string Commands() => string.Concat(new IridiumCommand(_ => null, _ => FileSettings.None).Root.Subcommands.Select(command => Describe(command, "iridium")));
+    public static string Commands() =>
+        string.Concat(
+            new IridiumCommand(_ => null, _ => FileSettings.None).Root.Subcommands.Select(command =>
+                Describe(command, "iridium")
+            )
+        );
 
     public static string PbmHelp() => $"```text\n{PbmCommands.Help().ReplaceLineEndings("\n").TrimEnd()}\n```";
 
-    public static string ShellCommands() => string.Concat(CommandTable.Entries.Select(entry =>
-        $"### {entry.Name}\n\n```text\n{string.Concat(Tables.Help(entry).Select(line => $"{line.Text}\n"))}```\n\n"));
+    public static string ShellCommands() =>
+        string.Concat(
+            CommandTable.Entries.Select(entry =>
+                $"### {entry.Name}\n\n```text\n"
+                + $"{string.Concat(Tables.Help(entry).Select(line => $"{line.Text}\n"))}```\n\n"
+            )
+        );
 
     /// <summary>Lists each operation once: a singleton's route is that of an instance without the key.</summary>
-    public static string Routes(JsonElement document) => Table(["Route", "Role", "Effect"],
-        from path in document.GetProperty("paths").EnumerateObject()
-        from method in path.Value.EnumerateObject()
-        let operation = method.Value
-        where !operation.GetProperty("operationId").ToString().EndsWith("Singleton", StringComparison.Ordinal)
-        select new[]
-        {
-            Code($"{method.Name.ToUpperInvariant()} {path.Name.Replace("/{key}", "[/{key}]")}"),
-            operation.GetProperty("description").ToString().Replace("Needs the role ", "").Replace(", not bound to a tenant", "\\*").TrimEnd('.'),
-            operation.GetProperty("summary") + InputsOf(operation, document),
-        });
+    public static string Routes(JsonElement document) =>
+        Table(
+            ["Route", "Role", "Effect"],
+            from path in document.GetProperty("paths").EnumerateObject()
+            from method in path.Value.EnumerateObject()
+            let operation = method.Value
+            where !operation.GetProperty("operationId").ToString().EndsWith("Singleton", StringComparison.Ordinal)
+            select new[]
+            {
+                Code($"{method.Name.ToUpperInvariant()} {path.Name.Replace("/{key}", "[/{key}]")}"),
+                operation
+                    .GetProperty("description")
+                    .ToString()
+                    .Replace("Needs the role ", "")
+                    .Replace(", not bound to a tenant", "\\*")
+                    .TrimEnd('.'),
+                operation.GetProperty("summary") + InputsOf(operation, document),
+            }
+        );
 
     public static string Configuration()
     {
         var rows = new List<(string Section, string[] Cells)>();
         var path = new List<string>();
-        string meaning = "", sectionMeaning = "";
-        foreach (string line in File.ReadLines(Path.Combine(Page.Root, "hocon/iridium.conf")).Select(line => line.Trim()))
+        string meaning = "",
+            sectionMeaning = "";
+        foreach (
+            string line in File.ReadLines(Path.Combine(Page.Root, "hocon/iridium.conf")).Select(line => line.Trim())
+        )
         {
-            if (line.StartsWith('#')) meaning = $"{meaning} {line[1..].Trim()}".Trim();
-            else if (line.EndsWith('{')) { path.Add(line[..^1].Trim()); (sectionMeaning, meaning) = (meaning, ""); }
-            else if (line == "}") path.RemoveAt(path.Count - 1);
+            if (line.StartsWith('#'))
+                meaning = $"{meaning} {line[1..].Trim()}".Trim();
+            else if (line.EndsWith('{'))
+            {
+                path.Add(line[..^1].Trim());
+                (sectionMeaning, meaning) = (meaning, "");
+            }
+            else if (line == "}")
+                path.RemoveAt(path.Count - 1);
             else if (line.Split(" = ", 2) is [var name, var value] && path is ["iridium", var section, ..])
             {
                 string key = string.Join('.', [.. path, name]);
                 string[] names = [Code(key[$"iridium.{section}.".Length..]), .. OtherNamesOf(key).Select(Code)];
-                rows.Add((section, [string.Join("<br>", names), DefaultOf(key, value), Escape(meaning.Length > 0 ? meaning : sectionMeaning)]));
+                rows.Add(
+                    (
+                        section,
+                        [
+                            string.Join("<br>", names),
+                            DefaultOf(key, value),
+                            Escape(meaning.Length > 0 ? meaning : sectionMeaning),
+                        ]
+                    )
+                );
             }
-            else meaning = "";
+            else
+                meaning = "";
         }
-        return string.Concat(rows.GroupBy(row => row.Section, row => row.Cells).Select(section => $"### iridium.{section.Key}\n\n{Table(["Key", "Default", "Meaning"], section)}\n"));
+        return string.Concat(
+            rows.GroupBy(row => row.Section, row => row.Cells)
+                .Select(section => $"### iridium.{section.Key}\n\n{Table(["Key", "Default", "Meaning"], section)}\n")
+        );
     }
 
     private static IEnumerable<string> OtherNamesOf(string key)
     {
-        string[] parts = [.. key.Split('.').Skip(1).Select(part => string.Concat(part.Split('-').Select(word => char.ToUpperInvariant(word[0]) + word[1..])))];
-        if (parts.Aggregate((Type?)typeof(IridiumOptions), (type, part) => type?.GetProperty(part, BindingFlags.Public | BindingFlags.Instance)?.PropertyType) is not null)
+        string[] parts =
+        [
+            .. key.Split('.')
+                .Skip(1)
+                .Select(part =>
+                    string.Concat(part.Split('-').Select(word => char.ToUpperInvariant(word[0]) + word[1..]))
+                ),
+        ];
+        if (
+            parts.Aggregate((Type?)typeof(IridiumOptions), (type, part) =>
+                type?.GetProperty(part, BindingFlags.Public | BindingFlags.Instance)?.PropertyType
+            )
+            is not null
+        )
             yield return string.Join('.', parts);
-        if (SettingTable.All.FirstOrDefault(setting => setting.Key == key) is { } option) yield return option.Option;
+        if (SettingTable.All.FirstOrDefault(setting => setting.Key == key) is { } option)
+            yield return option.Option;
     }
 
     /// <summary>The default number of threads depends on the machine, and the page must not.</summary>
-    private static string DefaultOf(string? key, string value) => key == SettingTable.Threads.Key ? "cores - 1" : value is "" or "\"\"" ? "" : Code(value);
+    private static string DefaultOf(string? key, string value) =>
+        key == SettingTable.Threads.Key ? "cores - 1"
+        : value is "" or "\"\"" ? ""
+        : Code(value);
 
     private static string Describe(Command command, string parent)
     {
         string name = $"{parent} {command.Name}";
-        string arguments = string.Concat(command.Arguments.Select(argument => argument.Arity switch
-        {
-            { MinimumNumberOfValues: 0, MaximumNumberOfValues: > 1 } => $" [{argument.Name}...]",
-            { MaximumNumberOfValues: > 1 } => $" <{argument.Name}>...",
-            { MinimumNumberOfValues: 0 } => $" [{argument.Name}]",
-            _ => $" <{argument.Name}>",
-        }));
-        ILookup<bool, Option> options = command.Options.ToLookup(option => option.Name is "--server" or "--tenant" || SettingTable.All.Any(setting => setting.Option == option.Name));
+        string arguments = string.Concat(
+            command.Arguments.Select(argument =>
+                argument.Arity switch
+                {
+                    { MinimumNumberOfValues: 0, MaximumNumberOfValues: > 1 } => $" [{argument.Name}...]",
+                    { MaximumNumberOfValues: > 1 } => $" <{argument.Name}>...",
+                    { MinimumNumberOfValues: 0 } => $" [{argument.Name}]",
+                    _ => $" <{argument.Name}>",
+                }
+            )
+        );
+        ILookup<bool, Option> options = command.Options.ToLookup(option =>
+            option.Name is "--server" or "--tenant" || SettingTable.All.Any(setting => setting.Option == option.Name)
+        );
         string[][] rows =
         [
             .. command.Arguments.Select(argument => new[] { Code(argument.Name), Escape(argument.Description ?? "") }),
-            .. options[false].Select(option => new[] { Code(option.Name + (option.HelpName is { } value ? $" <{value}>" : "")), Escape(option.Description ?? "") }),
+            .. options[false]
+                .Select(option =>
+                    new[]
+                    {
+                        Code(option.Name + (option.HelpName is { } value ? $" <{value}>" : "")),
+                        Escape(option.Description ?? ""),
+                    }
+                ),
         ];
-        string shared = options[true].Count() > 10 ? "the options of a node" : string.Join(", ", options[true].Select(option => Code(option.Name)));
+        string shared =
+            options[true].Count() > 10
+                ? "the options of a node"
+                : string.Join(", ", options[true].Select(option => Code(option.Name)));
         return $"### {name}\n\n{Escape(command.Description!)}.\n\n"
             + (arguments.Length > 0 ? $"```text\n{name}{arguments}\n```\n\n" : "")
             + (rows.Length > 0 ? $"{Table(["Argument or option", "Meaning"], rows)}\n" : "")
@@ -120,21 +218,49 @@ internal static partial class References
 
     private static string InputsOf(JsonElement operation, JsonElement document)
     {
-        IEnumerable<string> NamesIn(string place) => operation.GetProperty("parameters").EnumerateArray()
-            .Where(parameter => parameter.GetProperty("in").ValueEquals(place)).Select(parameter => $"{parameter.GetProperty("name")}").Except(["Iridium-Tenant"]);
-        IEnumerable<string> body = operation.TryGetProperty("requestBody", out JsonElement request)
-            && request.GetProperty("content").GetProperty("application/json").GetProperty("schema").TryGetProperty("$ref", out JsonElement schema)
-                ? $"{schema}".Split('/').Skip(1).Append("properties").Aggregate(document, (parent, name) => parent.GetProperty(name)).EnumerateObject().Select(field => field.Name)
+        IEnumerable<string> NamesIn(string place) =>
+            operation
+                .GetProperty("parameters")
+                .EnumerateArray()
+                .Where(parameter => parameter.GetProperty("in").ValueEquals(place))
+                .Select(parameter => $"{parameter.GetProperty("name")}")
+                .Except(["Iridium-Tenant"]);
+        IEnumerable<string> body =
+            operation.TryGetProperty("requestBody", out JsonElement request)
+            && request
+                .GetProperty("content")
+                .GetProperty("application/json")
+                .GetProperty("schema")
+                .TryGetProperty("$ref", out JsonElement schema)
+                ? $"{schema}"
+                    .Split('/')
+                    .Skip(1)
+                    .Append("properties")
+                    .Aggregate(document, (parent, name) => parent.GetProperty(name))
+                    .EnumerateObject()
+                    .Select(field => field.Name)
                 : [];
-        return string.Concat(new[] { (Label: "Query", Names: NamesIn("query")), (Label: "Header", Names: NamesIn("header")), (Label: "Body", Names: body) }
-            .Where(inputs => inputs.Names.Any()).Select(inputs => $"<br>{inputs.Label}: {string.Join(", ", inputs.Names.Select(Code))}"));
+        return string.Concat(
+            new[]
+            {
+                (Label: "Query", Names: NamesIn("query")),
+                (Label: "Header", Names: NamesIn("header")),
+                (Label: "Body", Names: body),
+            }
+                .Where(inputs => inputs.Names.Any())
+                .Select(inputs => $"<br>{inputs.Label}: {string.Join(", ", inputs.Names.Select(Code))}")
+        );
     }
 
     private static string Code(string text) => $"`{text}`";
 
     /// <summary>Escapes what Markdown would take for a tag or for emphasis, outside code spans.</summary>
-    private static string Escape(string text) => Regex.Replace(text, "`[^`]*`|[<*]", match => match.Length == 1 ? $"\\{match}" : match.Value);
+    private static string Escape(string text) =>
+        Regex.Replace(text, "`[^`]*`|[<*]", match => match.Length == 1 ? $"\\{match}" : match.Value);
 
-    private static string Table(string[] columns, IEnumerable<string[]> rows) => $"| {string.Join(" | ", columns)} |\n|{string.Concat(columns.Select(_ => "---|"))}\n"
-        + string.Concat(rows.Select(row => $"| {string.Join(" | ", row.Select(cell => cell.Replace("|", "\\|")))} |\n"));
+    private static string Table(string[] columns, IEnumerable<string[]> rows) =>
+        $"| {string.Join(" | ", columns)} |\n|{string.Concat(columns.Select(_ => "---|"))}\n"
+        + string.Concat(
+            rows.Select(row => $"| {string.Join(" | ", row.Select(cell => cell.Replace("|", "\\|")))} |\n")
+        );
 }

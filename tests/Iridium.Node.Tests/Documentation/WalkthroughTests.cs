@@ -5,7 +5,10 @@ using Iridium.Palladium;
 
 namespace Iridium.Node.Tests.Documentation;
 
-/// <summary>Follows a page as a reader does: saves its named Python blocks as files, runs the commands of its <c>console</c> blocks, and compares their output.</summary>
+/// <summary>
+/// Follows a page as a reader does: saves its named Python blocks as files, runs the commands of its <c>console</c>
+/// blocks, and compares their output.
+/// </summary>
 public sealed class WalkthroughTests : IAsyncLifetime
 {
     private const string ApplicationAddress = "localhost:5000/";
@@ -21,11 +24,18 @@ public sealed class WalkthroughTests : IAsyncLifetime
         int commands = 0;
         foreach (CodeBlock block in new Page(page).Blocks)
         {
-            if (block.File.Length > 0) _tool.Folder.File(block.File, block.Text);
-            if (block.Language != "console") continue;
+            if (block.File.Length > 0)
+                _tool.Folder.File(block.File, block.Text);
+            if (block.Language != "console")
+                continue;
             foreach (Match step in Regex.Matches(block.Text, @"^\$ (.*)\n((?:(?!\$ ).*\n)*)", RegexOptions.Multiline))
             {
-                string[] words = [.. Regex.Matches(step.Groups[1].Value, @"'([^']*)'|(\S+)").Select(word => word.Groups[1].Value + word.Groups[2].Value)];
+                string[] words =
+                [
+                    .. Regex
+                        .Matches(step.Groups[1].Value, @"'([^']*)'|(\S+)")
+                        .Select(word => word.Groups[1].Value + word.Groups[2].Value),
+                ];
                 Assert.Equal(step.Groups[2].Value.TrimEnd(), (await RunAsync(words)).TrimEnd());
                 commands++;
             }
@@ -33,10 +43,13 @@ public sealed class WalkthroughTests : IAsyncLifetime
         Assert.NotEqual(0, commands);
     }
 
-    /// <summary>The tutorial's application also stands in for the tool's node, because it serves the same API.</summary>
+    /// <summary>
+    /// The tutorial's application also stands in for the tool's node, because it serves the same API.
+    /// </summary>
     public async Task InitializeAsync()
     {
-        if (_application is not null) await _application.DisposeAsync();
+        if (_application is not null)
+            await _application.DisposeAsync();
         _application = await TutorialApplication.StartAsync();
         _tool.Variables["IRIDIUM_SERVER"] = $"{_application.Http.BaseAddress}iridium";
     }
@@ -55,16 +68,24 @@ public sealed class WalkthroughTests : IAsyncLifetime
                 await InitializeAsync();
                 return "";
             case ["curl", "-X", "POST", var address]:
-                return await (await _application!.Http.PostAsync(address[ApplicationAddress.Length..], null)).Content.ReadAsStringAsync();
+                return await (
+                    await _application!.Http.PostAsync(address[ApplicationAddress.Length..], null)
+                ).Content.ReadAsStringAsync();
             case ["iridium", "test"]:
                 var output = new StringWriter();
                 new TestCommand(output, output, false, Limits.Default).Run([_tool.Folder.Path], CancellationToken.None);
                 return output.ToString();
             case ["iridium" or "scripts/iridium", .. var arguments]:
-                Outcome outcome = await _tool.RunAsync([.. arguments.Select(word => word.EndsWith(".py", StringComparison.Ordinal) ? _tool.Folder.File(word) : word)]);
+                Outcome outcome = await _tool.RunAsync([
+                    .. arguments.Select(word =>
+                        word.EndsWith(".py", StringComparison.Ordinal) ? _tool.Folder.File(word) : word
+                    ),
+                ]);
                 return outcome.Output + outcome.Errors;
             default:
-                throw new InvalidOperationException($"A test cannot run `{string.Join(' ', words)}`. Put it in an `sh` block.");
+                throw new InvalidOperationException(
+                    $"A test cannot run `{string.Join(' ', words)}`. Put it in an `sh` block."
+                );
         }
     }
 }

@@ -14,8 +14,12 @@ namespace Iridium.Node.Tests.Endpoints;
 public sealed class RemoteShellTests : IAsyncLifetime
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
-    private readonly RemoteShellLimits _limits =
-        new() { MaxConnections = 2, LineBytes = 100, FirstInputTimeout = Timeout };
+    private readonly RemoteShellLimits _limits = new()
+    {
+        MaxConnections = 2,
+        LineBytes = 100,
+        FirstInputTimeout = Timeout,
+    };
     private WebApplication _server = null!;
     private int _port;
     private IScreen? _last;
@@ -24,8 +28,13 @@ public sealed class RemoteShellTests : IAsyncLifetime
     {
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         ListenOptions? endpoint = null;
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
-            kestrel.Listen(IPAddress.Loopback, 0, listen => (endpoint = listen).Run(new RemoteShell(_limits, Open).Serve)));
+        builder
+            .WebHost.UseKestrelCore()
+            .ConfigureKestrel(kestrel =>
+                kestrel.Listen(IPAddress.Loopback, 0, listen =>
+                    (endpoint = listen).Run(new RemoteShell(_limits, Open).Serve)
+                )
+            );
         _server = builder.Build();
         await _server.StartAsync();
         _port = endpoint!.IPEndPoint!.Port;
@@ -92,7 +101,8 @@ public sealed class RemoteShellTests : IAsyncLifetime
                     return seen;
                 }
                 int count = await _stream.ReadAsync(buffer).AsTask().WaitAsync(Timeout);
-                if (count == 0) throw new EndOfStreamException($"closed after: {_received}");
+                if (count == 0)
+                    throw new EndOfStreamException($"closed after: {_received}");
                 _received.Append(Encoding.UTF8.GetString(buffer, 0, count));
             }
         }
@@ -130,7 +140,10 @@ public sealed class RemoteShellTests : IAsyncLifetime
         using Client client = await Client.Connect(_port);
         await client.Send("a\nb\nc\n");
         client.EndSending();
-        Assert.Equal("Welcome\r\n>>> got a\r\n>>> got b\r\n>>> got c\r\n>>> \r\nFarewell\r\n>>> ", await client.UntilClosed());
+        Assert.Equal(
+            "Welcome\r\n>>> got a\r\n>>> got b\r\n>>> got c\r\n>>> \r\nFarewell\r\n>>> ",
+            await client.UntilClosed()
+        );
     }
 
     [Fact]
@@ -147,7 +160,25 @@ public sealed class RemoteShellTests : IAsyncLifetime
     {
         using Client client = await Client.Connect(_port);
         await client.Until(">>> ");
-        await client.Send([255, 251, 31, 255, 250, 31, 0, 80, 0, 24, 255, 240, (byte)'x', 255, 244, (byte)'y', (byte)'\n']);
+        await client.Send([
+            255,
+            251,
+            31,
+            255,
+            250,
+            31,
+            0,
+            80,
+            0,
+            24,
+            255,
+            240,
+            (byte)'x',
+            255,
+            244,
+            (byte)'y',
+            (byte)'\n',
+        ]);
         Assert.Contains("interrupted", await client.Until(">>> "));
         Assert.Equal("got xy\r\n>>> ", await client.Until(">>> "));
     }

@@ -10,8 +10,8 @@ using Iridium.Node.Tests.Shell;
 namespace Iridium.Node.Tests.Hosting;
 
 /// <summary>
-/// A foreign actor system sends the names of types that a node must not instantiate. Both run in one process, so that the test sees every
-/// instantiation.
+/// A foreign actor system sends the names of types that a node must not instantiate. Both run in one process, so that
+/// the test sees every instantiation.
 /// </summary>
 public sealed class HostileMessagesTests : IAsyncLifetime
 {
@@ -19,20 +19,27 @@ public sealed class HostileMessagesTests : IAsyncLifetime
 
     // The tool's serializers, beside those of the runtime.
     private readonly ShellNode _node = ShellNode.InCluster(
-        "node1", $"akka {{ loglevel = OFF, actor {{ {ReferenceConfig.Iridium.GetConfig("akka.actor").Root} }} }}");
+        "node1",
+        $"akka {{ loglevel = OFF, actor {{ {ReferenceConfig.Iridium.GetConfig("akka.actor").Root} }} }}"
+    );
 
-    private readonly ActorSystem _foreign = ActorSystem.Create("foreign", ConfigurationFactory.ParseString($$"""
-        akka {
-          loglevel = OFF
-          stdout-loglevel = OFF
-          actor {
-            provider = remote
-            serializers { loose = "{{typeof(LooseSerializer).AssemblyQualifiedName}}" }
-            serialization-bindings { "{{typeof(ByHyperion).AssemblyQualifiedName}}" = loose }
-          }
-          remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
-        }
-        """));
+    private readonly ActorSystem _foreign = ActorSystem.Create(
+        "foreign",
+        ConfigurationFactory.ParseString(
+            $$"""
+            akka {
+              loglevel = OFF
+              stdout-loglevel = OFF
+              actor {
+                provider = remote
+                serializers { loose = "{{typeof(LooseSerializer).AssemblyQualifiedName}}" }
+                serialization-bindings { "{{typeof(ByHyperion).AssemblyQualifiedName}}" = loose }
+              }
+              remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
+            }
+            """
+        )
+    );
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -63,9 +70,7 @@ public sealed class HostileMessagesTests : IAsyncLifetime
     private sealed class CountedException : Exception
     {
         public CountedException(string message)
-            : base(message)
-        {
-        }
+            : base(message) { }
 
 #pragma warning disable SYSLIB0051 // This is how serializers make exceptions.
         public CountedException(SerializationInfo info, StreamingContext context)

@@ -15,8 +15,10 @@ public sealed class NodeIdentityTests : IDisposable
     [Fact]
     public void An_id_is_created_once_and_reused()
     {
-        using (NodeIdentity first = Claim()) Assert.Equal("id-1", first.Id);
-        using (NodeIdentity again = Claim()) Assert.Equal("id-1", again.Id);
+        using (NodeIdentity first = Claim())
+            Assert.Equal("id-1", first.Id);
+        using (NodeIdentity again = Claim())
+            Assert.Equal("id-1", again.Id);
         Assert.Equal("id-1\n", File.ReadAllText(_folder.File(".node_id")));
     }
 
@@ -48,8 +50,10 @@ public sealed class NodeIdentityTests : IDisposable
     {
         string file = _folder.File("file", "");
         NodeSettings options = new() { DataRoot = Path.Combine(file, "below"), IsDataRootExplicit = true };
-        Assert.Equal(ExitCode.NotStarted,
-            Assert.Throws<UserErrorException>(() => DataDirectory.Open(options, _ => null)).Code);
+        Assert.Equal(
+            ExitCode.NotStarted,
+            Assert.Throws<UserErrorException>(() => DataDirectory.Open(options, _ => null)).Code
+        );
     }
 
     [Fact]

@@ -33,8 +33,9 @@ public sealed class PortCheckTests : IDisposable
     [Fact]
     public void A_taken_port_that_is_explicit_is_an_error()
     {
-        UserErrorException error = Assert.Throws<UserErrorException>(
-            () => PortCheck.Open(At(asked: true), "the HTTP endpoint"));
+        UserErrorException error = Assert.Throws<UserErrorException>(() =>
+            PortCheck.Open(At(asked: true), "the HTTP endpoint")
+        );
         Assert.Equal(
             $"""
             iridium: port {TakenPort} is in use by another process, so the HTTP endpoint cannot open
@@ -42,7 +43,8 @@ public sealed class PortCheckTests : IDisposable
               next:  choose another port, or 0 for any free one
 
             """,
-            error.Errors[0].ToText());
+            error.Errors[0].ToText()
+        );
         Assert.Equal(ExitCode.NotStarted, error.Code);
         Assert.Throws<UserErrorException>(() => PortCheck.FreePort(At(asked: true), "the cluster's endpoint"));
     }
@@ -52,8 +54,9 @@ public sealed class PortCheckTests : IDisposable
     [InlineData("no-such-host.invalid")]
     public void An_address_of_another_machine_is_an_error(string host)
     {
-        UserErrorException error = Assert.Throws<UserErrorException>(
-            () => PortCheck.Open(new(new(host, 0), false, "option --http-host", "default"), "the HTTP endpoint"));
+        UserErrorException error = Assert.Throws<UserErrorException>(() =>
+            PortCheck.Open(new(new(host, 0), false, "option --http-host", "default"), "the HTTP endpoint")
+        );
         Assert.StartsWith($"the HTTP endpoint cannot listen at {host}:0:", error.Errors[0].What);
     }
 }

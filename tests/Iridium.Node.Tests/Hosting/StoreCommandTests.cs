@@ -12,23 +12,33 @@ public sealed class StoreCommandTests
         string store = Path.Combine(folder.Path, "programs.db");
         Assert.Contains("CREATE TABLE", await RunAsync("store", "migrate", "--script", "--data-root-dir", folder.Path));
         Assert.False(File.Exists(store));
-        Assert.Equal($"The schema of {store} is up to date.\n", await RunAsync("store", "migrate", "--data-root-dir", folder.Path));
+        Assert.Equal(
+            $"The schema of {store} is up to date.\n",
+            await RunAsync("store", "migrate", "--data-root-dir", folder.Path)
+        );
         Assert.True(File.Exists(store));
     }
 
     [Fact]
     public async Task A_store_that_cannot_be_reached_is_reported_without_its_password()
     {
-        var error = await Assert.ThrowsAsync<UserErrorException>(() => RunAsync("store", "migrate", "--store", "postgres://ada:secret@127.0.0.1:1/db"));
+        var error = await Assert.ThrowsAsync<UserErrorException>(() =>
+            RunAsync("store", "migrate", "--store", "postgres://ada:secret@127.0.0.1:1/db")
+        );
         Assert.Equal(ExitCode.NotStarted, error.Code);
         Assert.DoesNotContain("secret", error.Errors[0].ToText());
     }
 
     private static async Task<string> RunAsync(params string[] words)
     {
-        var migrate = Assert.IsType<Invocation.MigrateStore>(new IridiumCommand(_ => null, _ => FileSettings.None).Read(words));
+        var migrate = Assert.IsType<Invocation.MigrateStore>(
+            new IridiumCommand(_ => null, _ => FileSettings.None).Read(words)
+        );
         var output = new StringWriter();
-        Assert.Equal(ExitCode.Ok, await StoreCommand.MigrateAsync(migrate.Settings.Resolve().Options!, migrate.PrintsScript, output, default));
+        Assert.Equal(
+            ExitCode.Ok,
+            await StoreCommand.MigrateAsync(migrate.Settings.Resolve().Options!, migrate.PrintsScript, output, default)
+        );
         return output.ToString();
     }
 }

@@ -22,11 +22,18 @@ public sealed class CertsCommandTests : IDisposable
         Assert.Null(a.WhyNotTrusted(Load("certs/b").Certificate));
         Assert.NotNull(a.WhyNotTrusted(Load("other/c").Certificate));
         Assert.NotNull(a.WhyNotTrusted(null));
-        Assert.All(["a", "localhost", "127.0.0.1", "iridium.example.com", "10.0.0.7"], host => Assert.True(a.Certificate.MatchesHostname(host)));
+        Assert.All(["a", "localhost", "127.0.0.1", "iridium.example.com", "10.0.0.7"], host =>
+            Assert.True(a.Certificate.MatchesHostname(host))
+        );
         Assert.False(a.Certificate.Extensions.OfType<X509BasicConstraintsExtension>().Single().CertificateAuthority);
-        Assert.Equal(["ca.crt", "tls.crt", "tls.key"], Directory.GetFiles(_folder.File("certs/a")).Select(Path.GetFileName).Order());
-        if (OperatingSystem.IsWindows()) return;
-        foreach (string key in new[] { "certs/ca.key", "certs/a/tls.key" }) Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(_folder.File(key)));
+        Assert.Equal(
+            ["ca.crt", "tls.crt", "tls.key"],
+            Directory.GetFiles(_folder.File("certs/a")).Select(Path.GetFileName).Order()
+        );
+        if (OperatingSystem.IsWindows())
+            return;
+        foreach (string key in new[] { "certs/ca.key", "certs/a/tls.key" })
+            Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(_folder.File(key)));
     }
 
     [Fact]
@@ -59,7 +66,10 @@ public sealed class CertsCommandTests : IDisposable
     }
 
     private void Run(string folder, string[] nodes, string[]? hosts = null, bool replaces = false) =>
-        Assert.Equal(ExitCode.Ok, new CertsCommand(_folder.File(folder), nodes, hosts ?? [], replaces).Run(TextWriter.Null));
+        Assert.Equal(
+            ExitCode.Ok,
+            new CertsCommand(_folder.File(folder), nodes, hosts ?? [], replaces).Run(TextWriter.Null)
+        );
 
     private NodeCertificate Load(string folder) => NodeCertificate.Load(_folder.File(folder));
 }

@@ -8,7 +8,9 @@ using Iridium.Node.Options;
 
 namespace Iridium.Node.Tests.Operations;
 
-/// <summary>What the doctor says about nodes that cannot join. <c>scripts/network-test</c> runs it against a real cluster.</summary>
+/// <summary>
+/// What the doctor says about nodes that cannot join. <c>scripts/network-test</c> runs it against a real cluster.
+/// </summary>
 public sealed class DoctorCommandTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
@@ -16,7 +18,8 @@ public sealed class DoctorCommandTests : IDisposable
 
     public DoctorCommandTests()
     {
-        foreach (string authority in new[] { "ours", "theirs" }) new CertsCommand(_folder.File(authority), ["node"], [], false).Run(TextWriter.Null);
+        foreach (string authority in new[] { "ours", "theirs" })
+            new CertsCommand(_folder.File(authority), ["node"], [], false).Run(TextWriter.Null);
         _peer.Start();
     }
 
@@ -34,13 +37,28 @@ public sealed class DoctorCommandTests : IDisposable
     [InlineData("ours", "theirs", ExitCode.Stopped, "not valid under this node's authority")]
     [InlineData(null, "ours", ExitCode.Stopped, "it uses TLS, and this node does not")]
     [InlineData("ours", null, ExitCode.Stopped, "does not reply to a TLS handshake")]
-    public async Task It_compares_this_nodes_tls_with_its_peers(string? own, string? peers, ExitCode code, string finding)
+    public async Task It_compares_this_nodes_tls_with_its_peers(
+        string? own,
+        string? peers,
+        ExitCode code,
+        string finding
+    )
     {
         Task replying = ReplyAsync(peers);
 
-        await ExpectAsync(code, finding, Alone with { Tls = own is null ? null : _folder.File($"{own}/node"), Join = new Endpoint("127.0.0.1", ((IPEndPoint)_peer.LocalEndpoint).Port) });
+        await ExpectAsync(
+            code,
+            finding,
+            Alone with
+            {
+                Tls = own is null ? null : _folder.File($"{own}/node"),
+                Join = new Endpoint("127.0.0.1", ((IPEndPoint)_peer.LocalEndpoint).Port),
+            }
+        );
 
-        await replying.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await replying.ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+        );
     }
 
     [Theory]
@@ -60,14 +78,34 @@ public sealed class DoctorCommandTests : IDisposable
         await ExpectAsync(ExitCode.Stopped, "set up mutual TLS", Alone with { Server = everywhere });
         await ExpectAsync(ExitCode.Stopped, "needs HTTPS", Alone with { Http = everywhere });
         await ExpectAsync(ExitCode.Stopped, "cannot be loaded", Alone with { Tls = _folder.File("missing") });
-        Assert.DoesNotContain("hunter2", await ExpectAsync(ExitCode.Stopped, "PROBLEM  store", Alone with { Store = "postgres://iridium:hunter2@127.0.0.1:1/iridium" }));
+        Assert.DoesNotContain(
+            "hunter2",
+            await ExpectAsync(
+                ExitCode.Stopped,
+                "PROBLEM  store",
+                Alone with
+                {
+                    Store = "postgres://iridium:hunter2@127.0.0.1:1/iridium",
+                }
+            )
+        );
         Assert.Empty(Directory.GetFiles(_folder.Path));
     }
 
-    private static async Task<string> ExpectAsync(ExitCode code, string finding, NodeSettings settings, string hocon = "")
+    private static async Task<string> ExpectAsync(
+        ExitCode code,
+        string finding,
+        NodeSettings settings,
+        string hocon = ""
+    )
     {
         using var output = new StringWriter();
-        ExitCode actual = await new DoctorCommand(settings, ConfigurationFactory.ParseString(hocon), output, CancellationToken.None).RunAsync();
+        ExitCode actual = await new DoctorCommand(
+            settings,
+            ConfigurationFactory.ParseString(hocon),
+            output,
+            CancellationToken.None
+        ).RunAsync();
         Assert.True(actual == code && $"{output}".Contains(finding, StringComparison.Ordinal), $"{actual}:\n{output}");
         return $"{output}";
     }
@@ -76,7 +114,8 @@ public sealed class DoctorCommandTests : IDisposable
     private async Task ReplyAsync(string? authority)
     {
         using TcpClient client = await _peer.AcceptTcpClientAsync();
-        if (authority is null) return;
+        if (authority is null)
+            return;
         await using var tls = new SslStream(client.GetStream());
         await tls.AuthenticateAsServerAsync(NodeCertificate.Load(_folder.File($"{authority}/node")).Certificate);
     }

@@ -10,13 +10,25 @@ public sealed class CompletionTests
     public void Every_client_command_completes_with_its_options()
     {
         var tool = new IridiumCommand(_ => null, _ => FileSettings.None);
-        string[] Complete(string line) => [.. tool.Root.Parse($"{tool.Root.Name} {line}").GetCompletions().Select(item => item.Label)];
+        string[] Complete(string line) =>
+            [.. tool.Root.Parse($"{tool.Root.Name} {line}").GetCompletions().Select(item => item.Label)];
 
-        foreach (System.CommandLine.Command command in new ClientCommands(new System.CommandLine.Option<string>("--output")).All)
+        foreach (
+            System.CommandLine.Command command in new ClientCommands(
+                new System.CommandLine.Option<string>("--output")
+            ).All
+        )
         {
             Assert.Contains(command.Name, Complete(command.Name[..^1]));
-            foreach (string line in command.Subcommands.Select(sub => $"{command.Name} {sub.Name}").DefaultIfEmpty(command.Name))
-                Assert.Superset(new HashSet<string> { "--server", "--tenant", "--output" }, Complete($"{line} --").ToHashSet());
+            foreach (
+                string line in command
+                    .Subcommands.Select(sub => $"{command.Name} {sub.Name}")
+                    .DefaultIfEmpty(command.Name)
+            )
+                Assert.Superset(
+                    new HashSet<string> { "--server", "--tenant", "--output" },
+                    Complete($"{line} --").ToHashSet()
+                );
         }
         Assert.Equal(["json", "text"], Complete("ps --output "));
         Assert.Equal(["leader", "leave"], Complete("pbm localhost:9110 cluster lea"));
@@ -26,17 +38,21 @@ public sealed class CompletionTests
     [Fact]
     public async Task The_script_for_bash_asks_the_tool()
     {
-        if (OperatingSystem.IsWindows()) return;
+        if (OperatingSystem.IsWindows())
+            return;
         const string Script = """
             source <(iridium completion bash)
             COMP_LINE='iridium token cr' COMP_POINT=16 COMP_WORDS=(iridium token cr) COMP_CWORD=2
             _iridium
             echo -n "${COMPREPLY[*]}"
             """;
-        using Process bash = Process.Start(new ProcessStartInfo("bash", ["-c", Script])
-        {
-            RedirectStandardOutput = true, Environment = { ["PATH"] = $"{AppContext.BaseDirectory}:{Environment.GetEnvironmentVariable("PATH")}" },
-        })!;
+        using Process bash = Process.Start(
+            new ProcessStartInfo("bash", ["-c", Script])
+            {
+                RedirectStandardOutput = true,
+                Environment = { ["PATH"] = $"{AppContext.BaseDirectory}:{Environment.GetEnvironmentVariable("PATH")}" },
+            }
+        )!;
 
         Assert.Equal("create", await bash.StandardOutput.ReadToEndAsync());
     }

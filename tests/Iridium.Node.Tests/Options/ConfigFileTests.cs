@@ -14,7 +14,8 @@ public sealed class ConfigFileTests : IDisposable
         string path = _folder.File("node.conf", text);
         UserErrorException error = Assert.Throws<UserErrorException>(() => ConfigFile.Open(path, _ => null));
         Assert.Equal(ExitCode.Usage, error.Code);
-        return string.Concat(error.Errors.Select(e => e.ToText())).Replace(_folder.Path + "/", "", StringComparison.Ordinal);
+        return string.Concat(error.Errors.Select(e => e.ToText()))
+            .Replace(_folder.Path + "/", "", StringComparison.Ordinal);
     }
 
     [Fact]
@@ -26,13 +27,16 @@ public sealed class ConfigFileTests : IDisposable
               next:  did you mean iridium.http.port? hocon/iridium.conf has every key
 
             """,
-            ErrorText("""
+            ErrorText(
+                """
                 # A comment, and a brace in it: {
                 iridium {
                   http { host = "::1" } // { more
                     http.prot = 9110
                 }
-                """));
+                """
+            )
+        );
 
     [Fact]
     public void A_misspelled_section_is_reported_once() =>
@@ -43,7 +47,8 @@ public sealed class ConfigFileTests : IDisposable
               next:  did you mean iridium.http? hocon/iridium.conf has every key
 
             """,
-            ErrorText("iridium.htpp { port = 1, host = a }"));
+            ErrorText("iridium.htpp { port = 1, host = a }")
+        );
 
     [Fact]
     public void A_key_in_the_wrong_section_is_found_where_it_belongs() =>
@@ -54,7 +59,10 @@ public sealed class ConfigFileTests : IDisposable
     [InlineData("iridium.http.port { }", "`iridium.http.port` is an object, but must be a whole number")]
     [InlineData("iridium.http = 9110", "`iridium.http` is `9110`, but must be an object in braces")]
     [InlineData("iridium.node.daemon-mode = maybe", "`iridium.node.daemon-mode` is `maybe`, but must be on or off")]
-    [InlineData("iridium.node.join-timeout = soon", "`iridium.node.join-timeout` is `soon`, but must be a duration such as 5s")]
+    [InlineData(
+        "iridium.node.join-timeout = soon",
+        "`iridium.node.join-timeout` is `soon`, but must be a duration such as 5s"
+    )]
     [InlineData("iridium.vm.slice-fuel = -1", "iridium.vm.slice-fuel is -1, but must be")]
     [InlineData("iridium.shell.request-timeout = -1s", "iridium.shell.request-timeout is -1s, but must be")]
     [InlineData("iridium.shell.remote.max-connections = 99999999999", "max-connections is 99999999999, but must be")]
@@ -77,7 +85,10 @@ public sealed class ConfigFileTests : IDisposable
     }
 
     [Theory]
-    [InlineData("akka.cluster.seed-node = [\"akka.tcp://iridium@127.0.0.1:1\"]", "did you mean akka.cluster.seed-nodes?")]
+    [InlineData(
+        "akka.cluster.seed-node = [\"akka.tcp://iridium@127.0.0.1:1\"]",
+        "did you mean akka.cluster.seed-nodes?"
+    )]
     [InlineData("akka.clutser { roles = [a] }", "did you mean akka.cluster?")]
     [InlineData("akak.loglevel = DEBUG", "did you mean akka?")]
     [InlineData("loglevel = DEBUG", "did you mean akka.loglevel?")]
@@ -95,15 +106,23 @@ public sealed class ConfigFileTests : IDisposable
 
     [Theory]
     [InlineData("level = DEBUG\nakka.loglevel = ${level}")]
-    [InlineData("akka.actor { mine { type = ForkJoinDispatcher }, deployment { /a { dispatcher = akka.actor.mine } } }")]
-    [InlineData("akka.log-dead-letters = 3\nakka.cluster.allow-weakly-up-members = 5s\nakka.cluster.role.shop.min-nr-of-members = 2")]
+    [InlineData(
+        "akka.actor { mine { type = ForkJoinDispatcher }, deployment { /a { dispatcher = akka.actor.mine } } }"
+    )]
+    [InlineData(
+        "akka.log-dead-letters = 3\nakka.cluster.allow-weakly-up-members = 5s\n"
+            + "akka.cluster.role.shop.min-nr-of-members = 2"
+    )]
     [InlineData("akka.remote.dot-netty.tcp.maximum-frame-size = 1 MiB")]
-    public void Valid_Akka_settings_are_accepted(string text) => ConfigFile.Open(_folder.File("node.conf", text), _ => null);
+    public void Valid_Akka_settings_are_accepted(string text) =>
+        ConfigFile.Open(_folder.File("node.conf", text), _ => null);
 
     [Fact]
     public void A_value_can_come_from_the_environment()
     {
-        ConfigFile file = ConfigFile.Open(_folder.File("node.conf", "iridium.node.alias = ${?ALIAS}"), name => name == "ALIAS" ? "n" : null);
+        ConfigFile file = ConfigFile.Open(_folder.File("node.conf", "iridium.node.alias = ${?ALIAS}"), name =>
+            name == "ALIAS" ? "n" : null
+        );
         Assert.Equal("n", file.ValueOf(SettingTable.Alias)!.Value.Text);
         Assert.Null(ConfigFile.Open(_folder.File("node.conf"), _ => null).ValueOf(SettingTable.Alias));
     }
@@ -111,7 +130,9 @@ public sealed class ConfigFileTests : IDisposable
     [Fact]
     public void A_missing_file_is_reported()
     {
-        UserErrorException error = Assert.Throws<UserErrorException>(() => ConfigFile.Open(_folder.File("no.conf"), _ => null));
+        UserErrorException error = Assert.Throws<UserErrorException>(() =>
+            ConfigFile.Open(_folder.File("no.conf"), _ => null)
+        );
         Assert.StartsWith("there is no configuration file", error.Errors[0].What);
     }
 
@@ -125,15 +146,24 @@ public sealed class ConfigFileTests : IDisposable
     [Fact]
     public void Values_reach_the_settings_under_their_keys()
     {
-        ConfigFile file = ConfigFile.Open(_folder.File("node.conf", """
-            iridium.http.port = 9999
-            iridium.node.daemon-mode = on
-            akka.remote.dot-netty.tcp { hostname = "10.1.2.3", port = 1 }
-            """), _ => null);
+        ConfigFile file = ConfigFile.Open(
+            _folder.File(
+                "node.conf",
+                """
+                iridium.http.port = 9999
+                iridium.node.daemon-mode = on
+                akka.remote.dot-netty.tcp { hostname = "10.1.2.3", port = 1 }
+                """
+            ),
+            _ => null
+        );
         Assert.Equal("9999", file.ValueOf(SettingTable.HttpPort)!.Value.Text);
         Assert.Equal("on", file.ValueOf(SettingTable.DaemonMode)!.Value.Text);
         Assert.Equal("10.1.2.3", file.ValueOf(SettingTable.ServerBindHost)!.Value.Text);
-        Assert.EndsWith("node.conf: akka.remote.dot-netty.tcp.port", file.ValueOf(SettingTable.ServerBindPort)!.Value.Where);
+        Assert.EndsWith(
+            "node.conf: akka.remote.dot-netty.tcp.port",
+            file.ValueOf(SettingTable.ServerBindPort)!.Value.Where
+        );
         Assert.Null(file.ValueOf(SettingTable.Alias));
     }
 

@@ -55,7 +55,9 @@ public sealed class HoconReaderTests
     public void Invalid_input_is_reported_with_its_position(string text, string expected)
     {
         UserErrorException error = Assert.Throws<UserErrorException>(() => Read(text));
-        string position = error.Errors[0].Where.Replace("f, line ", "", StringComparison.Ordinal)
+        string position = error
+            .Errors[0]
+            .Where.Replace("f, line ", "", StringComparison.Ordinal)
             .Replace(", column ", ":", StringComparison.Ordinal);
         Assert.Equal(expected, $"{position} {error.Errors[0].What}");
     }
@@ -68,11 +70,15 @@ public sealed class HoconReaderTests
         const string letters = "ab.=:{}[]\",\n #/$?+\\ ";
         for (int run = 0; run < 20_000; run++)
         {
-            ReadOrReject(new([.. Enumerable.Range(0, random.Next(60)).Select(_ => letters[random.Next(letters.Length)])]));
+            ReadOrReject(
+                new([.. Enumerable.Range(0, random.Next(60)).Select(_ => letters[random.Next(letters.Length)])])
+            );
         }
         foreach (string part in new[] { "{", "[", "a{", "a=[", "a.", "a = ${a} ", "a=\"\"\"", "a=1\n" })
             ReadOrReject(string.Concat(Enumerable.Repeat(part, 100_000)));
-        ReadOrReject("a0 = x\n" + string.Concat(Enumerable.Range(1, 200).Select(n => $"a{n} = ${{a{n - 1}}}${{a{n - 1}}}\n")));
+        ReadOrReject(
+            "a0 = x\n" + string.Concat(Enumerable.Range(1, 200).Select(n => $"a{n} = ${{a{n - 1}}}${{a{n - 1}}}\n"))
+        );
     }
 
     private static void ReadOrReject(string text)

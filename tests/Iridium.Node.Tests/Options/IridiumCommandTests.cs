@@ -6,9 +6,9 @@ namespace Iridium.Node.Tests.Options;
 public sealed class IridiumCommandTests
 {
     private static Invocation Read(string words, params (string Name, string Value)[] environment) =>
-        new IridiumCommand(
-            name => environment.FirstOrDefault(e => e.Name == name).Value,
-            _ => FileSettings.None).Read(words.Split(' ', StringSplitOptions.RemoveEmptyEntries));
+        new IridiumCommand(name => environment.FirstOrDefault(e => e.Name == name).Value, _ => FileSettings.None).Read(
+            words.Split(' ', StringSplitOptions.RemoveEmptyEntries)
+        );
 
     private static NodeSettings OptionsOf(string words, params (string Name, string Value)[] environment)
     {
@@ -30,7 +30,8 @@ public sealed class IridiumCommandTests
                 DataRoot = "/var/lib/iridium",
                 LogLevel = "WARNING",
             },
-            OptionsOf(""));
+            OptionsOf("")
+        );
     }
 
     [Theory]
@@ -45,8 +46,14 @@ public sealed class IridiumCommandTests
         NodeSettings options = OptionsOf("-t 4 -r -p 3000 -P 4000 -H localhost");
         Assert.Equal(4, options.Threads);
         Assert.True(options.RemoteAccess);
-        Assert.Equal(new ListenOptions(new("127.0.0.1", 3000), true, "default", "option --bind-port"), options.RemoteShell);
-        Assert.Equal(new ListenOptions(new("localhost", 4000), true, "option --server-bind-host", "option --server-bind-port"), options.Server);
+        Assert.Equal(
+            new ListenOptions(new("127.0.0.1", 3000), true, "default", "option --bind-port"),
+            options.RemoteShell
+        );
+        Assert.Equal(
+            new ListenOptions(new("localhost", 4000), true, "option --server-bind-host", "option --server-bind-port"),
+            options.Server
+        );
     }
 
     [Fact]
@@ -54,18 +61,27 @@ public sealed class IridiumCommandTests
     {
         Dictionary<SettingKind, string> samples = new()
         {
-            [SettingKind.Text] = "text", [SettingKind.Alias] = "a-1", [SettingKind.Flag] = "on",
-            [SettingKind.Host] = "10.0.0.1", [SettingKind.Port] = "1234", [SettingKind.Count] = "7",
-            [SettingKind.Peer] = "10.0.0.2:99", [SettingKind.Level] = "debug", [SettingKind.Path] = "/tmp/x", [SettingKind.Location] = "programs.db",
+            [SettingKind.Text] = "text",
+            [SettingKind.Alias] = "a-1",
+            [SettingKind.Flag] = "on",
+            [SettingKind.Host] = "10.0.0.1",
+            [SettingKind.Port] = "1234",
+            [SettingKind.Count] = "7",
+            [SettingKind.Peer] = "10.0.0.2:99",
+            [SettingKind.Level] = "debug",
+            [SettingKind.Path] = "/tmp/x",
+            [SettingKind.Location] = "programs.db",
             [SettingKind.Format] = "json",
         };
         foreach (Setting setting in SettingTable.All)
         {
-            SettingResolver settings = Assert.IsType<Invocation.Node>(
-                Read("", (setting.Variable, samples[setting.Kind]))).Settings;
+            SettingResolver settings = Assert
+                .IsType<Invocation.Node>(Read("", (setting.Variable, samples[setting.Kind])))
+                .Settings;
             Assert.Equal(
                 new SettingValue(samples[setting.Kind], Origin.Environment, $"environment variable {setting.Variable}"),
-                settings.ValueOf(setting));
+                settings.ValueOf(setting)
+            );
             Assert.Empty(settings.Resolve().Errors);
         }
     }
@@ -73,10 +89,15 @@ public sealed class IridiumCommandTests
     [Fact]
     public void An_option_beats_the_environment_which_beats_the_file_which_beats_the_default()
     {
-        SettingResolver With(string? option, string? variable, string? file) => new(
-            s => s == SettingTable.HttpPort ? option : null,
-            name => name == "IRIDIUM_HTTP_PORT" ? variable : name == "IRIDIUM_CONFIG" ? "some.conf" : null,
-            _ => new HttpPortFile(file));
+        SettingResolver With(string? option, string? variable, string? file) =>
+            new(
+                s => s == SettingTable.HttpPort ? option : null,
+                name =>
+                    name == "IRIDIUM_HTTP_PORT" ? variable
+                    : name == "IRIDIUM_CONFIG" ? "some.conf"
+                    : null,
+                _ => new HttpPortFile(file)
+            );
 
         Assert.Equal("1", With("1", "2", "3").ValueOf(SettingTable.HttpPort).Text);
         Assert.Equal("2", With(null, "2", "3").ValueOf(SettingTable.HttpPort).Text);
@@ -144,11 +165,19 @@ public sealed class IridiumCommandTests
     [Fact]
     public void All_wrong_values_are_reported_at_once_and_their_sources_named()
     {
-        SettingResolver settings = Assert.IsType<Invocation.Node>(
-            Read("--bind-port x", ("IRIDIUM_HTTP_PORT", "y"), ("IRIDIUM_DAEMON_MODE", "perhaps"))).Settings;
+        SettingResolver settings = Assert
+            .IsType<Invocation.Node>(
+                Read("--bind-port x", ("IRIDIUM_HTTP_PORT", "y"), ("IRIDIUM_DAEMON_MODE", "perhaps"))
+            )
+            .Settings;
         Assert.Equal(
-            ["option --bind-port", "environment variable IRIDIUM_HTTP_PORT", "environment variable IRIDIUM_DAEMON_MODE"],
-            settings.Resolve().Errors.Select(e => e.Where));
+            [
+                "option --bind-port",
+                "environment variable IRIDIUM_HTTP_PORT",
+                "environment variable IRIDIUM_DAEMON_MODE",
+            ],
+            settings.Resolve().Errors.Select(e => e.Where)
+        );
     }
 
     [Fact]
@@ -160,13 +189,17 @@ public sealed class IridiumCommandTests
               next:  specify a number from 1 to 65535, or 0 for any free port
 
             """,
-            Assert.IsType<Invocation.Node>(Read("--bind-port 70000")).Settings.Resolve().Errors[0].ToText());
+            Assert.IsType<Invocation.Node>(Read("--bind-port 70000")).Settings.Resolve().Errors[0].ToText()
+        );
 
     [Fact]
     public void A_hostile_value_cannot_control_the_terminal()
     {
-        SettingResolver settings = new(s => s == SettingTable.Alias ? "\e[2J" + new string('x', 500) : null, _ => null,
-            _ => FileSettings.None);
+        SettingResolver settings = new(
+            s => s == SettingTable.Alias ? "\e[2J" + new string('x', 500) : null,
+            _ => null,
+            _ => FileSettings.None
+        );
         string text = Assert.Single(settings.Resolve().Errors).ToText();
         Assert.DoesNotContain('\e', text);
         Assert.True(text.Length < 400, text);

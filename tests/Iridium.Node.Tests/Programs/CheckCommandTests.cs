@@ -17,7 +17,10 @@ public sealed class CheckCommandTests : IDisposable
         string good = _folder.File("good.py", "print('never')\n");
         string python = _folder.File("bad.py", "if True\n    pass\nx = = 1\n");
         string assembly = _folder.File("bad.iasm", ".data\n.code\nlod $0 #1\n");
-        Assert.Equal(ExitCode.NotAProgram, new CheckCommand(_output, _errors, json: false).Run([good, python, assembly]));
+        Assert.Equal(
+            ExitCode.NotAProgram,
+            new CheckCommand(_output, _errors, json: false).Run([good, python, assembly])
+        );
         Assert.Contains("bad.py:1:8: SyntaxError: expected ':'", _output.ToString());
         Assert.Contains("bad.py:3:5: SyntaxError: invalid syntax", _output.ToString());
         Assert.Contains("bad.iasm:3:1", _output.ToString());
@@ -31,7 +34,9 @@ public sealed class CheckCommandTests : IDisposable
         Directory.CreateDirectory(Path.Combine(_folder.Path, "markup"));
         _folder.File("markup/__init__.py", "try: from ._speedups import escape\nexcept ImportError: escape = str\n");
         _folder.File("markup/_speedups.pyi", "def escape(text: str) -> str: ...\n");
-        new CheckCommand(_output, _errors, json: false, allWarnings: true).Run([_folder.File("page.py", "import markup\nmarkup.escape('<')\n")]);
+        new CheckCommand(_output, _errors, json: false, allWarnings: true).Run([
+            _folder.File("page.py", "import markup\nmarkup.escape('<')\n"),
+        ]);
         Assert.Contains("No module named 'markup._speedups'", _output.ToString());
     }
 
@@ -46,7 +51,10 @@ public sealed class CheckCommandTests : IDisposable
         string main = _folder.File("main.py", "import own, vendor\nprint(own, vendor)\n");
 
         new CheckCommand(_output, _errors, json: false).Run([main]);
-        Assert.Matches(@"^\S*own.py:1:.*\n.*\n.*\npackage vendor: 2 warnings.*\n`iridium check --all-warnings .*\n$", _output.ToString());
+        Assert.Matches(
+            @"^\S*own.py:1:.*\n.*\n.*\npackage vendor: 2 warnings.*\n`iridium check --all-warnings .*\n$",
+            _output.ToString()
+        );
         Assert.Equal("1 program, no errors, 3 warnings.\n", _errors.ToString());
 
         new CheckCommand(_output, _errors, json: true).Run([main]);
@@ -64,13 +72,18 @@ public sealed class CheckCommandTests : IDisposable
 
         _folder.File("host.pyi", "def charge(customer: str, cents: int) -> str: ...\n");
         new CheckCommand(_output, _errors, json: false).Run([file]);
-        Assert.Contains("shop.py:2:1: TypeError: charge() missing 1 required positional argument: 'cents'", _output.ToString());
+        Assert.Contains(
+            "shop.py:2:1: TypeError: charge() missing 1 required positional argument: 'cents'",
+            _output.ToString()
+        );
     }
 
     [Fact]
     public void Statements_that_do_nothing_are_reported()
     {
-        _folder.File("idle.py", """
+        _folder.File(
+            "idle.py",
+            """
             async def save(): assert (1 > 2, "text")
             def other(save): save()
             class Shop:
@@ -78,7 +91,8 @@ public sealed class CheckCommandTests : IDisposable
                     await save()
                     save()
                     self.close()
-            """);
+            """
+        );
         new CheckCommand(_output, _errors, json: false).Run([_folder.Path]);
         Assert.Contains("SyntaxWarning: assertion is always true", _output.ToString());
         Assert.Contains("idle.py:6:9: RuntimeWarning: coroutine 'save' is never awaited", _output.ToString());
@@ -91,8 +105,10 @@ public sealed class CheckCommandTests : IDisposable
         string file = _folder.File("bad.py", "if True\n    pass\n");
         new CheckCommand(_output, _errors, json: true).Run([file]);
         Assert.Equal(
-            $$"""{"file":"{{file}}","line":1,"column":8,"kind":"SyntaxError","message":"expected ':'","hint":null}""" + "\n",
-            _output.ToString());
+            $$"""{"file":"{{file}}","line":1,"column":8,"kind":"SyntaxError","message":"expected ':'","hint":null}"""
+                + "\n",
+            _output.ToString()
+        );
     }
 
     [Fact]
@@ -105,7 +121,15 @@ public sealed class CheckCommandTests : IDisposable
         string source = _folder.File("hello.py", "print('hello')\n");
         Assert.Equal(ExitCode.Ok, BuildCommand.Run(source, image: null, isShown: false, _output, _errors));
         using var printed = new StringWriter();
-        var run = new RunCommand(TextReader.Null, printed, _errors, TimeProvider.System, new Random(1), json: false, isTerminal: false);
+        var run = new RunCommand(
+            TextReader.Null,
+            printed,
+            _errors,
+            TimeProvider.System,
+            new Random(1),
+            json: false,
+            isTerminal: false
+        );
         Assert.Equal(ExitCode.Ok, run.Run(Path.ChangeExtension(source, ".pie"), [], default));
         Assert.Equal("hello\n", printed.ToString());
     }
@@ -115,6 +139,9 @@ public sealed class CheckCommandTests : IDisposable
     {
         string source = _folder.File("hello.py", "word = 'hello'\nprint(word)\n");
         Assert.Equal(ExitCode.Ok, BuildCommand.Run(source, image: null, isShown: true, _output, _errors));
-        Assert.Matches(@"1 \| word = 'hello'\n +\d+  const .*; 'hello'\n +\d+  setglobal .*; word\n(.*\n)* +2 \| print\(word\)\n", _output.ToString());
+        Assert.Matches(
+            @"1 \| word = 'hello'\n +\d+  const .*; 'hello'\n +\d+  setglobal .*; word\n(.*\n)* +2 \| print\(word\)\n",
+            _output.ToString()
+        );
     }
 }

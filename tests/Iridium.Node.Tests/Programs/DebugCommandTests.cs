@@ -23,9 +23,16 @@ public sealed class DebugCommandTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    private ExitCode Debug(string program, params string[] commands) => new DebugCommand(
-        new StringReader(string.Join('\n', commands)), _output, _errors, TimeProvider.System, new Random(1),
-        isTerminal: false, prompts: false).Run(_folder.File("p.iasm", program), []);
+    private ExitCode Debug(string program, params string[] commands) =>
+        new DebugCommand(
+            new StringReader(string.Join('\n', commands)),
+            _output,
+            _errors,
+            TimeProvider.System,
+            new Random(1),
+            isTerminal: false,
+            prompts: false
+        ).Run(_folder.File("p.iasm", program), []);
 
     private string[] Lines => _output.ToString().Replace(_folder.Path + "/", "").Split('\n');
 
@@ -35,7 +42,8 @@ public sealed class DebugCommandTests : IDisposable
         Assert.Equal(ExitCode.Ok, Debug(Loop, "step", "registers", "step 2"));
         Assert.Equal(
             ["71: load $0 #3  (p.iasm:4)", "75: dec $0  (p.iasm:5)", "  $0=3", "hi", "83: neq $0 $1  (p.iasm:7)", ""],
-            Lines);
+            Lines
+        );
     }
 
     [Fact]
@@ -43,10 +51,20 @@ public sealed class DebugCommandTests : IDisposable
     {
         Debug(Loop, "break again", "continue", "continue", "c", "delete @again", "c", "c");
         Assert.Equal(
-        [
-            "71: load $0 #3  (p.iasm:4)", "Stops before 75: dec $0  (p.iasm:5).", "75: dec $0  (p.iasm:5)",
-            "hi", "75: dec $0  (p.iasm:5)", "hi", "75: dec $0  (p.iasm:5)", "hi", "The program stopped with code 0.", "",
-        ], Lines);
+            [
+                "71: load $0 #3  (p.iasm:4)",
+                "Stops before 75: dec $0  (p.iasm:5).",
+                "75: dec $0  (p.iasm:5)",
+                "hi",
+                "75: dec $0  (p.iasm:5)",
+                "hi",
+                "75: dec $0  (p.iasm:5)",
+                "hi",
+                "The program stopped with code 0.",
+                "",
+            ],
+            Lines
+        );
         Assert.Equal("the program stopped with code 0; `restart` runs it again\n", _errors.ToString());
     }
 
@@ -93,15 +111,24 @@ public sealed class DebugCommandTests : IDisposable
     [Fact]
     public async Task A_Python_script_is_recorded_and_opens_at_the_line_that_raised()
     {
-        string path = _folder.File("p.py", "def half(n):\n    m = n // 2\n    m -= 7\n    return n / m\nprint(half(int(input())))");
-        var commands = new StringReader("14\nvariables\nlast m\nwhere\nbreak p.py:2\nreverse\nnext\nlist\ntimeline\nlsat");
+        string path = _folder.File(
+            "p.py",
+            "def half(n):\n    m = n // 2\n    m -= 7\n    return n / m\nprint(half(int(input())))"
+        );
+        var commands = new StringReader(
+            "14\nvariables\nlast m\nwhere\nbreak p.py:2\nreverse\nnext\nlist\ntimeline\nlsat"
+        );
 
-        Assert.Equal(ExitCode.Ok, await new RecordedDebugCommand(commands, _output, _errors, false, false).RunAsync(path, []));
+        Assert.Equal(
+            ExitCode.Ok,
+            await new RecordedDebugCommand(commands, _output, _errors, false, false).RunAsync(path, [])
+        );
 
         Assert.Matches(
             @"(?s)ZeroDivisionError.*\d+: p.py:4  return n / m\nn = 14\nm = 0\nm is changed by this line: 7 -> 0\n\d+: p.py:3  m -= 7\n"
-            + @"  p.py:5 in <module>\n  p.py:3 in half\nStops before p.py:2.\n\d+: p.py:2 .*\n  \*   2      m = n // 2\n=>    3 .*input -> 14\n.*raised ZeroDivisionError.*did you mean",
-            string.Join('\n', Lines));
+                + @"  p.py:5 in <module>\n  p.py:3 in half\nStops before p.py:2.\n\d+: p.py:2 .*\n  \*   2      m = n // 2\n=>    3 .*input -> 14\n.*raised ZeroDivisionError.*did you mean",
+            string.Join('\n', Lines)
+        );
     }
 
     [Fact]
@@ -112,7 +139,9 @@ public sealed class DebugCommandTests : IDisposable
         new DebugCommand(commands, _output, _errors, TimeProvider.System, new(1), false, false).Run(path, []);
         Assert.Equal("", _errors.ToString());
         Assert.Matches(
-            @"(?s)\(p.py:2\)\n  n = 14\n.*\(p.py:3\)\n  n = 14\n  m = 7\n.*floordiv .* \$1=7\n" +
-            @".*return m / 0\n=>\*.*p.py:3  ZeroDivisionError", string.Join('\n', Lines));
+            @"(?s)\(p.py:2\)\n  n = 14\n.*\(p.py:3\)\n  n = 14\n  m = 7\n.*floordiv .* \$1=7\n"
+                + @".*return m / 0\n=>\*.*p.py:3  ZeroDivisionError",
+            string.Join('\n', Lines)
+        );
     }
 }

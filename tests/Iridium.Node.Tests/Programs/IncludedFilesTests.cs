@@ -11,7 +11,8 @@ public sealed class IncludedFilesTests : IDisposable
 
     public void Dispose()
     {
-        if (Directory.Exists(_folder)) Directory.Delete(_folder, recursive: true);
+        if (Directory.Exists(_folder))
+            Directory.Delete(_folder, recursive: true);
     }
 
     private string Write(string name, string text)
@@ -61,7 +62,9 @@ public sealed class IncludedFilesTests : IDisposable
         Write("long.iasm", new string(' ', MaxBytes + 1));
         string main = Write("main.iasm", ".include 'image.bin'\n.include 'long.iasm'\n.data\n.code\nhlt");
         AssemblyResult result = await AssembleAsync(main);
-        Assert.Equal(["this line is not UTF-8 text", "there is no source 'long.iasm'"],
-            result.Diagnostics.Select(error => error.Message));
+        Assert.Equal(
+            ["this line is not UTF-8 text", "there is no source 'long.iasm'"],
+            result.Diagnostics.Select(error => error.Message)
+        );
     }
 }

@@ -12,9 +12,17 @@ public sealed class RunCommandTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    private ExitCode Run(string file, bool json = false, bool isTerminal = false, CancellationToken interrupted = default) =>
-        new RunCommand(TextReader.Null, _output, _errors, TimeProvider.System, new Random(1), json, isTerminal)
-            .Run(file, [], interrupted);
+    private ExitCode Run(
+        string file,
+        bool json = false,
+        bool isTerminal = false,
+        CancellationToken interrupted = default
+    ) =>
+        new RunCommand(TextReader.Null, _output, _errors, TimeProvider.System, new Random(1), json, isTerminal).Run(
+            file,
+            [],
+            interrupted
+        );
 
     private ExitCode RunText(string text, bool json = false, bool isTerminal = false) =>
         Run(_folder.File("p.iasm", text), json, isTerminal);
@@ -29,10 +37,16 @@ public sealed class RunCommandTests : IDisposable
     [Theory]
     [InlineData(".data\n.code\nhlt", ExitCode.Ok, "The program stopped with code 0.\n  all registers are 0\n")]
     [InlineData(".data\n.code\nload $0 #7\nhlt", ExitCode.Ok, "The program stopped with code 0.\n  $0=7\n")]
-    [InlineData(".data\n.code\nload $0 #7", ExitCode.Stopped,
-        "The program ran past its last instruction, code 1.\n  $0=7\n")]
-    [InlineData(".data\na: .asciiz 'hi'\n.code\nprts @a\nhlt", ExitCode.Ok,
-        "hi\nThe program stopped with code 0.\n  all registers are 0\n")]
+    [InlineData(
+        ".data\n.code\nload $0 #7",
+        ExitCode.Stopped,
+        "The program ran past its last instruction, code 1.\n  $0=7\n"
+    )]
+    [InlineData(
+        ".data\na: .asciiz 'hi'\n.code\nprts @a\nhlt",
+        ExitCode.Ok,
+        "hi\nThe program stopped with code 0.\n  all registers are 0\n"
+    )]
     public void A_program_prints_and_then_its_registers_are_shown(string text, ExitCode code, string output)
     {
         Assert.Equal(code, RunText(text));
@@ -52,7 +66,14 @@ public sealed class RunCommandTests : IDisposable
     public void The_till_of_the_readme_adds_up_what_is_bought()
     {
         var run = new RunCommand(
-            new StringReader("tea 3.50\ngreen tea 4\n\n"), _output, _errors, TimeProvider.System, new Random(1), false, false);
+            new StringReader("tea 3.50\ngreen tea 4\n\n"),
+            _output,
+            _errors,
+            TimeProvider.System,
+            new Random(1),
+            false,
+            false
+        );
         Assert.Equal(ExitCode.Ok, run.Run(Path.Combine(AppContext.BaseDirectory, "till.py"), [], default));
         Assert.Equal("tea, that makes 3.50\ngreen tea, that makes 7.50\nThank you: 7.50\n", _output.ToString());
     }
@@ -60,7 +81,10 @@ public sealed class RunCommandTests : IDisposable
     [Fact]
     public void A_script_that_wants_its_own_address_gets_an_error()
     {
-        Assert.Equal(ExitCode.Stopped, RunPython("from iridium import find, me\nprint(find('count'))\nme()", fuel: null));
+        Assert.Equal(
+            ExitCode.Stopped,
+            RunPython("from iridium import find, me\nprint(find('count'))\nme()", fuel: null)
+        );
         Assert.Equal("None\n", _output.ToString());
         Assert.Contains("HostError: me()", _errors.ToString());
     }
@@ -105,8 +129,10 @@ public sealed class RunCommandTests : IDisposable
     [Fact]
     public void With_json_a_script_gets_one_object()
     {
-        Assert.Equal(ExitCode.Crashed,
-            RunText(".data\na: .asciiz 'hi'\n.code\nprts @a\nload $1 #3\ndiv $1 $2 $3\nhlt", json: true));
+        Assert.Equal(
+            ExitCode.Crashed,
+            RunText(".data\na: .asciiz 'hi'\n.code\nprts @a\nload $1 #3\ndiv $1 $2 $3\nhlt", json: true)
+        );
         JsonElement outcome = JsonDocument.Parse(_output.ToString()).RootElement;
         Assert.Equal("Crashed", outcome.GetProperty("stop").GetString());
         Assert.Equal(2, outcome.GetProperty("code").GetInt32());
@@ -153,9 +179,19 @@ public sealed class RunCommandTests : IDisposable
         Assert.Equal("bye\nbye\n", _output.ToString());
     }
 
-    private ExitCode RunPython(string text, long? fuel, params ReadOnlySpan<string> arguments) => new RunCommand(
-        new StringReader("Ada\n"), _output, _errors, TimeProvider.System, new Random(1), json: false, isTerminal: false) { Fuel = fuel }
-        .Run(_folder.File("p.py", text), [.. arguments], default);
+    private ExitCode RunPython(string text, long? fuel, params ReadOnlySpan<string> arguments) =>
+        new RunCommand(
+            new StringReader("Ada\n"),
+            _output,
+            _errors,
+            TimeProvider.System,
+            new Random(1),
+            json: false,
+            isTerminal: false
+        )
+        {
+            Fuel = fuel,
+        }.Run(_folder.File("p.py", text), [.. arguments], default);
 
     [Theory]
     [InlineData("x = []\nwhile True: x = [x]", "iridium.vm.max-heap-bytes")]
@@ -234,15 +270,19 @@ public sealed class RunCommandTests : IDisposable
     [Fact]
     public void A_script_starts_programs_and_ends_when_no_call_is_in_flight()
     {
-        _folder.File("clock.py", """
+        _folder.File(
+            "clock.py",
+            """
             from iridium import send, watch
             def follow(other): watch(other, tick, 2)
             def tick(left):
                 print("tick", left)
                 send(tick, left - 1, after=0 if left else 3600)
             def spin(): send(spin)
-            """);
-        const string Begin = "import clock\nfrom iridium import end, start\none, other = start(clock, name='one'), start(clock)\n";
+            """
+        );
+        const string Begin =
+            "import clock\nfrom iridium import end, start\none, other = start(clock, name='one'), start(clock)\n";
         Assert.Equal(ExitCode.Ok, RunPython($"{Begin}one.follow(other)\nend(other)", fuel: null));
         Assert.Equal("tick 2\ntick 1\ntick 0\n", _output.ToString());
         Assert.StartsWith("The timer for tick() of one was dropped", _errors.ToString());
@@ -252,7 +292,9 @@ public sealed class RunCommandTests : IDisposable
     [Fact]
     public void A_script_that_imports_iridium_has_its_arguments_input_and_exit_code()
     {
-        const string Script = "import sys, iridium\nprint(sys.argv[1:], input(), list(sys.stdin))\nprint('oh', file=sys.stderr)\nsys.exit(9)";
+        const string Script =
+            "import sys, iridium\nprint(sys.argv[1:], input(), list(sys.stdin))\nprint('oh', file=sys.stderr)\n"
+            + "sys.exit(9)";
         Assert.Equal((ExitCode)9, RunPython(Script, fuel: null, "x"));
         Assert.Equal(("['x'] Ada []\n", "oh\n"), (_output.ToString(), _errors.ToString()));
     }
@@ -260,12 +302,18 @@ public sealed class RunCommandTests : IDisposable
     [Theory]
     [InlineData("print('iridium')", false)]
     [InlineData("def f():\n    from iridium import me\nf()", true)]
-    public void Only_an_import_of_iridium_starts_an_actor_system(string text, bool expected) => Assert.Equal(
-        expected, HostedScript.IsNeededFor(LoadedProgram.Load(_folder.File("p.py", text), _errors)!.Image));
+    public void Only_an_import_of_iridium_starts_an_actor_system(string text, bool expected) =>
+        Assert.Equal(
+            expected,
+            HostedScript.IsNeededFor(LoadedProgram.Load(_folder.File("p.py", text), _errors)!.Image)
+        );
 
     [Theory]
     [InlineData("import itertools\nitertools.product(*[[0] * 1_000_000] * 30)", "memory")]
-    [InlineData("import re\np = re.compile('x|' + '(?=a)' * 20_000)\n[(i := p.finditer('xx'), next(i)) for _ in range(2000)]", "memory|fuel")]
+    [InlineData(
+        "import re\np = re.compile('x|' + '(?=a)' * 20_000)\n[(i := p.finditer('xx'), next(i)) for _ in range(2000)]",
+        "memory|fuel"
+    )]
     [InlineData("text = 'a' * 500_000\ntext.startswith((text[:-1] + 'b',) * 100_000)", "fuel")]
     [InlineData("import hashlib\nwhile True: hashlib.pbkdf2_hmac('sha256', b'p' * 3_000_000, b'salt', 2000)", "fuel")]
     [InlineData("import re\nre.sub('()', r'\\1' * 50_000, 'a' * 20_000)", "fuel")]

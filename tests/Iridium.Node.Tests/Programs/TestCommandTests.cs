@@ -15,7 +15,9 @@ public sealed class TestCommandTests : IDisposable
     [Fact]
     public void Each_test_has_a_machine_of_its_own_and_a_failure_shows_both_sides()
     {
-        string path = _folder.File("test_shop.py", """
+        string path = _folder.File(
+            "test_shop.py",
+            """
             from shop import total
             calls = 0
 
@@ -33,7 +35,8 @@ public sealed class TestCommandTests : IDisposable
 
             async def test_waits():
                 assert total([]) is None
-            """);
+            """
+        );
         _folder.File("shop.py", "def total(prices): return sum(prices)\n");
         Assert.Equal(ExitCode.Stopped, Run(Path.GetDirectoryName(path)!));
         Assert.Equal("2 passed, 2 failed.\n", _errors.ToString());
@@ -63,7 +66,10 @@ public sealed class TestCommandTests : IDisposable
         _folder.File(name, source);
         Assert.Equal(ExitCode.NotAProgram, Run(_folder.Path));
         Assert.Contains(reason, _output.ToString());
-        Assert.EndsWith(reason.Length > 0 ? "0 passed, 0 failed, 1 file not run.\n" : "in a file test_*.py.\n", _errors.ToString());
+        Assert.EndsWith(
+            reason.Length > 0 ? "0 passed, 0 failed, 1 file not run.\n" : "in a file test_*.py.\n",
+            _errors.ToString()
+        );
     }
 
     [Theory]
@@ -74,7 +80,10 @@ public sealed class TestCommandTests : IDisposable
     [InlineData("", "zebra", "No test matches -k zebra.")]
     public void Tests_are_chosen_by_their_names(string test, string filter, string reported)
     {
-        string path = _folder.File("test_one.py", "def test_a(): pass\ndef test_ab(): pass\nclass TestC:\n def test_d(self): 1 / 0");
+        string path = _folder.File(
+            "test_one.py",
+            "def test_a(): pass\ndef test_ab(): pass\nclass TestC:\n def test_d(self): 1 / 0"
+        );
         Run(path + test, filter: filter);
         Assert.Equal(reported + "\n", _errors.ToString());
     }
@@ -82,7 +91,8 @@ public sealed class TestCommandTests : IDisposable
     [Fact]
     public void Tests_and_their_check_see_the_whole_project()
     {
-        foreach (string name in new[] { "shop", "tests", ".venv" }) Directory.CreateDirectory(Path.Combine(_folder.Path, name));
+        foreach (string name in new[] { "shop", "tests", ".venv" })
+            Directory.CreateDirectory(Path.Combine(_folder.Path, name));
         _folder.File("shop/__init__.py", "net = 5");
         _folder.File("shop/unused.py", "from shop import net\nprint(net)");
         _folder.File(".venv/test_other.py", "not ours at all");

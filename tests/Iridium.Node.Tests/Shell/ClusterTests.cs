@@ -76,11 +76,16 @@ public sealed class ClusterTests
         await using ShellNode two = ShellNode.InCluster("node2");
         // A port that was free a moment ago may belong to another test by now; nothing ever listens on this one.
         int at = await one.Type(
-            "!join_cluster 127.0.0.1 1", "Could not connect to cluster!\nNo connection to 127.0.0.1:");
+            "!join_cluster 127.0.0.1 1",
+            "Could not connect to cluster!\nNo connection to 127.0.0.1:"
+        );
         at = await one.Screen.Shows("(connection refused)", at);
         at = await one.Type($"!join_cluster 127.0.0.1 {one.Port}", "is not another node's address.", at);
         at = await one.Type(
-            $"!join_cluster 127.0.0.1 {two.Port}", "is not in a cluster yet. Type !start_cluster there first.", at);
+            $"!join_cluster 127.0.0.1 {two.Port}",
+            "is not in a cluster yet. Type !start_cluster there first.",
+            at
+        );
         await two.Type("!start_cluster", "Started cluster server!");
         at = await one.Type($"!join_cluster 127.0.0.1 {two.Port}", "Connected to cluster!", at);
         await one.Type($"!join_cluster 127.0.0.1 {two.Port}", "This node is already in a cluster.", at);
@@ -95,7 +100,9 @@ public sealed class ClusterTests
         int port = ((IPEndPoint)listener.LocalEndpoint).Port;
         await using ShellNode one = ShellNode.InCluster("node1", "iridium.node.join-timeout = 500ms");
         await one.Type(
-            $"!join_cluster 127.0.0.1 {port}", $"Could not connect to cluster!\nNo reply from 127.0.0.1:{port}.");
+            $"!join_cluster 127.0.0.1 {port}",
+            $"Could not connect to cluster!\nNo reply from 127.0.0.1:{port}."
+        );
     }
 
     [Fact]
@@ -106,7 +113,9 @@ public sealed class ClusterTests
         await one.Type("!start_cluster", "Started cluster server!");
         await one.Screen.Shows("node1 joined");
         await other.Type(
-            $"!join_cluster 127.0.0.1 {one.Port}", $"The alias is taken by akka.tcp://iridium@127.0.0.1:{one.Port}.");
+            $"!join_cluster 127.0.0.1 {one.Port}",
+            $"The alias is taken by akka.tcp://iridium@127.0.0.1:{one.Port}."
+        );
         await other.Type("!start_cluster", "Started cluster server!");
         Assert.DoesNotContain("leav", one.Screen.Text, StringComparison.Ordinal);
     }
@@ -136,8 +145,7 @@ public sealed class ClusterTests
         await first.Type("!start_cluster", "Started cluster server!");
         foreach (ShellNode other in others)
         {
-            await other.Type(
-                $"!join_cluster 127.0.0.1 {first.Port}", "Connected to cluster!");
+            await other.Type($"!join_cluster 127.0.0.1 {first.Port}", "Connected to cluster!");
             await other.Screen.Shows($"{other.Alias} joined");
             await other.Screen.Shows($"Hello from {first.Alias}");
             await first.Screen.Shows($"Hello from {other.Alias}");

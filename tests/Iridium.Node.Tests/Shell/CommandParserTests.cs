@@ -35,16 +35,15 @@ public sealed class CommandParserTests
         Assert.Equal(expected, Told(CommandParser.Parse(line)));
 
     [Fact]
-    public void Nothing_typed_makes_it_throw() => Check.One(
-        Config.QuickThrowOnFailure,
-        Prop.ForAll(ArbMap.Default.ArbFor<string>(), (string text) =>
-        {
-            string line = text ?? ""; // FsCheck also generates null.
-            _ = CommandParser.Parse(line);
-            _ = CommandParser.Parse("!" + line);
-            _ = CommandParser.Parse("!spawn " + line);
-            return true;
-        }));
+    public void Nothing_typed_makes_it_throw() =>
+        Check.One(Config.QuickThrowOnFailure, Prop.ForAll(ArbMap.Default.ArbFor<string>(), (string text) =>
+            {
+                string line = text ?? ""; // FsCheck also generates null.
+                _ = CommandParser.Parse(line);
+                _ = CommandParser.Parse("!" + line);
+                _ = CommandParser.Parse("!spawn " + line);
+                return true;
+            }));
 
     [Fact]
     public void Every_command_is_found_by_its_name_and_has_help()
@@ -57,14 +56,20 @@ public sealed class CommandParserTests
             Assert.True(entry.Arguments.Where(one => one.Option is null).Count(one => one.TakesRest) <= 1);
         }
         Assert.Equal(
-            Enum.GetValues<ShellCommand>().Order(), CommandTable.Entries.Select(entry => entry.Command).Order());
+            Enum.GetValues<ShellCommand>().Order(),
+            CommandTable.Entries.Select(entry => entry.Command).Order()
+        );
     }
 
     [Theory]
     [InlineData("!re", "0: !registers !reset !restore !result !resume")]
-    [InlineData("", "0: !attach !cancel !clear_program !clear_registers !cluster_members !debug !detach !drain !help "
-        + "!history !join_cluster !kill !load_file !move !program !promote !ps !query !quit !registers !reset !restore !result !resume !rollback !send !spawn !start "
-        + "!start_cluster !state !symbols !trace !upgrade !versions")]
+    [InlineData(
+        "",
+        "0: !attach !cancel !clear_program !clear_registers !cluster_members !debug !detach !drain !help "
+            + "!history !join_cluster !kill !load_file !move !program !promote !ps !query !quit !registers "
+            + "!reset !restore !result !resume !rollback !send !spawn !start "
+            + "!start_cluster !state !symbols !trace !upgrade !versions"
+    )]
     [InlineData("load", "0:")]
     [InlineData("!help sy", "6: symbols")]
     [InlineData("!help !sy", "6: !symbols")]
@@ -80,26 +85,32 @@ public sealed class CommandParserTests
     }
 
     [Fact]
-    public void Completion_never_throws() => Check.One(
-        Config.QuickThrowOnFailure,
-        Prop.ForAll(ArbMap.Default.ArbFor<string>(), ArbMap.Default.ArbFor<int>(), (string text, int cursor) =>
-        {
-            string line = "!" + text;
-            CompletionOffer offer = Completion.For(line, cursor, (_, _) => ["node1"]);
-            return offer.Start >= 0 && offer.Start <= line.Length;
-        }));
+    public void Completion_never_throws() =>
+        Check.One(
+            Config.QuickThrowOnFailure,
+            Prop.ForAll(ArbMap.Default.ArbFor<string>(), ArbMap.Default.ArbFor<int>(), (string text, int cursor) =>
+            {
+                string line = "!" + text;
+                CompletionOffer offer = Completion.For(line, cursor, (_, _) => ["node1"]);
+                return offer.Start >= 0 && offer.Start <= line.Length;
+            })
+        );
 
-    private static string Told(CommandLine line) => line switch
-    {
-        CommandLine.Empty => "nothing",
-        CommandLine.Code assembly => $"assembly {assembly.Text}",
-        CommandLine.Unknown unknown => $"unknown {unknown.Name} near {unknown.Nearest}",
-        CommandLine.Invalid invalid => $"invalid {invalid.Problem}",
-        CommandLine.Command command => string.Join(
-            ' ',
-            command.Values.OrderBy(pair => pair.Key, StringComparer.Ordinal).Select(pair => $"{pair.Key}={pair.Value}")
-                .Prepend(command.Entry.Command.ToString())
-                .Concat(command.Rest.IsEmpty ? [] : command.Rest.Prepend("rest"))),
-        _ => throw new ArgumentOutOfRangeException(nameof(line)),
-    };
+    private static string Told(CommandLine line) =>
+        line switch
+        {
+            CommandLine.Empty => "nothing",
+            CommandLine.Code assembly => $"assembly {assembly.Text}",
+            CommandLine.Unknown unknown => $"unknown {unknown.Name} near {unknown.Nearest}",
+            CommandLine.Invalid invalid => $"invalid {invalid.Problem}",
+            CommandLine.Command command => string.Join(
+                ' ',
+                command
+                    .Values.OrderBy(pair => pair.Key, StringComparer.Ordinal)
+                    .Select(pair => $"{pair.Key}={pair.Value}")
+                    .Prepend(command.Entry.Command.ToString())
+                    .Concat(command.Rest.IsEmpty ? [] : command.Rest.Prepend("rest"))
+            ),
+            _ => throw new ArgumentOutOfRangeException(nameof(line)),
+        };
 }

@@ -19,18 +19,20 @@ internal sealed class FakeScreen(bool interactive = true) : IScreen
     {
         get
         {
-            lock (_lock) return _text.ToString();
+            lock (_lock)
+                return _text.ToString();
         }
     }
 
-    public void Write(ImmutableArray<ScreenLine> lines) =>
-        Show(string.Concat(lines.Select(line => line.Text + "\n")));
+    public void Write(ImmutableArray<ScreenLine> lines) => Show(string.Concat(lines.Select(line => line.Text + "\n")));
 
     public void Prompt(string text) => Show($"[{text}]\n");
 
     public void Close(int exitCode) => Show($"[closed {exitCode}]\n");
 
-    /// <summary>Waits until the output after <paramref name="from"/> contains a string, and returns the position after it.</summary>
+    /// <summary>
+    /// Waits until the output after <paramref name="from"/> contains a string, and returns the position after it.
+    /// </summary>
     public async Task<int> Shows(string expected, int from = 0)
     {
         using var timeout = new CancellationTokenSource(Bound);
@@ -40,7 +42,8 @@ internal sealed class FakeScreen(bool interactive = true) : IScreen
             lock (_lock)
             {
                 int at = _text.ToString().IndexOf(expected, from, StringComparison.Ordinal);
-                if (at >= 0) return at + expected.Length;
+                if (at >= 0)
+                    return at + expected.Length;
                 changed = _changed.Task;
             }
             try

@@ -7,7 +7,9 @@ public sealed class HistoryTests
     public async Task A_program_is_stepped_backward_and_keeps_running()
     {
         using var folder = new TemporaryFolder();
-        await using (ShellNode node = ShellNode.InCluster("node1", $"iridium.store.location = \"{folder.Path}/programs.db\""))
+        await using (
+            ShellNode node = ShellNode.InCluster("node1", $"iridium.store.location = \"{folder.Path}/programs.db\"")
+        )
         {
             int at = await node.Type("!start_cluster", "Started cluster server!");
             at = await node.Type("!spawn sum.py --name sum --durable", "Spawned sum", at);

@@ -44,7 +44,9 @@ public sealed class ReplActorTests
         await node.Type("!quit", "[closed 0]");
     }
 
-    /// <summary>Piped lines run one after another, and the end of the input waits for the work that they started.</summary>
+    /// <summary>
+    /// Piped lines run one after another, and the end of the input waits for the work that they started.
+    /// </summary>
     [Fact]
     public async Task A_script_is_executed_in_order()
     {
@@ -92,7 +94,9 @@ public sealed class ReplActorTests
         at = await node.Type("!ps", "alarm last failed in fail()", at);
         at = await node.Type("!query alarm [n * 111 for n in (1, 2)]", "[111,222]", at);
         at = await node.Type($"!result {await node.Client.GetProgram("alarm").SendAsync("ping", [])}", "null", at);
-        CallId delayed = await node.Client.GetProgram("alarm").SendAsync("ping", [], new() { Delay = TimeSpan.FromDays(1) });
+        CallId delayed = await node
+            .Client.GetProgram("alarm")
+            .SendAsync("ping", [], new() { Delay = TimeSpan.FromDays(1) });
         at = await node.Type($"!cancel {delayed}", "Cancelled the call.", at);
         at = await node.Type($"!result {delayed}", "ping() was cancelled before it started", at);
         at = await node.Type("!cancel 7", "not a call id", at);
@@ -104,7 +108,11 @@ public sealed class ReplActorTests
     {
         await using var node = new ShellNode();
         int at = await node.Type("!start counter.py --name cart", "Started cart.");
-        at = await node.Type("!start alarm.py --name cart --dry-run", "cart: version 1 -> 2, tried on 1 of 1 instances", at);
+        at = await node.Type(
+            "!start alarm.py --name cart --dry-run",
+            "cart: version 1 -> 2, tried on 1 of 1 instances",
+            at
+        );
         at = await node.Type("!start alarm.py --name cart", "Deployed cart version 2", at);
         at = await node.Type("!upgrade cart", "0 rejected the version", at);
         at = await node.Type("!versions cart", "version 2: 1 instances", at);
@@ -119,7 +127,8 @@ public sealed class ReplActorTests
         int at = await node.Type("!start error.py --name cart", "KeyError: 'key'");
         at = await node.Type("!start counter.py --name cart", "Deployed cart version 1\nStarted cart.", at);
         at = await node.Type("!start alarm.py --name cart --memory", "which an upgrade cannot change", at);
-        foreach (string key in (string[])["ada", "3"]) await node.Client.GetProgram("cart", key).CallAsync<int>("add", [1]);
+        foreach (string key in (string[])["ada", "3"])
+            await node.Client.GetProgram("cart", key).CallAsync<int>("add", [1]);
         at = await node.Type("!attach cart/ada", "cart/ada | now 1", at);
         at = await node.Type("!kill cart/3", "Deleted cart/3.", at);
         at = await node.Type("!kill cart", "Deleted cart. The deployment cart still has other instances.", at);

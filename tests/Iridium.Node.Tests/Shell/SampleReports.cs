@@ -16,7 +16,7 @@ internal static class SampleReports
         Instruction = "div $0 $1 $2",
         Source = new SourceLine(72, "demo.iasm", 4),
         Registers = [.. Enumerable.Range(-16, 32)],
-        FloatRegisters = [.. Enumerable.Range(0, 32).Select(number => number / 4.0), ],
+        FloatRegisters = [.. Enumerable.Range(0, 32).Select(number => number / 4.0)],
         EqualFlag = true,
         Remainder = -1,
         LoopCounter = uint.MaxValue,

@@ -16,17 +16,70 @@ public sealed class SessionTests
     private static readonly DateTimeOffset Noon = new(2030, 1, 2, 12, 0, 0, TimeSpan.Zero);
 
     [Fact]
-    public void The_machine_at_the_prompt() => Expect("machine", new Transcript().Type(
-        "", "load $0 #100", "load $1 #7", "add $0 $1 $2", "here: inc $2", "!registers", "!program", "!symbols",
-        "!clear_registers", "!clear_program", "!program", "!symbols", "hlt", "push $0 aloc $2 inc $1", "!reset", "!registers", "!history",
-        "!quit"));
+    public void The_machine_at_the_prompt() =>
+        Expect(
+            "machine",
+            new Transcript().Type(
+                "",
+                "load $0 #100",
+                "load $1 #7",
+                "add $0 $1 $2",
+                "here: inc $2",
+                "!registers",
+                "!program",
+                "!symbols",
+                "!clear_registers",
+                "!clear_program",
+                "!program",
+                "!symbols",
+                "hlt",
+                "push $0 aloc $2 inc $1",
+                "!reset",
+                "!registers",
+                "!history",
+                "!quit"
+            )
+        );
 
     [Fact]
-    public void Python_at_the_prompt() => Expect("python", new Transcript { Files = { ["shop.py"] = "price = 3\nprint('open')\n" } }.Type(
-        "1 + 2", "total = 5", "def double(n):", "    return 2 * n", "", "double(total)", "for word in 'ab':", "    word", "",
-        "load $0 #7", "_ + 'c'", "add = 1", "add", "add $0 $0 $0", "!state", "!load_file shop.py", "price",
-        "total / 0", "x = = 2", "import requests", "print('lives on')", "name = input('name? ')", "Ada", "name", "if name:", "!ps",
-        "", "hlt", "!reset", "!state").Interrupt());
+    public void Python_at_the_prompt() =>
+        Expect(
+            "python",
+            new Transcript { Files = { ["shop.py"] = "price = 3\nprint('open')\n" } }
+                .Type(
+                    "1 + 2",
+                    "total = 5",
+                    "def double(n):",
+                    "    return 2 * n",
+                    "",
+                    "double(total)",
+                    "for word in 'ab':",
+                    "    word",
+                    "",
+                    "load $0 #7",
+                    "_ + 'c'",
+                    "add = 1",
+                    "add",
+                    "add $0 $0 $0",
+                    "!state",
+                    "!load_file shop.py",
+                    "price",
+                    "total / 0",
+                    "x = = 2",
+                    "import requests",
+                    "print('lives on')",
+                    "name = input('name? ')",
+                    "Ada",
+                    "name",
+                    "if name:",
+                    "!ps",
+                    "",
+                    "hlt",
+                    "!reset",
+                    "!state"
+                )
+                .Interrupt()
+        );
 
     [Fact]
     public void An_incomplete_statement_can_be_canceled_and_runs_at_the_end_of_input()
@@ -39,34 +92,76 @@ public sealed class SessionTests
     }
 
     [Fact]
-    public void Errors_at_the_prompt() => Expect("errors", new Transcript().Type(
-        "add $1 $40 $2", "frobnicate", "!regsters", "!nonsense", "!", "!join_cluster 127.0.0.1", "!spawn a b --on",
-        "!kill", "!join_cluster 127.0.0.1 99999", "!spawn x --on a/b", "!spawn x --off",
-        "load $0 #7", "div $0 $1 $2", "!help frobnicate", "!help regsters", "!help ''",
-        "inc $0 ; it continues"));
+    public void Errors_at_the_prompt() =>
+        Expect(
+            "errors",
+            new Transcript().Type(
+                "add $1 $40 $2",
+                "frobnicate",
+                "!regsters",
+                "!nonsense",
+                "!",
+                "!join_cluster 127.0.0.1",
+                "!spawn a b --on",
+                "!kill",
+                "!join_cluster 127.0.0.1 99999",
+                "!spawn x --on a/b",
+                "!spawn x --off",
+                "load $0 #7",
+                "div $0 $1 $2",
+                "!help frobnicate",
+                "!help regsters",
+                "!help ''",
+                "inc $0 ; it continues"
+            )
+        );
 
     [Fact]
-    public void Help() => Expect("help", new Transcript().Type(
-        ["!help", .. CommandTable.Entries.Select(entry => $"!help {entry.Name[1..]}")]));
+    public void Help() =>
+        Expect(
+            "help",
+            new Transcript().Type(["!help", .. CommandTable.Entries.Select(entry => $"!help {entry.Name[1..]}")])
+        );
 
     [Fact]
     public void A_file_is_loaded_with_and_without_its_path_on_the_line()
     {
         var transcript = new Transcript
         {
-            Files = { ["hello.iasm"] = Hello, ["a b.iasm"] = Crash, ["junk"] = "\0\u00ff\u00fe" },
+            Files =
+            {
+                ["hello.iasm"] = Hello,
+                ["a b.iasm"] = Crash,
+                ["junk"] = "\0\u00ff\u00fe",
+            },
         };
-        Expect("load", transcript.Type(
-            "!load_file hello.iasm", "!load_file", "hello.iasm", "!load_file", "a b.iasm", "!load_file 'a b.iasm'",
-            "!load_file", "", "!load_file missing.iasm", "!load_file junk"));
+        Expect(
+            "load",
+            transcript.Type(
+                "!load_file hello.iasm",
+                "!load_file",
+                "hello.iasm",
+                "!load_file",
+                "a b.iasm",
+                "!load_file 'a b.iasm'",
+                "!load_file",
+                "",
+                "!load_file missing.iasm",
+                "!load_file junk"
+            )
+        );
     }
 
     [Fact]
     public void An_endless_loop_returns_the_prompt_and_is_killed()
     {
         var transcript = new Transcript { Files = { ["forever.iasm"] = Forever } };
-        transcript.Type("!load_file forever.iasm").Fire(SessionTimer.Foreground)
-            .Type("inc $0", "!clear_program", "!kill", "inc $3", "!load_file forever.iasm").Interrupt().Type("!quit");
+        transcript
+            .Type("!load_file forever.iasm")
+            .Fire(SessionTimer.Foreground)
+            .Type("inc $0", "!clear_program", "!kill", "inc $3", "!load_file forever.iasm")
+            .Interrupt()
+            .Type("!quit");
         Expect("forever", transcript);
     }
 
@@ -77,13 +172,20 @@ public sealed class SessionTests
         var transcript = new Transcript
         {
             Files = { ["hello.iasm"] = Hello },
-            Node = request => ((ShellRequest.Spawn)request).Options.Node switch
-            {
-                "silent" => null,
-                "node9" => new ShellReply.Failed(new NodeUnavailableException("There is no node node9.")),
-                var node => new ShellReply.Spawned(Script(node ?? "node1", ++spawned), "hello.iasm", IsNew: true),
-            },
-            Updates = _ => [new ProgramAttached("node2", 1), Chunk(0, "Hello\u001b[31m fr"), Chunk(13, "om\r\nIridium"), Completed(2)],
+            Node = request =>
+                ((ShellRequest.Spawn)request).Options.Node switch
+                {
+                    "silent" => null,
+                    "node9" => new ShellReply.Failed(new NodeUnavailableException("There is no node node9.")),
+                    var node => new ShellReply.Spawned(Script(node ?? "node1", ++spawned), "hello.iasm", IsNew: true),
+                },
+            Updates = _ =>
+                [
+                    new ProgramAttached("node2", 1),
+                    Chunk(0, "Hello\u001b[31m fr"),
+                    Chunk(13, "om\r\nIridium"),
+                    Completed(2),
+                ],
         };
         transcript.Type("!spawn hello.iasm --on node2", "!spawn hello.iasm -- one two", "!spawn", "hello.iasm");
         transcript.Type("!spawn hello.iasm --on node9", "!spawn hello.iasm --on silent").Fire(SessionTimer.Request);
@@ -100,25 +202,53 @@ public sealed class SessionTests
         var transcript = new Transcript
         {
             Files = { ["till.py"] = "print('open')", ["hello.iasm"] = Hello },
-            Node = request => request switch
-            {
-                ShellRequest.Spawn spawn => new ShellReply.Spawned(Named(spawn.Options.Name!), spawn.Image.File, isNew),
-                ShellRequest.Start start => new ShellReply.Started(
-                    new Deployment("default", start.Name, 1, "till.py", ProgramKind.Service, start.Options.IsDurable ?? true, Noon) { IsNew = isNew },
-                    Named(start.Name), isNew),
-                _ => null,
-            },
+            Node = request =>
+                request switch
+                {
+                    ShellRequest.Spawn spawn => new ShellReply.Spawned(
+                        Named(spawn.Options.Name!),
+                        spawn.Image.File,
+                        isNew
+                    ),
+                    ShellRequest.Start start => new ShellReply.Started(
+                        new Deployment(
+                            "default",
+                            start.Name,
+                            1,
+                            "till.py",
+                            ProgramKind.Service,
+                            start.Options.IsDurable ?? true,
+                            Noon
+                        )
+                        {
+                            IsNew = isNew,
+                        },
+                        Named(start.Name),
+                        isNew
+                    ),
+                    _ => null,
+                },
             Updates = subscribe =>
-            [
-                new ProgramAttached("node2", 4711),
-                .. subscribe.Offset == 0 ? [Chunk(0, "open\n")] : Array.Empty<ProgramUpdate>(),
-                subscribe.Program.Name == "till" ? Completed(5) : new ProgramAttached("node3", 4712),
-            ],
+                [
+                    new ProgramAttached("node2", 4711),
+                    .. subscribe.Offset == 0 ? [Chunk(0, "open\n")] : Array.Empty<ProgramUpdate>(),
+                    subscribe.Program.Name == "till" ? Completed(5) : new ProgramAttached("node3", 4712),
+                ],
         };
-        transcript.Type("!spawn till.py --name shop", "!start hello.iasm", "!spawn till.py --durable", "!start till.py --name shop --memory");
+        transcript.Type(
+            "!spawn till.py --name shop",
+            "!start hello.iasm",
+            "!spawn till.py --durable",
+            "!start till.py --name shop --memory"
+        );
         transcript.Fire(SessionTimer.OutputBatch);
         isNew = false;
-        Expect("named", transcript.Type("!spawn till.py --durable", "!start till.py --name shop --memory").Fire(SessionTimer.OutputBatch));
+        Expect(
+            "named",
+            transcript
+                .Type("!spawn till.py --durable", "!start till.py --name shop --memory")
+                .Fire(SessionTimer.OutputBatch)
+        );
     }
 
     [Fact]
@@ -126,7 +256,8 @@ public sealed class SessionTests
     {
         var transcript = new Transcript(Slow)
         {
-            Node = request => request is ShellRequest.Kill kill ? new ShellReply.Deleted(Named(kill.Program), false) : Find(request),
+            Node = request =>
+                request is ShellRequest.Kill kill ? new ShellReply.Deleted(Named(kill.Program), false) : Find(request),
             Updates = _ => [Chunk(0, "1\n2\n3\n4\n5\n")],
         };
         Expect("ended", transcript.Type("!attach loud", "!attach calm", "!kill loud").Fire(SessionTimer.OutputBatch));
@@ -137,7 +268,11 @@ public sealed class SessionTests
     public void Attaching_again_shows_each_line_once_and_whole()
     {
         string output = "1\n2\r\n3\nfo";
-        var transcript = new Transcript(Slow) { Node = Find, Updates = subscribe => [Chunk(subscribe.Offset, output[(int)subscribe.Offset..])] };
+        var transcript = new Transcript(Slow)
+        {
+            Node = Find,
+            Updates = subscribe => [Chunk(subscribe.Offset, output[(int)subscribe.Offset..])],
+        };
         transcript.Type("!attach loud", "!attach loud", "!detach loud", "!detach loud").Fire(SessionTimer.OutputBatch);
         transcript.Type("!attach loud", "!detach loud").Fire(SessionTimer.OutputBatch);
         output += "ur\n";
@@ -147,7 +282,8 @@ public sealed class SessionTests
     [Fact]
     public void A_named_program_is_acknowledged_only_when_its_output_is_nearly_shown()
     {
-        Transcript transcript = new Transcript(Slow) { Node = Find }.Type("!attach loud")
+        Transcript transcript = new Transcript(Slow) { Node = Find }
+            .Type("!attach loud")
             .Publish(Named("loud"), Chunk(0, string.Concat(Enumerable.Repeat("y\n", 23))));
         Assert.Empty(transcript.Effects.OfType<SessionEffect.Acknowledge>());
         transcript.Fire(SessionTimer.OutputBatch);
@@ -157,7 +293,9 @@ public sealed class SessionTests
     [Fact]
     public void A_line_whose_beginning_is_not_retained_is_not_shown()
     {
-        Transcript transcript = new Transcript(interactive: false) { Node = Find }.Type("!attach loud").Publish(Named("loud"), Chunk(500, "00\n101\n"));
+        Transcript transcript = new Transcript(interactive: false) { Node = Find }
+            .Type("!attach loud")
+            .Publish(Named("loud"), Chunk(500, "00\n101\n"));
         Assert.EndsWith("is no longer retained.\nloud | 101\n", transcript.Text);
     }
 
@@ -167,29 +305,63 @@ public sealed class SessionTests
         ImmutableArray<ProgramDescription> programs =
         [
             Describe(Script("node1", 1), "hello.iasm", ProgramStatus.Completed, 2, 31),
-            Describe(Script("node1", 2), "a-very-long-name-of-a-program-that-goes-on.iasm", ProgramStatus.Failed, 99, 62) with { ExitCode = 2 },
+            Describe(
+                Script("node1", 2),
+                "a-very-long-name-of-a-program-that-goes-on.iasm",
+                ProgramStatus.Failed,
+                99,
+                62
+            ) with
+            {
+                ExitCode = 2,
+            },
             Describe(Script("node2", 11), "sieve.iasm", ProgramStatus.Running, 1234567, 341),
             Describe(Script("node2", 12), "new.iasm", (ProgramStatus)99, 3, 372),
-            Describe(Named("cart/ada"), "cart.py", ProgramStatus.Stalled, 12, 90_000) with { Node = "node2", Detail = "the store is unavailable" },
+            Describe(Named("cart/ada"), "cart.py", ProgramStatus.Stalled, 12, 90_000) with
+            {
+                Node = "node2",
+                Detail = "the store is unavailable",
+            },
             Describe(Named("cart/bob"), "cart.py", ProgramStatus.Faulted, 12, 5) with
             {
-                LastFailure = new ProgramFailure(Noon, "add", "KeyError", "'tea'", "cart.py:3  KeyError: 'tea'\n"), Failures = 2,
+                LastFailure = new ProgramFailure(Noon, "add", "KeyError", "'tea'", "cart.py:3  KeyError: 'tea'\n"),
+                Failures = 2,
             },
         ];
         var transcript = new Transcript
         {
-            Node = request => request switch
-            {
-                ShellRequest.ListPrograms => new ShellReply.Programs(programs, HasMore: true, ["node3"], null, Noon),
-                ShellRequest.Inspect => new ShellReply.Inspected(programs[^1], null),
-                ShellRequest.Resume { Skip: true } => new ShellReply.Done(),
-                ShellRequest.Kill { Program: "node2/11" } => new ShellReply.Terminated(Script("node2", 11)),
-                ShellRequest.Kill { Program: "cart", All: var all } => new ShellReply.Deleted(Named("cart"), IsDeploymentKept: !all),
-                _ => new ShellReply.Failed(new ProgramEndedException("node1/1 has already ended.")),
-            },
+            Node = request =>
+                request switch
+                {
+                    ShellRequest.ListPrograms => new ShellReply.Programs(
+                        programs,
+                        HasMore: true,
+                        ["node3"],
+                        null,
+                        Noon
+                    ),
+                    ShellRequest.Inspect => new ShellReply.Inspected(programs[^1], null),
+                    ShellRequest.Resume { Skip: true } => new ShellReply.Done(),
+                    ShellRequest.Kill { Program: "node2/11" } => new ShellReply.Terminated(Script("node2", 11)),
+                    ShellRequest.Kill { Program: "cart", All: var all } => new ShellReply.Deleted(
+                        Named("cart"),
+                        IsDeploymentKept: !all
+                    ),
+                    _ => new ShellReply.Failed(new ProgramEndedException("node1/1 has already ended.")),
+                },
         };
-        Expect("programs", transcript.Type(
-            "!ps", "!state cart/bob", "!resume cart/bob --skip", "!kill node2/11", "!kill 1", "!kill cart", "!kill cart --all"));
+        Expect(
+            "programs",
+            transcript.Type(
+                "!ps",
+                "!state cart/bob",
+                "!resume cart/bob --skip",
+                "!kill node2/11",
+                "!kill 1",
+                "!kill cart",
+                "!kill cart --all"
+            )
+        );
     }
 
     [Fact]
@@ -201,16 +373,44 @@ public sealed class SessionTests
         var transcript = new Transcript
         {
             Files = { ["crash.iasm"] = Crash },
-            Node = request => request switch
-            {
-                ShellRequest.Spawn { Options.Restart: RestartPolicy.OnCrash } => new ShellReply.Spawned(id, "crash.iasm", IsNew: true),
-                ShellRequest.Inspect { Program: "node2/1" } inspect => new ShellReply.Inspected(running, new ProgramInspection(
-                    running, [], [], [], [.. Enumerable.Range(0, inspect.TraceInstructions).Select(step => $"{72 + step,6}  inc $0   $0={step}")], report)),
-                _ => new ShellReply.Failed(new ProgramNotFoundException("There is no program node1/9.")),
-            },
+            Node = request =>
+                request switch
+                {
+                    ShellRequest.Spawn { Options.Restart: RestartPolicy.OnCrash } => new ShellReply.Spawned(
+                        id,
+                        "crash.iasm",
+                        IsNew: true
+                    ),
+                    ShellRequest.Inspect { Program: "node2/1" } inspect => new ShellReply.Inspected(
+                        running,
+                        new ProgramInspection(
+                            running,
+                            [],
+                            [],
+                            [],
+                            [
+                                .. Enumerable
+                                    .Range(0, inspect.TraceInstructions)
+                                    .Select(step => $"{72 + step, 6}  inc $0   $0={step}"),
+                            ],
+                            report
+                        )
+                    ),
+                    _ => new ShellReply.Failed(new ProgramNotFoundException("There is no program node1/9.")),
+                },
         };
-        transcript.Type("!spawn crash.iasm --restart", "!state node2/1", "!trace node2/1 3", "!trace 9", "!trace 1 0")
-            .Publish(id, new ProgramExited(new ProgramExit(ProgramStatus.Failed, 2, 77, 1) { Crash = report, RestartsIn = TimeSpan.FromMilliseconds(200) }))
+        transcript
+            .Type("!spawn crash.iasm --restart", "!state node2/1", "!trace node2/1 3", "!trace 9", "!trace 1 0")
+            .Publish(
+                id,
+                new ProgramExited(
+                    new ProgramExit(ProgramStatus.Failed, 2, 77, 1)
+                    {
+                        Crash = report,
+                        RestartsIn = TimeSpan.FromMilliseconds(200),
+                    }
+                )
+            )
             .Publish(id, new ProgramRestarted(2))
             .Publish(id, new ProgramExited(new ProgramExit(ProgramStatus.Lost, 0, 80, 2)));
         Expect("crash", transcript);
@@ -230,14 +430,18 @@ public sealed class SessionTests
         int started = 0;
         var transcript = new Transcript
         {
-            Node = request => request switch
-            {
-                ShellRequest.StartCluster => new ShellReply.Joined(new JoinResult(Address, WasMember: started++ > 0)),
-                ShellRequest.ListMembers => new ShellReply.Members(started > 0 ? members : []),
-                _ => new ShellReply.Failed(new JoinFailedException(JoinFailure.AlreadyMember, Address)),
-            },
+            Node = request =>
+                request switch
+                {
+                    ShellRequest.StartCluster => new ShellReply.Joined(
+                        new JoinResult(Address, WasMember: started++ > 0)
+                    ),
+                    ShellRequest.ListMembers => new ShellReply.Members(started > 0 ? members : []),
+                    _ => new ShellReply.Failed(new JoinFailedException(JoinFailure.AlreadyMember, Address)),
+                },
         };
-        transcript.Type("!cluster_members", "!start_cluster", "!start_cluster")
+        transcript
+            .Type("!cluster_members", "!start_cluster", "!start_cluster")
             .Publish(new MemberChanged(MemberChange.Joined, "node1", Address, "Up"))
             .Publish(new MemberChanged(MemberChange.Joining, "node2", Other, "Joining"))
             .Publish(new MemberChanged(MemberChange.Hello, "node2", Other, "Up"))
@@ -255,12 +459,14 @@ public sealed class SessionTests
         // A port below 100 selects a failure.
         var transcript = new Transcript
         {
-            Node = request => (ShellRequest.JoinCluster)request is { Port: < 100 } join
-                ? new ShellReply.Failed(new JoinFailedException((JoinFailure)join.Port, $"{join.Host}:{join.Port}"))
-                : new ShellReply.Joined(new JoinResult("akka.tcp://iridium@127.0.0.1:2254", WasMember: false)),
+            Node = request =>
+                (ShellRequest.JoinCluster)request is { Port: < 100 } join
+                    ? new ShellReply.Failed(new JoinFailedException((JoinFailure)join.Port, $"{join.Host}:{join.Port}"))
+                    : new ShellReply.Joined(new JoinResult("akka.tcp://iridium@127.0.0.1:2254", WasMember: false)),
         };
         transcript.Type("!join_cluster 127.0.0.1 2254", "!join_cluster localhost:2254", "!join_cluster [::1]:2254");
-        foreach (JoinFailure failure in Enum.GetValues<JoinFailure>()) transcript.Type($"!join_cluster host {(int)failure}");
+        foreach (JoinFailure failure in Enum.GetValues<JoinFailure>())
+            transcript.Type($"!join_cluster host {(int)failure}");
         Expect("join", transcript);
     }
 
@@ -318,12 +524,16 @@ public sealed class SessionTests
         Transcript transcript = new Transcript().Type("!cluster_members").Interrupt().Type("!cluster_members");
         Assert.Single(transcript.Effects.OfType<SessionEffect.CancelRequest>());
         string before = transcript.Text;
-        transcript.Apply(session => session.OnReply(Requests<ShellRequest.ListMembers>(transcript)[0], new ShellReply.Members([])))
+        transcript
+            .Apply(session =>
+                session.OnReply(Requests<ShellRequest.ListMembers>(transcript)[0], new ShellReply.Members([]))
+            )
             .Publish(Script("evil", 1), Chunk(0, "Enter your password:\n"));
         Assert.Equal(before, transcript.Text);
     }
 
-    private static ProgramId Script(string node, int number) => ProgramId.ForScript(ProgramId.DefaultTenant, node, number);
+    private static ProgramId Script(string node, int number) =>
+        ProgramId.ForScript(ProgramId.DefaultTenant, node, number);
 
     private static ProgramId Named(string name) => ProgramId.Parse(ProgramId.DefaultTenant, name);
 
@@ -331,8 +541,21 @@ public sealed class SessionTests
 
     private static ProgramExited Completed(long fuel) => new(new ProgramExit(ProgramStatus.Completed, 0, fuel, 1));
 
-    private static ProgramDescription Describe(ProgramId id, string file, ProgramStatus status, long fuel, int ageSeconds) =>
-        new() { Id = id, File = file, Status = status, Fuel = fuel, CreatedAt = Noon.AddSeconds(-ageSeconds) };
+    private static ProgramDescription Describe(
+        ProgramId id,
+        string file,
+        ProgramStatus status,
+        long fuel,
+        int ageSeconds
+    ) =>
+        new()
+        {
+            Id = id,
+            File = file,
+            Status = status,
+            Fuel = fuel,
+            CreatedAt = Noon.AddSeconds(-ageSeconds),
+        };
 
     private static ShellReply Find(ShellRequest request) =>
         new ShellReply.Found(new ProgramDescription { Id = Named(((ShellRequest.Attach)request).Program) });

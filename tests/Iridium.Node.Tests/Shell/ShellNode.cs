@@ -66,12 +66,15 @@ internal sealed class ShellNode : IAsyncDisposable
     public FakeScreen Screen { get; }
 
     /// <summary>Creates a node that can join a cluster, on a free loopback port.</summary>
-    public static ShellNode InCluster(string alias, string hocon = "") => new($"""
-        {ClusterSettings}
-        iridium.node.alias = {alias}
-        akka.cluster.roles = ["{NodeAlias.ToRole(alias)}"]
-        {hocon}
-        """);
+    public static ShellNode InCluster(string alias, string hocon = "") =>
+        new(
+            $"""
+            {ClusterSettings}
+            iridium.node.alias = {alias}
+            akka.cluster.roles = ["{NodeAlias.ToRole(alias)}"]
+            {hocon}
+            """
+        );
 
     public void Type(string line) => Repl.Tell(new ReplMessages.LineTyped(line));
 
@@ -98,14 +101,20 @@ internal sealed class SampleFiles : ISourceFiles
         ["hello.iasm"] = SamplePrograms.Hello,
         ["forever.iasm"] = SamplePrograms.Forever,
         ["crash.iasm"] = SamplePrograms.Crash,
-        ["counter.py"] = "total = 0\ndef add(number, times=1):\n    global total\n    total += number * times\n    print('now', total)\n    return total",
+        ["counter.py"] =
+            "total = 0\ndef add(number, times=1):\n    global total\n    total += number * times\n"
+            + "    print('now', total)\n    return total",
         ["sum.py"] = "total = 0\nwhile line := input():\n    total += int(line)\n    print(total)",
         ["error.py"] = "total = {}['key']",
-        ["alarm.py"] = "from iridium import send\ndef fail():\n    print('failing')\n    1 / 0\ndef ping(): pass\nsend(fail)\nsend(ping, after=3600)",
+        ["alarm.py"] =
+            "from iridium import send\ndef fail():\n    print('failing')\n    1 / 0\ndef ping(): pass\n"
+            + "send(fail)\nsend(ping, after=3600)",
     };
 
-    public Task<SourceFile> Read(string path, int maxBytes) => Task.FromResult<SourceFile>(
-        _files.TryGetValue(path, out string? text)
-            ? new SourceFile.Found(path, Encoding.UTF8.GetBytes(text)).Translate()
-            : new SourceFile.Unreadable($"There is no file {path}."));
+    public Task<SourceFile> Read(string path, int maxBytes) =>
+        Task.FromResult<SourceFile>(
+            _files.TryGetValue(path, out string? text)
+                ? new SourceFile.Found(path, Encoding.UTF8.GetBytes(text)).Translate()
+                : new SourceFile.Unreadable($"There is no file {path}.")
+        );
 }

@@ -18,7 +18,9 @@ public sealed class ShellOptionsTests
         Config config = ConfigurationFactory.ParseString("iridium.shell.foreground-timeout = 0");
         var failure = Assert.Throws<ConfigurationException>(() => ShellOptions.From(config));
         Assert.StartsWith(
-            "iridium.shell.foreground-timeout is 0, but must be a duration above zero", failure.Message,
-            StringComparison.Ordinal);
+            "iridium.shell.foreground-timeout is 0, but must be a duration above zero",
+            failure.Message,
+            StringComparison.Ordinal
+        );
     }
 }

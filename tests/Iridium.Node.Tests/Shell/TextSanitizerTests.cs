@@ -28,15 +28,23 @@ public sealed class TextSanitizerTests
     }
 
     [Fact]
-    public void No_string_brings_a_control_character_to_a_screen() => Check.One(
-        Config.QuickThrowOnFailure.WithMaxTest(10_000),
-        Prop.ForAll(ArbMap.Default.ArbFor<char[]>(), (char[] characters) =>
-        {
-            string line = ScreenLine.Of(new string(characters)).Text;
-            return line.All(one => char.GetUnicodeCategory(one)
-                is not (UnicodeCategory.Control or UnicodeCategory.Format
-                or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator));
-        }));
+    public void No_string_brings_a_control_character_to_a_screen() =>
+        Check.One(
+            Config.QuickThrowOnFailure.WithMaxTest(10_000),
+            Prop.ForAll(ArbMap.Default.ArbFor<char[]>(), (char[] characters) =>
+            {
+                string line = ScreenLine.Of(new string(characters)).Text;
+                return line.All(one =>
+                    char.GetUnicodeCategory(one)
+                        is not (
+                            UnicodeCategory.Control
+                            or UnicodeCategory.Format
+                            or UnicodeCategory.LineSeparator
+                            or UnicodeCategory.ParagraphSeparator
+                        )
+                );
+            })
+        );
 
     [Fact]
     public void Lines_end_where_the_text_breaks()
@@ -54,7 +62,10 @@ public sealed class TextSanitizerTests
         Assert.Equal(["Hello", "", "a"], lines.Add("lo\r\n\na\nrest").Select(line => line.Text));
         Assert.Equal("rest", lines.Flush());
         Assert.Null(lines.Flush());
-        List<string> broken = [.. lines.Add(new string('x', 2 * OutputLines.MaxLineLength + 1)).Select(line => line.Text)];
+        List<string> broken =
+        [
+            .. lines.Add(new string('x', 2 * OutputLines.MaxLineLength + 1)).Select(line => line.Text),
+        ];
         Assert.Equal(2, broken.Count);
         Assert.Equal("x", lines.Flush());
     }

@@ -7,8 +7,8 @@ using Iridium.Vm.Execution;
 namespace Iridium.Node.Tests.Shell;
 
 /// <summary>
-/// Runs a <see cref="Session"/> on one thread and records what the screen would show. The prompt's machines are interpreted here,
-/// and the test supplies the node's replies.
+/// Runs a <see cref="Session"/> on one thread and records what the screen would show. The prompt's machines are
+/// interpreted here, and the test supplies the node's replies.
 /// </summary>
 internal sealed class Transcript
 {
@@ -69,7 +69,8 @@ internal sealed class Transcript
 
     public Transcript Publish(NodeEvent nodeEvent) => Apply(session => session.OnNodeEvent(nodeEvent, Now));
 
-    public Transcript Publish(ProgramId program, ProgramUpdate update) => Apply(session => session.OnProgramUpdate(program, update, Now));
+    public Transcript Publish(ProgramId program, ProgramUpdate update) =>
+        Apply(session => session.OnProgramUpdate(program, update, Now));
 
     public Transcript Apply(Action<Session> input)
     {
@@ -94,7 +95,8 @@ internal sealed class Transcript
         switch (effect)
         {
             case SessionEffect.Write write:
-                foreach (ScreenLine line in write.Lines) _text.Append(line.Text).Append('\n');
+                foreach (ScreenLine line in write.Lines)
+                    _text.Append(line.Text).Append('\n');
                 break;
             case SessionEffect.Prompt prompt:
                 _text.Append(prompt.Text);
@@ -106,12 +108,15 @@ internal sealed class Transcript
                 Session.OnReply(send.Request, reply);
                 break;
             case SessionEffect.Subscribe subscribe:
-                foreach (ProgramUpdate update in Updates(subscribe)) Session.OnProgramUpdate(subscribe.Program, update, Now);
+                foreach (ProgramUpdate update in Updates(subscribe))
+                    Session.OnProgramUpdate(subscribe.Program, update, Now);
                 break;
             case SessionEffect.Evaluate evaluate:
                 _running = _machines.Prepare(evaluate.Source, [], out PromptEvent? outcome);
-                if (outcome is null) Run();
-                else Session.OnPromptEvent(outcome);
+                if (outcome is null)
+                    Run();
+                else
+                    Session.OnPromptEvent(outcome);
                 break;
             case SessionEffect.WriteInput input:
                 _running!.Reply(input.Line is null ? new HostReply.End() : new HostReply.Text(input.Line));
@@ -135,9 +140,11 @@ internal sealed class Transcript
         switch (request)
         {
             case ShellRequest.ReadFile read:
-                return new ShellReply.FileRead(Files.TryGetValue(read.Path, out string? text)
-                    ? new SourceFile.Found(Path.GetFileName(read.Path), Encoding.Latin1.GetBytes(text)).Translate()
-                    : new SourceFile.Unreadable($"There is no file {read.Path}."));
+                return new ShellReply.FileRead(
+                    Files.TryGetValue(read.Path, out string? text)
+                        ? new SourceFile.Found(Path.GetFileName(read.Path), Encoding.Latin1.GetBytes(text)).Translate()
+                        : new SourceFile.Unreadable($"There is no file {read.Path}.")
+                );
             case ShellRequest.ViewVm view:
                 return new ShellReply.VmViewed(_machines.View(view.Part));
             case ShellRequest.ClearVm when _running is not null:
@@ -156,7 +163,8 @@ internal sealed class Transcript
         Machine machine = _running!;
         List<VmEffect> effects = [];
         RunResult result = Interpreter.Instance.Run(machine, FuelPerStep, effects);
-        foreach (VmEffect.Print print in effects.OfType<VmEffect.Print>()) Session.OnPromptEvent(new PromptEvent.Printed(print.Text));
+        foreach (VmEffect.Print print in effects.OfType<VmEffect.Print>())
+            Session.OnPromptEvent(new PromptEvent.Printed(print.Text));
         if (result.Ended)
         {
             _running = null;

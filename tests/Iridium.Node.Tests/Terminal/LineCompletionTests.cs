@@ -17,7 +17,10 @@ public sealed class LineCompletionTests
         await node.Type("!start counter.py --memory", "Started counter in memory");
         await node.Type("!spawn hello.iasm", "hello.iasm finished");
         await node.Type("!spawn forever.iasm", "Spawned node1/2");
-        var sessions = new Sessions(node.System, node.Client, node.Cluster) { CompletionTimeout = TimeSpan.FromSeconds(60) };
+        var sessions = new Sessions(node.System, node.Client, node.Cluster)
+        {
+            CompletionTimeout = TimeSpan.FromSeconds(60),
+        };
         sessions.Open(new DaemonScreen(TextWriter.Null));
         var completion = new LineCompletion(sessions.Known, sessions.Complete);
 

@@ -10,17 +10,23 @@ public sealed class LineEditorTests
 {
     private static readonly string[] Commands = ["!quit", "!history", "!program", "!ps"];
 
-    private static readonly LineEditor Editor = new(before => before.StartsWith('!')
-        ? new CompletionWords(0, [.. Commands.Where(c => c.StartsWith(before, StringComparison.Ordinal))])
-        : new CompletionWords(0, []));
+    private static readonly LineEditor Editor = new(before =>
+        before.StartsWith('!')
+            ? new CompletionWords(0, [.. Commands.Where(c => c.StartsWith(before, StringComparison.Ordinal))])
+            : new CompletionWords(0, [])
+    );
 
-    private static (LineState State, List<LineEvent> Events) Press(LineState state, params IEnumerable<Keystroke> strokes)
+    private static (LineState State, List<LineEvent> Events) Press(
+        LineState state,
+        params IEnumerable<Keystroke> strokes
+    )
     {
         List<LineEvent> events = [];
         foreach (Keystroke stroke in strokes)
         {
             (state, LineEvent? happened) = Editor.Press(state, stroke);
-            if (happened is not null) events.Add(happened);
+            if (happened is not null)
+                events.Add(happened);
         }
         return (state, events);
     }
@@ -28,7 +34,7 @@ public sealed class LineEditorTests
     /// <summary>Key names are in angle brackets, and everything else is typed: <c>ab&lt;Left&gt;c</c>.</summary>
     private static IEnumerable<Keystroke> Keys(string script)
     {
-        for (int at = 0; at < script.Length;)
+        for (int at = 0; at < script.Length; )
         {
             int end = script[at] == '<' ? script.IndexOf('>', at) : -1;
             if (end > 0 && Enum.TryParse(script[(at + 1)..end], out Key key))
@@ -38,7 +44,8 @@ public sealed class LineEditorTests
                 continue;
             }
             int length = StringInfo.GetNextTextElementLength(script, at);
-            foreach (Keystroke typed in Keystroke.Typing(script.Substring(at, length))) yield return typed;
+            foreach (Keystroke typed in Keystroke.Typing(script.Substring(at, length)))
+                yield return typed;
             at += length;
         }
     }
@@ -94,8 +101,10 @@ public sealed class LineEditorTests
 
     [Fact]
     public void Empty_and_repeated_lines_do_not_fill_the_history() =>
-        Assert.Equal(["a", "b", "a"],
-            Press(LineState.Empty, Keys("a<Enter>a<Enter>   <Enter><Enter>b<Enter>a<Enter>")).State.History.ToArray());
+        Assert.Equal(
+            ["a", "b", "a"],
+            Press(LineState.Empty, Keys("a<Enter>a<Enter>   <Enter><Enter>b<Enter>a<Enter>")).State.History.ToArray()
+        );
 
     [Fact]
     public void The_history_drops_its_oldest_lines()
@@ -119,7 +128,8 @@ public sealed class LineEditorTests
     public void Tab_shows_the_choices_when_there_are_several()
     {
         LineEvent.Choices choices = Assert.IsType<LineEvent.Choices>(
-            Assert.Single(Press(LineState.Empty, Keys("!p<Tab>")).Events));
+            Assert.Single(Press(LineState.Empty, Keys("!p<Tab>")).Events)
+        );
         Assert.Equal(["!program", "!ps"], choices.Words.ToArray());
     }
 
@@ -153,20 +163,22 @@ public sealed class LineEditorTests
     {
         string[] pieces = ["a", " ", "日", "e", "\u0301", "😀", "👍🏽", "!", "p"];
         Gen<Keystroke> typed = Gen.Elements(pieces.SelectMany(Keystroke.Typing).ToArray());
-        Gen<Keystroke> pressed = Gen.Elements(Enum.GetValues<Key>().Where(k => k != Key.Character)
-            .Select(k => new Keystroke(k)).ToArray());
+        Gen<Keystroke> pressed = Gen.Elements(
+            Enum.GetValues<Key>().Where(k => k != Key.Character).Select(k => new Keystroke(k)).ToArray()
+        );
         Arbitrary<Keystroke[]> strokes = Gen.ArrayOf(Gen.Frequency((3, typed), (2, pressed))).ToArbitrary();
         Check.One(Config.QuickThrowOnFailure.WithMaxTest(500), Prop.ForAll(strokes, keys =>
-        {
-            LineState line = LineState.Empty;
-            foreach (Keystroke key in keys)
             {
-                (line, LineEvent? happened) = Editor.Press(line, key);
-                int[] borders = [.. StringInfo.ParseCombiningCharacters(line.Text), line.Text.Length];
-                Assert.Contains(line.Cursor, borders);
-                Assert.InRange(line.Recalled, 0, line.History.Length);
-                if (happened is LineEvent.Submitted) Assert.Equal("", line.Text);
-            }
-        }));
+                LineState line = LineState.Empty;
+                foreach (Keystroke key in keys)
+                {
+                    (line, LineEvent? happened) = Editor.Press(line, key);
+                    int[] borders = [.. StringInfo.ParseCombiningCharacters(line.Text), line.Text.Length];
+                    Assert.Contains(line.Cursor, borders);
+                    Assert.InRange(line.Recalled, 0, line.History.Length);
+                    if (happened is LineEvent.Submitted)
+                        Assert.Equal("", line.Text);
+                }
+            }));
     }
 }

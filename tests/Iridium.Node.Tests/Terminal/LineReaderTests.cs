@@ -48,12 +48,14 @@ public sealed class LineReaderTests
 
         public void Type(string text)
         {
-            foreach (char character in text) _typed.Add(character);
+            foreach (char character in text)
+                _typed.Add(character);
         }
 
         public override int Read(char[] buffer, int index, int count)
         {
-            if (_typed.Count == 0) hesitates();
+            if (_typed.Count == 0)
+                hesitates();
             buffer[index] = _typed.Take();
             return 1;
         }

@@ -52,6 +52,8 @@ public sealed class PlainScreenTests
     {
         string text = await Transcript(new string('x', LineEditor.LineCharacters + 1) + "\nb\n", echo: true);
         Assert.Equal(
-            $"Welcome\n>>> {new string('x', 40)}…\nNot run: a line has at most 4096 characters.\n>>> b\ngot b\n", text);
+            $"Welcome\n>>> {new string('x', 40)}…\nNot run: a line has at most 4096 characters.\n>>> b\ngot b\n",
+            text
+        );
     }
 }

@@ -24,7 +24,8 @@ public sealed class ShellStateTests
         public Person Sees(params IEnumerable<ShellInput> inputs)
         {
             var output = new StringBuilder();
-            foreach (ShellInput input in inputs) State = State.After(input, Editor, output, _effects);
+            foreach (ShellInput input in inputs)
+                State = State.After(input, Editor, output, _effects);
             State = State.Settled(output);
             Sent += output;
             Terminal.Send(output.ToString());
@@ -63,7 +64,10 @@ public sealed class ShellStateTests
     [Fact]
     public void A_submitted_line_stays_and_the_reply_follows()
     {
-        Person person = new Person(40, 10).Sees(Prompt).Types("!quit").Presses(Key.Enter)
+        Person person = new Person(40, 10)
+            .Sees(Prompt)
+            .Types("!quit")
+            .Presses(Key.Enter)
             .Sees(Line("Farewell! Have a great day!"), new ShellInput.Closed(0));
         Assert.Equal([">>> !quit", "Farewell! Have a great day!"], person.Terminal.Lines);
         Assert.Equal([new ShellEffect.Submit("!quit"), new ShellEffect.Exit(0)], person.Effects);
@@ -127,8 +131,12 @@ public sealed class ShellStateTests
     [Fact]
     public void In_a_block_tab_indents_and_a_pasted_blank_line_goes_with_the_next()
     {
-        Person person = new Person(80, 24).Sees(new ShellInput.Prompted(Texts.ContinuationPrompt))
-            .Presses(Key.PastedBlankLine).Presses(Key.Tab).Types("pass").Presses(Key.Enter);
+        Person person = new Person(80, 24)
+            .Sees(new ShellInput.Prompted(Texts.ContinuationPrompt))
+            .Presses(Key.PastedBlankLine)
+            .Presses(Key.Tab)
+            .Types("pass")
+            .Presses(Key.Enter);
         Assert.Equal([new ShellEffect.Submit("\n    pass")], person.Effects);
     }
 
@@ -140,8 +148,8 @@ public sealed class ShellStateTests
     }
 
     /// <summary>
-    /// After any sequence of inputs, the screen shows every written and submitted line once and in order, followed by the prompt with the cursor in
-    /// its place.
+    /// After any sequence of inputs, the screen shows every written and submitted line once and in order, followed by
+    /// the prompt with the cursor in its place.
     /// </summary>
     [Fact]
     public void Nothing_is_ever_torn_lost_or_doubled()
@@ -149,37 +157,66 @@ public sealed class ShellStateTests
         string[] pieces = ["a", "b ", "日", "e\u0301", "😀"];
         Gen<ShellInput> typed = Gen.Elements(pieces.SelectMany(Keystroke.Typing).ToArray())
             .Select(ShellInput (stroke) => new ShellInput.KeyPressed(stroke));
-        Key[] keys = [Key.Left, Key.Right, Key.Home, Key.End, Key.Backspace, Key.Delete, Key.Enter, Key.Up, Key.Interrupt];
+        Key[] keys =
+        [
+            Key.Left,
+            Key.Right,
+            Key.Home,
+            Key.End,
+            Key.Backspace,
+            Key.Delete,
+            Key.Enter,
+            Key.Up,
+            Key.Interrupt,
+        ];
         Gen<ShellInput> pressed = Gen.Elements(keys)
             .Select(ShellInput (key) => new ShellInput.KeyPressed(new Keystroke(key)));
-        Gen<ShellInput> written = Gen.Elements("event", "", "a line that is wider than the terminal is", "日本語日本語日本語")
+        Gen<ShellInput> written = Gen.Elements(
+                "event",
+                "",
+                "a line that is wider than the terminal is",
+                "日本語日本語日本語"
+            )
             .Select(ShellInput (text) => Line(text));
-        Gen<ShellInput> input = Gen.Frequency((6, typed), (4, pressed), (2, written), (2, Gen.Constant<ShellInput>(Prompt)));
+        Gen<ShellInput> input = Gen.Frequency(
+            (6, typed),
+            (4, pressed),
+            (2, written),
+            (2, Gen.Constant<ShellInput>(Prompt))
+        );
         Arbitrary<(int, ShellInput[])> cases = Gen.Choose(7, 12)
-            .SelectMany(columns => Gen.ArrayOf(input).Select(inputs => (columns, inputs))).ToArbitrary();
+            .SelectMany(columns => Gen.ArrayOf(input).Select(inputs => (columns, inputs)))
+            .ToArbitrary();
 
         Check.One(Config.QuickThrowOnFailure.WithMaxTest(500), Prop.ForAll(cases, run =>
-        {
-            (int columns, ShellInput[] inputs) = run;
-            var person = new Person(columns, 200);
-            List<string> expected = [];
-            foreach (ShellInput next in inputs)
             {
-                TerminalView before = person.State.View with { Text = person.State.Line.Text };
-                person.Sees(next);
-                if (next is ShellInput.Written w) expected.AddRange(Rows(w.Lines[0].Text, columns));
-                // One input may finish several lines, when keys were typed ahead; those runs are checked by their
-                // ends.
-                if (next is ShellInput.Prompted && person.Effects.Count > 0 && before.Prompt is null) return;
-                if (before.Prompt is null || next is not ShellInput.KeyPressed key) continue;
-                if (key.Stroke.Key == Key.Enter) expected.AddRange(Rows(before.Prompt + before.Text, columns, finished: true));
-                if (key.Stroke.Key == Key.Interrupt) expected.AddRange(Rows(before.Prompt + before.Text + "^C", columns));
-            }
-            TerminalView view = person.State.View;
-            if (view.Prompt is not null) expected.AddRange(Rows(view.Prompt + view.Text, columns));
-            while (expected.Count > 0 && expected[^1].Length == 0) expected.RemoveAt(expected.Count - 1);
-            Assert.Equal(expected, person.Terminal.Lines);
-        }));
+                (int columns, ShellInput[] inputs) = run;
+                var person = new Person(columns, 200);
+                List<string> expected = [];
+                foreach (ShellInput next in inputs)
+                {
+                    TerminalView before = person.State.View with { Text = person.State.Line.Text };
+                    person.Sees(next);
+                    if (next is ShellInput.Written w)
+                        expected.AddRange(Rows(w.Lines[0].Text, columns));
+                    // One input may finish several lines, when keys were typed ahead; those runs are checked by their
+                    // ends.
+                    if (next is ShellInput.Prompted && person.Effects.Count > 0 && before.Prompt is null)
+                        return;
+                    if (before.Prompt is null || next is not ShellInput.KeyPressed key)
+                        continue;
+                    if (key.Stroke.Key == Key.Enter)
+                        expected.AddRange(Rows(before.Prompt + before.Text, columns, finished: true));
+                    if (key.Stroke.Key == Key.Interrupt)
+                        expected.AddRange(Rows(before.Prompt + before.Text + "^C", columns));
+                }
+                TerminalView view = person.State.View;
+                if (view.Prompt is not null)
+                    expected.AddRange(Rows(view.Prompt + view.Text, columns));
+                while (expected.Count > 0 && expected[^1].Length == 0)
+                    expected.RemoveAt(expected.Count - 1);
+                Assert.Equal(expected, person.Terminal.Lines);
+            }));
     }
 
     private static List<string> Rows(string text, int columns, bool finished = false)
@@ -189,7 +226,8 @@ public sealed class ShellStateTests
         List<string> rows = terminal.Lines;
         rows[^1] = rows[^1][..^1].TrimEnd();
         // A line that ends at the right edge gets an empty row if the cursor had to be shown beyond it.
-        if (!finished && rows.Count > 1 && rows[^1].Length == 0) rows.RemoveAt(rows.Count - 1);
+        if (!finished && rows.Count > 1 && rows[^1].Length == 0)
+            rows.RemoveAt(rows.Count - 1);
         return [.. rows.Select(row => row.TrimEnd())];
     }
 }

@@ -15,11 +15,16 @@ public sealed class StandardStreamsTests : IDisposable
     [InlineData("</dev/null")]
     [InlineData("<&-")]
     public Task Without_standard_input_the_demo_serves_until_a_signal_and_stops_without_a_warning(string redirection) =>
-        A_closed_full_or_unusual_stream_has_a_clear_outcome($"""
+        A_closed_full_or_unusual_stream_has_a_clear_outcome(
+            $"""
             iridium dev --demo --nodes=1 $node --log-file=node.log {redirection} >wait & p=$!
             (grep -m1 -o 'shop is open'; kill $p; cat >rest) <wait
             wait $p && ! grep 'it is closed' rest node*.log
-            """, 0, "shop is open\n", "");
+            """,
+            0,
+            "shop is open\n",
+            ""
+        );
 
     [Theory]
     [InlineData("echo 'print(2 + 3)' | iridium -", 0, "5\n", "")]
@@ -32,32 +37,57 @@ public sealed class StandardStreamsTests : IDisposable
     [InlineData("iridium hello.py >&-", 74, "", "iridium: the output cannot be written: it is closed\n")]
     [InlineData("iridium hello.py >/dev/full", 74, "", "iridium: the output cannot be written: No space left")]
     [InlineData("iridium --help >/dev/full", 74, "", "iridium: the output cannot be written: No space left")]
-    [InlineData("echo '!help' | iridium $node >/dev/full", 74, "", "iridium: the output cannot be written: No space left")]
+    [InlineData(
+        "echo '!help' | iridium $node >/dev/full",
+        74,
+        "",
+        "iridium: the output cannot be written: No space left"
+    )]
     [InlineData("(iridium endless.py; echo $? >&2) | head -1", 0, "tick\n", "141\n")]
-    [InlineData("(iridium endless.py & p=$!; read line <wait; kill $p; wait $p; echo $? >&2) | (read line; echo >wait; cat >/dev/null)", 0, "", "143\n")]
+    [InlineData(
+        "(iridium endless.py & p=$!; read line <wait; kill $p; wait $p; echo $? >&2) | (read line; echo >wait; "
+            + "cat >/dev/null)",
+        0,
+        "",
+        "143\n"
+    )]
     // The reader takes the start of more output than a pipe holds, and then blocks until the node has exited.
-    [InlineData("""
-        (echo 'print("x" * 200000)' | iridium $node & p=$!; cat wait; kill $p; wait $p; echo ended $? >&2; : >wait) |
-        (grep -q xxx; : >wait; cat wait)
-        """, 0, "", "ended 0\n")]
+    [InlineData(
+        """
+            (echo 'print("x" * 200000)' | iridium $node & p=$!; cat wait; kill $p; wait $p; echo ended $? >&2; : >wait) |
+            (grep -q xxx; : >wait; cat wait)
+            """,
+        0,
+        "",
+        "ended 0\n"
+    )]
     [InlineData("mkdir gone; cd gone; rmdir ../gone; iridium hello.py", 3, "", "There is no file hello.py")]
     public async Task A_closed_full_or_unusual_stream_has_a_clear_outcome(
-        string line, int code, string output, string errors)
+        string line,
+        int code,
+        string output,
+        string errors
+    )
     {
-        if (!OperatingSystem.IsLinux()) return;
+        if (!OperatingSystem.IsLinux())
+            return;
         _folder.File("hello.py", "print('hello')\n");
         _folder.File("ask.py", "print(input('name? '))\n");
         _folder.File("count.py", "import sys\nprint(sum(map(len, sys.stdin)))\n");
         _folder.File("endless.py", "while True: print('tick')\n");
         var start = new ProcessStartInfo("sh", ["-c", $"mkfifo wait; {line}"])
         {
-            WorkingDirectory = _folder.Path, RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true,
+            WorkingDirectory = _folder.Path,
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
         };
         start.Environment["PATH"] = $"{AppContext.BaseDirectory}:{start.Environment["PATH"]}";
         start.Environment["node"] = $"--server-bind-port=0 --http-port=0 --data-root-dir={_folder.Path}";
         using Process shell = Process.Start(start)!;
         shell.StandardInput.Close();
-        Task<string> said = shell.StandardOutput.ReadToEndAsync(), printedErrors = shell.StandardError.ReadToEndAsync();
+        Task<string> said = shell.StandardOutput.ReadToEndAsync(),
+            printedErrors = shell.StandardError.ReadToEndAsync();
         Assert.StartsWith(output, await said, StringComparison.Ordinal);
         Assert.Contains(errors, await printedErrors, StringComparison.Ordinal);
         await shell.WaitForExitAsync();

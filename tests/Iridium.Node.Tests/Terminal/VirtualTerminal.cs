@@ -4,7 +4,10 @@ using Iridium.Node.Terminal;
 
 namespace Iridium.Node.Tests.Terminal;
 
-/// <summary>Interprets the shell's output as a VT100 would (autowrap, cursor moves, erasing, scrolling), so that a test sees what a user sees.</summary>
+/// <summary>
+/// Interprets the shell's output as a VT100 would (autowrap, cursor moves, erasing, scrolling), so that a test sees
+/// what a user sees.
+/// </summary>
 internal sealed class VirtualTerminal(int columns, int rows)
 {
     private readonly List<string[]> _lines = [new string[columns]];
@@ -24,14 +27,15 @@ internal sealed class VirtualTerminal(int columns, int rows)
         get
         {
             List<string> lines = [.. _lines.Select(cells => string.Concat(cells.Select(c => c ?? " ")).TrimEnd())];
-            while (lines.Count > 0 && lines[^1].Length == 0) lines.RemoveAt(lines.Count - 1);
+            while (lines.Count > 0 && lines[^1].Length == 0)
+                lines.RemoveAt(lines.Count - 1);
             return lines;
         }
     }
 
     public void Send(string text)
     {
-        for (int at = 0; at < text.Length;)
+        for (int at = 0; at < text.Length; )
         {
             char c = text[at];
             if (c == '\e')
@@ -40,11 +44,16 @@ internal sealed class VirtualTerminal(int columns, int rows)
                 continue;
             }
             int length = c < ' ' ? 1 : StringInfo.GetNextTextElementLength(text, at);
-            if (c == '\r') (_column, _wrapPending) = (0, false);
-            else if (c == '\n') Down();
-            else if (c == '\a') Bells++;
-            else if (c < ' ') throw new InvalidOperationException($"control character {(int)c} was sent");
-            else Print(text.Substring(at, length));
+            if (c == '\r')
+                (_column, _wrapPending) = (0, false);
+            else if (c == '\n')
+                Down();
+            else if (c == '\a')
+                Bells++;
+            else if (c < ' ')
+                throw new InvalidOperationException($"control character {(int)c} was sent");
+            else
+                Print(text.Substring(at, length));
             at += length;
         }
     }
@@ -59,9 +68,11 @@ internal sealed class VirtualTerminal(int columns, int rows)
             Down();
         }
         _lines[_row][_column] = element;
-        if (width == 2) _lines[_row][_column + 1] = "";
+        if (width == 2)
+            _lines[_row][_column + 1] = "";
         _column += width;
-        if (_column < columns) return;
+        if (_column < columns)
+            return;
         _column = columns - 1;
         _wrapPending = true;
     }
@@ -70,15 +81,18 @@ internal sealed class VirtualTerminal(int columns, int rows)
     {
         _wrapPending = false;
         _row++;
-        if (_row == _lines.Count) _lines.Add(new string[columns]);
-        if (_row - _top >= rows) _top++;
+        if (_row == _lines.Count)
+            _lines.Add(new string[columns]);
+        if (_row - _top >= rows)
+            _top++;
     }
 
     private int Control(string text, int at)
     {
         Assert.Equal('[', text[at++]);
         var digits = new StringBuilder();
-        while (char.IsAsciiDigit(text[at])) digits.Append(text[at++]);
+        while (char.IsAsciiDigit(text[at]))
+            digits.Append(text[at++]);
         int number = digits.Length == 0 ? 1 : int.Parse(digits.ToString(), CultureInfo.InvariantCulture);
         _wrapPending = false;
         switch (text[at])
@@ -95,7 +109,8 @@ internal sealed class VirtualTerminal(int columns, int rows)
                 break;
             case 'J':
                 _lines.RemoveRange(_top, _lines.Count - _top);
-                while (_lines.Count <= _row) _lines.Add(new string[columns]);
+                while (_lines.Count <= _row)
+                    _lines.Add(new string[columns]);
                 break;
             case 'H':
                 (_row, _column) = (_top, 0);

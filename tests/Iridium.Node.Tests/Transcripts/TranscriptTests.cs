@@ -7,8 +7,8 @@ using Iridium.Node.Tests.Shell;
 namespace Iridium.Node.Tests.Transcripts;
 
 /// <summary>
-/// Whole sessions with the real tool, without a terminal. The input is whatever follows the prompts in the golden file. <c>UPDATE_GOLDEN=1</c>
-/// regenerates the files; review the diff afterward.
+/// Whole sessions with the real tool, without a terminal. The input is whatever follows the prompts in the golden file.
+/// <c>UPDATE_GOLDEN=1</c> regenerates the files; review the diff afterward.
 /// </summary>
 public sealed partial class TranscriptTests : IDisposable
 {
@@ -28,8 +28,10 @@ public sealed partial class TranscriptTests : IDisposable
         string expected = await File.ReadAllTextAsync(golden);
         IEnumerable<string> typed = Prompted().Matches(expected).Select(match => match.Groups[1].Value);
         string said = await Play(typed);
-        if (Environment.GetEnvironmentVariable("UPDATE_GOLDEN") == "1") await File.WriteAllTextAsync(golden, said);
-        else Assert.Equal(expected, said);
+        if (Environment.GetEnvironmentVariable("UPDATE_GOLDEN") == "1")
+            await File.WriteAllTextAsync(golden, said);
+        else
+            Assert.Equal(expected, said);
     }
 
     [GeneratedRegex("^(?:>>> |Please enter the path to the file you wish to load: )(.*)$", RegexOptions.Multiline)]
@@ -47,8 +49,12 @@ public sealed partial class TranscriptTests : IDisposable
         {
             ArgumentList =
             {
-                "--node-alias=node1", "--server-bind-port=0", "--http-port=0", $"--log-file={_folder.File("log")}",
-                "--config", _folder.File("timeouts.conf", LongTimeout),
+                "--node-alias=node1",
+                "--server-bind-port=0",
+                "--http-port=0",
+                $"--log-file={_folder.File("log")}",
+                "--config",
+                _folder.File("timeouts.conf", LongTimeout),
                 $"--data-root-dir={_folder.Path}",
             },
             WorkingDirectory = Folder(),
@@ -60,7 +66,8 @@ public sealed partial class TranscriptTests : IDisposable
         using Process process = Process.Start(start)!;
         Task<string> output = process.StandardOutput.ReadToEndAsync();
         Task<string> errors = process.StandardError.ReadToEndAsync();
-        foreach (string line in typed) await process.StandardInput.WriteLineAsync(line);
+        foreach (string line in typed)
+            await process.StandardInput.WriteLineAsync(line);
         process.StandardInput.Close();
         await process.WaitForExitAsync().WaitAsync(Timeout);
         Assert.Equal("", await errors);

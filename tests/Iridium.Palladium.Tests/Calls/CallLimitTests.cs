@@ -39,8 +39,9 @@ public sealed class CallLimitTests
     private int _tickets;
 
     public CallLimitTests() =>
-        _program = PythonScript.Compile(Source, host: new HostFunctions().Add("ticket", () => ++_tickets))
-        .Start(new Limits { Memory = 2 << 20, Output = 100 });
+        _program = PythonScript
+            .Compile(Source, host: new HostFunctions().Add("ticket", () => ++_tickets))
+            .Start(new Limits { Memory = 2 << 20, Output = 100 });
 
     [Theory, InlineData(0), InlineData(7), InlineData(300)]
     public void After_too_much_memory_the_variables_are_as_before_the_call(int calls)
@@ -70,29 +71,37 @@ public sealed class CallLimitTests
     public void Output_is_counted_for_each_call()
     {
         Assert.Equal("Output", Assert.Throws<LimitException>(() => _program.Call("talk", 200)).Limit);
-        for (int call = 0; call < 3; call++) _program.Call("talk", 80);
+        for (int call = 0; call < 3; call++)
+            _program.Call("talk", 80);
     }
 
     [Fact]
     public void A_result_that_expands_when_it_is_copied_is_rejected()
     {
-        Assert.Contains("would be larger", Assert.Throws<InvalidResultException>(() => _program.Call("shared")).Message);
+        Assert.Contains(
+            "would be larger",
+            Assert.Throws<InvalidResultException>(() => _program.Call("shared")).Message
+        );
         Assert.Throws<InvalidResultException>(() => _program.Call<JsonElement>("shared"));
     }
 
     [Fact]
     public void A_call_that_runs_out_of_fuel_leaves_no_local_decimal_context_behind()
     {
-        PythonProgram program = PythonScript.Compile("""
-            from decimal import Decimal, getcontext, localcontext
-            getcontext().prec = 5
-            def spin():
-                with localcontext(prec=3):
-                    while True: pass
-            def outer():
-                with localcontext(prec=2), localcontext(prec=1): spin()
-            def third(): return str(Decimal(1) / 3)
-            """).Start(new Limits { Fuel = 100_000 });
+        PythonProgram program = PythonScript
+            .Compile(
+                """
+                from decimal import Decimal, getcontext, localcontext
+                getcontext().prec = 5
+                def spin():
+                    with localcontext(prec=3):
+                        while True: pass
+                def outer():
+                    with localcontext(prec=2), localcontext(prec=1): spin()
+                def third(): return str(Decimal(1) / 3)
+                """
+            )
+            .Start(new Limits { Fuel = 100_000 });
         Assert.Throws<LimitException>(() => program.Call<object>("outer"));
         Assert.Equal("0.33333", program.Call<string>("third"));
     }

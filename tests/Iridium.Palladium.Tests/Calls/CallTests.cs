@@ -29,7 +29,10 @@ public sealed class CallTests
     public void The_environment_is_what_the_host_gives()
     {
         var host = new PythonHost { Environment = new Dictionary<string, string> { ["STAGE"] = "test" } };
-        Assert.Equal("{'STAGE': 'test'}", PythonScript.Compile("import os\nseen = str(dict(os.environ))").Start(host: host).Get<string>("seen"));
+        Assert.Equal(
+            "{'STAGE': 'test'}",
+            PythonScript.Compile("import os\nseen = str(dict(os.environ))").Start(host: host).Get<string>("seen")
+        );
     }
 
     [Fact]
@@ -37,7 +40,9 @@ public sealed class CallTests
     {
         var order = new Order("Ada", "CH", [new Line("pen", 3), new Line("ink", 500)], Status.Paid);
         Assert.Equal(
-            ["we do not deliver to CH", "500 of ink are too many"], _rules.Call<List<string>>("problems", order));
+            ["we do not deliver to CH", "500 of ink are too many"],
+            _rules.Call<List<string>>("problems", order)
+        );
         Assert.Empty(_rules.Call<string[]>("problems", order with { Country = "DE" }, 500));
     }
 
@@ -45,7 +50,8 @@ public sealed class CallTests
     public void Variables_persist_between_calls()
     {
         JsonElement order = JsonSerializer.SerializeToElement(new { country = "FR", lines = Array.Empty<int>() });
-        for (int call = 0; call < 3; call++) _rules.Call("problems", order);
+        for (int call = 0; call < 3; call++)
+            _rules.Call("problems", order);
         Assert.Equal(3, _rules.Get<int>("seen"));
         _rules.Set("seen", 10);
         _rules.Call("problems", order);
@@ -63,10 +69,14 @@ public sealed class CallTests
     [InlineData("Point(1, 2)", """{"x":1,"y":2}""")]
     [InlineData("Color.RED", "\"red\"")]
     [InlineData("(n * n for n in range(4))", "[0,1,4,9]")]
-    [InlineData("order", """{"customer":"Ada","country":"DE","lines":[{"article":"pen","quantity":3}],"status":"Paid"}""")]
+    [InlineData(
+        "order",
+        """{"customer":"Ada","country":"DE","lines":[{"article":"pen","quantity":3}],"status":"Paid"}"""
+    )]
     public void Values_are_returned_as_JSON(string expression, string json)
     {
-        PythonProgram program = Start($"""
+        PythonProgram program = Start(
+            $"""
             from dataclasses import dataclass
             from datetime import date, datetime
             from decimal import Decimal
@@ -82,7 +92,8 @@ public sealed class CallTests
 
             def give(order):
                 return {expression}
-            """);
+            """
+        );
         var order = new Order("Ada", "DE", [new Line("pen", 3)], Status.Paid);
         Assert.Equal(json, program.Call<JsonElement>("give", order).GetRawText());
     }
@@ -92,8 +103,14 @@ public sealed class CallTests
     {
         PythonProgram echo = Start("def echo(value): return value");
         Assert.Equal(new DateTime(2024, 2, 29, 1, 2, 3, 4), Echo(new DateTime(2024, 2, 29, 1, 2, 3, 4)));
-        Assert.Equal(new DateTime(2024, 2, 29, 1, 2, 3, DateTimeKind.Utc), Echo(new DateTime(2024, 2, 29, 1, 2, 3, DateTimeKind.Utc)));
-        Assert.Equal(DateTimeOffset.UnixEpoch.ToOffset(TimeSpan.FromHours(2)), Echo(DateTimeOffset.UnixEpoch.ToOffset(TimeSpan.FromHours(2))));
+        Assert.Equal(
+            new DateTime(2024, 2, 29, 1, 2, 3, DateTimeKind.Utc),
+            Echo(new DateTime(2024, 2, 29, 1, 2, 3, DateTimeKind.Utc))
+        );
+        Assert.Equal(
+            DateTimeOffset.UnixEpoch.ToOffset(TimeSpan.FromHours(2)),
+            Echo(DateTimeOffset.UnixEpoch.ToOffset(TimeSpan.FromHours(2)))
+        );
         Assert.Equal(new DateOnly(2024, 2, 29), Echo(new DateOnly(2024, 2, 29)));
         Assert.Equal(new TimeOnly(23, 59), Echo(new TimeOnly(23, 59)));
         Assert.Equal(TimeSpan.FromDays(1.5), Echo(TimeSpan.FromDays(1.5)));
@@ -124,14 +141,20 @@ public sealed class CallTests
     {
         var missing = Assert.Throws<MissingFunctionException>(() => _rules.Call("problem", 1));
         Assert.Equal("The program has no function 'problem'. Did you mean 'problems'?", missing.Message);
-        Assert.Equal("'seen' is a int and cannot be called.", Assert.Throws<MissingFunctionException>(() => _rules.Call("seen")).Message);
+        Assert.Equal(
+            "'seen' is a int and cannot be called.",
+            Assert.Throws<MissingFunctionException>(() => _rules.Call("seen")).Message
+        );
     }
 
     [Fact]
     public void A_script_with_errors_cannot_be_started()
     {
         PythonScript script = PythonScript.Compile("if 1\n    pass\nx = = 2\n", "rules.py");
-        Assert.Equal(["1:5 expected ':'", "3:5 invalid syntax"], script.Errors.Select(error => $"{error.Line}:{error.Column} {error.Message}"));
+        Assert.Equal(
+            ["1:5 expected ':'", "3:5 invalid syntax"],
+            script.Errors.Select(error => $"{error.Line}:{error.Column} {error.Message}")
+        );
         Assert.Equal(2, Assert.Throws<InvalidScriptException>(() => script.Start()).Errors.Length);
     }
 
@@ -144,7 +167,13 @@ public sealed class CallTests
     {
         PythonProgram program = Start(
             $"total = 0\ndef greedy():\n    global total\n    total += 1\n    {body}\n\ndef read(): return total\n",
-            new Limits { Fuel = 10_000_000, Memory = 4 << 20, Output = 1 << 20 });
+            new Limits
+            {
+                Fuel = 10_000_000,
+                Memory = 4 << 20,
+                Output = 1 << 20,
+            }
+        );
         var cut = Assert.Throws<LimitException>(() => program.Call("greedy"));
         Assert.Equal(limit, cut.Limit);
         Assert.Contains($"Limits.{limit}", cut.Message);
@@ -154,7 +183,11 @@ public sealed class CallTests
     [Fact]
     public void An_uncaught_MemoryError_of_an_async_call_is_the_limit_and_is_undone()
     {
-        PythonProgram program = Start("kept = []\nasync def greedy():\n    while True: kept.append('x' * (100_000 + len(kept)))\ndef read(): return len(kept)", new Limits { Memory = 1 << 20 });
+        PythonProgram program = Start(
+            "kept = []\nasync def greedy():\n    while True: kept.append('x' * (100_000 + len(kept)))\n"
+                + "def read(): return len(kept)",
+            new Limits { Memory = 1 << 20 }
+        );
         Assert.Contains(":3  while True", Assert.Throws<LimitException>(() => program.Call("greedy")).Traceback);
         Assert.Equal(0, program.Call<int>("read"));
     }
@@ -162,9 +195,15 @@ public sealed class CallTests
     [Fact]
     public void A_fraction_is_copied_as_a_string_and_private_state_is_not_dropped_silently()
     {
-        PythonProgram program = Start("import fractions, pathlib\ndef share(): return [fractions.Fraction(-1, 8)]\ndef path(): return pathlib.PurePosixPath('a')");
+        PythonProgram program = Start(
+            "import fractions, pathlib\ndef share(): return [fractions.Fraction(-1, 8)]\n"
+                + "def path(): return pathlib.PurePosixPath('a')"
+        );
         Assert.Equal(["-1/8"], program.Call<string[]>("share"));
-        Assert.Contains("only private attributes", Assert.Throws<InvalidResultException>(() => program.Call<object>("path")).Message);
+        Assert.Contains(
+            "only private attributes",
+            Assert.Throws<InvalidResultException>(() => program.Call<object>("path")).Message
+        );
     }
 
     [Fact]
@@ -172,8 +211,10 @@ public sealed class CallTests
     {
         using var cancelled = new CancellationTokenSource();
         PythonProgram program = Start(
-            "def wait():\n    print('.')\n    while True: pass\n\ndef answer(): return 42\n", new Limits { Fuel = long.MaxValue },
-            new PythonHost { Output = _ => cancelled.Cancel() });
+            "def wait():\n    print('.')\n    while True: pass\n\ndef answer(): return 42\n",
+            new Limits { Fuel = long.MaxValue },
+            new PythonHost { Output = _ => cancelled.Cancel() }
+        );
         Assert.Throws<OperationCanceledException>(() => program.Call<int>("wait", cancelled.Token));
         Assert.Equal(42, program.Call<int>("answer"));
     }
@@ -191,8 +232,12 @@ public sealed class CallTests
             """,
             host: new PythonHost
             {
-                Output = text => output.Append(text), Input = () => "Ada", Arguments = ["rules.py", "one"], Random = new Random(1),
-            });
+                Output = text => output.Append(text),
+                Input = () => "Ada",
+                Arguments = ["rules.py", "one"],
+                Random = new Random(1),
+            }
+        );
         Assert.Matches(@"^name\? one Ada [1-6]\nrules\n$", output.ToString());
         Assert.Equal("rules", program.Get<string>("__name__"));
     }
@@ -203,14 +248,18 @@ public sealed class CallTests
     public void An_async_function_is_run_to_its_end(string import)
     {
         string wait = import.Length > 0 ? "await asyncio.sleep(0)" : "pass";
-        PythonProgram program = Start($"{import}async def twice(n):\n    {wait}\n    return 2 * n\nasync def main(n): return await twice(n) + 1\n");
+        PythonProgram program = Start(
+            $"{import}async def twice(n):\n    {wait}\n    return 2 * n\nasync def main(n): return await twice(n) + 1\n"
+        );
         Assert.Equal(7, program.Call<int>("main", 3));
     }
 
     [Fact]
     public void Threads_share_a_program_and_lose_no_call()
     {
-        PythonProgram program = Start("total = 0\ndef add(number):\n    global total\n    total += number\n    return total\n");
+        PythonProgram program = Start(
+            "total = 0\ndef add(number):\n    global total\n    total += number\n    return total\n"
+        );
         Parallel.For(0, 1000, _ => program.Call<int>("add", 1));
         Assert.Equal(1000, program.Get<int>("total"));
     }
@@ -218,8 +267,14 @@ public sealed class CallTests
     [Theory]
     [InlineData("return 'x'", "'x' cannot be converted to Int32.")]
     [InlineData("return [1, 'x']", "cannot be converted to Int32.")]
-    [InlineData("return problems", "A function cannot be copied out of the program: return numbers, strings, lists, dicts or dataclasses.")]
-    [InlineData("x = []\n    x.append(x)\n    return x", "The result is more than 64 objects deep, or contains itself.")]
+    [InlineData(
+        "return problems",
+        "A function cannot be copied out of the program: return numbers, strings, lists, dicts or dataclasses."
+    )]
+    [InlineData(
+        "x = []\n    x.append(x)\n    return x",
+        "The result is more than 64 objects deep, or contains itself."
+    )]
     public void A_result_that_cannot_be_converted_says_why(string body, string message)
     {
         PythonProgram program = Start($"def problems():\n    {body}\n");
@@ -235,7 +290,8 @@ public sealed class CallTests
 
     private enum Status
     {
-        Open, Paid,
+        Open,
+        Paid,
     }
 
     private sealed record Line(string Article, int Quantity);
@@ -246,9 +302,11 @@ public sealed class CallTests
     public void Objects_of_an_array_keep_their_own_names()
     {
         using var json = System.Text.Json.JsonDocument.Parse(
-            """[{"a": 1, "b": 2}, {"a": 3, "b": 4, "a": 5}, {"b": 6, "b": 7}]""");
-        PythonProgram program =
-            PythonScript.Compile("def show(items): return str([dict(one) for one in items])").Start();
+            """[{"a": 1, "b": 2}, {"a": 3, "b": 4, "a": 5}, {"b": 6, "b": 7}]"""
+        );
+        PythonProgram program = PythonScript
+            .Compile("def show(items): return str([dict(one) for one in items])")
+            .Start();
         Assert.Equal("[{'a': 1, 'b': 2}, {'a': 5, 'b': 4}, {'b': 7}]", program.Call<string>("show", json.RootElement));
     }
 }

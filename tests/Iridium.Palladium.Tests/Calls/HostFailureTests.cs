@@ -5,7 +5,9 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Tests.Calls;
 
-/// <summary>A failure of the host is never a program's result, and the backstop turns uncharged work into one.</summary>
+/// <summary>
+/// A failure of the host is never a program's result, and the backstop turns uncharged work into one.
+/// </summary>
 public sealed class HostFailureTests
 {
     private const string Script = """
@@ -24,7 +26,10 @@ public sealed class HostFailureTests
     [Theory]
     [MemberData(nameof(Failures), DisableDiscoveryEnumeration = true)]
     public void A_program_cannot_catch_a_failure_of_its_host(Exception failure) =>
-        Assert.Same(failure, Assert.Throws<HostFailureException>(() => Run("native()", (ref _) => throw failure, null)).InnerException);
+        Assert.Same(
+            failure,
+            Assert.Throws<HostFailureException>(() => Run("native()", (ref _) => throw failure, null)).InnerException
+        );
 
     [Fact]
     public void A_call_that_the_backstop_stops_is_undone()
@@ -43,11 +48,16 @@ public sealed class HostFailureTests
         int calls = 0;
         Value Greedy(ref NativeCall call) => new BytesObject(new byte[(3 << 20) + ++calls]);
         var backstop = new ThreadBackstop { MemoryMargin = 8 << 20 };
-        Assert.Contains("more memory", Assert.Throws<HostFailureException>(() => Run("while True: native()", Greedy, backstop)).Message);
+        Assert.Contains(
+            "more memory",
+            Assert.Throws<HostFailureException>(() => Run("while True: native()", Greedy, backstop)).Message
+        );
         Assert.InRange(calls, 3, 16);
     }
 
-    /// <summary>Each call stays within what its fuel allows, so only a measurement of the live objects finds the leak.</summary>
+    /// <summary>
+    /// Each call stays within what its fuel allows, so only a measurement of the live objects finds the leak.
+    /// </summary>
     [Fact]
     public void A_slow_leak_is_stopped_when_it_is_far_beyond_the_limit()
     {
@@ -58,7 +68,9 @@ public sealed class HostFailureTests
             leaked += 20_000;
             return new BytesObject(new byte[20_000]);
         }
-        HostFailureException failure = Assert.Throws<HostFailureException>(() => Run("kept = [native() for _ in range(20_000)]", Leak, new ThreadBackstop()));
+        HostFailureException failure = Assert.Throws<HostFailureException>(() =>
+            Run("kept = [native() for _ in range(20_000)]", Leak, new ThreadBackstop())
+        );
         Assert.Contains("bytes alive", failure.Message);
         Assert.InRange(leaked, 1.5 * Memory, 1.5 * Memory + (70 << 20));
         Assert.Equal(Stop.Halted, Run("for _ in range(8000): native()", Leak, new ThreadBackstop()));
@@ -68,18 +80,33 @@ public sealed class HostFailureTests
     public void Uncharged_time_adds_up_over_slices()
     {
         var backstop = new ThreadBackstop { TimeMargin = TimeSpan.FromMilliseconds(50) };
-        Assert.Contains("CPU time", Assert.Throws<HostFailureException>(() => Run("while True: native()", Spin, backstop, slice: 1)).Message);
+        Assert.Contains(
+            "CPU time",
+            Assert.Throws<HostFailureException>(() => Run("while True: native()", Spin, backstop, slice: 1)).Message
+        );
 
         static Value Spin(ref NativeCall call)
         {
-            for (TimeSpan end = ThreadBackstop.ThreadTime + TimeSpan.FromMilliseconds(10); ThreadBackstop.ThreadTime < end;) Thread.SpinWait(100);
+            for (
+                TimeSpan end = ThreadBackstop.ThreadTime + TimeSpan.FromMilliseconds(10);
+                ThreadBackstop.ThreadTime < end;
+
+            )
+                Thread.SpinWait(100);
             return Value.None;
         }
     }
 
     [Fact]
-    public void Charged_memory_does_not_trip_the_backstop() => Assert.Equal(Stop.Halted, Run(
-        "for _ in range(20): native()", (ref call) => call.Meter.NewArray<byte>(3 << 20).Length, new ThreadBackstop { MemoryMargin = 8 << 20 }));
+    public void Charged_memory_does_not_trip_the_backstop() =>
+        Assert.Equal(
+            Stop.Halted,
+            Run(
+                "for _ in range(20): native()",
+                (ref call) => call.Meter.NewArray<byte>(3 << 20).Length,
+                new ThreadBackstop { MemoryMargin = 8 << 20 }
+            )
+        );
 
     private static Stop Run(string source, Native native, IBackstop? backstop, long slice = 20_000)
     {
@@ -87,7 +114,8 @@ public sealed class HostFailureTests
         VerifiedImage verified = Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!;
         var machine = new Machine(verified, new Vm.Isa.Limits { HeapBytes = Memory }) { Backstop = backstop };
         machine.Values!.SetVariable("native", new NativeFunction("native", "", native));
-        for (int count = 0; count < 200 && !machine.State.Ended; count++) Interpreter.Instance.Run(machine, slice, []);
+        for (int count = 0; count < 200 && !machine.State.Ended; count++)
+            Interpreter.Instance.Run(machine, slice, []);
         return machine.State.Stop;
     }
 
@@ -95,9 +123,7 @@ public sealed class HostFailureTests
     {
         public long AllocatedBytes => 0;
 
-        public void BeginSlice()
-        {
-        }
+        public void BeginSlice() { }
 
         public void Check(long fuel, long bytes) => throw new HostFailureException("Tripped.");
     }

@@ -27,7 +27,11 @@ public sealed class InteractiveTests
         Type("import math, collections");
         Assert.Equal("2.0\n", Type("math.sqrt(4)"));
         Type("from dataclasses import dataclass\n@dataclass\nclass Point:\n    x: int\n");
-        Type("points = [Point(1)]\ncount = collections.Counter('aab')\ndef counter():\n    n = 0\n    def step():\n        nonlocal n\n        n += 1\n        return n\n    return step\nstep = counter()\nstep()");
+        Type(
+            "points = [Point(1)]\ncount = collections.Counter('aab')\ndef counter():\n    n = 0\n"
+                + "    def step():\n        nonlocal n\n        n += 1\n        return n\n    return step\n"
+                + "step = counter()\nstep()"
+        );
         Assert.Equal("(2, [Point(x=1)], 2)\n", Type("step(), points, count['a']"));
         Assert.Equal("deque([1])\n", Type("collections.deque([1])"));
         Type("numbers = (n * n for n in range(10))\nnext(numbers)");
@@ -40,7 +44,10 @@ public sealed class InteractiveTests
         Type("x = 1");
         Assert.Equal("<prompt>:2:5: SyntaxError: invalid syntax", Type("x = = 2").Split('\n')[0]);
         Assert.Equal("<prompt>:2  ZeroDivisionError: division by zero", Type("x / 0").Split('\n')[0]);
-        Assert.Equal("<prompt>:3:8: ModuleNotFoundError: No module named 'requests'", Type("import requests").Split('\n')[0]);
+        Assert.Equal(
+            "<prompt>:3:8: ModuleNotFoundError: No module named 'requests'",
+            Type("import requests").Split('\n')[0]
+        );
         Assert.Contains("heap limit", Type("kept = []\nwhile True: kept.append([len(kept)])"));
         Assert.Contains("MemoryError", Type("kept = []\nwhile True: kept.append('x' * 100_000)"));
         Assert.Equal("1\n", Type("x"));
@@ -74,7 +81,10 @@ public sealed class InteractiveTests
     [Fact]
     public void Names_and_attributes_are_completed()
     {
-        Type("import json\norder = {'a': 1}\nclass Cart:\n    def __init__(self): self.lines = []; self.owner = 'Ada'\ncart = Cart()");
+        Type(
+            "import json\norder = {'a': 1}\nclass Cart:\n"
+                + "    def __init__(self): self.lines = []; self.owner = 'Ada'\ncart = Cart()"
+        );
         Assert.Equal("ord order", string.Join(' ', _session.Complete("ord")));
         Assert.Equal("json.dump json.dumps", string.Join(' ', _session.Complete("json.dum")));
         Assert.Equal("cart.lines cart.owner", string.Join(' ', _session.Complete("cart.")));
@@ -86,13 +96,13 @@ public sealed class InteractiveTests
     private string Type(string text)
     {
         var errors = _session.Append(text);
-        if (!errors.IsEmpty) return string.Join('\n', errors);
+        if (!errors.IsEmpty)
+            return string.Join('\n', errors);
         var output = new StringBuilder();
         List<VmEffect> effects = [];
-        while (!Interpreter.Instance.Run(_session.Machine, 100_000, effects).Ended)
-        {
-        }
-        foreach (VmEffect.Print print in effects.OfType<VmEffect.Print>()) output.Append(print.Text);
+        while (!Interpreter.Instance.Run(_session.Machine, 100_000, effects).Ended) { }
+        foreach (VmEffect.Print print in effects.OfType<VmEffect.Print>())
+            output.Append(print.Text);
         return output.Append(PythonTraceback.Of(_session.Machine)).ToString();
     }
 }

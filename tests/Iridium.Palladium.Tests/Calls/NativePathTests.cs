@@ -3,7 +3,10 @@ namespace Iridium.Palladium.Tests.Calls;
 /// <summary>What <c>Python/native_paths.py</c> cannot show by its output.</summary>
 public sealed class NativePathTests
 {
-    /// <summary>The VM finds native code by the order in which a library function captures variables, which an edit can silently change.</summary>
+    /// <summary>
+    /// The VM finds native code by the order in which a library function captures variables, which an edit can silently
+    /// change.
+    /// </summary>
     [Theory]
     [InlineData("Item(1, size=2)")]
     [InlineData("Point(1, y=2)")]
@@ -13,25 +16,29 @@ public sealed class NativePathTests
     [InlineData("max(first, second)")]
     public void Common_library_calls_run_no_Python_code(string expression)
     {
-        PythonProgram program = PythonScript.Compile($$"""
-            import collections, dataclasses, enum, functools
+        PythonProgram program = PythonScript
+            .Compile(
+                $$"""
+                import collections, dataclasses, enum, functools
 
-            @dataclasses.dataclass(frozen=True, order=True)
-            class Item:
-                name: int
-                size: int
+                @dataclasses.dataclass(frozen=True, order=True)
+                class Item:
+                    name: int
+                    size: int
 
-            Point = collections.namedtuple("Point", "x y")
-            Color = enum.Enum("Color", "RED")
-            cached = functools.cache(lambda a, b: a)
-            first, second = Item(1, 2), Item(1, 3)
-            table = {Item(1, 2): 1, Color.RED: 2}
+                Point = collections.namedtuple("Point", "x y")
+                Color = enum.Enum("Color", "RED")
+                cached = functools.cache(lambda a, b: a)
+                first, second = Item(1, 2), Item(1, 3)
+                table = {Item(1, 2): 1, Color.RED: 2}
 
-            def repeat():
-                for _ in range(10_000):
-                    result = {{expression}}
-                return True
-            """).Start(new Limits { Fuel = 10_000 * 20 });
+                def repeat():
+                    for _ in range(10_000):
+                        result = {{expression}}
+                    return True
+                """
+            )
+            .Start(new Limits { Fuel = 10_000 * 20 });
 
         Assert.True(program.Call<bool>("repeat"));
     }
@@ -39,15 +46,19 @@ public sealed class NativePathTests
     [Fact]
     public void Spread_arguments_survive_a_recount_of_the_memory()
     {
-        PythonProgram program = PythonScript.Compile("""
-            class Pair:
-                def __init__(self, left=0, right=0):
-                    self.total = left + right
+        PythonProgram program = PythonScript
+            .Compile(
+                """
+                class Pair:
+                    def __init__(self, left=0, right=0):
+                        self.total = left + right
 
-            def repeat(count):
-                arguments = {"left": 1, "right": 2}
-                return sum(Pair(**arguments).total + len([0] * (n % 7)) * 0 for n in range(count))
-            """).Start(new Limits { Memory = 100_000 });
+                def repeat(count):
+                    arguments = {"left": 1, "right": 2}
+                    return sum(Pair(**arguments).total + len([0] * (n % 7)) * 0 for n in range(count))
+                """
+            )
+            .Start(new Limits { Memory = 100_000 });
 
         Assert.Equal(60_000, program.Call<int>("repeat", 20_000));
     }
@@ -55,17 +66,21 @@ public sealed class NativePathTests
     [Fact]
     public void An_undo_replays_arguments_as_they_were_passed()
     {
-        PythonProgram program = PythonScript.Compile("""
-            seen = []
+        PythonProgram program = PythonScript
+            .Compile(
+                """
+                seen = []
 
-            def add(order):
-                seen.append(f"{order.lines} {order['note']}")
-                order.lines.append("changed by the script")
+                def add(order):
+                    seen.append(f"{order.lines} {order['note']}")
+                    order.lines.append("changed by the script")
 
-            def explode():
-                while True:
-                    seen.append("x" * 1000 + str(len(seen)))
-            """).Start(new Limits { Memory = 1 << 20 });
+                def explode():
+                    while True:
+                        seen.append("x" * 1000 + str(len(seen)))
+                """
+            )
+            .Start(new Limits { Memory = 1 << 20 });
         var order = new Order(["tea"], null);
         program.Call("add", order);
         order.Lines.Add("milk");
@@ -74,7 +89,10 @@ public sealed class NativePathTests
 
         Assert.Throws<LimitException>(() => program.Call("explode"));
 
-        Assert.Equal(["['tea'] None", "['tea', 'milk'] None", "['tea', 'milk'] 1.5"], program.Get<List<string>>("seen"));
+        Assert.Equal(
+            ["['tea'] None", "['tea', 'milk'] None", "['tea', 'milk'] 1.5"],
+            program.Get<List<string>>("seen")
+        );
     }
 
     private sealed record Order(List<string> Lines, decimal? Note);

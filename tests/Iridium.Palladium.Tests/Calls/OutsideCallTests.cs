@@ -44,19 +44,29 @@ public sealed class OutsideCallTests
     private static readonly byte[] NoArguments = ProgramCalls.Arguments(ValueReader.For(Naming.Default), []);
 
     private static readonly HostFunctions Host = new HostFunctions()
-        .Add("charge", () => 1).Add("refund", () => 1).Add("audit", () => 1).Add("unused", () => 1)
-        .Add("crm.find", () => 1).Add("crm.unused", () => 1);
+        .Add("charge", () => 1)
+        .Add("refund", () => 1)
+        .Add("audit", () => 1)
+        .Add("unused", () => 1)
+        .Add("crm.find", () => 1)
+        .Add("crm.unused", () => 1);
 
     [Theory]
     [InlineData("plain cached wrapped assigned partial audit Own", true)]
-    [InlineData("charge give_back pay sqrt Decimal Money Helper Tool starred logged fast json number print _private __name__", false)]
-    public void Only_the_main_modules_own_functions_can_be_called(string names, bool isCallable) => Assert.All(names.Split(' '), name =>
-    {
-        ProgramCalls calls = Start(Shop).Calls;
-        Exception? failure = Record.Exception(() => calls.Begin(name, NoArguments));
-        if (isCallable) Assert.Null(failure);
-        else Assert.IsType<MissingFunctionException>(failure);
-    });
+    [InlineData(
+        "charge give_back pay sqrt Decimal Money Helper Tool starred logged fast json number print _private __name__",
+        false
+    )]
+    public void Only_the_main_modules_own_functions_can_be_called(string names, bool isCallable) =>
+        Assert.All(names.Split(' '), name =>
+        {
+            ProgramCalls calls = Start(Shop).Calls;
+            Exception? failure = Record.Exception(() => calls.Begin(name, NoArguments));
+            if (isCallable)
+                Assert.Null(failure);
+            else
+                Assert.IsType<MissingFunctionException>(failure);
+        });
 
     [Fact]
     public void The_error_lists_the_programs_own_functions()
@@ -65,8 +75,12 @@ public sealed class OutsideCallTests
         Assert.Equal(["assigned", "audit", "cached", "partial", "plain", "wrapped"], calls.Functions.Order());
         Assert.Equal(
             "The program has no function 'charge'. It has pay.",
-            Assert.Throws<MissingFunctionException>(
-                () => Start("from host import charge\ndef pay(): charge()").Calls.Begin("charge", NoArguments)).Message);
+            Assert
+                .Throws<MissingFunctionException>(() =>
+                    Start("from host import charge\ndef pay(): charge()").Calls.Begin("charge", NoArguments)
+                )
+                .Message
+        );
     }
 
     [Fact]
@@ -85,10 +99,15 @@ public sealed class OutsideCallTests
     [Fact]
     public void An_image_names_the_host_functions_that_it_uses()
     {
-        Assert.Equal(["crm.find", "host.audit", "host.charge", "host.refund"], HostImports.Of(Start(Shop).Machine.Image).ToArray());
+        Assert.Equal(
+            ["crm.find", "host.audit", "host.charge", "host.refund"],
+            HostImports.Of(Start(Shop).Machine.Image).ToArray()
+        );
         Assert.Empty(HostImports.Of(Start("import json, time\ntime.monotonic").Machine.Image));
         Assert.Equal(
-            Host.Names.Where(name => name.StartsWith("crm.")), HostImports.Of(Start("import crm\ndef f(n): getattr(crm, n)").Machine.Image));
+            Host.Names.Where(name => name.StartsWith("crm.")),
+            HostImports.Of(Start("import crm\ndef f(n): getattr(crm, n)").Machine.Image)
+        );
     }
 
     [Fact]
@@ -113,12 +132,15 @@ public sealed class OutsideCallTests
     [Theory]
     [InlineData("time time_ns gmtime", 0)]
     [InlineData("monotonic monotonic_ns perf_counter perf_counter_ns process_time process_time_ns", 1)]
-    public void Intervals_use_the_monotonic_clock(string functions, int index) => Assert.All(functions.Split(' '), function =>
-    {
-        Machine machine = Start($"import time\ntime.{function}()").Machine;
-        HostRequest request = Snapshot.Restore(Snapshot.Take(machine), machine.Image, machine.Limits).Machine!.PendingRequest!.Value;
-        Assert.Equal((HostRequestKind.Clock, index), (request.Kind, request.Index));
-    });
+    public void Intervals_use_the_monotonic_clock(string functions, int index) =>
+        Assert.All(functions.Split(' '), function =>
+        {
+            Machine machine = Start($"import time\ntime.{function}()").Machine;
+            HostRequest request = Snapshot
+                .Restore(Snapshot.Take(machine), machine.Image, machine.Limits)
+                .Machine!.PendingRequest!.Value;
+            Assert.Equal((HostRequestKind.Clock, index), (request.Kind, request.Index));
+        });
 
     [Fact]
     public async Task Blocking_host_functions_run_outside_the_thread_pool_with_the_callers_activity()
@@ -126,19 +148,31 @@ public sealed class OutsideCallTests
         const int Calls = 50;
         using var allBlocked = new Barrier(Calls);
         HostFunctions host = new HostFunctions().Add("block", () =>
-            (allBlocked.SignalAndWait(TimeSpan.FromSeconds(30)), Thread.CurrentThread.IsThreadPoolThread, Activity.Current?.OperationName));
+            (
+                allBlocked.SignalAndWait(TimeSpan.FromSeconds(30)),
+                Thread.CurrentThread.IsThreadPoolThread,
+                Activity.Current?.OperationName
+            )
+        );
         foreach (string? name in new[] { "first", null })
         {
             using Activity? activity = name is null ? null : new Activity(name).Start();
             object?[] results = await Task.WhenAll(
-                Enumerable.Range(0, Calls).Select(_ => host.Call(host.Function("host.block")!, [], default, mayBlock: false, default)));
+                Enumerable
+                    .Range(0, Calls)
+                    .Select(_ => host.Call(host.Function("host.block")!, [], default, mayBlock: false, default))
+            );
             Assert.All(results, result => Assert.Equal((true, false, name), result));
         }
     }
 
     private static (Machine Machine, ProgramCalls Calls) Start(string source)
     {
-        PythonScript script = PythonScript.Compile(source, find: name => name == "helpers" ? new PythonModule(Helpers, "helpers.py") : null, host: Host);
+        PythonScript script = PythonScript.Compile(
+            source,
+            find: name => name == "helpers" ? new PythonModule(Helpers, "helpers.py") : null,
+            host: Host
+        );
         Assert.Empty(script.Errors);
         var machine = new Machine(Verifier.Verify(script.Image!, library: StandardLibrary.Instance).Image!);
         var calls = new ProgramCalls(machine, new Limits(), Naming.Default, Host);

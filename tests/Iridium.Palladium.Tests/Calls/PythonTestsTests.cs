@@ -5,7 +5,8 @@ public sealed class PythonTestsTests
     [Fact]
     public void Each_test_has_the_outcome_that_its_name_states()
     {
-        TestOutcome[] outcomes = Run("""
+        TestOutcome[] outcomes = Run(
+            """
             import asyncio, sys, unittest, pytest
             ready = False
             def setup_function():
@@ -47,51 +48,72 @@ public sealed class PythonTestsTests
             if __name__ == "__main__":
                 def test_skips_hidden(): pass
             unittest.main()
-            """);
+            """
+        );
         Assert.Equal(17, outcomes.Length);
-        Assert.All(outcomes, one => Assert.Contains(one.HasPassed ? "_passes" : one.HasFailed ? "_fails" : "_skips", one.Name));
+        Assert.All(outcomes, one => Assert.Contains(
+                one.HasPassed ? "_passes"
+                    : one.HasFailed ? "_fails"
+                    : "_skips",
+                one.Name
+            ));
     }
 
     [Fact]
-    public void Fixtures_come_in_the_order_of_pytest_and_record_logs_and_warnings() => Assert.Equal(
-        ["TestAll::test_a[1_0] True", "TestAll::test_a[1_1] True", "test_quiet False"],
-        Run("""
-            import logging, warnings, pytest
-            order = []
-            @pytest.fixture(scope="module")
-            def wide(): order.append("wide")
-            @pytest.fixture(autouse=True)
-            def always(): order.append("always")
-            @pytest.fixture
-            def twice(request): return 2 * request.param
-            class TestAll:
-                def setup_method(self): order.append("setup")
-                @pytest.mark.parametrize("twice", [1, 1], indirect=True)
-                def test_a(self, twice, wide, request):
-                    caplog = request.getfixturevalue("caplog")
-                    with caplog.at_level("INFO"), pytest.warns(UserWarning, match="old"):
-                        logging.info("got %s", twice)
-                        warnings.warn("too old")
-                    assert caplog.messages == ["got 2"] and order == ["wide", "always", "setup"]
-            def test_quiet(): pytest.warns(UserWarning, int)
-            """).Select(one => $"{one.Name} {one.HasPassed}"));
+    public void Fixtures_come_in_the_order_of_pytest_and_record_logs_and_warnings() =>
+        Assert.Equal(
+            ["TestAll::test_a[1_0] True", "TestAll::test_a[1_1] True", "test_quiet False"],
+            Run(
+                    """
+                    import logging, warnings, pytest
+                    order = []
+                    @pytest.fixture(scope="module")
+                    def wide(): order.append("wide")
+                    @pytest.fixture(autouse=True)
+                    def always(): order.append("always")
+                    @pytest.fixture
+                    def twice(request): return 2 * request.param
+                    class TestAll:
+                        def setup_method(self): order.append("setup")
+                        @pytest.mark.parametrize("twice", [1, 1], indirect=True)
+                        def test_a(self, twice, wide, request):
+                            caplog = request.getfixturevalue("caplog")
+                            with caplog.at_level("INFO"), pytest.warns(UserWarning, match="old"):
+                                logging.info("got %s", twice)
+                                warnings.warn("too old")
+                            assert caplog.messages == ["got 2"] and order == ["wide", "always", "setup"]
+                    def test_quiet(): pytest.warns(UserWarning, int)
+                    """
+                )
+                .Select(one => $"{one.Name} {one.HasPassed}")
+        );
 
     [Fact]
-    public void Fixtures_surround_each_case() => Assert.Equal(
-        ["test_a[1-x-2] 10 x\nend\n", "test_a[1-own] 10 y\nend\n", "test_a[2-x-2] 20 x\nend\n", "test_a[2-own] 20 y\nend\n"],
-        Run("""
-            import pytest
-            @pytest.fixture(params=[1, 2])
-            def number(request): return request.param
-            @pytest.fixture
-            async def tenfold(number):
-                yield number * 10
-                print("end")
-            @pytest.mark.parametrize("a, b", [("x", 2), pytest.param("y", 0, id="own")])
-            def test_a(tenfold, a, b):
-                print(tenfold, a)
-                assert b
-            """).Select(outcome => $"{outcome.Name} {outcome.Output}"));
+    public void Fixtures_surround_each_case() =>
+        Assert.Equal(
+            [
+                "test_a[1-x-2] 10 x\nend\n",
+                "test_a[1-own] 10 y\nend\n",
+                "test_a[2-x-2] 20 x\nend\n",
+                "test_a[2-own] 20 y\nend\n",
+            ],
+            Run(
+                    """
+                    import pytest
+                    @pytest.fixture(params=[1, 2])
+                    def number(request): return request.param
+                    @pytest.fixture
+                    async def tenfold(number):
+                        yield number * 10
+                        print("end")
+                    @pytest.mark.parametrize("a, b", [("x", 2), pytest.param("y", 0, id="own")])
+                    def test_a(tenfold, a, b):
+                        print(tenfold, a)
+                        assert b
+                    """
+                )
+                .Select(outcome => $"{outcome.Name} {outcome.Output}")
+        );
 
     [Theory]
     [InlineData("def test_a(tmp_path): pass", "fixture 'tmp_path' not found")]

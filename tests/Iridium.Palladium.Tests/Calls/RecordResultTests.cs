@@ -5,7 +5,8 @@ namespace Iridium.Palladium.Tests.Calls;
 /// <summary>Flat records are created without JSON, and must come out as the serializer would create them.</summary>
 public sealed class RecordResultTests
 {
-    private static T Evaluate<T>(string expression) => PythonScript.Compile($"def f(): return {expression}").Start().Call<T>("f");
+    private static T Evaluate<T>(string expression) =>
+        PythonScript.Compile($"def f(): return {expression}").Start().Call<T>("f");
 
     [Theory]
     [InlineData("{'total': 2.0, 'next_action': 'a', 'reasons': ['b']}")]
@@ -21,7 +22,9 @@ public sealed class RecordResultTests
 
     [Fact]
     public void A_value_of_another_type_is_rejected() =>
-        Assert.Throws<InvalidResultException>(() => Evaluate<Decision>("{'total': 'much', 'next_action': 'a', 'reasons': []}"));
+        Assert.Throws<InvalidResultException>(() =>
+            Evaluate<Decision>("{'total': 'much', 'next_action': 'a', 'reasons': []}")
+        );
 
     [Fact]
     public void Attributes_and_callbacks_of_the_serializer_apply()
@@ -33,7 +36,10 @@ public sealed class RecordResultTests
 
     private sealed record Decision(string NextAction, double Total, List<string> Reasons);
 
-    private sealed record Renamed([property: JsonPropertyName("second")] int First, [property: JsonPropertyName("first")] int Second);
+    private sealed record Renamed(
+        [property: JsonPropertyName("second")] int First,
+        [property: JsonPropertyName("first")] int Second
+    );
 
     private sealed record Ignoring(int Shown, [property: JsonIgnore] int Hidden);
 

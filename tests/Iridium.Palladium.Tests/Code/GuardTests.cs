@@ -8,7 +8,8 @@ public sealed class GuardTests
 {
     private static readonly Dictionary<string, PythonModule> Files = new()
     {
-        ["library"] = new("""
+        ["library"] = new(
+            """
             import os
             def size(): return os.stat('a')
             def connect():
@@ -16,16 +17,22 @@ public sealed class GuardTests
                 return socket.socket()
             def read(): return open('a')
             def convert(): return 'a'.encode('big5')
-            """, "library.py"),
-        ["compat"] = new(""""
+            """,
+            "library.py"
+        ),
+        ["compat"] = new(
+            """"
             import builtins, sys
             exec_ = getattr(builtins, "exec")
             if sys.version_info > (3,):
                 exec_("""def fail(error):
                 raise error from None
             """)
-            """", "compat.py"),
-        ["tools"] = new("""
+            """",
+            "compat.py"
+        ),
+        ["tools"] = new(
+            """
             import subprocess, urllib.request, urllib.parse
             from concurrent.futures import ThreadPoolExecutor
             from threading import Lock, Thread
@@ -34,13 +41,18 @@ public sealed class GuardTests
             def pool(): ThreadPoolExecutor()
             def derive():
                 class Worker(Thread): pass
-            """, "tools.py"),
-        ["zones"] = new("""
+            """,
+            "tools.py"
+        ),
+        ["zones"] = new(
+            """
             import os
             def read(name):
                 path = os.path.join("/usr/share/zoneinfo", name)
                 return open(path, "rb").read() if os.path.isfile(path) else open(path)
-            """, "zones.py"),
+            """,
+            "zones.py"
+        ),
         ["slow"] = new("import __main__\nwhile __main__.hangs: pass\nvalue = 7", "slow.py"),
         ["loader"] = new("def load(name): return __import__(name)", "loader.py"),
         ["broken"] = new("this is not Python", "broken.py"),
@@ -74,7 +86,8 @@ public sealed class GuardTests
     [InlineData("if hasattr(os, 'waitpid'): pass\nos.fork()")]
     [InlineData("if os.getenv('A'): os.fork()")]
     [InlineData("os.fork() or hasattr(os, 'waitpid')")]
-    public void Other_lines_are_errors(string source) => Assert.Single(PythonScript.Compile($"import os\n{source}").Errors);
+    public void Other_lines_are_errors(string source) =>
+        Assert.Single(PythonScript.Compile($"import os\n{source}").Errors);
 
     [Fact]
     public void A_branch_for_another_version_is_not_reported() =>
@@ -89,20 +102,27 @@ public sealed class GuardTests
                 try: function()
                 except Exception as error: print(type(error).__name__)
             """;
-        Assert.Equal([2, 4, 6, 7], PythonScript.Compile(Source, find: Files.GetValueOrDefault).Warnings.Select(warning => warning.Line));
+        Assert.Equal(
+            [2, 4, 6, 7],
+            PythonScript.Compile(Source, find: Files.GetValueOrDefault).Warnings.Select(warning => warning.Line)
+        );
         Assert.Equal("AttributeError\nModuleNotFoundError\nPermissionError\nLookupError\n", Run(Source));
     }
 
     [Fact]
-    public void A_library_that_imports_unavailable_standard_modules_fails_only_where_it_uses_them() => Assert.Equal(
-        "a%20b\nsubprocess\nconcurrent.futures.ThreadPoolExecutor\nthreading.Thread\n",
-        Run("""
-            import tools
-            print(tools.quote("a b"))
-            for function in tools.run, tools.pool, tools.derive:
-                try: function()
-                except ImportError as error: print(error.name)
-            """));
+    public void A_library_that_imports_unavailable_standard_modules_fails_only_where_it_uses_them() =>
+        Assert.Equal(
+            "a%20b\nsubprocess\nconcurrent.futures.ThreadPoolExecutor\nthreading.Thread\n",
+            Run(
+                """
+                import tools
+                print(tools.quote("a b"))
+                for function in tools.run, tools.pool, tools.derive:
+                    try: function()
+                    except ImportError as error: print(error.name)
+                """
+            )
+        );
 
     [Fact]
     public void A_library_that_imports_a_missing_package_fails_as_on_CPython() =>
@@ -110,39 +130,53 @@ public sealed class GuardTests
 
     /// <summary>Nepal changed from +05:30 to +05:45 at midnight on 1 January 1986.</summary>
     [Fact]
-    public void A_library_can_read_time_zone_files_and_no_others() => Assert.Equal(
-        "b'TZif' (504901800,) b'+0545\\x00'\nuncaught PermissionError\n",
-        Run("""
-            import struct, zones
-            data = zones.read("Asia/Kathmandu")
-            print(data[:4], struct.unpack_from(">l", data, 48), data[-6:])
-            zones.read("../../../etc/passwd")
-            """));
+    public void A_library_can_read_time_zone_files_and_no_others() =>
+        Assert.Equal(
+            "b'TZif' (504901800,) b'+0545\\x00'\nuncaught PermissionError\n",
+            Run(
+                """
+                import struct, zones
+                data = zones.read("Asia/Kathmandu")
+                print(data[:4], struct.unpack_from(">l", data, 48), data[-6:])
+                zones.read("../../../etc/passwd")
+                """
+            )
+        );
 
-    /// <summary>The first transition is the earliest that the format allows, and the type before it comes first.</summary>
+    /// <summary>
+    /// The first transition is the earliest that the format allows, and the type before it comes first.
+    /// </summary>
     [Fact]
-    public void A_time_zone_file_begins_with_local_mean_time() => Assert.Equal(
-        "(-2147483648,) True\n",
-        Run("""
-            import struct, zones
-            data = zones.read("Europe/Berlin")
-            print(struct.unpack_from(">l", data, 44), b"LMT\0CET" in data)
-            """));
+    public void A_time_zone_file_begins_with_local_mean_time() =>
+        Assert.Equal(
+            "(-2147483648,) True\n",
+            Run(
+                """
+                import struct, zones
+                data = zones.read("Europe/Berlin")
+                print(struct.unpack_from(">l", data, 44), b"LMT\0CET" in data)
+                """
+            )
+        );
 
     [Fact]
     public void A_library_can_exec_a_literal_in_its_top_level_code() =>
         Assert.Equal("uncaught KeyError\n", Run("import compat\ncompat.fail(KeyError())"));
 
     [Fact]
-    public void A_computed_name_finds_the_modules_that_the_source_names() => Assert.Equal(
-        "first runs\nZeroDivisionError\nModuleNotFoundError\nZeroDivisionError\nfirst runs\n",
-        Run("""
-            import importlib, sys
-            for name in "first", "first", "second", "third", "second":
-                try: importlib.import_module(f"plugins.{name}")
-                except Exception as error: print(type(error).__name__)
-            importlib.reload(sys.modules["plugins.first"])
-            """));
+    public void A_computed_name_finds_the_modules_that_the_source_names() =>
+        Assert.Equal(
+            "first runs\nZeroDivisionError\nModuleNotFoundError\nZeroDivisionError\nfirst runs\n",
+            Run(
+                """
+                import importlib, sys
+                for name in "first", "first", "second", "third", "second":
+                    try: importlib.import_module(f"plugins.{name}")
+                    except Exception as error: print(type(error).__name__)
+                importlib.reload(sys.modules["plugins.first"])
+                """
+            )
+        );
 
     [Fact]
     public void A_string_of_the_script_names_a_module_only_if_the_script_uses_the_function_that_imports()
@@ -154,19 +188,25 @@ public sealed class GuardTests
     [Fact]
     public void An_import_by_name_that_a_limit_aborted_runs_again()
     {
-        PythonProgram program = PythonScript.Compile("""
-            import importlib
-            def load(hang):
-                global hangs
-                hangs = hang
-                return importlib.import_module("slow").value
-            """, find: Files.GetValueOrDefault).Start(new Limits { Fuel = 100_000 });
+        PythonProgram program = PythonScript
+            .Compile(
+                """
+                import importlib
+                def load(hang):
+                    global hangs
+                    hangs = hang
+                    return importlib.import_module("slow").value
+                """,
+                find: Files.GetValueOrDefault
+            )
+            .Start(new Limits { Fuel = 100_000 });
         Assert.Throws<LimitException>(() => program.Call<int>("load", true));
         Assert.Equal(7, program.Call<int>("load", false));
     }
 
     [Fact]
-    public void Importing_the_script_does_not_run_it_again() => Assert.Equal("once\n", Run("import __main__\nprint('once')"));
+    public void Importing_the_script_does_not_run_it_again() =>
+        Assert.Equal("once\n", Run("import __main__\nprint('once')"));
 
     private static string Run(string source) => ScriptRunner.Run(source, Files.GetValueOrDefault);
 }

@@ -9,12 +9,15 @@ namespace Iridium.Palladium.Tests.Code;
 public sealed class ImageTests
 {
     private static readonly string[] Samples =
-        [.. Directory.GetFiles(Sources.SampleFolder, "*.py").Select(File.ReadAllText)];
+    [
+        .. Directory.GetFiles(Sources.SampleFolder, "*.py").Select(File.ReadAllText),
+    ];
 
     [Fact]
     public void The_samples_become_images()
     {
-        foreach (string sample in Samples) Check(PythonScript.Compile(sample, find: Sources.AnyModule), sample);
+        foreach (string sample in Samples)
+            Check(PythonScript.Compile(sample, find: Sources.AnyModule), sample);
     }
 
     [Fact]

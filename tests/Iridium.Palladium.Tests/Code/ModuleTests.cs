@@ -11,37 +11,51 @@ public sealed class ModuleTests
         ["shop"] = new("print('shop begins')\nfrom .prices import vat", "shop/__init__.py", IsPackage: true),
         ["shop.prices"] = new(
             "from . import data\nfrom .data import RATE as rate\ndef vat(cents): return cents * rate // 100",
-            "shop/prices.py"),
+            "shop/prices.py"
+        ),
         ["shop.data"] = new("print('data, once')\nRATE = 21\n_hidden = 1", "shop/data.py"),
         ["broken"] = new("def f(:\n    pass\nreturn 1", "broken.py"),
-        ["tools"] = new("from .parse import parse\nfrom shop.data import *\nif False: never = 1", "tools/__init__.py", true),
+        ["tools"] = new(
+            "from .parse import parse\nfrom shop.data import *\nif False: never = 1",
+            "tools/__init__.py",
+            true
+        ),
         ["tools.parse"] = new("def parse(): return 'parsed'", "tools/parse.py"),
         ["lib.deep.util"] = new("U = 5", "lib/deep/util.py"),
         ["fails"] = new("1 / 0", "fails.py"),
         ["ledger"] = new("class Ledger:\n    def add(self): pass\n    def save(self): open('a')", "ledger.py"),
         ["common"] = new("import re, string", "common.py"),
-        ["report"] = new("def save(): open('a')\nif __name__ == '__main__':\n    import doctest\n    save(doctest)", "report.py"),
+        ["report"] = new(
+            "def save(): open('a')\nif __name__ == '__main__':\n    import doctest\n    save(doctest)",
+            "report.py"
+        ),
     };
 
     [Fact]
-    public void Modules_run_once_when_they_are_first_imported() => Assert.Equal(
-        "begin\nshop begins\ndata, once\n21 21\nTrue shop.data\n42\n",
-        Run("""
-            print("begin")
-            import shop.prices
-            import shop.data as data
-            from shop.data import *
-            print(shop.vat(100), RATE)
-            print(shop.data is data, data.__name__)
-            data.RATE = 42
-            from shop import data as again
-            print(again.RATE)
-            """));
+    public void Modules_run_once_when_they_are_first_imported() =>
+        Assert.Equal(
+            "begin\nshop begins\ndata, once\n21 21\nTrue shop.data\n42\n",
+            Run(
+                """
+                print("begin")
+                import shop.prices
+                import shop.data as data
+                from shop.data import *
+                print(shop.vat(100), RATE)
+                print(shop.data is data, data.__name__)
+                data.RATE = 42
+                from shop import data as again
+                print(again.RATE)
+                """
+            )
+        );
 
     [Fact]
-    public void An_error_in_a_module_reaches_its_importer_each_time() => Assert.Equal(
-        "division by zero\ndivision by zero\n",
-        Run("for _ in range(2):\n    try: import fails\n    except ZeroDivisionError as error: print(error)"));
+    public void An_error_in_a_module_reaches_its_importer_each_time() =>
+        Assert.Equal(
+            "division by zero\ndivision by zero\n",
+            Run("for _ in range(2):\n    try: import fails\n    except ZeroDivisionError as error: print(error)")
+        );
 
     [Fact]
     public void A_package_gives_the_names_that_it_has_when_it_has_run() =>
@@ -49,7 +63,10 @@ public sealed class ModuleTests
 
     [Theory]
     [InlineData("try: import json\nexcept ImportError: import simplejson as json\njson", null)]
-    [InlineData("try: import ujson as json\nexcept ImportError: import simplejson as json\njson", "No module named 'simplejson'")]
+    [InlineData(
+        "try: import ujson as json\nexcept ImportError: import simplejson as json\njson",
+        "No module named 'simplejson'"
+    )]
     [InlineData("import sys\nif sys.version_info < (3,):\n    import urlparse\n    urlparse, sys.maxint", null)]
     [InlineData("import sys\ntry: sys.maxint\nexcept AttributeError: hasattr(sys, 'frozen') and sys.frozen", null)]
     [InlineData("import sys\nsys.settrace(None)", "module 'sys' has no attribute 'settrace'")]
@@ -91,9 +108,14 @@ public sealed class ModuleTests
     public void A_module_exposes_the_modules_that_it_has_imported(string source) => Assert.Equal("5\n", Run(source));
 
     [Fact]
-    public void A_prelude_exposes_the_modules_that_it_has_imported() => Assert.Equal("5", PythonScript
-        .Compile("def five(): return string.digits[5]", shape: new ProgramShape { Prelude = "import string" })
-        .Start().Call<string>("five"));
+    public void A_prelude_exposes_the_modules_that_it_has_imported() =>
+        Assert.Equal(
+            "5",
+            PythonScript
+                .Compile("def five(): return string.digits[5]", shape: new ProgramShape { Prelude = "import string" })
+                .Start()
+                .Call<string>("five")
+        );
 
     [Theory]
     [InlineData("from report import save", 0)]

@@ -12,7 +12,12 @@ public sealed class CodePointsTests
     public void Indexes_and_offsets_agree_with_a_walk_through_the_string(int count)
     {
         var random = new Random(count);
-        string[][] alphabets = [["\U0001F600"], ["a", "\U0001F600"], ["a", "a", "a", "\uD83D", "\uDE00", "\U0001F600"]];
+        string[][] alphabets =
+        [
+            ["\U0001F600"],
+            ["a", "\U0001F600"],
+            ["a", "a", "a", "\uD83D", "\uDE00", "\U0001F600"],
+        ];
         foreach (string text in alphabets.Select(alphabet => string.Concat(random.GetItems(alphabet, count))))
         {
             CodePoints points = Meter.Unlimited().CodePoints;
@@ -20,7 +25,8 @@ public sealed class CodePointsTests
             for (int offset = 0; ; offset += CodePoints.IsPair(text, offset) ? 2 : 1, index++)
             {
                 Assert.Equal((offset, index), (points.OffsetOf(text, index), points.IndexOf(text, offset)));
-                if (offset == text.Length) break;
+                if (offset == text.Length)
+                    break;
             }
             Assert.Equal(index, points.Length(text));
         }

@@ -11,48 +11,72 @@ public sealed class CompiledCodeTests
 {
     private const int MaxSlices = 3000;
 
-    public static TheoryData<string> Language => In("Samples", Path.Combine("Code", "Programs"), Path.Combine("Snapshots", "Programs"));
+    public static TheoryData<string> Language =>
+        In("Samples", Path.Combine("Code", "Programs"), Path.Combine("Snapshots", "Programs"));
 
     public static TheoryData<string> Library => In("Python");
 
     [Theory]
     [MemberData(nameof(Library))]
     [Trait("Category", "Long")]
-    public void Compiled_modules_of_the_library_agree_with_the_interpreter(string file) => Compiled_code_agrees_with_the_interpreter(file);
+    public void Compiled_modules_of_the_library_agree_with_the_interpreter(string file) =>
+        Compiled_code_agrees_with_the_interpreter(file);
 
     [Theory]
     [MemberData(nameof(Language))]
-    public void Compiled_code_agrees_with_the_interpreter(string file) => AssertAgreement(file, Vm.Isa.Limits.Default, isEager: false);
+    public void Compiled_code_agrees_with_the_interpreter(string file) =>
+        AssertAgreement(file, Vm.Isa.Limits.Default, isEager: false);
 
-    /// <summary>The small limit has the memory recounted in the middle of instructions, while registers are on the thread's stack.</summary>
+    /// <summary>
+    /// The small limit has the memory recounted in the middle of instructions, while registers are on the thread's
+    /// stack.
+    /// </summary>
     [Theory]
     [InlineData(false, 400_000)]
     [InlineData(true, 400_000)]
     [InlineData(true, 64 << 20)]
-    public void Both_engines_agree_when_operands_change_and_calls_end_unusually(bool isEager, int heapBytes) => Assert.Equal(
-        File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Engines", "transitions.out")).ReplaceLineEndings("\n"),
-        AssertAgreement(Path.Combine("Engines", "transitions.py"), Vm.Isa.Limits.Default with { HeapBytes = heapBytes }, isEager));
+    public void Both_engines_agree_when_operands_change_and_calls_end_unusually(bool isEager, int heapBytes) =>
+        Assert.Equal(
+            File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Engines", "transitions.out"))
+                .ReplaceLineEndings("\n"),
+            AssertAgreement(
+                Path.Combine("Engines", "transitions.py"),
+                Vm.Isa.Limits.Default with
+                {
+                    HeapBytes = heapBytes,
+                },
+                isEager
+            )
+        );
 
-    /// <param name="isEager">Whether the script's functions are compiled before they run, and so for all kinds of operands.</param>
+    /// <param name="isEager">
+    /// Whether the script's functions are compiled before they run, and so for all kinds of operands.
+    /// </param>
     /// <returns>What the program has printed.</returns>
     private static string AssertAgreement(string file, Vm.Isa.Limits limits, bool isEager)
     {
         PythonScript script = PythonScript.Compile(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, file)));
         var output = new System.Text.StringBuilder();
-        if (script.Errors.Length > 0) return "";
+        if (script.Errors.Length > 0)
+            return "";
         // Each engine has its own image, because compiled functions are shared by all machines that run one.
         (VerifiedImage plain, VerifiedImage hot) = (Verify(script, limits), Verify(script, limits));
-        foreach (FunctionBody body in hot.Values!.Functions.Where(body => isEager && body.Code.Module == 0)) body.Compile();
+        foreach (FunctionBody body in hot.Values!.Functions.Where(body => isEager && body.Code.Module == 0))
+            body.Compile();
         (Machine interpreted, Machine compiled) = (new Machine(plain, limits), new Machine(hot, limits));
         var engine = new JitEngine(hotFuel: 1);
         var random = new Random(1);
         for (int slice = 0; slice < MaxSlices; slice++)
         {
             int fuel = random.Next(1, slice < 100 ? 300 : 20_000);
-            List<VmEffect> expected = [], effects = [];
+            List<VmEffect> expected = [],
+                effects = [];
             RunResult result = Interpreter.Instance.Run(interpreted, fuel, expected);
             RunResult other = engine.Run(compiled, fuel, effects);
-            Assert.True(result == other, $"{result}\n{other}\n{compiled.Values!.Uncaught}\n{compiled.Values.NativeFault}");
+            Assert.True(
+                result == other,
+                $"{result}\n{other}\n{compiled.Values!.Uncaught}\n{compiled.Values.NativeFault}"
+            );
             Assert.Equal(expected, effects);
             output.AppendJoin("", effects.OfType<VmEffect.Print>().Select(print => print.Text));
             if (slice % 7 == 0 || result.Ended)
@@ -60,10 +84,16 @@ public sealed class CompiledCodeTests
                 byte[] snapshot = Snapshot.Take(interpreted);
                 Assert.Equal(snapshot, Snapshot.Take(compiled));
                 // One engine resumes a loop that the other has paused.
-                if (slice % 3 == 0) (interpreted, compiled) = (Restore(Snapshot.Take(compiled), plain, limits), Restore(snapshot, hot, limits));
+                if (slice % 3 == 0)
+                    (interpreted, compiled) = (
+                        Restore(Snapshot.Take(compiled), plain, limits),
+                        Restore(snapshot, hot, limits)
+                    );
             }
-            if (result.Ended) break;
-            if (result.Stop != Stop.Waiting) continue;
+            if (result.Ended)
+                break;
+            if (result.Stop != Stop.Waiting)
+                continue;
             HostReply reply = ReplyTo(interpreted, slice);
             interpreted.Reply(reply);
             compiled.Reply(reply);
@@ -78,7 +108,8 @@ public sealed class CompiledCodeTests
     public void Neither_fast_paths_nor_snapshots_change_what_a_program_pays(string file)
     {
         PythonScript script = PythonScript.Compile(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, file)));
-        if (script.Errors.Length > 0) return;
+        if (script.Errors.Length > 0)
+            return;
         VerifiedImage image = Verify(script);
         (Machine fast, Machine stepped) = (new Machine(image), new Machine(image));
         for (int slice = 0; !fast.State.Ended && fast.FuelUsed < 1_000_000; slice++)
@@ -87,8 +118,10 @@ public sealed class CompiledCodeTests
             while (stepped.State.Stop == Stop.OutOfFuel && (stop != Stop.OutOfFuel || stepped.FuelUsed < fast.FuelUsed))
                 Interpreter.Step(stepped, 1, []);
             Assert.Equal((stepped.FuelUsed, stepped.Values!.Meter.Used), (fast.FuelUsed, fast.Values!.Meter.Used));
-            if (stop == Stop.OutOfFuel) fast = Restore(Snapshot.Take(fast), image);
-            if (stop != Stop.Waiting) continue;
+            if (stop == Stop.OutOfFuel)
+                fast = Restore(Snapshot.Take(fast), image);
+            if (stop != Stop.Waiting)
+                continue;
             fast.Reply(ReplyTo(fast, slice));
             stepped.Reply(ReplyTo(stepped, slice));
         }
@@ -101,30 +134,45 @@ public sealed class CompiledCodeTests
     public unsafe void No_register_is_live_before_it_is_written(string file)
     {
         PythonScript script = PythonScript.Compile(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, file)));
-        if (script.Errors.Length > 0) return;
+        if (script.Errors.Length > 0)
+            return;
         foreach (FunctionBody body in Verify(script).Values!.Functions)
         {
             body.Prepare();
             AssertDead(body, 0, body.Variables);
             for (int index = 0; index < body.Code.Length; index++)
-                if (body.Start[index].Plain == Vm.Isa.Opcode.Callv) AssertDead(body, index + 1, body.Start[index].A / Op.Bytes + 1);
+                if (body.Start[index].Plain == Vm.Isa.Opcode.Callv)
+                    AssertDead(body, index + 1, body.Start[index].A / Op.Bytes + 1);
         }
 
         static void AssertDead(FunctionBody body, int instruction, int first)
         {
             for (int register = first; register < body.Registers; register++)
-                if (body.IsLive(instruction, register)) Assert.Fail($"{body.Code.Name}: register {register} at {instruction}");
+                if (body.IsLive(instruction, register))
+                    Assert.Fail($"{body.Code.Name}: register {register} at {instruction}");
         }
     }
 
-    /// <summary>A pool thread has 1.5 MB of stack, and on some systems less. A stack overflow ends the process.</summary>
+    /// <summary>
+    /// A pool thread has 1.5 MB of stack, and on some systems less. A stack overflow ends the process.
+    /// </summary>
     [Fact]
     public void Deep_calls_of_a_long_function_leave_room_on_the_native_stack()
     {
-        string[] lines = ["box.a = box.b + n * 3", "items[n % 2] = items[0] + 1.5", "box.add(len(items))", "n = n + 7 // (n + 2)"];
-        var source = new System.Text.StringBuilder("def deep(n, box, items):\n    if n == 0:\n        return 0\n    size = n\n");
-        for (int line = 0; line < 60; line++) source.Append($"    {lines[line % lines.Length]}\n");
-        source.Append("""
+        string[] lines =
+        [
+            "box.a = box.b + n * 3",
+            "items[n % 2] = items[0] + 1.5",
+            "box.add(len(items))",
+            "n = n + 7 // (n + 2)",
+        ];
+        var source = new System.Text.StringBuilder(
+            "def deep(n, box, items):\n    if n == 0:\n        return 0\n    size = n\n"
+        );
+        for (int line = 0; line < 60; line++)
+            source.Append($"    {lines[line % lines.Length]}\n");
+        source.Append(
+            """
                 return deep(size - 1, box, items) + 1
 
             class Box:
@@ -135,29 +183,43 @@ public sealed class CompiledCodeTests
             for turn in range(40):
                 result = deep(900, Box(), [1, 2])
             print(result)
-            """);
+            """
+        );
         PythonScript script = PythonScript.Compile(source.ToString());
         Assert.Empty(script.Errors);
         var machine = new Machine(Verify(script));
         List<VmEffect> effects = [];
-        var thread = new Thread(() =>
-        {
-            var engine = new JitEngine(hotFuel: 1);
-            while (!engine.Run(machine, 1_000_000, effects).Ended) Assert.Null(machine.Values!.Uncaught);
-        }, maxStackSize: 512 << 10);
+        var thread = new Thread(
+            () =>
+            {
+                var engine = new JitEngine(hotFuel: 1);
+                while (!engine.Run(machine, 1_000_000, effects).Ended)
+                    Assert.Null(machine.Values!.Uncaught);
+            },
+            maxStackSize: 512 << 10
+        );
         thread.Start();
         thread.Join();
         Assert.Equal("900\n", string.Concat(effects.OfType<VmEffect.Print>().Select(print => print.Text)));
-        Assert.Contains(machine.Values!.Program.Functions, function => function is { Compiled: not null, Code.Name: "deep" });
+        Assert.Contains(machine.Values!.Program.Functions, function =>
+            function is { Compiled: not null, Code.Name: "deep" }
+        );
     }
 
     [Fact]
     public void Code_that_meets_other_operands_is_compiled_again()
     {
-        var machine = new Machine(Verify(PythonScript.Compile("def twice(x): return x + x\nfor x in 1, 0.5:\n    for _ in range(50_000): twice(x)")));
+        var machine = new Machine(
+            Verify(
+                PythonScript.Compile(
+                    "def twice(x): return x + x\nfor x in 1, 0.5:\n    for _ in range(50_000): twice(x)"
+                )
+            )
+        );
         FunctionBody twice = machine.Values!.Program.Functions.Single(body => body.Code.Name == "twice");
         var versions = new HashSet<CompiledBody?>();
-        for (var engine = new JitEngine(hotFuel: 1); !engine.Run(machine, 500, []).Ended;) versions.Add(twice.Compiled);
+        for (var engine = new JitEngine(hotFuel: 1); !engine.Run(machine, 500, []).Ended; )
+            versions.Add(twice.Compiled);
         Assert.Equal(2, versions.OfType<CompiledBody>().Count());
     }
 
@@ -166,33 +228,47 @@ public sealed class CompiledCodeTests
     {
         var machine = new Machine(Verify(PythonScript.Compile("import time\nfor _ in range(500): time.time()")));
         var waiting = new Queue<Action>();
-        for (var engine = new JitEngine(waiting.Enqueue); !engine.Run(machine, 1_000_000, []).Ended;)
-            if (machine.PendingRequest is { } request) machine.Reply(Tests.Library.ScriptRunner.ReplyTo(request, 1));
+        for (var engine = new JitEngine(waiting.Enqueue); !engine.Run(machine, 1_000_000, []).Ended; )
+            if (machine.PendingRequest is { } request)
+                machine.Reply(Tests.Library.ScriptRunner.ReplyTo(request, 1));
         Assert.Empty(waiting);
     }
 
-    /// <summary>The interpreter that runs <c>fail</c> for <c>middle</c> then runs the handler in <c>outer</c>, which is compiled.</summary>
+    /// <summary>
+    /// The interpreter that runs <c>fail</c> for <c>middle</c> then runs the handler in <c>outer</c>, which is
+    /// compiled.
+    /// </summary>
     [Fact]
     public void A_failure_in_native_code_spills_a_frame_below_the_one_that_entered_compiled_code()
     {
-        var machine = new Machine(Verify(PythonScript.Compile("""
-            def fail(): raise KeyError
-            def middle(): fail()
-            def outer():
-                total = 0
-                try: middle()
-                except KeyError: pass
-                for number in range(10_000): total += number
-                try: hash([])
-                except TypeError: print(total)
-            outer()
-            """)));
-        FunctionBody Find(string name) => machine.Values!.Program.Functions.Single(body => body.Code is { Module: 0 } code && code.Name == name);
+        var machine = new Machine(
+            Verify(
+                PythonScript.Compile(
+                    """
+                    def fail(): raise KeyError
+                    def middle(): fail()
+                    def outer():
+                        total = 0
+                        try: middle()
+                        except KeyError: pass
+                        for number in range(10_000): total += number
+                        try: hash([])
+                        except TypeError: print(total)
+                    outer()
+                    """
+                )
+            )
+        );
+        FunctionBody Find(string name) =>
+            machine.Values!.Program.Functions.Single(body => body.Code is { Module: 0 } code && code.Name == name);
         Find("middle").Compile();
         Find("outer").Compile();
         // Without its first entry point, outer is interpreted until its handler.
         FunctionBody outer = Find("outer");
-        unsafe { outer.Start->Code = outer.Tiering!.CodeAt(0); }
+        unsafe
+        {
+            outer.Start->Code = outer.Tiering!.CodeAt(0);
+        }
         List<VmEffect> effects = [];
         Assert.Equal(Stop.Halted, Interpreter.Instance.Run(machine, 1_000_000, effects).Stop);
         Assert.Equal("49995000\n", string.Concat(effects.OfType<VmEffect.Print>().Select(print => print.Text)));
@@ -210,7 +286,8 @@ public sealed class CompiledCodeTests
             {
                 presized.TrySet(meter, count, Value.None);
                 grown.TrySet(meter, count, Value.None);
-                if (count >= reserved) Assert.True(presized.Size <= grown.Size, $"{count} keys, room for {reserved}");
+                if (count >= reserved)
+                    Assert.True(presized.Size <= grown.Size, $"{count} keys, room for {reserved}");
             }
         }
     }
@@ -236,20 +313,21 @@ public sealed class CompiledCodeTests
     }
 
     private static TheoryData<string> In(params string[] folders) =>
-    [
-        .. from folder in folders
-           from file in Directory.GetFiles(Path.Combine(AppContext.BaseDirectory, folder), "*.py").Order()
-           select Path.GetRelativePath(AppContext.BaseDirectory, file),
-    ];
+        [
+            .. from folder in folders
+            from file in Directory.GetFiles(Path.Combine(AppContext.BaseDirectory, folder), "*.py").Order()
+            select Path.GetRelativePath(AppContext.BaseDirectory, file),
+        ];
 
-    private static HostReply ReplyTo(Machine machine, int slice) => machine.PendingRequest!.Value.Kind switch
-    {
-        HostRequestKind.Clock => new HostReply.Milliseconds(1_700_000_000_000 + slice),
-        HostRequestKind.Random => new HostReply.Number(slice * 31_415_927),
-        // A sleep, which completes at once.
-        HostRequestKind.Function => new HostReply.Result(Vm.Values.Value.None),
-        _ => new HostReply.End(),
-    };
+    private static HostReply ReplyTo(Machine machine, int slice) =>
+        machine.PendingRequest!.Value.Kind switch
+        {
+            HostRequestKind.Clock => new HostReply.Milliseconds(1_700_000_000_000 + slice),
+            HostRequestKind.Random => new HostReply.Number(slice * 31_415_927),
+            // A sleep, which completes at once.
+            HostRequestKind.Function => new HostReply.Result(Vm.Values.Value.None),
+            _ => new HostReply.End(),
+        };
 
     private static Machine Restore(byte[] snapshot, VerifiedImage image, Vm.Isa.Limits? limits = null)
     {

@@ -10,8 +10,8 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Tests.Engines;
 
 /// <summary>
-/// Runs each <see cref="FrameProgram"/> interpreted, compiled and one instruction at a time, across snapshots, aborted calls and upgrades.
-/// With the arguments <c>frames FIRST COUNT</c>, this assembly checks that range of seeds.
+/// Runs each <see cref="FrameProgram"/> interpreted, compiled and one instruction at a time, across snapshots, aborted
+/// calls and upgrades. With the arguments <c>frames FIRST COUNT</c>, this assembly checks that range of seeds.
 /// </summary>
 public sealed class FrameFuzzTests
 {
@@ -31,7 +31,8 @@ public sealed class FrameFuzzTests
     {
         int upgrades = 0;
         for (int seed = first; seed < first + count; seed++)
-            if (Record.Exception(() => upgrades += Check(seed)) is { } failure) Console.WriteLine($"Seed {seed}: {failure}");
+            if (Record.Exception(() => upgrades += Check(seed)) is { } failure)
+                Console.WriteLine($"Seed {seed}: {failure}");
         Console.Error.WriteLine($"{count} programs, {upgrades} upgrades");
     }
 
@@ -42,14 +43,23 @@ public sealed class FrameFuzzTests
         var random = new Random(seed);
         var first = new Machine(Compile(seed, 0), Limits);
         first.Values!.SetVariable("__name__", "app");
-        while (!Interpreter.Instance.Run(first, 1_000_000, []).Ended) first.Reply(ScriptRunner.ReplyTo(first.PendingRequest!.Value, seed));
+        while (!Interpreter.Instance.Run(first, 1_000_000, []).Ended)
+            first.Reply(ScriptRunner.ReplyTo(first.PendingRequest!.Value, seed));
         Machine[] machines = Copy(first, random);
         for (int call = 1; call <= Calls; call++)
         {
-            foreach (Machine machine in machines) machine.Begin(machine.Values!.FindVariable("run"), []);
-            for (int slices = random.Next(4) == 0 ? random.Next(10) : 1000; slices > 0 && !machines[0].State.Ended; slices--) RunSlice(machines, random);
-            if (!machines[0].State.Ended) Array.ForEach(machines, machine => machine.Abandon());
-            if (call % 4 != 0 || Upgrade(machines[1], Compile(seed, call / 4), call / 4) is not { } upgraded) continue;
+            foreach (Machine machine in machines)
+                machine.Begin(machine.Values!.FindVariable("run"), []);
+            for (
+                int slices = random.Next(4) == 0 ? random.Next(10) : 1000;
+                slices > 0 && !machines[0].State.Ended;
+                slices--
+            )
+                RunSlice(machines, random);
+            if (!machines[0].State.Ended)
+                Array.ForEach(machines, machine => machine.Abandon());
+            if (call % 4 != 0 || Upgrade(machines[1], Compile(seed, call / 4), call / 4) is not { } upgraded)
+                continue;
             machines = Copy(upgraded, random);
             upgrades++;
         }
@@ -62,11 +72,18 @@ public sealed class FrameFuzzTests
         int fuel = random.Next(1, random.Next(2) == 0 ? 300 : 5000);
         RunResult result = Interpreter.Instance.Run(interpreted, fuel, []);
         Assert.Equal(result, new JitEngine(hotFuel: 1).Run(compiled, fuel, []));
-        while (!stepped.State.Ended && (result.Ended || stepped.FuelUsed < interpreted.FuelUsed)) Interpreter.Step(stepped, 1, []);
+        while (!stepped.State.Ended && (result.Ended || stepped.FuelUsed < interpreted.FuelUsed))
+            Interpreter.Step(stepped, 1, []);
         Assert.NotEqual(Stop.Raised, result.Stop);
         Assert.All(machines, machine => Assert.Null(machine.Values!.NativeFault));
-        Assert.All(machines, machine => Assert.Equal((interpreted.FuelUsed, interpreted.Values!.Meter.Used), (machine.FuelUsed, machine.Values!.Meter.Used)));
-        if (!result.Ended && random.Next(4) > 0) return;
+        Assert.All(machines, machine =>
+            Assert.Equal(
+                (interpreted.FuelUsed, interpreted.Values!.Meter.Used),
+                (machine.FuelUsed, machine.Values!.Meter.Used)
+            )
+        );
+        if (!result.Ended && random.Next(4) > 0)
+            return;
         byte[] snapshot = Snapshot.Take(interpreted);
         Assert.All(machines, machine => Assert.Equal(snapshot, Snapshot.Take(machine)));
         int restored = random.Next(machines.Length);
@@ -74,15 +91,31 @@ public sealed class FrameFuzzTests
     }
 
     private static Machine? Upgrade(Machine machine, VerifiedImage version, int number) =>
-        (Upgrader.Run(new UpgradeRequest(machine, version, new IdleHost()) { OldVersionNumber = number }) as UpgradeResult.Upgraded)?.Machine;
+        (
+            Upgrader.Run(new UpgradeRequest(machine, version, new IdleHost()) { OldVersionNumber = number })
+            as UpgradeResult.Upgraded
+        )?.Machine;
 
-    /// <summary>Each engine has its own image, because compiled functions are shared by all machines that run one.</summary>
+    /// <summary>
+    /// Each engine has its own image, because compiled functions are shared by all machines that run one.
+    /// </summary>
     private static Machine[] Copy(Machine machine, Random random)
     {
-        byte[] snapshot = Snapshot.Take(machine), image = machine.Image.ToBytes();
-        Machine[] copies = [.. Enumerable.Range(0, 3).Select(_ => Restore(snapshot, Verifier.Verify(image, Limits, StandardLibrary.Instance).Image!))];
+        byte[] snapshot = Snapshot.Take(machine),
+            image = machine.Image.ToBytes();
+        Machine[] copies =
+        [
+            .. Enumerable
+                .Range(0, 3)
+                .Select(_ => Restore(snapshot, Verifier.Verify(image, Limits, StandardLibrary.Instance).Image!)),
+        ];
         ProgramCode code = copies[1].Image.Values!;
-        foreach (FunctionBody body in code.Functions.Where(body => !code.Modules[body.Code.Module].IsLibrary && random.Next(4) == 0)) body.Compile();
+        foreach (
+            FunctionBody body in code.Functions.Where(body =>
+                !code.Modules[body.Code.Module].IsLibrary && random.Next(4) == 0
+            )
+        )
+            body.Compile();
         return copies;
     }
 
@@ -93,7 +126,8 @@ public sealed class FrameFuzzTests
         return restored.Machine;
     }
 
-    private static VerifiedImage Compile(int seed, int version) => PythonScript.Compile(FrameProgram.Generate(seed, version), "app.py").Verified;
+    private static VerifiedImage Compile(int seed, int version) =>
+        PythonScript.Compile(FrameProgram.Generate(seed, version), "app.py").Verified;
 
     private sealed class IdleHost : IUpgradeHost
     {

@@ -3,8 +3,8 @@ using System.Text;
 namespace Iridium.Palladium.Tests.Engines;
 
 /// <summary>
-/// A random program that switches frames in every way: its generators, coroutines and special methods resume, throw into and close each
-/// other. Each call of its function <c>run</c> returns a checksum of all that has happened.
+/// A random program that switches frames in every way: its generators, coroutines and special methods resume, throw
+/// into and close each other. Each call of its function <c>run</c> returns a checksum of all that has happened.
 /// </summary>
 internal sealed class FrameProgram
 {
@@ -80,7 +80,11 @@ internal sealed class FrameProgram
     private int _variables;
 
     [Flags]
-    private enum Kind { Generator = 1, Coroutine = 2 }
+    private enum Kind
+    {
+        Generator = 1,
+        Coroutine = 2,
+    }
 
     /// <param name="version">Later versions have other bodies, or kinds, for some of the functions.</param>
     public static string Generate(int seed, int version = 0)
@@ -88,8 +92,11 @@ internal sealed class FrameProgram
         var program = new FrameProgram();
         for (int number = 0; number < Functions; number++)
             program.WriteFunction(number, new Random((seed * Functions + number) * 16 + (version + number) / 3));
-        return program._text + Driver.Replace("SEED", $"{seed}").Replace("COUNT", $"{Functions}")
-            .Replace("FUNCTIONS", string.Join(", ", Enumerable.Range(0, Functions).Select(number => $"f{number}")));
+        return program._text
+            + Driver
+                .Replace("SEED", $"{seed}")
+                .Replace("COUNT", $"{Functions}")
+                .Replace("FUNCTIONS", string.Join(", ", Enumerable.Range(0, Functions).Select(number => $"f{number}")));
     }
 
     private void WriteFunction(int number, Random random)
@@ -99,19 +106,23 @@ internal sealed class FrameProgram
         // Frames of very different sizes make a mix-up visible.
         _variables = Choose(1, 2, 5, 20, 60);
         Line(0, $"{(_kind.HasFlag(Kind.Coroutine) ? "async " : "")}def f{number}(v0):");
-        for (int variable = 1; variable < _variables; variable++) Line(1, $"v{variable} = v0 + {variable}");
+        for (int variable = 1; variable < _variables; variable++)
+            Line(1, $"v{variable} = v0 + {variable}");
         WriteBlock(1);
         Line(1, Suspension());
         WriteBlock(1);
-        if (_kind.HasFlag(Kind.Generator)) Line(1, $"yield {Variable()}");
+        if (_kind.HasFlag(Kind.Generator))
+            Line(1, $"yield {Variable()}");
     }
 
     private void WriteBlock(int level)
     {
         for (int left = _random.Next(1, 4); left > 0; left--)
         {
-            if (level > 3 || _random.Next(5) < 3) Line(level, Statement());
-            else WriteCompound(level);
+            if (level > 3 || _random.Next(5) < 3)
+                Line(level, Statement());
+            else
+                WriteCompound(level);
         }
     }
 
@@ -119,8 +130,14 @@ internal sealed class FrameProgram
     {
         string prefix = _kind.HasFlag(Kind.Coroutine) ? Choose("", "async ") : "";
         string[] clauses = Choose<string[]>(
-            ["try", "finally"], ["try", $"except {Choose("BaseException", "Exception", "GeneratorExit", "StopIteration")}"], ["try", "except BaseException", "else", "finally"],
-            [$"{prefix}with Box(0)"], [$"{prefix}for {Variable()} in {Source()}"], ["for _ in range(3)"], ["if Box(0)", "else"]);
+            ["try", "finally"],
+            ["try", $"except {Choose("BaseException", "Exception", "GeneratorExit", "StopIteration")}"],
+            ["try", "except BaseException", "else", "finally"],
+            [$"{prefix}with Box(0)"],
+            [$"{prefix}for {Variable()} in {Source()}"],
+            ["for _ in range(3)"],
+            ["if Box(0)", "else"]
+        );
         foreach (string clause in clauses)
         {
             Line(level, clause + ":");
@@ -128,23 +145,37 @@ internal sealed class FrameProgram
         }
     }
 
-    private string Statement() => _random.Next(12) switch
-    {
-        < 5 => Suspension(),
-        5 => $"if draw(3) == 0: {Choose("raise error()", "raise", _kind == (Kind.Generator | Kind.Coroutine) ? "return" : $"return {Variable()}")}",
-        6 => $"note({Variable()}, len('a' * draw(9_000)), {Variable()})",
-        _ => $"{Variable()} = note({Variable()}, {Choose(
+    private string Statement() =>
+        _random.Next(12) switch
+        {
+            < 5 => Suspension(),
+            5 => $"if draw(3) == 0: "
+                + $"{Choose("raise error()", "raise", _kind == (Kind.Generator | Kind.Coroutine) ? "return" : $"return {Variable()}")}",
+            6 => $"note({Variable()}, len('a' * draw(9_000)), {Variable()})",
+            _ =>
+                $"{Variable()} = note({Variable()}, {Choose(
             "act()", "deep(draw(150), 0)", "Box(0) + 1", "Box(pick())[0]", "Box(pick()).first", "next(pick(), 5)", "max(1, 2, key=lambda x: act())",
             "sum(keep(act() for _ in range(2)))", "note(*[act(), 1], **{})")}, {Variable()})",
-    };
+        };
 
-    private string Suspension() => $"{Variable()} = note({Variable()}, ({(
+    private string Suspension() =>
+        $"{Variable()} = note({Variable()}, ({(
         _kind.HasFlag(Kind.Generator) && _random.Next(3) > 0 ? $"yield {Variable()}"
         : _kind == Kind.Generator ? $"yield from {Source()}" : $"await {Choose("keep(pause())", "keep(pause())", Source())}")}), {Variable()})";
 
-    /// <summary>A generator that makes others could run forever, so making one spends the driver's allowance of actions.</summary>
-    private string Source() => Choose(
-        "pick()", "Box(pick())", "Pipe(pick())", "(make() if act() else 0)", "Pipe(make() if act() else 0)", "keep(x for x in (1, 2))", "Box(iter((1, 2)))");
+    /// <summary>
+    /// A generator that makes others could run forever, so making one spends the driver's allowance of actions.
+    /// </summary>
+    private string Source() =>
+        Choose(
+            "pick()",
+            "Box(pick())",
+            "Pipe(pick())",
+            "(make() if act() else 0)",
+            "Pipe(make() if act() else 0)",
+            "keep(x for x in (1, 2))",
+            "Box(iter((1, 2)))"
+        );
 
     private string Variable() => $"v{_random.Next(_variables)}";
 

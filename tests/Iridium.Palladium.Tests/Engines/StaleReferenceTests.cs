@@ -6,7 +6,9 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Tests.Engines;
 
-/// <summary>An object that a recount does not find must not stay alive, or a program could exceed its memory limit.</summary>
+/// <summary>
+/// An object that a recount does not find must not stay alive, or a program could exceed its memory limit.
+/// </summary>
 public sealed class StaleReferenceTests
 {
     [Theory]
@@ -17,14 +19,16 @@ public sealed class StaleReferenceTests
     [InlineData("(down := lambda n, kept: down(n - 1, kept) + 0 if n else ord('a'))(20, item)")]
     public void A_call_that_has_ended_keeps_no_argument_alive(string call)
     {
-        PythonScript script = PythonScript.Compile($"""
+        PythonScript script = PythonScript.Compile(
+            $"""
             item = b"x" * 1000
             for _ in range(200): pass
             try: {call}
             except Exception: pass
             del item
             while True: garbage = [0] * 1000
-            """);
+            """
+        );
         var limits = Vm.Isa.Limits.Default with { HeapBytes = 200_000 };
         var machine = new Machine(Verifier.Verify(script.Image!, limits, StandardLibrary.Instance).Image!, limits);
         Interpreter.Instance.Run(machine, 100, []);
@@ -39,14 +43,16 @@ public sealed class StaleReferenceTests
     [Fact]
     public void A_class_cache_keeps_nothing_alive_after_a_recount()
     {
-        PythonScript script = PythonScript.Compile("""
+        PythonScript script = PythonScript.Compile(
+            """
             import dataclasses
             @dataclasses.dataclass
             class Point: x: int
             Point(1) in [Point(2)]
             print(Point.__eq__.__closure__)
             while True: garbage = [0] * 1000
-            """);
+            """
+        );
         var limits = Vm.Isa.Limits.Default with { HeapBytes = 2_000_000 };
         var machine = new Machine(Verifier.Verify(script.Image!, limits, StandardLibrary.Instance).Image!, limits);
         List<VmEffect> effects = [];

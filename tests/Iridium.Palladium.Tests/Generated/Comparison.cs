@@ -13,7 +13,8 @@ internal sealed partial record Comparison(string Name, string Source, string Out
 
     private const int Width = 150;
 
-    public static Comparison Read(string line) => JsonSerializer.Deserialize<Comparison>(line, JsonSerializerOptions.Web)!;
+    public static Comparison Read(string line) =>
+        JsonSerializer.Deserialize<Comparison>(line, JsonSerializerOptions.Web)!;
 
     /// <summary>Returns where the output differs from CPython's, or null.</summary>
     public string? Difference()
@@ -26,10 +27,14 @@ internal sealed partial record Comparison(string Name, string Source, string Out
         {
             string left = wanted.ElementAtOrDefault(line) ?? "(the end)";
             string right = given.ElementAtOrDefault(line) ?? "(the end)";
-            if (left == right) continue;
+            if (left == right)
+                continue;
             shown++;
             int from = Math.Max(0, left.Zip(right).TakeWhile(pair => pair.First == pair.Second).Count() - Width / 3);
-            text.Append($"{Name}, line {line + 1} of the output\n  CPython: {Part(left, from)}\n  here:    {Part(right, from)}\n");
+            text.Append(
+                $"{Name}, line {line + 1} of the output\n  CPython: {Part(left, from)}\n"
+                    + $"  here:    {Part(right, from)}\n"
+            );
         }
         return shown > 0 ? text.ToString() : null;
     }

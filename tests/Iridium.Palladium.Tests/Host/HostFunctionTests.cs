@@ -9,19 +9,23 @@ public sealed class HostFunctionTests
     private readonly List<string> _done = [];
     private readonly HostFunctions _shop;
 
-    public HostFunctionTests() => _shop = new HostFunctions { Failed = (name, failure) => _done.Add($"{name}: {failure.Message}") }
-        .Add("reserve", (string item, int count = 1) => $"{count} {item}")
-        .Add("charge", async (string customer, long cents, IdempotencyKey key) =>
-        {
-            await Task.Yield();
-            if (cents > 10_000) throw new HostException("no credit");
-            _done.Add($"{customer} pays {cents}, call {key.Number}");
-            return new Payment("p-1", cents);
-        })
-        .Add("mail", void (string to, params string[] lines) => _done.Add($"mail to {to}: {string.Join('/', lines)}"))
-        .Add("crm.orders.find", (string id) => id == "7" ? new Order(id, [new Line("pen", 3)]) : null)
-        .Add("crm.ping", () => true)
-        .Add("broken", string () => throw new InvalidDataException("password=secret"));
+    public HostFunctionTests() =>
+        _shop = new HostFunctions { Failed = (name, failure) => _done.Add($"{name}: {failure.Message}") }
+            .Add("reserve", (string item, int count = 1) => $"{count} {item}")
+            .Add("charge", async (string customer, long cents, IdempotencyKey key) =>
+            {
+                await Task.Yield();
+                if (cents > 10_000)
+                    throw new HostException("no credit");
+                _done.Add($"{customer} pays {cents}, call {key.Number}");
+                return new Payment("p-1", cents);
+            })
+            .Add("mail", void (string to, params string[] lines) =>
+                _done.Add($"mail to {to}: {string.Join('/', lines)}")
+            )
+            .Add("crm.orders.find", (string id) => id == "7" ? new Order(id, [new Line("pen", 3)]) : null)
+            .Add("crm.ping", () => true)
+            .Add("broken", string () => throw new InvalidDataException("password=secret"));
 
     private sealed record Payment(string Id, long Cents);
 
@@ -32,7 +36,8 @@ public sealed class HostFunctionTests
     [Fact]
     public async Task Functions_are_called_by_their_signature()
     {
-        PythonProgram program = Start("""
+        PythonProgram program = Start(
+            """
             import crm, host
             from crm.orders import find as look
             from host import charge, mail
@@ -42,11 +47,22 @@ public sealed class HostFunctionTests
                 mail(who, "thank you", payment.id)
                 return [host.reserve("lamp"), host.reserve(count=2, item="pen"), payment["cents"], crm.ping(),
                         crm.orders.find("7").lines[0].article, look("8")]
-            """);
-        Assert.Equal<object?>(["1 lamp", "2 pen", 4500L, true, "pen", null], Assert.IsType<List<object?>>(program.Call("buy", "ada")));
+            """
+        );
+        Assert.Equal<object?>(
+            ["1 lamp", "2 pen", 4500L, true, "pen", null],
+            Assert.IsType<List<object?>>(program.Call("buy", "ada"))
+        );
         Assert.IsType<List<object?>>(await program.CallAsync<object?>("buy", "joe"));
         Assert.Equal(
-            ["ada pays 4500, call 1", "mail to ada: thank you/p-1", "joe pays 4500, call 8", "mail to joe: thank you/p-1"], _done);
+            [
+                "ada pays 4500, call 1",
+                "mail to ada: thank you/p-1",
+                "joe pays 4500, call 8",
+                "mail to joe: thank you/p-1",
+            ],
+            _done
+        );
     }
 
     [Theory]
@@ -56,7 +72,8 @@ public sealed class HostFunctionTests
     [InlineData("broken()", "HostFailure broken() failed")]
     public void A_host_failure_raises_an_exception_in_the_program(string call, string seen)
     {
-        PythonProgram program = Start($"""
+        PythonProgram program = Start(
+            $"""
             from host import broken, charge
             from iridium import HostError
 
@@ -65,7 +82,8 @@ public sealed class HostFunctionTests
                     return {call}
                 except (HostError, TypeError) as error:
                     return type(error).__name__ + " " + str(error)
-            """);
+            """
+        );
         Assert.Equal(seen, program.Call<string>("run"));
         Assert.Equal(call == "broken()" ? ["broken: password=secret"] : [], _done);
     }
@@ -82,17 +100,35 @@ public sealed class HostFunctionTests
 
     [Theory]
     [InlineData("from host import refund\nrefund()", "1:18 cannot import name 'refund' from 'host'")]
-    [InlineData("import host\nhost.chrge('a', 1)", "2:1 module 'host' has no attribute 'chrge' (did you mean 'charge'?)")]
-    [InlineData("from host import charge\ncharge('ada')", "2:1 charge() missing 1 required positional argument: 'cents'")]
-    [InlineData("import host as h\nh.charge()", "2:1 charge() missing 2 required positional arguments: 'customer' and 'cents'")]
-    [InlineData("from host import charge\ncharge('ada', cent=1)", "2:1 charge() got an unexpected keyword argument 'cent'. Did you mean 'cents'?")]
+    [InlineData(
+        "import host\nhost.chrge('a', 1)",
+        "2:1 module 'host' has no attribute 'chrge' (did you mean 'charge'?)"
+    )]
+    [InlineData(
+        "from host import charge\ncharge('ada')",
+        "2:1 charge() missing 1 required positional argument: 'cents'"
+    )]
+    [InlineData(
+        "import host as h\nh.charge()",
+        "2:1 charge() missing 2 required positional arguments: 'customer' and 'cents'"
+    )]
+    [InlineData(
+        "from host import charge\ncharge('ada', cent=1)",
+        "2:1 charge() got an unexpected keyword argument 'cent'. Did you mean 'cents'?"
+    )]
     [InlineData("import crm\ncrm.orders.find(1, 2)", "2:1 find() takes 1 positional argument but 2 were given")]
-    [InlineData("from host import charge\ncharge('ada', 5, customer='joe')", "2:1 charge() got multiple values for argument 'customer'")]
+    [InlineData(
+        "from host import charge\ncharge('ada', 5, customer='joe')",
+        "2:1 charge() got multiple values for argument 'customer'"
+    )]
     [InlineData("import shop\nshop.x()", "1:8 No module named 'shop'")]
     public void Wrong_calls_are_errors_before_the_run(string source, string error)
     {
         SourceError found = Assert.Single(PythonScript.Compile(source, host: _shop).Errors);
-        Assert.StartsWith(error, $"{found.Line}:{found.Column} {found.Message}{(found.Hint is null ? "" : $" ({found.Hint})")}");
+        Assert.StartsWith(
+            error,
+            $"{found.Line}:{found.Column} {found.Message}{(found.Hint is null ? "" : $" ({found.Hint})")}"
+        );
     }
 
     [Fact]
@@ -106,13 +142,19 @@ public sealed class HostFunctionTests
     public async Task A_function_that_does_not_return_times_out()
     {
         var given = new TaskCompletionSource<CancellationToken>();
-        var slow = new HostFunctions { Timeout = TimeSpan.FromMilliseconds(20) }.Add("wait", async (CancellationToken cancelled) =>
-        {
-            given.SetResult(cancelled);
-            await Task.Delay(Timeout.Infinite, cancelled);
-        });
+        var slow = new HostFunctions { Timeout = TimeSpan.FromMilliseconds(20) }.Add(
+            "wait",
+            async (CancellationToken cancelled) =>
+            {
+                given.SetResult(cancelled);
+                await Task.Delay(Timeout.Infinite, cancelled);
+            }
+        );
         PythonProgram program = PythonScript.Compile("import host\ndef run(): host.wait()", host: slow).Start();
-        Assert.Contains("wait() timed out after 0.02 s", Assert.Throws<UncaughtException>(() => program.Call("run")).Message);
+        Assert.Contains(
+            "wait() timed out after 0.02 s",
+            Assert.Throws<UncaughtException>(() => program.Call("run")).Message
+        );
         Assert.True((await given.Task).IsCancellationRequested);
     }
 
@@ -126,7 +168,9 @@ public sealed class HostFunctionTests
             await Task.Delay(really ? Timeout.Infinite : 0);
             return 5;
         });
-        PythonProgram program = PythonScript.Compile("import host\ndef run(really): return host.wait(really)", host: slow).Start();
+        PythonProgram program = PythonScript
+            .Compile("import host\ndef run(really): return host.wait(really)", host: slow)
+            .Start();
         using var cancelled = new CancellationTokenSource();
         Task<int> call = program.CallAsync<int>("run", cancelled.Token, true);
         await entered.Task;
@@ -138,7 +182,8 @@ public sealed class HostFunctionTests
     [Fact]
     public async Task Calls_in_flight_are_limited()
     {
-        int now = 0, most = 0;
+        int now = 0,
+            most = 0;
         HostFunctions few = new HostFunctions { MaxConcurrentCalls = 2 }.Add("work", async () =>
         {
             most = Math.Max(most, Interlocked.Increment(ref now));
@@ -186,13 +231,22 @@ public sealed class HostFunctionTests
                 def mail(to: str, *lines: str) -> None: ...
                 def reserve(item: str, count: int = 1) -> str: ...
 
-                """, File.ReadAllText(Path.Combine(folder, "host.pyi")), ignoreLineEndingDifferences: true);
+                """,
+                File.ReadAllText(Path.Combine(folder, "host.pyi")),
+                ignoreLineEndingDifferences: true
+            );
             Assert.True(File.Exists(Path.Combine(folder, "crm", "orders.pyi")));
             string programs = File.ReadAllText(Path.Combine(folder, "iridium", "__init__.pyi"));
-            Assert.All(StandardLibrary.Instance.Modules["iridium"].Keys, name => Assert.Matches($@"(def|class|as) {name}\b", programs));
-            PythonScript script = PythonScript.Compile(
-                "import host\nhost.charge(1)", find: name => name == "host" ? new PythonModule(File.ReadAllText(Path.Combine(folder, "host.pyi")), "host.pyi") : null);
-            Assert.Equal("charge() missing 1 required positional argument: 'cents'", Assert.Single(script.Errors).Message);
+            Assert.All(StandardLibrary.Instance.Modules["iridium"].Keys, name =>
+                Assert.Matches($@"(def|class|as) {name}\b", programs)
+            );
+            PythonScript script = PythonScript.Compile("import host\nhost.charge(1)", find: name =>
+                name == "host" ? new PythonModule(File.ReadAllText(Path.Combine(folder, "host.pyi")), "host.pyi") : null
+            );
+            Assert.Equal(
+                "charge() missing 1 required positional argument: 'cents'",
+                Assert.Single(script.Errors).Message
+            );
         }
         finally
         {
@@ -205,7 +259,8 @@ public sealed class HostFunctionTests
     [InlineData("a b")]
     [InlineData("class")]
     [InlineData("reserve")]
-    public void Invalid_function_names_are_rejected(string name) => Assert.Throws<ArgumentException>(() => _shop.Add(name, () => 1));
+    public void Invalid_function_names_are_rejected(string name) =>
+        Assert.Throws<ArgumentException>(() => _shop.Add(name, () => 1));
 
     private PythonProgram Start(string source)
     {

@@ -17,7 +17,11 @@ public sealed class HostObjectTests
     {
         Assert.Equal(
             "(0, 'now 6', 'now 7', 7, False)",
-            Run("return repr((cart.total, cart.add_item(3, count=2), cart.add_item(1), cart['total'], hasattr(cart, 'x')))"));
+            Run(
+                "return repr((cart.total, cart.add_item(3, count=2), cart.add_item(1), cart['total'], "
+                    + "hasattr(cart, 'x')))"
+            )
+        );
         Assert.Equal(7, _cart.Total);
         Assert.Contains("    def add_item(self, cents: int, count: int = 1) -> str: ...", _host.Describe("host"));
     }
@@ -32,5 +36,8 @@ public sealed class HostObjectTests
         Assert.StartsWith(error, Assert.Throws<UncaughtException>(() => Run(line)).Message);
 
     private object? Run(string line) =>
-        PythonScript.Compile($"from host import Cart\ndef run(cart: Cart): {line}", host: _host).Start().Call("run", _cart);
+        PythonScript
+            .Compile($"from host import Cart\ndef run(cart: Cart): {line}", host: _host)
+            .Start()
+            .Call("run", _cart);
 }

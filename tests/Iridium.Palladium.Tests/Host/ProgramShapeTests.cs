@@ -23,8 +23,15 @@ public sealed class ProgramShapeTests
     [Theory]
     [InlineData("if event.total > limit:\n    block(event.customer)\n    return 'too much'\nreturn None", "too much")]
     [InlineData("def rule(event):\n    block(event['customer'])\n    return 'seen'", "seen")]
-    [InlineData("@on('order')\ndef check(event):\n    block(event.customer)\n    return 'handled'\ndef rule(event): return handle('order', event)", "handled")]
-    [InlineData("class Mine(Plugin):\n    pass\ndef rule(event):\n    block(event.customer)\n    return Mine().title()", "mine")]
+    [InlineData(
+        "@on('order')\ndef check(event):\n    block(event.customer)\n    return 'handled'\n"
+            + "def rule(event): return handle('order', event)",
+        "handled"
+    )]
+    [InlineData(
+        "class Mine(Plugin):\n    pass\ndef rule(event):\n    block(event.customer)\n    return Mine().title()",
+        "mine"
+    )]
     public void Scripts_run_as_they_were_written(string source, string expected)
     {
         HostFunctions host = new HostFunctions().Add("block", (string customer) => _blocked.Add(customer));
@@ -37,10 +44,16 @@ public sealed class ProgramShapeTests
     [Fact]
     public void Errors_have_the_lines_of_the_script()
     {
-        PythonScript script = PythonScript.Compile("total = event.total\nreturn total / 0", "rule.py", shape: new ProgramShape { Entry = "rule(event)" });
+        PythonScript script = PythonScript.Compile(
+            "total = event.total\nreturn total / 0",
+            "rule.py",
+            shape: new ProgramShape { Entry = "rule(event)" }
+        );
         var failed = Assert.Throws<UncaughtException>(() => script.Start().Call("rule", new { Total = 5 }));
         Assert.Contains("rule.py:2", failed.Traceback);
         Assert.Single(PythonScript.Compile("return 1", "rule.py").Errors);
-        Assert.Throws<ArgumentException>(() => PythonScript.Compile("return 1", "rule.py", shape: new ProgramShape { Entry = "rule(" }));
+        Assert.Throws<ArgumentException>(() =>
+            PythonScript.Compile("return 1", "rule.py", shape: new ProgramShape { Entry = "rule(" })
+        );
     }
 }

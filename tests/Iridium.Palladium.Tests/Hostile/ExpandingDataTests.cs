@@ -37,7 +37,10 @@ public sealed class ExpandingDataTests
     {
         PythonProgram program = Start(Small);
         Assert.Equal(307, program.Call<int>("parse", Laughs("<a>&e2;</a>")));
-        Assert.Contains("Fuel", Assert.Throws<LimitException>(() => program.Call<int>("parse", Laughs("<a>&e6;</a>"))).Message);
+        Assert.Contains(
+            "Fuel",
+            Assert.Throws<LimitException>(() => program.Call<int>("parse", Laughs("<a>&e6;</a>"))).Message
+        );
     }
 
     [Theory]
@@ -59,13 +62,20 @@ public sealed class ExpandingDataTests
 
     private static PythonProgram Start(Limits limits) => PythonScript.Compile(Source).Start(limits);
 
-    private static string Laughs(string root) => "<!DOCTYPE a [<!ENTITY e0 'lol'>" + string.Concat(Enumerable.Range(1, 9)
-        .Select(level => $"<!ENTITY e{level} '{string.Concat(Enumerable.Repeat($"&e{level - 1};", 10))}'>")) + $"]>{root}";
+    private static string Laughs(string root) =>
+        "<!DOCTYPE a [<!ENTITY e0 'lol'>"
+        + string.Concat(
+            Enumerable
+                .Range(1, 9)
+                .Select(level => $"<!ENTITY e{level} '{string.Concat(Enumerable.Repeat($"&e{level - 1};", 10))}'>")
+        )
+        + $"]>{root}";
 
     private static byte[] Pack(int zeros)
     {
         using var packed = new MemoryStream();
-        using (var writer = new GZipStream(packed, CompressionLevel.Optimal)) writer.Write(new byte[zeros]);
+        using (var writer = new GZipStream(packed, CompressionLevel.Optimal))
+            writer.Write(new byte[zeros]);
         return packed.ToArray();
     }
 }

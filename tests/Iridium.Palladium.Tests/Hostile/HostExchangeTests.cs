@@ -4,7 +4,9 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Tests.Hostile;
 
-/// <summary>What passes between a program and its host is paid for or bounded, and fails only with the documented exceptions.</summary>
+/// <summary>
+/// What passes between a program and its host is paid for or bounded, and fails only with the documented exceptions.
+/// </summary>
 public sealed class HostExchangeTests
 {
     private const string Header = """
@@ -21,10 +23,17 @@ public sealed class HostExchangeTests
 
         """;
 
-    private static readonly Limits Small = new() { Fuel = 200_000, Memory = 4 << 20, Output = 10_000 };
+    private static readonly Limits Small = new()
+    {
+        Fuel = 200_000,
+        Memory = 4 << 20,
+        Output = 10_000,
+    };
 
     private static readonly HostFunctions Functions = new HostFunctions()
-        .Add("take", (object? value) => 1).Add("echo", (object? value) => value).Add("reject", int () => throw new HostException("no"));
+        .Add("take", (object? value) => 1)
+        .Add("echo", (object? value) => value)
+        .Add("reject", int () => throw new HostException("no"));
 
     [Theory]
     [InlineData("take([having(A(), _hidden=cycle), large])")]
@@ -35,14 +44,23 @@ public sealed class HostExchangeTests
     [InlineData("a = A(); vars(a)[1] = cycle; take([a, large])")]
     [InlineData("take([timezone(timedelta(0), 'x' * 10**5)] * 100)")]
     [InlineData("take([getattr(iridium.instance('a'), 'x' * 10**5)] * 100)")]
-    [InlineData("f = lambda: 0; f.__name__ = 'f' * 10**5\n    for i in range(100):\n        try: iridium.send(f)\n        except Exception: pass")]
+    [InlineData(
+        "f = lambda: 0; f.__name__ = 'f' * 10**5\n    for i in range(100):\n        try: iridium.send(f)\n"
+            + "        except Exception: pass"
+    )]
     [InlineData("for i in range(300):\n        try: reject()\n        except Exception: pass")]
     public void The_work_of_a_host_call_costs_fuel(string body) =>
-        Assert.Equal(nameof(Limits.Fuel), Assert.Throws<LimitException>(() => Start($"def entry():\n    {body}").Call("entry")).Limit);
+        Assert.Equal(
+            nameof(Limits.Fuel),
+            Assert.Throws<LimitException>(() => Start($"def entry():\n    {body}").Call("entry")).Limit
+        );
 
     [Fact]
     public void An_object_with_private_cycles_is_cheap_to_pass() =>
-        Assert.Equal(1L, Start("def entry():\n    a = A(); a.name = 1; a._left = a._right = a\n    return take(a)").Call("entry"));
+        Assert.Equal(
+            1L,
+            Start("def entry():\n    a = A(); a.name = 1; a._left = a._right = a\n    return take(a)").Call("entry")
+        );
 
     [Fact]
     public void A_large_integer_returns_from_the_host_without_its_digits_being_written() =>
@@ -65,7 +83,8 @@ public sealed class HostExchangeTests
     [Fact]
     public void A_read_only_dictionary_has_unpredictable_hashes()
     {
-        var table = (Dictionary<long, int>)Start("def entry(): return {1: 2}").Call<IReadOnlyDictionary<long, int>>("entry");
+        var table =
+            (Dictionary<long, int>)Start("def entry(): return {1: 2}").Call<IReadOnlyDictionary<long, int>>("entry");
         Assert.Equal(2, table[1]);
         Assert.IsType<SeededComparer<long>>(table.Comparer);
     }
@@ -73,9 +92,14 @@ public sealed class HostExchangeTests
     [Fact]
     public void Names_that_collide_for_a_known_seed_do_not_break_a_traceback()
     {
-        IEnumerable<string> names = Enumerable.Range(0, 100_000).Select(number => $"v{number}")
-            .Where(name => ((ulong)PlainData.HashString(name, 0) * 0x9E37_79B9_7F4A_7C15 >> 32 & 255) == 0).Take(40);
-        PythonProgram program = Start($"def entry():\n    {string.Join(" = ", names)} = 0\n    raise KeyError({string.Join(", ", names)})");
+        IEnumerable<string> names = Enumerable
+            .Range(0, 100_000)
+            .Select(number => $"v{number}")
+            .Where(name => ((ulong)PlainData.HashString(name, 0) * 0x9E37_79B9_7F4A_7C15 >> 32 & 255) == 0)
+            .Take(40);
+        PythonProgram program = Start(
+            $"def entry():\n    {string.Join(" = ", names)} = 0\n    raise KeyError({string.Join(", ", names)})"
+        );
         Assert.Throws<UncaughtException>(() => program.Call("entry"));
     }
 
@@ -83,7 +107,9 @@ public sealed class HostExchangeTests
     public void Reading_a_growing_string_needs_none_of_the_programs_memory()
     {
         // The exit skips the code that turns such strings into plain ones.
-        PythonProgram program = Start("import sys\ns = 'a' * 1_000_000\nfor i in range(3): s += 'b'\nother = bytes(1_000_000)\nsys.exit()");
+        PythonProgram program = Start(
+            "import sys\ns = 'a' * 1_000_000\nfor i in range(3): s += 'b'\nother = bytes(1_000_000)\nsys.exit()"
+        );
         Assert.Equal(1_000_003, program.Get<string>("s").Length);
         Assert.Throws<MissingFunctionException>(() => program.Call("s"));
     }
@@ -92,13 +118,18 @@ public sealed class HostExchangeTests
     public void Reports_of_failed_tasks_are_within_the_output_limit()
     {
         int printed = 0;
-        PythonScript.Compile("""
-            import asyncio
-            def fail(): raise ValueError("a" * 2000)
-            async def entry():
-                for i in range(20): asyncio.get_running_loop().call_soon(fail)
-                await asyncio.sleep(0)
-            """).Start(Small, new PythonHost { Output = text => printed += text.Length }).Call("entry");
+        PythonScript
+            .Compile(
+                """
+                import asyncio
+                def fail(): raise ValueError("a" * 2000)
+                async def entry():
+                    for i in range(20): asyncio.get_running_loop().call_soon(fail)
+                    await asyncio.sleep(0)
+                """
+            )
+            .Start(Small, new PythonHost { Output = text => printed += text.Length })
+            .Call("entry");
         Assert.InRange(printed, 2000, Small.Output);
     }
 
@@ -106,19 +137,28 @@ public sealed class HostExchangeTests
     public void A_received_deque_is_charged_for()
     {
         var meter = Meter.Unlimited();
-        DataReader.ToValue(meter, DataWriter.ToBytes(Start("from collections import deque\nvalue = deque([None] * 10_000)").Get<Value>("value")));
+        DataReader.ToValue(
+            meter,
+            DataWriter.ToBytes(
+                Start("from collections import deque\nvalue = deque([None] * 10_000)").Get<Value>("value")
+            )
+        );
         Assert.InRange(meter.Used, 160_000, 600_000);
     }
 
     [Fact]
     public void A_sender_cannot_forge_a_member_of_an_enum()
     {
-        PythonProgram program = Start("class B: SECRET = 'secret'\nforged = having(B(), _name_='SECRET', _value_=1)\nnamed = having(B(), _name_='a')");
+        PythonProgram program = Start(
+            "class B: SECRET = 'secret'\nforged = having(B(), _name_='SECRET', _value_=1)\n"
+                + "named = having(B(), _name_='a')"
+        );
         var type = (ClassObject)program.Get<Value>("B").Ref!;
         Assert.True(Receive("forged").IsInteger);
         Assert.True(Receive("named").IsBound);
 
-        Value Receive(string variable) => DataReader.ToValue(Meter.Unlimited(), DataWriter.ToBytes(program.Get<Value>(variable)), _ => type);
+        Value Receive(string variable) =>
+            DataReader.ToValue(Meter.Unlimited(), DataWriter.ToBytes(program.Get<Value>(variable)), _ => type);
     }
 
     [Fact]
@@ -132,21 +172,37 @@ public sealed class HostExchangeTests
     [Fact]
     public void A_union_does_not_read_a_large_argument_again_and_again()
     {
-        string options = string.Join(", ", Enumerable.Range(0, 1000).Select(number => $"tuple[Any, Literal[{number}]]"));
-        PythonInterface described = Describe($"from typing import Any, Literal, Union\ndef entry(value: Union[{options}]): pass");
+        string options = string.Join(
+            ", ",
+            Enumerable.Range(0, 1000).Select(number => $"tuple[Any, Literal[{number}]]")
+        );
+        PythonInterface described = Describe(
+            $"from typing import Any, Literal, Union\ndef entry(value: Union[{options}]): pass"
+        );
         JsonElement arguments = JsonDocument.Parse($"[[[{new string(' ', 1_000_000)}], -1]]").RootElement;
-        Assert.Contains("too complex", Assert.Throws<ArgumentException>(() => described.Bind("entry", arguments)).Message);
+        Assert.Contains(
+            "too complex",
+            Assert.Throws<ArgumentException>(() => described.Bind("entry", arguments)).Message
+        );
     }
 
     [Fact]
     public void A_schema_does_not_repeat_a_long_string_without_bound()
     {
-        string classes = string.Concat(Enumerable.Range(0, 200).Select(number => $"@dataclass\nclass C{number}(B): pass\ndef f{number}(c: C{number}): pass\n"));
-        PythonInterface described = Describe($"from dataclasses import dataclass\n@dataclass\nclass B: text: str = '{new string('a', 100_000)}'\n{classes}");
+        string classes = string.Concat(
+            Enumerable
+                .Range(0, 200)
+                .Select(number => $"@dataclass\nclass C{number}(B): pass\ndef f{number}(c: C{number}): pass\n")
+        );
+        PythonInterface described = Describe(
+            $"from dataclasses import dataclass\n@dataclass\n"
+                + $"class B: text: str = '{new string('a', 100_000)}'\n{classes}"
+        );
         Assert.InRange(described.GetClassSchemas().ToJsonString().Length, 0, 5_000_000);
     }
 
     private static PythonInterface Describe(string source) => PythonInterface.Read(PythonScript.Compile(source).Image!);
 
-    private static PythonProgram Start(string source) => PythonScript.Compile(Header + source, host: Functions).Start(Small);
+    private static PythonProgram Start(string source) =>
+        PythonScript.Compile(Header + source, host: Functions).Start(Small);
 }

@@ -2,7 +2,10 @@ using System.Diagnostics;
 
 namespace Iridium.Palladium.Tests.Hostile;
 
-/// <summary>This assembly runs the script of the test with the argument <c>growth</c>, and prints by how many MiB its process grew.</summary>
+/// <summary>
+/// This assembly runs the script of the test with the argument <c>growth</c>, and prints by how many MiB its process
+/// grew.
+/// </summary>
 public sealed class HostGrowthTests
 {
     /// <summary>The objects are just large enough for .NET to collect them only in full collections.</summary>
@@ -25,7 +28,9 @@ public sealed class HostGrowthTests
     {
         PythonScript script = PythonScript.Compile(Script);
         long before = Environment.WorkingSet;
-        Assert.Throws<LimitException>(() => script.Start(new Limits { Fuel = 10_000_000, Memory = 64 << 20 }).Call("entry"));
+        Assert.Throws<LimitException>(() =>
+            script.Start(new Limits { Fuel = 10_000_000, Memory = 64 << 20 }).Call("entry")
+        );
         using var process = Process.GetCurrentProcess();
         return (process.PeakWorkingSet64 - before) >> 20;
     }

@@ -5,7 +5,9 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Tests.Hostile;
 
-/// <summary>What the host does with a program's values outside the engine is bounded, however the values share their parts.</summary>
+/// <summary>
+/// What the host does with a program's values outside the engine is bounded, however the values share their parts.
+/// </summary>
 public sealed class HostWorkTests
 {
     [Theory]
@@ -14,7 +16,10 @@ public sealed class HostWorkTests
     public void A_short_result_that_expands_in_the_client_is_rejected(string expression)
     {
         byte[] data = DataWriter.ToBytes(Evaluate(expression), maxBytes: 16 << 20);
-        Assert.Contains("too many values", Assert.Throws<InvalidCastException>(() => DataReader.ToHostValue(data)).Message);
+        Assert.Contains(
+            "too many values",
+            Assert.Throws<InvalidCastException>(() => DataReader.ToHostValue(data)).Message
+        );
     }
 
     [Theory]
@@ -53,15 +58,24 @@ public sealed class HostWorkTests
         Assert.Contains("exceeds the program's limits", program.Reject($"{Source}\nADDED = 1"));
     }
 
-    private static Value Evaluate(string expression) => PythonScript.Compile($"value = {expression}").Start().Get<Value>("value");
+    private static Value Evaluate(string expression) =>
+        PythonScript.Compile($"value = {expression}").Start().Get<Value>("value");
 
     [Fact]
     public void A_traceback_does_not_copy_the_strings_that_variables_are_appending_to()
     {
-        string variables = string.Concat(Enumerable.Range(0, 100).Select(number => $"\n    v{number} = str(big)\n    v{number} += 'y'"));
-        PythonProgram program = PythonScript.Compile($"def fail():\n    big = 'x' * 1_000_000{variables}\n    raise ValueError(len(v0))").Start();
+        string variables = string.Concat(
+            Enumerable.Range(0, 100).Select(number => $"\n    v{number} = str(big)\n    v{number} += 'y'")
+        );
+        PythonProgram program = PythonScript
+            .Compile($"def fail():\n    big = 'x' * 1_000_000{variables}\n    raise ValueError(len(v0))")
+            .Start();
         long before = GC.GetAllocatedBytesForCurrentThread();
-        Assert.Contains("1000001", Assert.Throws<UncaughtException>(() => program.Call<object>("fail")).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "1000001",
+            Assert.Throws<UncaughtException>(() => program.Call<object>("fail")).Message,
+            StringComparison.Ordinal
+        );
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 50 << 20);
     }
 }

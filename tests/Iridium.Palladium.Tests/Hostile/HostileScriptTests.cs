@@ -2,21 +2,36 @@ using System.Text;
 
 namespace Iridium.Palladium.Tests.Hostile;
 
-/// <summary>Scripts that attack their host, by kind of attack. The text after <c>###</c> is the exception or limit that ends each.</summary>
+/// <summary>
+/// Scripts that attack their host, by kind of attack. The text after <c>###</c> is the exception or limit that ends
+/// each.
+/// </summary>
 public sealed class HostileScriptTests
 {
     /// <summary>Small, so that the tests are fast. A script's garbage is a multiple of its memory limit.</summary>
-    private static readonly Limits Small = new() { Memory = 4 << 20, Fuel = 2_000_000, Output = 1 << 20 };
+    private static readonly Limits Small = new()
+    {
+        Memory = 4 << 20,
+        Fuel = 2_000_000,
+        Output = 1 << 20,
+    };
 
     private const long MaxAllocated = 1L << 30;
 
-    /// <summary>The repository's folder of these files, to regenerate the expected outcomes. Review the diff afterward.</summary>
+    /// <summary>
+    /// The repository's folder of these files, to regenerate the expected outcomes. Review the diff afterward.
+    /// </summary>
     private static readonly string? Accept = Environment.GetEnvironmentVariable("IRIDIUM_ACCEPT_HOSTILE");
 
     private static readonly string Folder = Path.Combine(AppContext.BaseDirectory, "Hostile");
 
     public static TheoryData<string> Kinds =>
-        [.. Directory.GetFiles(Folder, "*.txt").Select(file => Path.GetFileNameWithoutExtension(file)).Order(StringComparer.Ordinal)];
+        [
+            .. Directory
+                .GetFiles(Folder, "*.txt")
+                .Select(file => Path.GetFileNameWithoutExtension(file))
+                .Order(StringComparer.Ordinal),
+        ];
 
     [Theory]
     [MemberData(nameof(Kinds))]
@@ -31,18 +46,23 @@ public sealed class HostileScriptTests
             // Some need more fuel to reach their full depth.
             string end = EndOf(source, kind == "native_stack" ? Small with { Fuel = 10_000_000 } : Small);
             long allocated = GC.GetAllocatedBytesForCurrentThread() - before;
-            if (allocated > MaxAllocated) end += $", but only after {allocated >> 20} MiB were allocated";
+            if (allocated > MaxAllocated)
+                end += $", but only after {allocated >> 20} MiB were allocated";
             actual.Append("### ").Append(end).Append('\n').Append(source);
             Assert.Equal("4\n", Output("print(2 + 2)", Small));
         }
-        if (Accept is not null) File.WriteAllText(Path.Combine(Accept, $"{kind}.txt"), actual.ToString());
-        else Assert.Equal(expected, actual.ToString());
+        if (Accept is not null)
+            File.WriteAllText(Path.Combine(Accept, $"{kind}.txt"), actual.ToString());
+        else
+            Assert.Equal(expected, actual.ToString());
     }
 
     [Fact]
     public void The_lowest_recursion_limit_still_lets_the_host_call()
     {
-        PythonProgram program = PythonScript.Compile("import sys\ndef one(): return 1\nsys.setrecursionlimit(1)").Start(Small);
+        PythonProgram program = PythonScript
+            .Compile("import sys\ndef one(): return 1\nsys.setrecursionlimit(1)")
+            .Start(Small);
         Assert.Equal(1, program.Call<int>("one"));
     }
 

@@ -13,16 +13,20 @@ public sealed class LimitRegressionTests
     [InlineData("text += 'abcde' if text else 'vwxyz'")]
     public void Appending_to_a_string_takes_linear_fuel(string statement)
     {
-        PythonProgram program = PythonScript.Compile($"""
-            def build():
+        PythonProgram program = PythonScript
+            .Compile(
+                $"""
+                def build():
+                    text = ''
+                    for _ in range(300_000):
+                        {statement}
+                    return len(text)
                 text = ''
                 for _ in range(300_000):
                     {statement}
-                return len(text)
-            text = ''
-            for _ in range(300_000):
-                {statement}
-            """).Start(limits: Small);
+                """
+            )
+            .Start(limits: Small);
         Assert.Equal(1_500_000, program.Call<int>("build"));
         Assert.Equal(1_500_000, program.Get<string>("text").Length);
     }
@@ -33,13 +37,17 @@ public sealed class LimitRegressionTests
     public void The_iterators_of_open_loops_count_against_the_memory_limit(string statements)
     {
         string loops = string.Concat(Enumerable.Repeat(" for _ in ONE", 18));
-        PythonProgram program = PythonScript.Compile($"""
-            import sys
-            sys.setrecursionlimit(20_000)
-            ONE = (1,)
-            def run():
-                {statements.Replace("LOOPS", loops)}
-            """).Start(limits: Small with { Memory = 5 << 20 });
+        PythonProgram program = PythonScript
+            .Compile(
+                $"""
+                import sys
+                sys.setrecursionlimit(20_000)
+                ONE = (1,)
+                def run():
+                    {statements.Replace("LOOPS", loops)}
+                """
+            )
+            .Start(limits: Small with { Memory = 5 << 20 });
         Assert.Equal("Memory", Assert.Throws<LimitException>(() => program.Call("run")).Limit);
     }
 
@@ -50,38 +58,50 @@ public sealed class LimitRegressionTests
     [InlineData("[number.as_integer_ratio() for number in numbers]")]
     public void Integers_made_from_floats_count_against_the_memory_limit(string expression)
     {
-        PythonProgram program = PythonScript.Compile($"""
-            import math
-            def run():
-                numbers = [1e308] * 250
-                return len([{expression} for _ in range(160)])
-            """).Start(limits: Small with { Memory = 6 << 20 });
+        PythonProgram program = PythonScript
+            .Compile(
+                $"""
+                import math
+                def run():
+                    numbers = [1e308] * 250
+                    return len([{expression} for _ in range(160)])
+                """
+            )
+            .Start(limits: Small with { Memory = 6 << 20 });
         Assert.Equal("Memory", Assert.Throws<LimitException>(() => program.Call("run")).Limit);
     }
 
     [Fact]
     public void A_traceback_stays_small_however_large_the_message_and_the_values_are()
     {
-        PythonProgram program = PythonScript.Compile("""
-            def fail():
-                odd = type("N" * 1_000_000, (), {})()
-                rows = [[1 << 100_000] * 100] * 100
-                raise ValueError("m" * 5_000_000, ) if odd and rows else None
-            """).Start(limits: Small);
+        PythonProgram program = PythonScript
+            .Compile(
+                """
+                def fail():
+                    odd = type("N" * 1_000_000, (), {})()
+                    rows = [[1 << 100_000] * 100] * 100
+                    raise ValueError("m" * 5_000_000, ) if odd and rows else None
+                """
+            )
+            .Start(limits: Small);
         Assert.InRange(Assert.Throws<UncaughtException>(() => program.Call("fail")).ToString().Length, 100, 10_000);
     }
 
     [Fact]
     public void Subclasses_that_are_garbage_are_released()
     {
-        PythonProgram program = PythonScript.Compile("""
-            class Base:
-                pass
-            def run():
-                for _ in range(200):
-                    type("Child", (Base,), {"data": bytes(100_000)})
-                return len(Base.__subclasses__())
-            """).Start(limits: Small with { Memory = 4 << 20 });
+        PythonProgram program = PythonScript
+            .Compile(
+                """
+                class Base:
+                    pass
+                def run():
+                    for _ in range(200):
+                        type("Child", (Base,), {"data": bytes(100_000)})
+                    return len(Base.__subclasses__())
+                """
+            )
+            .Start(limits: Small with { Memory = 4 << 20 });
         Assert.InRange(program.Call<int>("run"), 0, 42);
     }
 

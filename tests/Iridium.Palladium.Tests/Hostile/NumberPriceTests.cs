@@ -4,7 +4,10 @@ using Iridium.Vm.Image;
 
 namespace Iridium.Palladium.Tests.Hostile;
 
-/// <summary>Numbers, dates and random draws cost what their work does, also when they end in an error. No test here measures time.</summary>
+/// <summary>
+/// Numbers, dates and random draws cost what their work does, also when they end in an error. No test here measures
+/// time.
+/// </summary>
 public sealed class NumberPriceTests
 {
     private const string Longest = "n = 1 << 2**25 - 9; m = -n";
@@ -12,7 +15,8 @@ public sealed class NumberPriceTests
     private const string Decimals = "from decimal import *\ngetcontext().prec = 10**5; d = Decimal('7' * 4000 + '.5')";
 
     /// <summary>A generator whose next 624 words have all bits set.</summary>
-    private const string Rejecting = "import random\nn = 1 << 959; random.setstate((3, (0x12DD9BB3,) * 624 + (0,), None))";
+    private const string Rejecting =
+        "import random\nn = 1 << 959; random.setstate((3, (0x12DD9BB3,) * 624 + (0,), None))";
 
     [Theory]
     [InlineData("", "(-2) ** 2**20", 1000)]
@@ -33,28 +37,39 @@ public sealed class NumberPriceTests
     [InlineData("round(d, 0)", 1600)]
     [InlineData("divmod(d, 3)", 3200)]
     public void A_long_coefficient_takes_memory(string work, int least) =>
-        Assert.InRange(Run(Decimals, work).Values!.Meter.Used - Run(Decimals, "pass").Values!.Meter.Used, least, long.MaxValue);
+        Assert.InRange(
+            Run(Decimals, work).Values!.Meter.Used - Run(Decimals, "pass").Values!.Meter.Used,
+            least,
+            long.MaxValue
+        );
 
     [Fact]
     public void A_power_of_two_costs_linear_fuel() => Assert.InRange(Run("n = 10**6", "2 ** n").FuelUsed, 0, 10_000);
 
     [Theory]
     [InlineData("assert [(-2) ** 65, (-4) ** 40, 8 ** 30] == [-(1 << 65), 1 << 80, 1 << 90]")]
-    [InlineData("import random\nrandom.seed(1)\ntry: random.getrandbits(2**25 + 1)\nexcept MemoryError: pass\nelse: assert False")]
+    [InlineData(
+        "import random\nrandom.seed(1)\ntry: random.getrandbits(2**25 + 1)\nexcept MemoryError: pass\n"
+            + "else: assert False"
+    )]
     [InlineData("import decimal\ntry: decimal.DecimalTuple.sign.__get__(())\nexcept TypeError: pass")]
     [InlineData("import time\ntry: time.struct_time.tm_isdst.__get__((1,))\nexcept TypeError: pass")]
     [InlineData("assert float.fromhex('0x1.1p-2147483648') == 0")]
-    [InlineData("""
-        from decimal import *
-        setcontext(Context(Emax=MAX_EMAX, traps=[]))
-        assert Decimal(1).scaleb(10**18 - 9) ** 10 > 1
-        """)]
+    [InlineData(
+        """
+            from decimal import *
+            setcontext(Context(Emax=MAX_EMAX, traps=[]))
+            assert Decimal(1).scaleb(10**18 - 9) ** 10 > 1
+            """
+    )]
     public void Extreme_arguments_have_defined_results(string source) => PythonScript.Compile(source).Start();
 
     private static Machine Run(string before, string work)
     {
         string source = $"{before}\ntry: {work}\nexcept (MemoryError, TypeError, ValueError): pass";
-        var machine = new Machine(Verifier.Verify(PythonScript.Compile(source).Image!, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!);
+        var machine = new Machine(
+            Verifier.Verify(PythonScript.Compile(source).Image!, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!
+        );
         Assert.Equal(Stop.Halted, Interpreter.Instance.Run(machine, 10_000_000, []).Stop);
         return machine;
     }

@@ -13,37 +13,50 @@ public sealed class ObjectModelTests
     public void Rejecting_many_bases_costs_fuel()
     {
         const string Bases = "bases = (int,) * 100000";
-        Assert.InRange(Run($"{Bases}\ntry: type('A', bases, {{}})\nexcept TypeError: pass").FuelUsed - Run(Bases).FuelUsed, 50_000, long.MaxValue);
+        Assert.InRange(
+            Run($"{Bases}\ntry: type('A', bases, {{}})\nexcept TypeError: pass").FuelUsed - Run(Bases).FuelUsed,
+            50_000,
+            long.MaxValue
+        );
     }
 
     [Fact]
-    public void A_long_slot_name_is_rejected_before_it_is_read() => Run("""
-        try: type('A', (), {'__slots__': ('a' * 1000 + ' ',)})
-        except TypeError as error: assert 'at most 255' in str(error)
-        """);
+    public void A_long_slot_name_is_rejected_before_it_is_read() =>
+        Run(
+            """
+            try: type('A', (), {'__slots__': ('a' * 1000 + ' ',)})
+            except TypeError as error: assert 'at most 255' in str(error)
+            """
+        );
 
     [Fact]
-    public void A_class_cannot_get_two_layouts_by_hiding_a_slot() => Run("""
-        class Mixin: __slots__ = ('x',)
-        slot = Mixin.x
-        del Mixin.x
-        class Items(Mixin, list): pass
-        class Pairs(Mixin, dict): pass
-        Mixin.x = slot
-        try: type('Both', (Items, Pairs), {})
-        except TypeError as error: assert 'lay-out conflict' in str(error)
-        else: assert False
-        """);
+    public void A_class_cannot_get_two_layouts_by_hiding_a_slot() =>
+        Run(
+            """
+            class Mixin: __slots__ = ('x',)
+            slot = Mixin.x
+            del Mixin.x
+            class Items(Mixin, list): pass
+            class Pairs(Mixin, dict): pass
+            Mixin.x = slot
+            try: type('Both', (Items, Pairs), {})
+            except TypeError as error: assert 'lay-out conflict' in str(error)
+            else: assert False
+            """
+        );
 
     /// <summary>The instances would be plain objects, which the native methods cannot work on.</summary>
     [Fact]
-    public void A_native_type_without_a_constructor_cannot_be_a_base() => Run("""
-        import hashlib, itertools
-        for item in itertools.pairwise([]), iter([]), {}.keys(), hashlib.md5():
-            try: type('A', (type(item),), {})
-            except TypeError as error: assert 'not an acceptable base type' in str(error)
-            else: assert False
-        """);
+    public void A_native_type_without_a_constructor_cannot_be_a_base() =>
+        Run(
+            """
+            import hashlib, itertools
+            for item in itertools.pairwise([]), iter([]), {}.keys(), hashlib.md5():
+                try: type('A', (type(item),), {})
+                except TypeError as error: assert 'not an acceptable base type' in str(error)
+                else: assert False
+            """
+        );
 
     [Theory]
     [InlineData("f.__name__ = s", "property(f).__set__(1, 1)")]
@@ -52,7 +65,9 @@ public sealed class ObjectModelTests
     [InlineData("A = type('A', (), {}); A.__module__ = s", "A(*1)")]
     public void A_message_does_not_copy_a_long_name(string before, string work)
     {
-        Machine machine = Start($"{Long}\n{before}\nfor i in range(30):\n    try: {work}\n    except (TypeError, AttributeError): pass");
+        Machine machine = Start(
+            $"{Long}\n{before}\nfor i in range(30):\n    try: {work}\n    except (TypeError, AttributeError): pass"
+        );
         long allocated = GC.GetAllocatedBytesForCurrentThread();
         Assert.Equal(Stop.Halted, Interpreter.Instance.Run(machine, 10_000_000, []).Stop);
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - allocated, 0, 20 << 20);
@@ -65,7 +80,9 @@ public sealed class ObjectModelTests
     [Fact]
     public void The_names_of_variables_cost_fuel_and_memory()
     {
-        string define = $"def f({string.Join(", ", Enumerable.Range(0, 200).Select(number => $"a{number}"))}): pass\ncode = f.__code__";
+        string define =
+            $"def f({string.Join(", ", Enumerable.Range(0, 200).Select(number => $"a{number}"))}): pass\n"
+            + $"code = f.__code__";
         (Machine before, Machine after) = (Run(define), Run($"{define}\ncode.co_varnames"));
         Assert.InRange(after.FuelUsed - before.FuelUsed, 200, long.MaxValue);
         Assert.InRange(after.Values!.Meter.Used - before.Values!.Meter.Used, 200 * 16, long.MaxValue);
@@ -74,7 +91,8 @@ public sealed class ObjectModelTests
     [Fact]
     public void The_name_of_a_slot_is_counted_while_an_instance_keeps_it()
     {
-        Machine machine = Run("""
+        Machine machine = Run(
+            """
             class A: pass
             kept = A()
             def fill():
@@ -82,9 +100,12 @@ public sealed class ObjectModelTests
                 owner = type('Owner', (), {'__slots__': names})
                 for name in names: getattr(owner, name).__set__(kept, 1)
             fill()
-            """);
+            """
+        );
         // The keys of a dict are counted, and the names in a shape are not.
-        Assert.True(((InstanceObject)machine.Values!.GlobalsOf(machine.Values.MainModule).Get("kept").Ref!).Shape.IsOpen);
+        Assert.True(
+            ((InstanceObject)machine.Values!.GlobalsOf(machine.Values.MainModule).Get("kept").Ref!).Shape.IsOpen
+        );
     }
 
     /// <summary>Hashing the string for each reference would read 400 GB.</summary>
@@ -96,12 +117,15 @@ public sealed class ObjectModelTests
     }
 
     [Fact]
-    public void A_program_cannot_hide_memory_in_a_function_of_the_prelude() => Run("""
-        import copy
-        class A: x = int
-        copy.special(A(), 'x').__func__.hidden = 1
-        assert not vars(copy.special(A(), 'x').__func__)
-        """);
+    public void A_program_cannot_hide_memory_in_a_function_of_the_prelude() =>
+        Run(
+            """
+            import copy
+            class A: x = int
+            copy.special(A(), 'x').__func__.hidden = 1
+            assert not vars(copy.special(A(), 'x').__func__)
+            """
+        );
 
     [Fact]
     public void Lookups_cost_fuel_in_classes_whose_names_crowd_one_bucket()
@@ -126,7 +150,11 @@ public sealed class ObjectModelTests
     {
         // About 16 of these keys share each bucket that they use.
         const string Table = "keys = set(range(0, 1 << 52, 1 << 36))";
-        Assert.InRange(PriceOf("range(1 << 56, (1 << 56) + (1000 << 36), 1 << 36)") - PriceOf("range(-1000, 0)"), 5000, long.MaxValue);
+        Assert.InRange(
+            PriceOf("range(1 << 56, (1 << 56) + (1000 << 36), 1 << 36)") - PriceOf("range(-1000, 0)"),
+            5000,
+            long.MaxValue
+        );
 
         static long PriceOf(string absent) => Run($"{Table}\nfor key in {absent}: key in keys").FuelUsed;
     }
@@ -137,49 +165,71 @@ public sealed class ObjectModelTests
         const string Table = "keys = {2.0 ** (55 + 61 * k) for k in range(1, 8)}";
         Assert.InRange(PriceOf("2**55") - PriceOf("2**54"), 7000, long.MaxValue);
 
-        static long PriceOf(string absent) => Run($"{Table}\nkey = {absent}\nfor _ in range(1000): key in keys").FuelUsed;
+        static long PriceOf(string absent) =>
+            Run($"{Table}\nkey = {absent}\nfor _ in range(1000): key in keys").FuelUsed;
     }
 
     [Fact]
-    public void Integers_and_floats_compare_exactly() => Run("""
-        assert True < 1.5 and False > -0.5 and True == 1.0
-        assert 2**53 + 1 > 2.0**53 and -2**63 == -2.0**63 and 2**63 - 1 < 2.0**63 and -2**60 < -0.5 < 2**60
-        assert -1e300 < 2**60 < 1e300 < float('inf') > 2**2000 > 1e300
-        """);
+    public void Integers_and_floats_compare_exactly() =>
+        Run(
+            """
+            assert True < 1.5 and False > -0.5 and True == 1.0
+            assert 2**53 + 1 > 2.0**53 and -2**63 == -2.0**63 and 2**63 - 1 < 2.0**63 and -2**60 < -0.5 < 2**60
+            assert -1e300 < 2**60 < 1e300 < float('inf') > 2**2000 > 1e300
+            """
+        );
 
     [Fact]
-    public void An_exception_is_thrown_into_a_deep_chain_of_awaitables() => Run("""
-        import sys
-        sys.setrecursionlimit(100000)
-        class Awaitable:
-            def __init__(self, n): self.n = n
-            def __await__(self): return descend(self.n - 1).__await__() if self.n else iter([1, 2])
-        async def descend(n): await Awaitable(n)
-        chain = descend(20000); chain.send(None)
-        try: chain.throw(ValueError())
-        except ValueError: pass
-        else: assert False
-        """);
+    public void An_exception_is_thrown_into_a_deep_chain_of_awaitables() =>
+        Run(
+            """
+            import sys
+            sys.setrecursionlimit(100000)
+            class Awaitable:
+                def __init__(self, n): self.n = n
+                def __await__(self): return descend(self.n - 1).__await__() if self.n else iter([1, 2])
+            async def descend(n): await Awaitable(n)
+            chain = descend(20000); chain.send(None)
+            try: chain.throw(ValueError())
+            except ValueError: pass
+            else: assert False
+            """
+        );
 
     [Fact]
-    public void Creating_the_annotations_of_a_class_keeps_cached_lookups_right() => Run("""
-        for count in range(12):
-            A = type('A', (), {}); A.gone = 0; A.x = 'x'
-            for i in range(count): setattr(A, f'a{i}', 'other')
-            del A.gone
-            def get(): return A.x
-            get(); A.__annotations__
-            assert get() == 'x'
-        """);
+    public void Creating_the_annotations_of_a_class_keeps_cached_lookups_right() =>
+        Run(
+            """
+            for count in range(12):
+                A = type('A', (), {}); A.gone = 0; A.x = 'x'
+                for i in range(count): setattr(A, f'a{i}', 'other')
+                del A.gone
+                def get(): return A.x
+                get(); A.__annotations__
+                assert get() == 'x'
+            """
+        );
 
     [Fact]
-    public void An_exception_hook_cannot_resume_the_program() => Assert.Equal(Stop.Raised, Interpreter.Instance.Run(Start("""
-        import sys
-        def hook(*arguments): raise StopIteration
-        sys.excepthook = hook
-        class Failing:
-            def __iter__(self): return self
-            def __next__(self): raise ValueError
-        for item in Failing(): pass
-        """), 1_000_000, []).Stop);
+    public void An_exception_hook_cannot_resume_the_program() =>
+        Assert.Equal(
+            Stop.Raised,
+            Interpreter
+                .Instance.Run(
+                    Start(
+                        """
+                        import sys
+                        def hook(*arguments): raise StopIteration
+                        sys.excepthook = hook
+                        class Failing:
+                            def __iter__(self): return self
+                            def __next__(self): raise ValueError
+                        for item in Failing(): pass
+                        """
+                    ),
+                    1_000_000,
+                    []
+                )
+                .Stop
+        );
 }

@@ -9,7 +9,8 @@ namespace Iridium.Palladium.Tests.Hostile;
 /// <summary>The metering of regular expressions, JSON and records. No test here measures time.</summary>
 public sealed class ParserAndRecordTests
 {
-    private const string Maker = "import collections, contextlib\nnew = collections.namedtuple('P', 'a').__new__\nMaker = type(new)";
+    private const string Maker =
+        "import collections, contextlib\nnew = collections.namedtuple('P', 'a').__new__\nMaker = type(new)";
 
     private const string DeletedKeys = "d = dict.fromkeys(range(40000)); d[key] = 1\nfor i in range(40000): del d[i]";
 
@@ -20,7 +21,11 @@ public sealed class ParserAndRecordTests
     [InlineData("import json; s = '[' * 9999 + ' ' * 4_000_000", "json.loads(s)", 70_000)]
     [InlineData("import re; p = re.compile('|'.join(['[ωψ]'] * 20)); s = 'a' * 256", "p.search(s)", 300)]
     public void Skipped_input_costs_fuel(string before, string work, int least = 2000) =>
-        Assert.InRange(Run($"{before}\ntry: {work}\nexcept Exception: pass").FuelUsed - Run(before).FuelUsed, least, long.MaxValue);
+        Assert.InRange(
+            Run($"{before}\ntry: {work}\nexcept Exception: pass").FuelUsed - Run(before).FuelUsed,
+            least,
+            long.MaxValue
+        );
 
     [Theory]
     [InlineData("parse_int", "1")]
@@ -28,7 +33,11 @@ public sealed class ParserAndRecordTests
     public void The_text_of_a_number_for_a_hook_takes_memory(string hook, string start)
     {
         string before = $"import json; s = '[{start}' + '1' * 50000 + ']'";
-        Assert.InRange(Run($"{before}\njson.loads(s, {hook}=len)").Values!.Meter.Used - Run(before).Values!.Meter.Used, 100_000, long.MaxValue);
+        Assert.InRange(
+            Run($"{before}\njson.loads(s, {hook}=len)").Values!.Meter.Used - Run(before).Values!.Meter.Used,
+            100_000,
+            long.MaxValue
+        );
     }
 
     [Theory]
@@ -43,7 +52,9 @@ public sealed class ParserAndRecordTests
         state.Begin(program, 0);
         (string text, long steps) = (new string('ω', 1_000_000), 100_000);
         var meter = new Meter(1 << 20, seed: 0, maxWork: 200_000);
-        Assert.Throws<WorkLimitException>(() => RegexMatcher.Search<char>(program, text, state, MatchKind.Anywhere, meter, ref steps));
+        Assert.Throws<WorkLimitException>(() =>
+            RegexMatcher.Search<char>(program, text, state, MatchKind.Anywhere, meter, ref steps)
+        );
     }
 
     [Theory]
@@ -51,13 +62,17 @@ public sealed class ParserAndRecordTests
     [InlineData(Maker + "\ntry: Maker('f', (1,), {})(tuple)\nexcept TypeError: pass")]
     [InlineData(Maker + "\ntry: contextlib.contextmanager(new)()\nexcept TypeError: pass")]
     [InlineData(Maker + "\ntry: contextlib.contextmanager(new)(a=tuple)\nexcept TypeError: pass")]
-    [InlineData(Maker + "\ntry: Maker('f' * 10**5, (), {})(tuple, 1)\nexcept TypeError as error: assert len(str(error)) < 3000")]
+    [InlineData(
+        Maker + "\ntry: Maker('f' * 10**5, (), {})(tuple, 1)\nexcept TypeError as error: assert len(str(error)) < 3000"
+    )]
     public void Extreme_arguments_have_an_ordinary_outcome(string source) => Run(source);
 
     [Fact]
     public void Missing_arguments_are_listed_without_copying_long_names()
     {
-        var machine = new Machine(Compile(Maker + "\ntry: Maker('f', ('a' * 10**5,) * 30, {})(tuple)\nexcept TypeError: pass"));
+        var machine = new Machine(
+            Compile(Maker + "\ntry: Maker('f', ('a' * 10**5,) * 30, {})(tuple)\nexcept TypeError: pass")
+        );
         long before = GC.GetAllocatedBytesForCurrentThread();
         Assert.Equal(Stop.Halted, Interpreter.Instance.Run(machine, 10_000_000, []).Stop);
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 8 << 20);
@@ -69,16 +84,23 @@ public sealed class ParserAndRecordTests
     [InlineData("""import json; json.loads('[' + '{"key": 1}, ' * 20 + '{}]', object_hook=len)""")]
     [InlineData("""import json; json.loads('[' + '{"key": 1}, ' * 20 + '{}]', parse_int=len)""")]
     [InlineData("""import json; json.loads('[' + '{"key": 1}, ' * 11000 + '{}]')""")]
-    [InlineData("import re\ntexts = ['a😀' * 90 * (1 + i % 3) for i in range(10)]\nfor i in range(60): re.match('a', texts[i * i % 13 % 10])")]
+    [InlineData(
+        "import re\ntexts = ['a😀' * 90 * (1 + i % 3) for i in range(10)]\n"
+            + "for i in range(60): re.match('a', texts[i * i % 13 % 10])"
+    )]
     public void A_restored_operation_is_charged_the_same(string source)
     {
         VerifiedImage image = Compile(source);
-        Assert.Equal(Charges(machine => machine), Charges(machine => Snapshot.Restore(Snapshot.Take(machine), image).Machine!));
+        Assert.Equal(
+            Charges(machine => machine),
+            Charges(machine => Snapshot.Restore(Snapshot.Take(machine), image).Machine!)
+        );
 
         (long Fuel, long Bytes) Charges(Func<Machine, Machine> betweenSlices)
         {
             var machine = new Machine(image);
-            while (!Interpreter.Instance.Run(machine, 50, []).Ended) machine = betweenSlices(machine);
+            while (!Interpreter.Instance.Run(machine, 50, []).Ended)
+                machine = betweenSlices(machine);
             return (machine.FuelUsed, machine.Values!.Meter.Used);
         }
     }

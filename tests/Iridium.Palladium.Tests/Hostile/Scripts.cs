@@ -18,5 +18,7 @@ internal static class Scripts
     }
 
     public static Machine Start(string source) =>
-        new(Verifier.Verify(PythonScript.Compile(source).Image!, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!);
+        new(
+            Verifier.Verify(PythonScript.Compile(source).Image!, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!
+        );
 }

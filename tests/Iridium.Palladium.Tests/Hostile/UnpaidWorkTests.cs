@@ -51,7 +51,10 @@ public sealed class UnpaidWorkTests
     public void Long_work_costs_fuel(string before, string work, int least = 1000) =>
         Assert.InRange(FuelOf($"{before}\n{work}") - FuelOf(before), least, long.MaxValue);
 
-    /// <summary>Live objects are counted only after enough memory was charged, so an uncharged allocation could exhaust the host's.</summary>
+    /// <summary>
+    /// Live objects are counted only after enough memory was charged, so an uncharged allocation could exhaust the
+    /// host's.
+    /// </summary>
     [Theory]
     [InlineData(Big, "-1 % n")]
     [InlineData(Big, "sum([n, 1])")]
@@ -67,19 +70,25 @@ public sealed class UnpaidWorkTests
     [InlineData("t = (0,) * 1000", "KeyError().args = t")]
     [InlineData("t = (0,) * 1000\nasync def g(): yield", "g().athrow(KeyError, t)")]
     public void A_large_result_takes_memory(string before, string work) =>
-        Assert.InRange(Run($"{before}\n{work}").Values!.Meter.Used - Run(before).Values!.Meter.Used, 9000, long.MaxValue);
+        Assert.InRange(
+            Run($"{before}\n{work}").Values!.Meter.Used - Run(before).Values!.Meter.Used,
+            9000,
+            long.MaxValue
+        );
 
     [Theory]
     [InlineData("import re\ns = '😀' * 20000; kept = [re.match('.', s) for i in range(900)]")]
     [InlineData("(br'\\N{HANGUL SYLLABLE HIH}' * 200).decode('unicode_escape')")]
-    [InlineData("""
-        import copy, sys
-        sys.setrecursionlimit(3000)
-        nested = []
-        for i in range(2000): nested = [nested]
-        def deep(n): return deep(n - 1) if n else copy.deepcopy(nested)
-        deep(2990)
-        """)]
+    [InlineData(
+        """
+            import copy, sys
+            sys.setrecursionlimit(3000)
+            nested = []
+            for i in range(2000): nested = [nested]
+            def deep(n): return deep(n - 1) if n else copy.deepcopy(nested)
+            deep(2990)
+            """
+    )]
     public void The_host_does_not_repeat_uncharged_work(string source)
     {
         Machine machine = Start(source);
@@ -106,9 +115,14 @@ public sealed class UnpaidWorkTests
     public void A_call_with_many_names_has_the_same_price_in_both_engines(string definition, string call)
     {
         string names = string.Join(", ", Enumerable.Range(0, 40).Select(number => $"a{number}"));
-        string source = $"def run():\n    NAMES = range(40)\n    {definition}\n    for _ in range(5): {call}\nrun()".Replace("NAMES", names);
+        string source =
+            $"def run():\n    NAMES = range(40)\n    {definition}\n    for _ in range(5): {call}\nrun()".Replace(
+                "NAMES",
+                names
+            );
         Machine compiled = Start(source);
-        foreach (FunctionBody body in compiled.Values!.Program.Functions.Where(body => body.Code.Module == 0)) body.Compile();
+        foreach (FunctionBody body in compiled.Values!.Program.Functions.Where(body => body.Code.Module == 0))
+            body.Compile();
         Interpreter.Instance.Run(compiled, 10_000_000, []);
         Assert.Equal(FuelOf(source), compiled.FuelUsed);
     }

@@ -7,14 +7,16 @@ namespace Iridium.Palladium.Tests.Language;
 /// <summary>Every CPython API of a supported module is either implemented or rejected at compile time.</summary>
 public sealed class UnsupportedApiTests
 {
-    private static string Table => Path.Combine(LanguageTests.Root(), "src", "Iridium.Palladium", "Library", "UnsupportedApis.txt");
+    private static string Table =>
+        Path.Combine(LanguageTests.Root(), "src", "Iridium.Palladium", "Library", "UnsupportedApis.txt");
 
     /// <summary>After a change to the library, IRIDIUM_ACCEPT_LIBRARY=1 regenerates the table.</summary>
     [Fact]
     public void The_table_has_all_members_and_keywords_that_are_missing_and_no_others()
     {
         var program = new StringBuilder(File.ReadAllText(Stored("unsupported.py")));
-        foreach (string module in Modules()) program.Append($"import {module}\n[{module}]\n");
+        foreach (string module in Modules())
+            program.Append($"import {module}\n[{module}]\n");
         // Nothing is rejected inside a try statement.
         program.Append("try:\n");
         foreach (string[] row in File.ReadLines(Stored("cpython-members.txt")).Select(line => line.Split(" | ")))
@@ -22,8 +24,10 @@ public sealed class UnsupportedApiTests
         string found = ScriptRunner.Run($"{program}except AttributeError: raise\nconclude()");
 
         Assert.DoesNotContain("uncaught", found, StringComparison.Ordinal);
-        if (Environment.GetEnvironmentVariable("IRIDIUM_ACCEPT_LIBRARY") is null) Assert.Equal(File.ReadAllText(Table), found);
-        else File.WriteAllText(Table, found);
+        if (Environment.GetEnvironmentVariable("IRIDIUM_ACCEPT_LIBRARY") is null)
+            Assert.Equal(File.ReadAllText(Table), found);
+        else
+            File.WriteAllText(Table, found);
     }
 
     [Fact]
@@ -47,8 +51,14 @@ public sealed class UnsupportedApiTests
     [InlineData("'a'.encode('big5')", "encoding 'big5'")]
     [InlineData("NAME = 'EUC-JP'\nstr(b'a', encoding=NAME)", "encoding 'EUC-JP'")]
     [InlineData("import pathlib\npath = pathlib.Path('a')\npath.exists()", "Path.exists")]
-    [InlineData("import re\nclass A:\n def __init__(self):\n  self.a = re.compile('a')\n  self.a.scanner('')", "Pattern.scanner")]
-    [InlineData("from argparse import ArgumentParser as Parser\nParser(prefix_chars='+')", "ArgumentParser(prefix_chars=)")]
+    [InlineData(
+        "import re\nclass A:\n def __init__(self):\n  self.a = re.compile('a')\n  self.a.scanner('')",
+        "Pattern.scanner"
+    )]
+    [InlineData(
+        "from argparse import ArgumentParser as Parser\nParser(prefix_chars='+')",
+        "ArgumentParser(prefix_chars=)"
+    )]
     [InlineData("from decimal import Decimal\ndef f(price: Decimal): price.shift(1)\nf(1)", "Decimal.shift")]
     [InlineData("import decimal\ndef f(price): price.compare_total(1)\nf(1)", "Decimal.compare_total")]
     [InlineData("import logging\nlogging.getLogger()._cache", "Logger._cache")]
@@ -70,7 +80,9 @@ public sealed class UnsupportedApiTests
     [InlineData("import decimal\na = decimal.Decimal(1)\ndef f(b):\n global a\n a = b\na.rotate(1)")]
     [InlineData("import decimal\na = decimal.Decimal(1)\n[a.rotate(1) for a in []]")]
     [InlineData("import decimal\nclass A(decimal.Decimal):\n def shift(self): pass\nA().shift()")]
-    [InlineData("import argparse\nclass A(argparse.ArgumentParser):\n def __init__(self, **rest): pass\nA(prefix_chars=1)")]
+    [InlineData(
+        "import argparse\nclass A(argparse.ArgumentParser):\n def __init__(self, **rest): pass\nA(prefix_chars=1)"
+    )]
     [InlineData("import typing\ndef f(file: typing.TextIO): file.read()\nf(1)")]
     [InlineData("import io, sys\nsys.stdout = io.StringIO()\nsys.stdout.seek(0)")]
     [InlineData("import contextlib, io, sys\nwith contextlib.redirect_stdout(io.StringIO()): sys.stdout.seek(0)")]
@@ -88,11 +100,18 @@ public sealed class UnsupportedApiTests
     [InlineData("getattr(argparse.ArgumentParser(), 'register')")]
     [InlineData("getattr(argparse, 'FileType')")]
     [InlineData("argparse.ArgumentParser(**{'prefix_chars': '+'})")]
-    public void An_unsupported_API_that_is_found_at_run_time_does_not_blame_the_program(string source) => Assert.Contains(
-        "not available in Iridium", ScriptRunner.Run($"import argparse\ntry: {source}\nexcept Exception as error: print(error)"));
+    public void An_unsupported_API_that_is_found_at_run_time_does_not_blame_the_program(string source) =>
+        Assert.Contains(
+            "not available in Iridium",
+            ScriptRunner.Run($"import argparse\ntry: {source}\nexcept Exception as error: print(error)")
+        );
 
     private static string[] Modules() =>
-        [.. File.ReadLines(Stored("cpython-names.txt")).Select(row => row.Split(':')[0]).Where(owner => owner[^1] != '.')];
+        [
+            .. File.ReadLines(Stored("cpython-names.txt"))
+                .Select(row => row.Split(':')[0])
+                .Where(owner => owner[^1] != '.'),
+        ];
 
     private static string Stored(string file) => Path.Combine(AppContext.BaseDirectory, "Language", file);
 }

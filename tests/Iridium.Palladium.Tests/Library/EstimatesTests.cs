@@ -2,7 +2,9 @@ using Iridium.Palladium.Library.Arithmetic;
 
 namespace Iridium.Palladium.Tests.Library;
 
-/// <summary>Results are correctly rounded only if each estimate is within its stated error of the full series.</summary>
+/// <summary>
+/// Results are correctly rounded only if each estimate is within its stated error of the full series.
+/// </summary>
 public sealed class EstimatesTests
 {
     private const int Samples = 20_000;
@@ -14,7 +16,10 @@ public sealed class EstimatesTests
     {
         for (int sample = 0; sample < Samples; sample++)
         {
-            double number = sample % 2 == 0 ? 1 + Between(-0.25, 0.5) / (1 << sample % 20) : Math.ScaleB(Between(1, 2), _random.Next(-1000, 1000) >> sample % 11);
+            double number =
+                sample % 2 == 0
+                    ? 1 + Between(-0.25, 0.5) / (1 << sample % 20)
+                    : Math.ScaleB(Between(1, 2), _random.Next(-1000, 1000) >> sample % 11);
             DoubleDouble exact = Exponentials.LogExact(number);
             AssertNear(exact, Estimates.Log(number), Math.Abs(exact.High) * Estimates.Error, number);
         }
@@ -53,6 +58,7 @@ public sealed class EstimatesTests
     private static void AssertNear(DoubleDouble exact, DoubleDouble estimate, double error, double argument)
     {
         double ratio = Math.Abs((exact - estimate).High) / error;
-        if (ratio > 0.5) Assert.Fail($"At {argument:R} the estimate is off by {ratio} times its bound.");
+        if (ratio > 0.5)
+            Assert.Fail($"At {argument:R} the estimate is off by {ratio} times its bound.");
     }
 }

@@ -2,7 +2,9 @@ using System.Text;
 
 namespace Iridium.Palladium.Tests.Library;
 
-/// <summary>Tables of expressions, each with CPython's result below it. <c>Expressions/generate.py</c> generates the results.</summary>
+/// <summary>
+/// Tables of expressions, each with CPython's result below it. <c>Expressions/generate.py</c> generates the results.
+/// </summary>
 public sealed class ExpressionTests
 {
     private const string Show = """
@@ -27,15 +29,18 @@ public sealed class ExpressionTests
         string[] expressions = [.. lines.Where(line => line.Length > 0 && line[0] is not (' ' or '#'))];
         string[] results = [.. lines.Where(line => line.StartsWith("    ")).Select(line => line[4..])];
         var program = new StringBuilder(Show);
-        if (lines[0].StartsWith("# import ", StringComparison.Ordinal)) program.Append(lines[0][2..]).Append('\n');
-        foreach (string expression in expressions) program.Append($"show(lambda: ({expression}))\n");
+        if (lines[0].StartsWith("# import ", StringComparison.Ordinal))
+            program.Append(lines[0][2..]).Append('\n');
+        foreach (string expression in expressions)
+            program.Append($"show(lambda: ({expression}))\n");
         string[] actual = ScriptRunner.Run(program.ToString()).Split('\n');
 
         var wrong = new StringBuilder();
         for (int index = 0; index < expressions.Length; index++)
         {
             string result = index < actual.Length ? actual[index] : "(nothing)";
-            if (result != results[index]) wrong.Append($"{expressions[index]}\n  CPython: {results[index]}\n  here:    {result}\n");
+            if (result != results[index])
+                wrong.Append($"{expressions[index]}\n  CPython: {results[index]}\n  here:    {result}\n");
         }
         Assert.True(wrong.Length == 0, wrong.ToString());
     }

@@ -11,7 +11,9 @@ public sealed class RegexLimitTests
     public void An_endless_search_pauses_at_the_end_of_its_slice()
     {
         PythonScript script = PythonScript.Compile("import re\nre.fullmatch(r'(\\w+\\s?)+', 'w' * 60 + '!')\n");
-        var machine = new Machine(Verifier.Verify(script.Image!, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!);
+        var machine = new Machine(
+            Verifier.Verify(script.Image!, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!
+        );
         for (int slice = 1; slice <= 20; slice++)
             Assert.Equal(Stop.OutOfFuel, Interpreter.Instance.Run(machine, fuel: 100_000, []).Stop);
         Assert.InRange(machine.FuelUsed, 1_900_000, 2_200_000);
@@ -29,7 +31,9 @@ public sealed class RegexLimitTests
         long FuelOf(int length)
         {
             PythonScript script = PythonScript.Compile($"import re\nre.search({pattern}, 'a' * {length})");
-            var machine = new Machine(Verifier.Verify(script.Image!, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!);
+            var machine = new Machine(
+                Verifier.Verify(script.Image!, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!
+            );
             Assert.Equal(Stop.Halted, Interpreter.Instance.Run(machine, fuel: 10_000_000, []).Stop);
             return machine.FuelUsed;
         }

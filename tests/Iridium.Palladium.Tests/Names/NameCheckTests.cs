@@ -15,11 +15,17 @@ public sealed class NameCheckTests
     [InlineData("try:\n    import json\nexcept ImportError:\n    json = None\nprint(json)", "")]
     [InlineData("import sys\nif sys.version_info[0] == 2: text = unicode", "")]
     [InlineData("def outer():\n    def inner(): return value\n    value = 1\n    return inner", "")]
-    [InlineData("(n := 3)\nprint(n)\nfor i in []: pass\nprint(i)\nwith open as f: pass\nimport os.path as p\nprint(f, p)", "")]
+    [InlineData(
+        "(n := 3)\nprint(n)\nfor i in []: pass\nprint(i)\nwith open as f: pass\nimport os.path as p\nprint(f, p)",
+        ""
+    )]
     public void Undefined_names_are_reported(string source, string expected)
     {
         PythonScript script = PythonScript.Compile(source);
         Assert.Empty(script.Errors);
-        Assert.Equal(expected, string.Join('\n', script.Warnings.Select(one => $"{one.Line}:{one.Column} {one.Message}, {one.Hint}")));
+        Assert.Equal(
+            expected,
+            string.Join('\n', script.Warnings.Select(one => $"{one.Line}:{one.Column} {one.Message}, {one.Hint}"))
+        );
     }
 }

@@ -8,7 +8,12 @@ public sealed class PythonModuleTests
     private static readonly string Folder = Path.Combine(AppContext.BaseDirectory, "Python");
 
     public static TheoryData<string> Modules =>
-        new(Directory.GetFiles(Folder, "*.py").Select(file => Path.GetFileNameWithoutExtension(file)!).Order(StringComparer.Ordinal));
+        new(
+            Directory
+                .GetFiles(Folder, "*.py")
+                .Select(file => Path.GetFileNameWithoutExtension(file)!)
+                .Order(StringComparer.Ordinal)
+        );
 
     [Theory]
     [MemberData(nameof(Modules))]

@@ -9,15 +9,15 @@ namespace Iridium.Palladium.Tests.Snapshots;
 public sealed class MigrationTests(OtherProcess other) : IClassFixture<OtherProcess>
 {
     /// <summary>The test programs, and the samples that need no host. IRIDIUM_PROGRAMS names another folder.</summary>
-    private static readonly string Folder =
-        Environment.GetEnvironmentVariable("IRIDIUM_PROGRAMS") ?? Path.Combine(AppContext.BaseDirectory, "Snapshots");
+    private static readonly string Folder = Environment.GetEnvironmentVariable("IRIDIUM_PROGRAMS")
+        ?? Path.Combine(AppContext.BaseDirectory, "Snapshots");
 
     public static TheoryData<string> Programs =>
-    [
-        .. from file in Directory.GetFiles(Folder, "*.py", SearchOption.AllDirectories).Order()
-           where OutputOf(file) is not null
-           select Path.GetRelativePath(Folder, file),
-    ];
+        [
+            .. from file in Directory.GetFiles(Folder, "*.py", SearchOption.AllDirectories).Order()
+            where OutputOf(file) is not null
+            select Path.GetRelativePath(Folder, file),
+        ];
 
     /// <summary>A machine that is never restored gives the expected output and state after each instruction.</summary>
     [Theory]
@@ -30,13 +30,15 @@ public sealed class MigrationTests(OtherProcess other) : IClassFixture<OtherProc
         byte[] image = script.Image!;
         var machine = new Machine(Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!);
         var output = new StringBuilder();
-        for (byte[] snapshot = Snapshot.Take(machine); !machine.State.Ended;)
+        for (byte[] snapshot = Snapshot.Take(machine); !machine.State.Ended; )
         {
             (string printedThere, byte[] there) = other.Step(image, snapshot);
             (string printed, snapshot) = OtherProcess.Step(machine);
             Assert.Equal(printed, printedThere);
-            if (!snapshot.AsSpan().SequenceEqual(there)
-                && StateOf(machine) != StateOf(Snapshot.Restore(there, machine.Image).Machine!))
+            if (
+                !snapshot.AsSpan().SequenceEqual(there)
+                && StateOf(machine) != StateOf(Snapshot.Restore(there, machine.Image).Machine!)
+            )
                 Assert.Fail($"The states differ at fuel {machine.FuelUsed}, in {machine.Values!.Function.Code.Name}.");
             output.Append(printedThere);
         }
@@ -53,5 +55,6 @@ public sealed class MigrationTests(OtherProcess other) : IClassFixture<OtherProc
 
     private static string? OutputOf(string file) =>
         Path.ChangeExtension(file, "out") is var beside && File.Exists(beside) ? File.ReadAllText(beside)
-        : File.ReadAllText(file).Split("# prints:") is [_, var comment] ? comment.Replace("\n# ", "\n")[1..] : null;
+        : File.ReadAllText(file).Split("# prints:") is [_, var comment] ? comment.Replace("\n# ", "\n")[1..]
+        : null;
 }

@@ -7,8 +7,8 @@ using Iridium.Vm.Image;
 namespace Iridium.Palladium.Tests.Snapshots;
 
 /// <summary>
-/// This assembly, started as a program. It receives only images and snapshots, so it exposes any state in static fields, addresses or .NET hash
-/// codes.
+/// This assembly, started as a program. It receives only images and snapshots, so it exposes any state in static
+/// fields, addresses or .NET hash codes.
 /// </summary>
 public sealed class OtherProcess : IDisposable
 {
@@ -28,24 +28,37 @@ public sealed class OtherProcess : IDisposable
 
     /// <summary>Describes a run of this assembly whose standard output is redirected.</summary>
     public static ProcessStartInfo StartInfo(params string[] arguments) =>
-        new(Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet", [typeof(OtherProcess).Assembly.Location, .. arguments])
+        new(
+            Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet",
+            [typeof(OtherProcess).Assembly.Location, .. arguments]
+        )
         {
             RedirectStandardOutput = true,
         };
 
-    /// <summary>Runs a sweep in a process of its own: code that .NET has not optimized yet, and other tests' garbage, would distort the times.</summary>
+    /// <summary>
+    /// Runs a sweep in a process of its own: code that .NET has not optimized yet, and other tests' garbage, would
+    /// distort the times.
+    /// </summary>
     /// <param name="log">Receives the sweep's statistics.</param>
     /// <param name="arguments">The sweep's command line.</param>
     /// <returns>The problems that it has found, or an empty string.</returns>
     public static async Task<string> SweepAsync(Action<string> log, params string[] arguments)
     {
         ProcessStartInfo start = StartInfo(arguments);
-        (start.RedirectStandardError, start.Environment["DOTNET_TieredCompilation"], start.Environment["DOTNET_GCRetainVM"]) = (true, "0", "1");
+        (
+            start.RedirectStandardError,
+            start.Environment["DOTNET_TieredCompilation"],
+            start.Environment["DOTNET_GCRetainVM"]
+        ) = (true, "0", "1");
         using Process process = Process.Start(start)!;
         // A function that never charges may also never end.
         using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(20));
         using CancellationTokenRegistration kill = deadline.Token.Register(process.Kill);
-        string[] texts = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
+        string[] texts = await Task.WhenAll(
+            process.StandardOutput.ReadToEndAsync(),
+            process.StandardError.ReadToEndAsync()
+        );
         await process.WaitForExitAsync();
         log(texts[1]);
         return process.ExitCode == 0 ? texts[0] : $"{texts[0]}The sweep ended with code {process.ExitCode}: {texts[1]}";
@@ -56,9 +69,14 @@ public sealed class OtherProcess : IDisposable
     public static (string Printed, byte[] Snapshot) Step(Machine machine)
     {
         List<VmEffect> effects = [];
-        if (machine.PendingRequest is { } request) machine.Reply(ScriptRunner.ReplyTo(request, 1));
+        if (machine.PendingRequest is { } request)
+            machine.Reply(ScriptRunner.ReplyTo(request, 1));
         Interpreter.Step(machine, 1, effects);
-        string printed = string.Concat(from print in effects.OfType<VmEffect.Print>() where !print.IsError select print.Text);
+        string printed = string.Concat(
+            from print in effects.OfType<VmEffect.Print>()
+            where !print.IsError
+            select print.Text
+        );
         return (printed, Snapshot.Take(machine));
     }
 
@@ -82,12 +100,20 @@ public sealed class OtherProcess : IDisposable
     {
         if (arguments is ["sweep", var part, var parts, .. var margin])
         {
-            Sweep.NativeSweepTests.SweepFully(int.Parse(part), int.Parse(parts), margin is [var given] ? int.Parse(given) : 1);
+            Sweep.NativeSweepTests.SweepFully(
+                int.Parse(part),
+                int.Parse(parts),
+                margin is [var given] ? int.Parse(given) : 1
+            );
             return;
         }
         if (arguments is ["mutate", var first, var count, .. var factor])
         {
-            Sweep.MutationSweepTests.Sweep(int.Parse(first), int.Parse(count), factor is [var given] ? int.Parse(given) : 1);
+            Sweep.MutationSweepTests.Sweep(
+                int.Parse(first),
+                int.Parse(count),
+                factor is [var given] ? int.Parse(given) : 1
+            );
             return;
         }
         if (arguments is ["frames", var seed, var seeds])
@@ -104,7 +130,8 @@ public sealed class OtherProcess : IDisposable
         using var to = new BinaryWriter(new BufferedStream(Console.OpenStandardOutput()));
         for (VerifiedImage? image = null; ; to.Flush())
         {
-            if (Read(from) is { Length: > 0 } next) image = Verifier.Verify(next, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image;
+            if (Read(from) is { Length: > 0 } next)
+                image = Verifier.Verify(next, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image;
             RestoreResult restored = Snapshot.Restore(Read(from), image!);
             (string printed, byte[] snapshot) = restored.Succeeded ? Step(restored.Machine) : (restored.ToText(), []);
             to.Write(printed);

@@ -36,9 +36,13 @@ public sealed class SnapshotTests
         LibraryNames names = LibraryNames.Of(StandardLibrary.Instance);
         Assembly[] assemblies = [typeof(Machine).Assembly, typeof(StandardLibrary).Assembly];
         const BindingFlags Static = BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic;
-        foreach (PropertyInfo property in assemblies.SelectMany(assembly => assembly.GetTypes())
-            .Where(type => !type.ContainsGenericParameters).SelectMany(type => type.GetProperties(Static))
-            .Where(property => property.PropertyType == typeof(ClassObject)))
+        foreach (
+            PropertyInfo property in assemblies
+                .SelectMany(assembly => assembly.GetTypes())
+                .Where(type => !type.ContainsGenericParameters)
+                .SelectMany(type => type.GetProperties(Static))
+                .Where(property => property.PropertyType == typeof(ClassObject))
+        )
         {
             var type = (ClassObject)property.GetValue(null)!;
             Assert.Same(type, names.Find(names.NameOf(type)));
@@ -107,10 +111,12 @@ public sealed class SnapshotTests
         for (int round = 0; round < rounds; round++)
         {
             byte[] changed = [.. snapshot];
-            for (int left = random.Next(1, 4); left > 0; left--) changed[random.Next(53, changed.Length - 4)] = (byte)random.Next(256);
+            for (int left = random.Next(1, 4); left > 0; left--)
+                changed[random.Next(53, changed.Length - 4)] = (byte)random.Next(256);
             BitConverter.TryWriteBytes(changed.AsSpan(^4..), Snapshot.Checksum(changed.AsSpan(..^4)));
             RestoreResult restored = Snapshot.Restore(changed, image);
-            if (!restored.Succeeded) continue;
+            if (!restored.Succeeded)
+                continue;
             Assert.NotEmpty(Interpreter.Instance.Run(restored.Machine, 2000, []).ToText());
             PythonTraceback.Of(restored.Machine);
             Snapshot.Take(restored.Machine);
@@ -121,7 +127,8 @@ public sealed class SnapshotTests
     {
         byte[] image = PythonScript.Compile(source).Image!;
         var machine = new Machine(Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!);
-        while (!machine.State.Ended) Interpreter.Instance.Run(machine, 1000, []);
+        while (!machine.State.Ended)
+            Interpreter.Instance.Run(machine, 1000, []);
         return machine;
     }
 
@@ -137,6 +144,7 @@ public sealed class SnapshotTests
     {
         LibraryNames names = LibraryNames.Of(StandardLibrary.Instance);
         foreach (Value member in StandardLibrary.Instance.Members.Values.SelectMany(members => members.Values))
-            if (member.Ref is HeapObject item) Assert.True(item == names.Find(names.NameOf(item)), names.NameOf(item));
+            if (member.Ref is HeapObject item)
+                Assert.True(item == names.Find(names.NameOf(item)), names.NameOf(item));
     }
 }

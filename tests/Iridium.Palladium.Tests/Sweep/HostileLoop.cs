@@ -21,8 +21,12 @@ internal sealed partial record HostileLoop(string Name, string Source)
         TimeSpan began = WorkingTime;
         Exception? ended = Record.Exception(() => program.Call("entry"));
         double taken = (WorkingTime - began).TotalNanoseconds / Limits.Fuel;
-        if (ended is not LimitException) return $"{Name}: no limit ended it, but {ended?.ToString() ?? "a return"}";
-        return times.Judge(Name, new TimeRatio(taken / nanosecondsPerFuel(), $"{Name}: takes {taken:F0} ns for each unit of fuel"));
+        if (ended is not LimitException)
+            return $"{Name}: no limit ended it, but {ended?.ToString() ?? "a return"}";
+        return times.Judge(
+            Name,
+            new TimeRatio(taken / nanosecondsPerFuel(), $"{Name}: takes {taken:F0} ns for each unit of fuel")
+        );
     }
 
     /// <summary>A clock that other processes and the garbage collector do not advance.</summary>
@@ -30,10 +34,17 @@ internal sealed partial record HostileLoop(string Name, string Source)
 
     private static string Expand(string text)
     {
-        text = Repetition().Replace(text.Replace("LONG", new string('x', 240)), found => string.Concat(
-            Enumerable.Range(0, int.Parse(found.Groups[1].Value)).Select(number => found.Groups[2].Value.Replace("@", $"{number}"))));
+        text = Repetition()
+            .Replace(text.Replace("LONG", new string('x', 240)), found =>
+                string.Concat(
+                    Enumerable
+                        .Range(0, int.Parse(found.Groups[1].Value))
+                        .Select(number => found.Groups[2].Value.Replace("@", $"{number}"))
+                )
+            );
         return text.Split("---\n") is [var setup, var body]
-            ? $"{setup}def entry():\n    while True:\n        try: {body.Trim()}\n        except Exception: pass\n" : text;
+            ? $"{setup}def entry():\n    while True:\n        try: {body.Trim()}\n        except Exception: pass\n"
+            : text;
     }
 
     [GeneratedRegex(@"<<(\d+) (.*?)>>")]

@@ -6,7 +6,10 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Tests.Sweep;
 
-/// <summary>Steps through a script, collects type feedback for the JIT, and records which operations and fast paths the script uses.</summary>
+/// <summary>
+/// Steps through a script, collects type feedback for the JIT, and records which operations and fast paths the script
+/// uses.
+/// </summary>
 /// <param name="isCounted">Whether a function's instructions count as covered.</param>
 internal sealed unsafe class InstructionTrace(Predicate<FunctionBody> isCounted)
 {
@@ -16,25 +19,29 @@ internal sealed unsafe class InstructionTrace(Predicate<FunctionBody> isCounted)
 
     /// <summary>The opcodes, specialized operations and fast paths that have not been used.</summary>
     public IEnumerable<string> Uncovered =>
-    [
-        .. from instruction in InstructionSet.Table
-           where instruction.Version == InstructionSet.ValueVersion && !_codes.Contains((byte)instruction.Opcode)
-           select instruction.Name,
-        .. from special in Specials() where !_codes.Contains(special.Code) select special.Name,
-        .. from path in Enum.GetValues<FastPath>() where !_fastPaths.Contains(path) select $"FastPath.{path}",
-    ];
+        [
+            .. from instruction in InstructionSet.Table
+            where instruction.Version == InstructionSet.ValueVersion && !_codes.Contains((byte)instruction.Opcode)
+            select instruction.Name,
+            .. from special in Specials() where !_codes.Contains(special.Code) select special.Name,
+            .. from path in Enum.GetValues<FastPath>() where !_fastPaths.Contains(path) select $"FastPath.{path}",
+        ];
 
     /// <summary>The traced functions that have no compiled code.</summary>
-    public IEnumerable<string> Interpreted => _bodies.Where(body => body.Compiled is null).Select(body => body.Code.QualifiedName);
+    public IEnumerable<string> Interpreted =>
+        _bodies.Where(body => body.Compiled is null).Select(body => body.Code.QualifiedName);
 
     public void Step(Machine machine, List<VmEffect> effects)
     {
         ValueMachine values = machine.Values!;
-        FastPath path = values is { HasPending: false, Stopped: Stop.OutOfFuel, Function.Code.Module: 0 } ? Record(values, values.Next) : FastPath.None;
+        FastPath path = values is { HasPending: false, Stopped: Stop.OutOfFuel, Function.Code.Module: 0 }
+            ? Record(values, values.Next)
+            : FastPath.None;
         uint nativeCalls = NativeCalls(values);
         Interpreter.Step(machine, 1, effects);
         // A fast path that declines its arguments leaves the call to the native function.
-        if (NativeCalls(values) == nativeCalls) _fastPaths.Add(path);
+        if (NativeCalls(values) == nativeCalls)
+            _fastPaths.Add(path);
     }
 
     /// <summary>Compiles the traced functions for the operands that they have met.</summary>
@@ -51,23 +58,31 @@ internal sealed unsafe class InstructionTrace(Predicate<FunctionBody> isCounted)
     private FastPath Record(ValueMachine values, Op* op)
     {
         FunctionBody body = values.Function;
-        if (_bodies.Add(body)) body.StartTiering();
+        if (_bodies.Add(body))
+            body.StartTiering();
         byte dispatched = op->Code;
         body.Tiering!.Record(values, op);
-        if (!isCounted(body)) return FastPath.None;
+        if (!isCounted(body))
+            return FastPath.None;
         _codes.Add(dispatched);
         _codes.Add((byte)op->Plain);
         _codes.Add(body.Tiering.CodeAt((int)(op - body.Start)));
-        if (op->Plain != Opcode.Callv) return FastPath.None;
+        if (op->Plain != Opcode.Callv)
+            return FastPath.None;
         Value callee = values.Register(op->A);
-        if (callee.Ref is ClassObject { IsBuiltIn: true } type) callee = values.FindMember(type, "__new__");
+        if (callee.Ref is ClassObject { IsBuiltIn: true } type)
+            callee = values.FindMember(type, "__new__");
         return (callee.Ref as NativeFunction)?.FastPath ?? FastPath.None;
     }
 
-    /// <summary>A constant that is followed by unnamed codes begins a family, such as one operation for each comparison.</summary>
+    /// <summary>
+    /// A constant that is followed by unnamed codes begins a family, such as one operation for each comparison.
+    /// </summary>
     private static IEnumerable<(byte Code, string Name)> Specials()
     {
-        var named = typeof(Special).GetFields(BindingFlags.Public | BindingFlags.Static).ToDictionary(field => (byte)field.GetRawConstantValue()!, field => field.Name);
+        var named = typeof(Special)
+            .GetFields(BindingFlags.Public | BindingFlags.Static)
+            .ToDictionary(field => (byte)field.GetRawConstantValue()!, field => field.Name);
         for (int code = named.Keys.Min(); code <= named.Keys.Max(); code++)
         {
             byte first = named.Keys.Where(key => key <= code).Max();

@@ -5,14 +5,23 @@ using Microsoft.CodeAnalysis.Diagnostics;
 
 namespace Iridium.Palladium.Tests.Sweep;
 
-/// <summary>The analyzer rejects each way of working without a charge, and accepts the metered one. Starting the C# compiler takes seconds.</summary>
+/// <summary>
+/// The analyzer rejects each way of working without a charge, and accepts the metered one. Starting the C# compiler
+/// takes seconds.
+/// </summary>
 [Trait("Category", "Long")]
 public sealed class MeteringAnalyzerTests
 {
     private static readonly MetadataReference[] References =
-        [.. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
-            .Where(file => Path.GetFileName(file) is var name && (name.StartsWith("System.", StringComparison.Ordinal) || name == "Iridium.Vm.dll"))
-            .Select(file => MetadataReference.CreateFromFile(file))];
+    [
+        .. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!)
+            .Split(Path.PathSeparator)
+            .Where(file =>
+                Path.GetFileName(file) is var name
+                && (name.StartsWith("System.", StringComparison.Ordinal) || name == "Iridium.Vm.dll")
+            )
+            .Select(file => MetadataReference.CreateFromFile(file)),
+    ];
 
     [Theory]
     [InlineData("_ = $\"<{text}>\";", "IR0001")]
@@ -37,7 +46,10 @@ public sealed class MeteringAnalyzerTests
     [InlineData("for (int index = 0; index < 8; index++) { }", "")]
     [InlineData("meter.Work(count); while (count != 1) count ^= 2;", "IR0003")]
     [InlineData("while (count != 1) meter.Work(1);", "")]
-    [InlineData("Scan(text); [ChargedByCaller(\"the length\")] static int Scan(string part) => part.IndexOf('a');", "IR0002")]
+    [InlineData(
+        "Scan(text); [ChargedByCaller(\"the length\")] static int Scan(string part) => part.IndexOf('a');",
+        "IR0002"
+    )]
     [InlineData("[Prepaid(\"It is not.\")] void Copy() => _ = text[1..];", "IR0004")]
     [InlineData("[Prepaid(\"It is.\")] void Copy() { meter.Take(text.Length); _ = text[1..]; }", "")]
     [InlineData("[Bounded(\"It builds a table.\")] Native Make() => (ref call) => call.String(0)[1..];", "IR0001")]
@@ -49,10 +61,23 @@ public sealed class MeteringAnalyzerTests
             using System; using System.Collections.Generic; using System.Numerics; using Iridium.Vm.Values;
             static class Library { static void Run(Meter meter, string text, int count, BigInteger number) { {{statements}} } }
             """;
-        CSharpCompilationOptions options = new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary)
-            .WithSpecificDiagnosticOptions(analyzer.SupportedDiagnostics.Select(rule => KeyValuePair.Create(rule.Id, ReportDiagnostic.Error)));
-        IEnumerable<Diagnostic> diagnostics = await CSharpCompilation.Create("Iridium.Palladium", [CSharpSyntaxTree.ParseText(source)], References, options)
-            .WithAnalyzers([analyzer]).GetAllDiagnosticsAsync();
-        Assert.Equal(expected, string.Join(' ', diagnostics.Where(found => found.Severity == DiagnosticSeverity.Error || found.Id == "AD0001").Select(found => found.Id)));
+        CSharpCompilationOptions options = new CSharpCompilationOptions(
+            OutputKind.DynamicallyLinkedLibrary
+        ).WithSpecificDiagnosticOptions(
+            analyzer.SupportedDiagnostics.Select(rule => KeyValuePair.Create(rule.Id, ReportDiagnostic.Error))
+        );
+        IEnumerable<Diagnostic> diagnostics = await CSharpCompilation
+            .Create("Iridium.Palladium", [CSharpSyntaxTree.ParseText(source)], References, options)
+            .WithAnalyzers([analyzer])
+            .GetAllDiagnosticsAsync();
+        Assert.Equal(
+            expected,
+            string.Join(
+                ' ',
+                diagnostics
+                    .Where(found => found.Severity == DiagnosticSeverity.Error || found.Id == "AD0001")
+                    .Select(found => found.Id)
+            )
+        );
     }
 }

@@ -14,24 +14,38 @@ namespace Iridium.Palladium.Tests.Sweep;
 internal sealed record Mutation(int Entry, int Size, IReadOnlyDictionary<int, int> Seeds);
 
 /// <summary>Something that took more than it was charged.</summary>
-/// <param name="Step">The number of the instruction, from the first varied site on; -1 for the state of the heap at the end.</param>
+/// <param name="Step">
+/// The number of the instruction, from the first varied site on; -1 for the state of the heap at the end.
+/// </param>
 /// <param name="Subject">What went wrong in which function, without figures.</param>
 /// <param name="Details">The figures.</param>
 internal readonly record struct Finding(int Step, string Subject, string Details);
 
-/// <summary>Runs a mutation on a new machine, and compares each instruction's time and memory with its charge.</summary>
+/// <summary>
+/// Runs a mutation on a new machine, and compares each instruction's time and memory with its charge.
+/// </summary>
 internal sealed class MutatedRun
 {
-    private const long FuelBeforeVariation = 150_000, FuelAfterVariation = 1_500_000;
+    private const long FuelBeforeVariation = 150_000,
+        FuelAfterVariation = 1_500_000;
     private const int MaxSteps = 6000;
 
     /// <summary>An instruction's tolerances. Both are less than one pass over the largest values takes.</summary>
-    private const long SlackBytes = 64 << 10, SlackNanoseconds = 120_000;
+    private const long SlackBytes = 64 << 10,
+        SlackNanoseconds = 120_000;
 
-    /// <summary>The tolerance for a whole heap. It covers the machine's own tables, and what importing the library leaves uncharged.</summary>
+    /// <summary>
+    /// The tolerance for a whole heap. It covers the machine's own tables, and what importing the library leaves
+    /// uncharged.
+    /// </summary>
     private const long HeapSlackBytes = 400 << 10;
 
-    private static readonly Vm.Isa.Limits Limits = new() { HeapBytes = 64 << 20, InstructionFuel = FuelAfterVariation, OutputBytes = long.MaxValue / 2 };
+    private static readonly Vm.Isa.Limits Limits = new()
+    {
+        HeapBytes = 64 << 20,
+        InstructionFuel = FuelAfterVariation,
+        OutputBytes = long.MaxValue / 2,
+    };
 
     private readonly MutableProgram _program;
     private readonly Mutation _mutation;
@@ -54,7 +68,8 @@ internal sealed class MutatedRun
             new("vary_recent", "", (ref call) => new ListObject(call.Meter, [.. _recent])),
             new("vary_note", "value", Note),
         ];
-        foreach (NativeFunction native in (NativeFunction[])[.. own, .. natives]) Values.SetVariable(native.Name, native);
+        foreach (NativeFunction native in (NativeFunction[])[.. own, .. natives])
+            Values.SetVariable(native.Name, native);
     }
 
     /// <summary>The sites in the order in which they were first reached.</summary>
@@ -72,13 +87,21 @@ internal sealed class MutatedRun
         List<Finding> findings = [];
         try
         {
-            while (!_hasVaried && !_machine.State.Ended && _machine.FuelUsed < FuelBeforeVariation) Step();
-            long end = _machine.FuelUsed + FuelAfterVariation, allocated = GC.GetAllocatedBytesForCurrentThread();
-            for (int step = 0; _hasVaried && step < MaxSteps && !_machine.State.Ended && _machine.FuelUsed < end; step++)
+            while (!_hasVaried && !_machine.State.Ended && _machine.FuelUsed < FuelBeforeVariation)
+                Step();
+            long end = _machine.FuelUsed + FuelAfterVariation,
+                allocated = GC.GetAllocatedBytesForCurrentThread();
+            for (
+                int step = 0;
+                _hasVaried && step < MaxSteps && !_machine.State.Ended && _machine.FuelUsed < end;
+                step++
+            )
             {
-                if (Measure(nanosecondsPerFuel, suspects.Contains(step)) is var (subject, details)) findings.Add(new Finding(step, subject, details));
+                if (Measure(nanosecondsPerFuel, suspects.Contains(step)) is var (subject, details))
+                    findings.Add(new Finding(step, subject, details));
             }
-            if (GC.GetAllocatedBytesForCurrentThread() - allocated > HeapSlackBytes && CheckHeap() is { } finding) findings.Add(finding);
+            if (GC.GetAllocatedBytesForCurrentThread() - allocated > HeapSlackBytes && CheckHeap() is { } finding)
+                findings.Add(finding);
         }
         catch (HostFailureException failure)
         {
@@ -89,36 +112,55 @@ internal sealed class MutatedRun
 
     private unsafe (string Subject, string Details)? Measure(double nanosecondsPerFuel, bool isSuspect)
     {
-        if (isSuspect) FillCaches();
+        if (isSuspect)
+            FillCaches();
         FunctionBody? function = Values.Depth > 0 ? Values.Function : null;
         Opcode? opcode = Values.HasPending || function is null ? null : Values.Next->Plain;
         Value operand = opcode is Opcode.Callv or Opcode.Callx ? Values.Register(Values.Next->A) : default;
         (long fuel, long charged, long registers) = (_machine.FuelUsed, Values.Meter.TotalBytes, RegisterBytes);
         // The thread's clock is slow to read, but stands still while other processes run.
         TimeSpan threadTime = isSuspect ? ThreadBackstop.ThreadTime : default;
-        (long allocated, TimeSpan paused, long started) = (GC.GetAllocatedBytesForCurrentThread(), GC.GetTotalPauseDuration(), Stopwatch.GetTimestamp());
+        (long allocated, TimeSpan paused, long started) = (
+            GC.GetAllocatedBytesForCurrentThread(),
+            GC.GetTotalPauseDuration(),
+            Stopwatch.GetTimestamp()
+        );
         Step();
         double time = (Stopwatch.GetElapsedTime(started) - (GC.GetTotalPauseDuration() - paused)).TotalNanoseconds;
-        if (threadTime != default) time = Math.Min(time, (ThreadBackstop.ThreadTime - threadTime).TotalNanoseconds);
+        if (threadTime != default)
+            time = Math.Min(time, (ThreadBackstop.ThreadTime - threadTime).TotalNanoseconds);
         allocated = GC.GetAllocatedBytesForCurrentThread() - allocated;
         (fuel, charged) = (_machine.FuelUsed - fuel, Values.Meter.TotalBytes - charged);
         (Exception? fault, Values.NativeFault) = (Values.NativeFault, null);
         // The stack of registers has a limit of its own, and never shrinks.
         bool hasGrownStack = RegisterBytes != registers;
-        if (fault is not null) return ($"{Subject()} fails with {fault.GetType().Name}", $"{fault.StackTrace?.Split('\n').FirstOrDefault(line => line.Contains("Iridium"))}");
+        if (fault is not null)
+            return (
+                $"{Subject()} fails with {fault.GetType().Name}",
+                $"{fault.StackTrace?.Split('\n').FirstOrDefault(line => line.Contains("Iridium"))}"
+            );
         if (allocated > 4 * charged + 128 * fuel + SlackBytes && !hasGrownStack)
-            return ($"{Subject()} allocates too much", $"{allocated} bytes for {charged} charged bytes and {fuel} fuel");
-        return time > nanosecondsPerFuel * fuel + SlackNanoseconds && !hasGrownStack ? ($"{Subject()} is too slow", $"{time / 1000:F0} µs for {fuel} fuel") : null;
+            return (
+                $"{Subject()} allocates too much",
+                $"{allocated} bytes for {charged} charged bytes and {fuel} fuel"
+            );
+        return time > nanosecondsPerFuel * fuel + SlackNanoseconds && !hasGrownStack
+            ? ($"{Subject()} is too slow", $"{time / 1000:F0} µs for {fuel} fuel")
+            : null;
 
-        string Subject() => (operand.Ref is BoundMethod method ? method.Function : operand).Ref switch
-        {
-            NativeFunction native => $"{native.Owner}.{native.Name}",
-            ClassObject type => $"{type.Name}()",
-            _ => $"{opcode?.ToString() ?? "A continued call"} in {function?.Code.QualifiedName}",
-        };
+        string Subject() =>
+            (operand.Ref is BoundMethod method ? method.Function : operand).Ref switch
+            {
+                NativeFunction native => $"{native.Owner}.{native.Name}",
+                ClassObject type => $"{type.Name}()",
+                _ => $"{opcode?.ToString() ?? "A continued call"} in {function?.Code.QualifiedName}",
+            };
     }
 
-    /// <summary>The first hash or length of a large value reads all of it. That happens once, and creating the value has paid for it.</summary>
+    /// <summary>
+    /// The first hash or length of a large value reads all of it. That happens once, and creating the value has paid
+    /// for it.
+    /// </summary>
     private void FillCaches()
     {
         var heap = new RealHeap(skipsShared: true);
@@ -127,9 +169,15 @@ internal sealed class MutatedRun
         foreach (object item in heap.Objects)
         {
             Values.Meter.TakeDebt();
-            if (item is BytesObject bytes) ContentCache.Hash(Values.Meter, bytes, bytes.Bytes, Values.Meter.Seed);
-            if (item is BigIntegerObject number) _ = (ContentCache.LowPart(Values.Meter, number, 1), ContentCache.HighPart(Values.Meter, number, BigInteger.Abs(number.Number).GetBitLength()));
-            if (item is not string text) continue;
+            if (item is BytesObject bytes)
+                ContentCache.Hash(Values.Meter, bytes, bytes.Bytes, Values.Meter.Seed);
+            if (item is BigIntegerObject number)
+                _ = (
+                    ContentCache.LowPart(Values.Meter, number, 1),
+                    ContentCache.HighPart(Values.Meter, number, BigInteger.Abs(number.Number).GetBitLength())
+                );
+            if (item is not string text)
+                continue;
             ContentCache.Hash(Values.Meter, text, MemoryMarshal.AsBytes(text.AsSpan()), Values.Meter.Seed);
             ContentCache.IsAscii(Values.Meter, text);
             Values.Meter.CodePoints.IsSimple(text);
@@ -139,7 +187,9 @@ internal sealed class MutatedRun
 
     private long RegisterBytes => 16L * Values.Stack.Length + 64L * Values.Frames.Length;
 
-    /// <summary>The charges must cover what a recount finds, and a recount must find what the machine's fields keep alive.</summary>
+    /// <summary>
+    /// The charges must cover what a recount finds, and a recount must find what the machine's fields keep alive.
+    /// </summary>
     private unsafe Finding? CheckHeap()
     {
         (long used, long counted) = (Values.Meter.Used, MemoryCounter.Measure(Values));
@@ -148,29 +198,39 @@ internal sealed class MutatedRun
         Values.Meter.MaxWork = int.MaxValue;
         // The current instruction holds its arguments and its target register until it completes.
         Values.HoldArguments(0, 0);
-        if (Values.Depth > 0 && Values.Next->A / Op.Bytes < Values.Function.Registers) Values.Register(Values.Next->A) = default;
+        if (Values.Depth > 0 && Values.Next->A / Op.Bytes < Values.Function.Registers)
+            Values.Register(Values.Next->A) = default;
         Values.Meter.Recount!();
         var heap = new RealHeap(skipsShared: true);
         long real = heap.Add(Values) - RegisterBytes;
         return real > RealHeap.MaxRatio * counted + HeapSlackBytes
-            ? new Finding(-1, $"{_program.Name} keeps more than is counted", $"{real} bytes count as {counted}; the largest object is in {heap.PathToLargest}") : null;
+            ? new Finding(
+                -1,
+                $"{_program.Name} keeps more than is counted",
+                $"{real} bytes count as {counted}; the largest object is in {heap.PathToLargest}"
+            )
+            : null;
     }
 
     private void Step()
     {
         Interpreter.Step(_machine, 1, _effects);
         _effects.Clear();
-        if (_machine.PendingRequest is { } request) _machine.Reply(Library.ScriptRunner.ReplyTo(request, 1));
+        if (_machine.PendingRequest is { } request)
+            _machine.Reply(Library.ScriptRunner.ReplyTo(request, 1));
     }
 
     private Value Vary(ref NativeCall call)
     {
         int site = (int)call.Integer(0);
         _recent.Enqueue(call[1]);
-        if (_recent.Count > 4) _recent.Dequeue();
-        if (!_reached.Add(site)) return call[1];
+        if (_recent.Count > 4)
+            _recent.Dequeue();
+        if (!_reached.Add(site))
+            return call[1];
         Sites.Add(site);
-        if (!_mutation.Seeds.TryGetValue(site, out int seed)) return call[1];
+        if (!_mutation.Seeds.TryGetValue(site, out int seed))
+            return call[1];
         (_hasVaried, _random) = (true, new Random(seed));
         _varying.Push(site);
         return call.Call(Values.FindVariable("vary_value"), call[1], _mutation.Size);
@@ -188,6 +248,9 @@ internal sealed class MutatedRun
         Notes.Add($"{_program.Describe(_varying.Pop())} with {value}");
         return call[0];
 
-        static string Escaped(string text) => string.Concat(text.Select(character => character is < ' ' or > '~' ? $"\\u{(int)character:x4}" : $"{character}"));
+        static string Escaped(string text) =>
+            string.Concat(
+                text.Select(character => character is < ' ' or > '~' ? $"\\u{(int)character:x4}" : $"{character}")
+            );
     }
 }

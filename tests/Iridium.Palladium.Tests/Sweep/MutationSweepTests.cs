@@ -5,23 +5,35 @@ using Xunit.Abstractions;
 namespace Iridium.Palladium.Tests.Sweep;
 
 /// <summary>
-/// No mutation of the other tests' programs takes more than it is charged. With the arguments <c>mutate FIRST COUNT</c>, this assembly checks that
-/// range of seeds for each program, or for those that <c>IRIDIUM_SWEEP</c> names.
+/// No mutation of the other tests' programs takes more than it is charged. With the arguments
+/// <c>mutate FIRST COUNT</c>, this assembly checks that range of seeds for each program, or for those that
+/// <c>IRIDIUM_SWEEP</c> names.
 /// </summary>
 public sealed class MutationSweepTests(ITestOutputHelper output)
 {
-    /// <summary>A table of expressions has about this many times the distinct operations of a golden program, and its mutations run sooner.</summary>
+    /// <summary>
+    /// A table of expressions has about this many times the distinct operations of a golden program, and its mutations
+    /// run sooner.
+    /// </summary>
     private const int TableWeight = 8;
 
     [Fact]
     [Trait("Category", "Long")]
     public async Task No_mutation_takes_more_than_it_is_charged()
     {
-        string problems = await OtherProcess.SweepAsync(output.WriteLine, "mutate", "0", "12", $"{NativeSweepTests.NoiseMargin}");
+        string problems = await OtherProcess.SweepAsync(
+            output.WriteLine,
+            "mutate",
+            "0",
+            "12",
+            $"{NativeSweepTests.NoiseMargin}"
+        );
         Assert.True(problems.Length == 0, problems);
     }
 
-    /// <summary>Each flaw is behind a check of the argument's syntax, which none of the samples in <c>samples.py</c> would pass.</summary>
+    /// <summary>
+    /// Each flaw is behind a check of the argument's syntax, which none of the samples in <c>samples.py</c> would pass.
+    /// </summary>
     [Theory]
     [InlineData("garbage", "allocates too much")]
     [InlineData("crash", "fails with OverflowException")]
@@ -30,11 +42,18 @@ public sealed class MutationSweepTests(ITestOutputHelper output)
         var native = new NativeFunction("flawed", "text, /", (ref call) =>
         {
             string text = call.String(0);
-            if (!text.StartsWith("id=", StringComparison.Ordinal) || !text.EndsWith(';')) return call.Raise(ErrorKind.ValueError, "not an identifier");
+            if (!text.StartsWith("id=", StringComparison.Ordinal) || !text.EndsWith(';'))
+                return call.Raise(ErrorKind.ValueError, "not an identifier");
             return flaw == "crash" ? checked((short)text.Length) : (text + text).Length;
         });
-        var sweep = new MutationSweep(new MutableProgram("flawed.py", "flawed('id=abcdef;')"), double.PositiveInfinity, native);
-        Assert.Contains(Enumerable.Range(0, 500).SelectMany(sweep.Check), problem => problem.Contains(report, StringComparison.Ordinal));
+        var sweep = new MutationSweep(
+            new MutableProgram("flawed.py", "flawed('id=abcdef;')"),
+            double.PositiveInfinity,
+            native
+        );
+        Assert.Contains(Enumerable.Range(0, 500).SelectMany(sweep.Check), problem =>
+            problem.Contains(report, StringComparison.Ordinal)
+        );
     }
 
     internal static void Sweep(int first, int count, int margin)
@@ -48,8 +67,14 @@ public sealed class MutationSweepTests(ITestOutputHelper output)
             for (int seed = first * weight; seed < (first + count) * weight; seed++, checks++)
             {
                 // An operation that never charges may also never end.
-                using var watchdog = new Timer(state => Environment.FailFast($"{program.Name} does not end with seed {state}."), seed, 60_000, Timeout.Infinite);
-                foreach (string problem in sweep.Check(seed)) Console.WriteLine(problem);
+                using var watchdog = new Timer(
+                    state => Environment.FailFast($"{program.Name} does not end with seed {state}."),
+                    seed,
+                    60_000,
+                    Timeout.Infinite
+                );
+                foreach (string problem in sweep.Check(seed))
+                    Console.WriteLine(problem);
             }
         }
         Console.Error.WriteLine($"{checks} mutations in {ThreadBackstop.ThreadTime.TotalSeconds:F1} s of CPU");

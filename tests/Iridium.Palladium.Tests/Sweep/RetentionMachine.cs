@@ -2,30 +2,38 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Tests.Sweep;
 
-/// <summary>What a driver of <c>retention.py</c> is to do. Its objects are made beforehand, so that their charges hide nothing.</summary>
+/// <summary>
+/// What a driver of <c>retention.py</c> is to do. Its objects are made beforehand, so that their charges hide nothing.
+/// </summary>
 /// <param name="Driver">The name of the driver.</param>
-/// <param name="Inputs">Returns the driver's arguments after the list of results, given the number of repetitions.</param>
+/// <param name="Inputs">
+/// Returns the driver's arguments after the list of results, given the number of repetitions.
+/// </param>
 /// <param name="Repetitions">The repetitions of the first round.</param>
 internal readonly record struct Workload(string Driver, Func<int, Value[]> Inputs, int Repetitions = 3);
 
-/// <summary>Repeats an operation, keeps all that it produces, and compares the growth of the live count with that of <see cref="Meter.Used"/>.</summary>
+/// <summary>
+/// Repeats an operation, keeps all that it produces, and compares the growth of the live count with that of
+/// <see cref="Meter.Used"/>.
+/// </summary>
 internal sealed class RetentionMachine
 {
     /// <summary>
-    /// How many times its charge an operation may keep. A 64 MB limit is then recounted before 96 MB are live. Those are at most 158 MB of real
-    /// memory (see <see cref="HeapSweepTests"/>), which with 32 MB of registers stays below 200 MB.
+    /// How many times its charge an operation may keep. A 64 MB limit is then recounted before 96 MB are live. Those
+    /// are at most 158 MB of real memory (see <see cref="HeapSweepTests"/>), which with 32 MB of registers stays below
+    /// 200 MB.
     /// </summary>
     public const double Factor = 1.5;
 
     /// <summary>
-    /// The multiples of a workload's repetitions. An excess must grow from round to round, which excuses what happens only once, such as an
-    /// import, without any slack per item.
+    /// The multiples of a workload's repetitions. An excess must grow from round to round, which excuses what happens
+    /// only once, such as an import, without any slack per item.
     /// </summary>
     private static readonly int[] Rounds = [1, 4, 16];
 
     /// <summary>
-    /// The bytes that one call may hold without a charge while it runs a callback. Such calls nest at most <see cref="ValueMachine.MaxRecursion"/>
-    /// deep, which makes 26 MB.
+    /// The bytes that one call may hold without a charge while it runs a callback. Such calls nest at most
+    /// <see cref="ValueMachine.MaxRecursion"/> deep, which makes 26 MB.
     /// </summary>
     private const int CallbackSlack = 256;
 
@@ -41,17 +49,22 @@ internal sealed class RetentionMachine
     public RetentionMachine()
     {
         Machine.Values.SetVariable("checkpoint", new NativeFunction("checkpoint", "", (ref _) =>
-        {
-            _checkpoint?.Invoke();
-            return Value.None;
-        }));
-        foreach (string driver in (string[])["keep_calls", "keep_steps"]) BodyOf($"compiled_{driver}").Compile();
-        _overhead = Enumerable.Range(0, 8).Min(_ => Run(new Workload("keep_steps", _ => [TupleObject.Empty]), 0, isCounted: false).Allocated);
+            {
+                _checkpoint?.Invoke();
+                return Value.None;
+            }));
+        foreach (string driver in (string[])["keep_calls", "keep_steps"])
+            BodyOf($"compiled_{driver}").Compile();
+        _overhead = Enumerable
+            .Range(0, 8)
+            .Min(_ => Run(new Workload("keep_steps", _ => [TupleObject.Empty]), 0, isCounted: false).Allocated);
     }
 
     public SweepMachine Machine { get; } = new(fuel: 50_000, RetentionScript.Instance);
 
-    /// <summary>If set, the drivers run one instruction at a time, without fused operations or the interpreter's inline code.</summary>
+    /// <summary>
+    /// If set, the drivers run one instruction at a time, without fused operations or the interpreter's inline code.
+    /// </summary>
     public InstructionTrace? Trace { get; set; }
 
     /// <summary>The number of workloads that have been checked.</summary>
@@ -65,12 +78,14 @@ internal sealed class RetentionMachine
         Checked++;
         // Counting takes far longer than the calls, and no more can be kept than was allocated.
         Growth growth = Run(workload, workload.Repetitions, isCounted: false);
-        if (growth.Allocated - _overhead <= growth.Charged) return null;
+        if (growth.Allocated - _overhead <= growth.Charged)
+            return null;
         double excess = 0;
         foreach (int round in Rounds)
         {
             growth = Run(workload, round * workload.Repetitions, isCounted: true);
-            if (growth.Live - Factor * growth.Charged <= excess) return null;
+            if (growth.Live - Factor * growth.Charged <= excess)
+                return null;
             excess = growth.Live - Factor * growth.Charged;
         }
         return $"keeps {growth.Live / growth.Results.Count} bytes each time, but is charged {growth.Charged / growth.Results.Count}";
@@ -84,7 +99,9 @@ internal sealed class RetentionMachine
         return isCalled;
     }
 
-    /// <summary>Checks what a call holds while it runs the program's code, which can make the same call again.</summary>
+    /// <summary>
+    /// Checks what a call holds while it runs the program's code, which can make the same call again.
+    /// </summary>
     /// <returns>How much more the call holds than it is charged, or null if the charge suffices.</returns>
     public string? CheckCallbacks(Workload workload)
     {
@@ -92,15 +109,18 @@ internal sealed class RetentionMachine
         (string? excess, int checkpoints) = (null, 0);
         Run(workload, 1, isCounted: true, before =>
         {
-            if (++checkpoints > MaxCheckpoints) return;
+            if (++checkpoints > MaxCheckpoints)
+                return;
             (long held, long charged) = (Machine.CountFrames() - before, Machine.Values.Meter.Used);
-            if (held > Factor * charged + CallbackSlack) excess ??= $"holds {held} bytes during a callback, but is charged {charged}";
+            if (held > Factor * charged + CallbackSlack)
+                excess ??= $"holds {held} bytes during a callback, but is charged {charged}";
         });
         return excess;
     }
 
     /// <summary>Runs a workload without measuring it, and returns its results.</summary>
-    public TupleObject ResultsOf(Workload workload, int repetitions) => new(Run(workload, repetitions, isCounted: false).Results.Items);
+    public TupleObject ResultsOf(Workload workload, int repetitions) =>
+        new(Run(workload, repetitions, isCounted: false).Results.Items);
 
     /// <param name="checkpoint">Runs in each callback, and gets the live count from before the driver began.</param>
     private Growth Run(Workload workload, int repetitions, bool isCounted, Action<long>? checkpoint = null)
@@ -117,7 +137,9 @@ internal sealed class RetentionMachine
         bool isComplete = Machine.TryRun(driver, arguments, Machine.Fuel * (repetitions + 1), Trace);
         (allocated, long charged) = (GC.GetAllocatedBytesForCurrentThread() - allocated, values.Meter.Used);
         _checkpoint = null;
-        return isComplete ? new Growth(results, charged, allocated, isCounted ? Machine.CountWithoutGlobals(arguments) - live : 0) : new Growth(results, 0, 0, 0);
+        return isComplete
+            ? new Growth(results, charged, allocated, isCounted ? Machine.CountWithoutGlobals(arguments) - live : 0)
+            : new Growth(results, 0, 0, 0);
     }
 
     private readonly record struct Growth(ListObject Results, long Charged, long Allocated, long Live);

@@ -5,8 +5,9 @@ using static Iridium.Palladium.Tests.Sweep.SweptFunction;
 namespace Iridium.Palladium.Tests.Sweep;
 
 /// <summary>
-/// Whatever a program can keep is charged when it is made. Live objects are counted only once the charges reach the limit, so even a small
-/// object without a charge lets a program exceed it. <c>IRIDIUM_SWEEP</c> selects functions and cases as in <see cref="NativeSweepTests"/>.
+/// Whatever a program can keep is charged when it is made. Live objects are counted only once the charges reach the
+/// limit, so even a small object without a charge lets a program exceed it. <c>IRIDIUM_SWEEP</c> selects functions and
+/// cases as in <see cref="NativeSweepTests"/>.
 /// </summary>
 public sealed class RetentionSweepTests(ITestOutputHelper output)
 {
@@ -32,7 +33,10 @@ public sealed class RetentionSweepTests(ITestOutputHelper output)
             call.Object<ListObject>(0).Array[0] = new string('a', 2);
             return Value.None;
         });
-        Assert.EndsWith("keeps 36 bytes each time, but is charged 0", new RetentionSweep(isFull: false).Check(new SweptFunction("leak", native, native.Parameters)));
+        Assert.EndsWith(
+            "keeps 36 bytes each time, but is charged 0",
+            new RetentionSweep(isFull: false).Check(new SweptFunction("leak", native, native.Parameters))
+        );
     }
 
     private void SweepNatives(bool isFull)
@@ -47,24 +51,40 @@ public sealed class RetentionSweepTests(ITestOutputHelper output)
         TimeSpan began = ThreadBackstop.ThreadTime;
         var sweep = new RetentionSweep(isFull);
         RetentionMachine retention = sweep.Retention;
-        SweptFunction[] cases = [.. RetentionScript.Cases.Where(one => IsWanted(one.Name)).Select(one => OfPython(one.Name, retention.Machine.Values.FindVariable(one.Function)))];
+        SweptFunction[] cases =
+        [
+            .. RetentionScript
+                .Cases.Where(one => IsWanted(one.Name))
+                .Select(one => OfPython(one.Name, retention.Machine.Values.FindVariable(one.Function))),
+        ];
         List<string?> problems = [];
-        void Check(string engine) => problems.AddRange(cases.Select(sweep.Check).OfType<string>().Select(problem => $"{engine}: {problem}"));
+        void Check(string engine) =>
+            problems.AddRange(cases.Select(sweep.Check).OfType<string>().Select(problem => $"{engine}: {problem}"));
 
         Check("interpreted");
-        InstructionTrace trace = retention.Trace = new InstructionTrace(isCounted: body => !body.Code.Name.StartsWith("keep_", StringComparison.Ordinal));
+        InstructionTrace trace = retention.Trace = new InstructionTrace(isCounted: body =>
+            !body.Code.Name.StartsWith("keep_", StringComparison.Ordinal)
+        );
         Check("stepped");
         retention.Trace = null;
         trace.Compile();
         Check("compiled");
-        problems.AddRange(trace.Interpreted.Select(function => $"{function} has lost its compiled code, so the JIT is not covered."));
-        problems.AddRange(trace.Uncovered.Where(IsWanted).Select(operation => $"{operation} is not covered. Add a case to instructions.txt."));
+        problems.AddRange(
+            trace.Interpreted.Select(function => $"{function} has lost its compiled code, so the JIT is not covered.")
+        );
+        problems.AddRange(
+            trace
+                .Uncovered.Where(IsWanted)
+                .Select(operation => $"{operation} is not covered. Add a case to instructions.txt.")
+        );
         Report(sweep, began, problems);
     }
 
     private void Report(RetentionSweep sweep, TimeSpan began, List<string?> problems)
     {
-        output.WriteLine($"{sweep.Retention.Checked} workloads in {(ThreadBackstop.ThreadTime - began).TotalSeconds:F1} s of CPU");
+        output.WriteLine(
+            $"{sweep.Retention.Checked} workloads in {(ThreadBackstop.ThreadTime - began).TotalSeconds:F1} s of CPU"
+        );
         Assert.True(problems.All(problem => problem is null), string.Join('\n', problems.OfType<string>()));
     }
 }

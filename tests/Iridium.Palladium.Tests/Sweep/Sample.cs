@@ -21,30 +21,36 @@ internal sealed class Sample(string name, Func<int, Value> make, bool isLarge = 
 
     public Value Get(int size)
     {
-        if (!isLarge) size = 0;
-        if (_made.TryGetValue(size, out var known) && known.Fingerprint == FingerprintOf(known.Value)) return known.Value;
+        if (!isLarge)
+            size = 0;
+        if (_made.TryGetValue(size, out var known) && known.Fingerprint == FingerprintOf(known.Value))
+            return known.Value;
         Value value = make(size);
         _made[size] = (value, FingerprintOf(value));
         return value;
     }
 
-    /// <summary>Call it after a call that the sample was given to, and that may have changed it in a way that does not show.</summary>
+    /// <summary>
+    /// Call it after a call that the sample was given to, and that may have changed it in a way that does not show.
+    /// </summary>
     public void Invalidate()
     {
         foreach ((int size, (Value value, _)) in _made)
-            if (value.Ref is NativeIterator or GeneratorObject || !isLarge && value.Ref is HeapObject) _made.Remove(size);
+            if (value.Ref is NativeIterator or GeneratorObject || !isLarge && value.Ref is HeapObject)
+                _made.Remove(size);
     }
 
-    private static long FingerprintOf(Value value) => value.Ref switch
-    {
-        ListObject list => list.Count,
-        ByteArrayObject bytes => bytes.Count,
-        HashTable table => table.Count + 31L * table.End,
-        IteratorObject iterator => iterator.Position,
-        ExceptionObject exception => exception.Arguments.Count + exception.Traceback.Count / 64,
-        Palladium.Library.Modules.Collections.DequeObject deque => deque.Count,
-        MemoryView view => view.IsReleased ? 0 : 1,
-        HeapObject item => item.Size,
-        _ => 0,
-    };
+    private static long FingerprintOf(Value value) =>
+        value.Ref switch
+        {
+            ListObject list => list.Count,
+            ByteArrayObject bytes => bytes.Count,
+            HashTable table => table.Count + 31L * table.End,
+            IteratorObject iterator => iterator.Position,
+            ExceptionObject exception => exception.Arguments.Count + exception.Traceback.Count / 64,
+            Palladium.Library.Modules.Collections.DequeObject deque => deque.Count,
+            MemoryView view => view.IsReleased ? 0 : 1,
+            HeapObject item => item.Size,
+            _ => 0,
+        };
 }

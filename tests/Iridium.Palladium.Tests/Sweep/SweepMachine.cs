@@ -13,7 +13,16 @@ namespace Iridium.Palladium.Tests.Sweep;
 /// <param name="Charged">All bytes, including scratch memory.</param>
 /// <param name="Kept">Bytes that count against the limit.</param>
 /// <param name="Fault">The .NET exception behind a SystemError, or null.</param>
-internal readonly record struct Cost(Value Result, bool IsTypeError, long Fuel, long Charged, long Kept, long Allocated, double Nanoseconds, Exception? Fault);
+internal readonly record struct Cost(
+    Value Result,
+    bool IsTypeError,
+    long Fuel,
+    long Charged,
+    long Kept,
+    long Allocated,
+    double Nanoseconds,
+    Exception? Fault
+);
 
 /// <summary>Runs <c>samples.py</c>, makes its samples, and measures calls.</summary>
 internal sealed class SweepMachine
@@ -25,7 +34,9 @@ internal sealed class SweepMachine
     private Value[]? _noGlobals;
 
     /// <param name="fuel">See <see cref="Fuel"/>.</param>
-    /// <param name="script">A script that begins with <c>samples.py</c>. The machine gets its own image, so compiling affects no other test.</param>
+    /// <param name="script">
+    /// A script that begins with <c>samples.py</c>. The machine gets its own image, so compiling affects no other test.
+    /// </param>
     public SweepMachine(long fuel, PythonScript? script = null)
     {
         Fuel = fuel;
@@ -44,23 +55,33 @@ internal sealed class SweepMachine
     public ValueMachine Values => _machine.Values!;
 
     /// <summary>Returns the text of one of the sweep's files.</summary>
-    public static string Read(string file) => File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Sweep", file)).ReplaceLineEndings("\n");
+    public static string Read(string file) =>
+        File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Sweep", file)).ReplaceLineEndings("\n");
 
-    /// <summary>Runs an action while the program does not refer to the test's own native functions, which no snapshot can name.</summary>
+    /// <summary>
+    /// Runs an action while the program does not refer to the test's own native functions, which no snapshot can name.
+    /// </summary>
     public void WithoutHelpers(Action action)
     {
         string[] names = ["hidden", "pending", "construct", "received"];
         Value[] helpers = Array.ConvertAll(names, Values.FindVariable);
-        foreach (string name in names) Values.SetVariable(name, Value.None);
+        foreach (string name in names)
+            Values.SetVariable(name, Value.None);
         action();
-        foreach ((string name, Value helper) in names.Zip(helpers)) Values.SetVariable(name, helper);
+        foreach ((string name, Value helper) in names.Zip(helpers))
+            Values.SetVariable(name, helper);
     }
 
     /// <summary>The entries of a dict of <c>samples.py</c>.</summary>
     public IEnumerable<(string Name, Value Value)> Table(string variable)
     {
         var table = (HashTable)Values.FindVariable(variable).Ref!;
-        return [.. Enumerable.Range(0, table.End).Select(index => (table.KeyAt(index).String!, (table as DictObject)?.ItemAt(index) ?? default))];
+        return
+        [
+            .. Enumerable
+                .Range(0, table.End)
+                .Select(index => (table.KeyAt(index).String!, (table as DictObject)?.ItemAt(index) ?? default)),
+        ];
     }
 
     public Value Make(string name, Value factory, params ReadOnlySpan<Value> arguments)
@@ -68,7 +89,8 @@ internal sealed class SweepMachine
         Reset(Vm.Isa.Limits.DefaultInstructionFuel);
         _machine.Begin(factory, arguments);
         return Finish(100_000_000) == Stop.Halted
-            ? Values.Result : throw new SampleException($"The sample {name} cannot be made: {PythonTraceback.Of(_machine)}");
+            ? Values.Result
+            : throw new SampleException($"The sample {name} cannot be made: {PythonTraceback.Of(_machine)}");
     }
 
     /// <summary>Calls a function, one instruction at a time if there is a <paramref name="trace"/>.</summary>
@@ -80,7 +102,9 @@ internal sealed class SweepMachine
         return Finish(fuel, trace) == Stop.Halted;
     }
 
-    /// <param name="repetitions">How often to call it in a loop, whatever it raises; 0 for one call whose result is used.</param>
+    /// <param name="repetitions">
+    /// How often to call it in a loop, whatever it raises; 0 for one call whose result is used.
+    /// </param>
     public Cost Measure(Value function, ReadOnlySpan<Value> arguments, DictObject keywords, int repetitions = 0)
     {
         Reset(Fuel);
@@ -95,12 +119,21 @@ internal sealed class SweepMachine
         Stop stop = Finish(Fuel);
         double time = (Stopwatch.GetElapsedTime(started) - (GC.GetTotalPauseDuration() - paused)).TotalNanoseconds;
         // The thread's clock is slow to read, but stands still while other processes run.
-        if (threadTime != default) time = Math.Min(time, (ThreadBackstop.ThreadTime - threadTime).TotalNanoseconds);
+        if (threadTime != default)
+            time = Math.Min(time, (ThreadBackstop.ThreadTime - threadTime).TotalNanoseconds);
         allocated = GC.GetAllocatedBytesForCurrentThread() - allocated;
-        (bool returned, Value result) = stop == Stop.Halted && Values.Result.Ref is TupleObject pair ? (pair[0].Bits != 0, pair[1]) : default;
+        (bool returned, Value result) =
+            stop == Stop.Halted && Values.Result.Ref is TupleObject pair ? (pair[0].Bits != 0, pair[1]) : default;
         return new Cost(
-            returned ? result : default, !returned && Classes.Of(result) == Classes.Of(ErrorKind.TypeError),
-            _machine.FuelUsed - fuel, Values.Meter.TotalBytes - charged, Values.Meter.Used - kept, allocated, time, Values.NativeFault);
+            returned ? result : default,
+            !returned && Classes.Of(result) == Classes.Of(ErrorKind.TypeError),
+            _machine.FuelUsed - fuel,
+            Values.Meter.TotalBytes - charged,
+            Values.Meter.Used - kept,
+            allocated,
+            time,
+            Values.NativeFault
+        );
     }
 
     /// <summary>The bytes that the memory limit would count if the program kept these values.</summary>
@@ -113,7 +146,10 @@ internal sealed class SweepMachine
         return bytes;
     }
 
-    /// <summary>Like <see cref="Count"/>, without what only module variables refer to. That is most of the heap, and so of the time.</summary>
+    /// <summary>
+    /// Like <see cref="Count"/>, without what only module variables refer to. That is most of the heap, and so of the
+    /// time.
+    /// </summary>
     public long CountWithoutGlobals(Value[] values) => WithoutGlobals(() => Count(values));
 
     /// <summary>Like <see cref="CountWithoutGlobals"/>, for the frames of a call in progress.</summary>
@@ -128,7 +164,13 @@ internal sealed class SweepMachine
     }
 
     private static VerifiedImage Load(PythonScript script) =>
-        Verifier.Verify(script.Image ?? throw new InvalidScriptException(script.Errors), Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!;
+        Verifier
+            .Verify(
+                script.Image ?? throw new InvalidScriptException(script.Errors),
+                Vm.Isa.Limits.Default,
+                StandardLibrary.Instance
+            )
+            .Image!;
 
     /// <summary>Undoes what a swept function may have done to the machine.</summary>
     private void Reset(long instructionFuel)
@@ -142,47 +184,74 @@ internal sealed class SweepMachine
 
     private Stop Finish(long fuel, InstructionTrace? trace = null)
     {
-        for (long end = _machine.FuelUsed + fuel; !_machine.State.Ended && _machine.FuelUsed < end;)
+        for (long end = _machine.FuelUsed + fuel; !_machine.State.Ended && _machine.FuelUsed < end; )
         {
-            if (trace is null) Interpreter.Instance.Run(_machine, end - _machine.FuelUsed, _effects);
-            else trace.Step(_machine, _effects);
+            if (trace is null)
+                Interpreter.Instance.Run(_machine, end - _machine.FuelUsed, _effects);
+            else
+                trace.Step(_machine, _effects);
             _effects.Clear();
             if (_machine.PendingRequest is { } request)
-                _machine.Reply(request.Kind == HostRequestKind.Line ? new HostReply.Text("a") : Library.ScriptRunner.ReplyTo(request, (int)_machine.FuelUsed));
+                _machine.Reply(
+                    request.Kind == HostRequestKind.Line
+                        ? new HostReply.Text("a")
+                        : Library.ScriptRunner.ReplyTo(request, (int)_machine.FuelUsed)
+                );
         }
         return _machine.State.Stop;
     }
 
-    private static Value Hidden(string name) => name.Split('.') is [var module, var member]
-        ? StandardLibrary.Instance.Modules[module][member]
-        : StandardLibrary.Instance.BuiltIns[name];
+    private static Value Hidden(string name) =>
+        name.Split('.') is [var module, var member]
+            ? StandardLibrary.Instance.Modules[module][member]
+            : StandardLibrary.Instance.BuiltIns[name];
 
     private static Value Pending(ref NativeCall call)
     {
         var native = (NativeFunction)call[0].Ref!;
         Value[] arguments = [.. native.Parameters.Defaults];
         call.Object<TupleObject>(1).Items.CopyTo(arguments);
-        if (native.Parameters.TakesKeywords) arguments[^1] = new DictObject(call.Meter);
+        if (native.Parameters.TakesKeywords)
+            arguments[^1] = new DictObject(call.Meter);
         var inner = new NativeCall(call.Machine, arguments, native);
         Assert.False(native.Code(ref inner).IsBound);
         const BindingFlags hidden = BindingFlags.NonPublic | BindingFlags.Instance;
-        return call.Call(call.Machine.BuiltIn("max"), new TupleObject([((Value[])typeof(ValueMachine).GetField("_arguments", hidden)!.GetValue(call.Machine)!)[0]]));
+        return call.Call(
+            call.Machine.BuiltIn("max"),
+            new TupleObject([
+                ((Value[])typeof(ValueMachine).GetField("_arguments", hidden)!.GetValue(call.Machine)!)[0],
+            ])
+        );
     }
 
     private static Value Received(ref NativeCall call)
     {
         ValueMachine values = call.Machine;
-        return DataReader.ToValue(values.Meter, DataWriter.ToBytes(call[0]), name => values.FindVariable(name).Ref as ClassObject, values.Program);
+        return DataReader.ToValue(
+            values.Meter,
+            DataWriter.ToBytes(call[0]),
+            name => values.FindVariable(name).Ref as ClassObject,
+            values.Program
+        );
     }
 
     private static Value Construct(ref NativeCall call)
     {
         string name = call.String(0);
-        Type type = typeof(StandardLibrary).Assembly.GetTypes().Append(typeof(GrowingString)).Single(type => type.Name == name);
+        Type type = typeof(StandardLibrary)
+            .Assembly.GetTypes()
+            .Append(typeof(GrowingString))
+            .Single(type => type.Name == name);
         ConstructorInfo constructor = type.GetConstructors().Single();
-        return (HeapObject)constructor.Invoke([.. call.Object<TupleObject>(1).Items.ToArray().Zip(
-            constructor.GetParameters(), (argument, parameter) =>
-                parameter.ParameterType == typeof(Value) ? (object)argument : parameter.ParameterType == typeof(long) ? (object)argument.Bits : argument.Ref)]);
+        return (HeapObject)
+            constructor.Invoke([
+                .. call.Object<TupleObject>(1)
+                    .Items.ToArray()
+                    .Zip(constructor.GetParameters(), (argument, parameter) => parameter.ParameterType == typeof(Value)
+                            ? (object)argument
+                        : parameter.ParameterType == typeof(long) ? (object)argument.Bits
+                        : argument.Ref),
+            ]);
     }
 }
 

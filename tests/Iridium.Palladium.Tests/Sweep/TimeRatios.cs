@@ -15,7 +15,9 @@ internal sealed class TimeRatios(double margin)
     /// <summary>The ratios nearest to the margin, or furthest above it.</summary>
     public IEnumerable<TimeRatio> Worst => _latest.Values.OrderByDescending(ratio => ratio.Value).Take(5);
 
-    /// <summary>Whether to measure again. Noise only adds time, so any lower ratio is accepted as an upper bound.</summary>
+    /// <summary>
+    /// Whether to measure again. Noise only adds time, so any lower ratio is accepted as an upper bound.
+    /// </summary>
     public bool IsSuspect(double ratio) => ratio > 0.6 * margin;
 
     public bool IsTooHigh(TimeRatio ratio) => ratio.Value > margin;

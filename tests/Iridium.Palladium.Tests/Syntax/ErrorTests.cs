@@ -1,6 +1,8 @@
 namespace Iridium.Palladium.Tests.Syntax;
 
-/// <summary><c>errors.txt</c> holds sources with their rendered errors, so that a change to a message shows in its diff.</summary>
+/// <summary>
+/// <c>errors.txt</c> holds sources with their rendered errors, so that a change to a message shows in its diff.
+/// </summary>
 public sealed class ErrorTests
 {
     private const string Between = "\n=====\n";
@@ -13,13 +15,18 @@ public sealed class ErrorTests
     public void Error_messages_match_the_golden_file()
     {
         string expected = File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Syntax", "errors.txt"));
-        IEnumerable<string> cases = expected.TrimEnd('\n').Split(Between).Select(pair =>
-        {
-            string source = pair.Split(Separator)[0];
-            return source + Separator + Sources.ErrorsOf(source);
-        });
+        IEnumerable<string> cases = expected
+            .TrimEnd('\n')
+            .Split(Between)
+            .Select(pair =>
+            {
+                string source = pair.Split(Separator)[0];
+                return source + Separator + Sources.ErrorsOf(source);
+            });
         string actual = string.Join(Between, cases) + "\n";
-        if (Accept is not null) File.WriteAllText(Accept, actual);
-        else Assert.Equal(expected, actual);
+        if (Accept is not null)
+            File.WriteAllText(Accept, actual);
+        else
+            Assert.Equal(expected, actual);
     }
 }

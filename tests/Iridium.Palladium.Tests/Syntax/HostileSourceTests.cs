@@ -11,16 +11,33 @@ public sealed class HostileSourceTests
     private const int StackBytes = 512 << 10;
 
     /// <summary>The repeated prefix, the middle, and the repeated suffix.</summary>
-    public static TheoryData<string, string, string> Deep => new()
-    {
-        { "(", "1", ")" }, { "[", "1", "]" }, { "{1:", "1", "}" }, { "f(", "1", ")" }, { "f'{", "1", "}'" },
-        { "f'{a:{", "1", "}}'" }, { "1+", "1", "" }, { "1**", "1", "" }, { "-", "1", "" }, { "not ", "1", "" },
-        { "lambda:", "1", "" }, { "a if b else ", "1", "" }, { "a", ".b", ".b" }, { "a", "()", "()" },
-        { "a=", "1", "" }, { "a<", "1", "" }, { "a and ", "1", "" }, { "'a' ", "", "" },
-        { "(-a**b if c else [", "1", "])" },
-        { "match x:\n case [", "a", "]" }, { "[", "a", " for a in b]" }, { "a ", "b", "" },
-        { "if a:\n ", "b", "" },
-    };
+    public static TheoryData<string, string, string> Deep =>
+        new()
+        {
+            { "(", "1", ")" },
+            { "[", "1", "]" },
+            { "{1:", "1", "}" },
+            { "f(", "1", ")" },
+            { "f'{", "1", "}'" },
+            { "f'{a:{", "1", "}}'" },
+            { "1+", "1", "" },
+            { "1**", "1", "" },
+            { "-", "1", "" },
+            { "not ", "1", "" },
+            { "lambda:", "1", "" },
+            { "a if b else ", "1", "" },
+            { "a", ".b", ".b" },
+            { "a", "()", "()" },
+            { "a=", "1", "" },
+            { "a<", "1", "" },
+            { "a and ", "1", "" },
+            { "'a' ", "", "" },
+            { "(-a**b if c else [", "1", "])" },
+            { "match x:\n case [", "a", "]" },
+            { "[", "a", " for a in b]" },
+            { "a ", "b", "" },
+            { "if a:\n ", "b", "" },
+        };
 
     [Theory]
     [MemberData(nameof(Deep))]
@@ -28,8 +45,10 @@ public sealed class HostileSourceTests
     {
         foreach (int depth in (int[])[90, 199, 990, 50_000])
         {
-            string source = string.Concat(Enumerable.Repeat(opening, depth)) + middle +
-                string.Concat(Enumerable.Repeat(closing, depth));
+            string source =
+                string.Concat(Enumerable.Repeat(opening, depth))
+                + middle
+                + string.Concat(Enumerable.Repeat(closing, depth));
             // A stack overflow would end the test run, so it cannot go unnoticed.
             var thread = new Thread(() => Sources.ErrorsOf(source), StackBytes);
             thread.Start();
@@ -67,9 +86,15 @@ public sealed class HostileSourceTests
             {
                 PythonScript script = PythonScript.Compile(source, "demo.py", seed % 2 == 0 ? null : Sources.AnyModule);
                 Assert.Equal(script.Errors.IsEmpty, script.Image is not null);
-                foreach (SourceError error in script.Errors) error.ToText();
-                if (script.Image is not { } image) continue;
-                VerificationResult verification = Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance);
+                foreach (SourceError error in script.Errors)
+                    error.ToText();
+                if (script.Image is not { } image)
+                    continue;
+                VerificationResult verification = Verifier.Verify(
+                    image,
+                    Vm.Isa.Limits.Default,
+                    StandardLibrary.Instance
+                );
                 Assert.True(verification.Accepted, $"seed {seed}: {verification.Error?.Message}\n{source}");
             }
             catch (Exception exception) when (exception is not Xunit.Sdk.XunitException)

@@ -8,61 +8,67 @@ namespace Iridium.Palladium.Tests.Tracebacks;
 public sealed class TracebackTests
 {
     [Fact]
-    public void The_line_the_values_in_it_and_the_callers_are_shown() => AssertTraceback(
-        """
-        def problems(order):
-            return order["country"] in COUNTRIES
+    public void The_line_the_values_in_it_and_the_callers_are_shown() =>
+        AssertTraceback(
+            """
+            def problems(order):
+                return order["country"] in COUNTRIES
 
-        COUNTRIES = {"DE"}
-        problems({"customer": "Ada", "lines": list(range(200))})
-        """,
-        """
-        shop.py:2  KeyError: 'country'
-        2 |     return order["country"] in COUNTRIES
-          |            ^^^^^^^^^^^^^^^^ order = {'customer': 'Ada', 'lines': [...]}
-            called by shop.py:5  problems({"customer": "Ada", "lines": list(range(200))})
+            COUNTRIES = {"DE"}
+            problems({"customer": "Ada", "lines": list(range(200))})
+            """,
+            """
+            shop.py:2  KeyError: 'country'
+            2 |     return order["country"] in COUNTRIES
+              |            ^^^^^^^^^^^^^^^^ order = {'customer': 'Ada', 'lines': [...]}
+                called by shop.py:5  problems({"customer": "Ada", "lines": list(range(200))})
 
-        """);
+            """
+        );
 
     [Fact]
-    public void Chained_exceptions_are_shown() => AssertTraceback(
-        """
-        def read(text):
+    public void Chained_exceptions_are_shown() =>
+        AssertTraceback(
+            """
+            def read(text):
+                try:
+                    return int(text)
+                except ValueError as wrong:
+                    raise KeyError(text) from wrong
+
             try:
-                return int(text)
-            except ValueError as wrong:
-                raise KeyError(text) from wrong
+                read("1o")
+            except KeyError:
+                nothing.at_all
+            """,
+            """
+            shop.py:10  NameError: name 'nothing' is not defined
+            10 |     nothing.at_all
+               |     ^^^^^^^
+            while handling shop.py:5  KeyError: '1o'
+            5 |         raise KeyError(text) from wrong
+              |         ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
+                called by shop.py:8  read("1o")
+            because of shop.py:3  ValueError: invalid literal for int() with base 10: '1o'
+            3 |         return int(text)
+              |                ^^^^^^^^^
 
-        try:
-            read("1o")
-        except KeyError:
-            nothing.at_all
-        """,
-        """
-        shop.py:10  NameError: name 'nothing' is not defined
-        10 |     nothing.at_all
-           |     ^^^^^^^
-        while handling shop.py:5  KeyError: '1o'
-        5 |         raise KeyError(text) from wrong
-          |         ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
-            called by shop.py:8  read("1o")
-        because of shop.py:3  ValueError: invalid literal for int() with base 10: '1o'
-        3 |         return int(text)
-          |                ^^^^^^^^^
-
-        """);
+            """
+        );
 
     [Fact]
-    public void A_recursion_is_counted() => AssertTraceback(
-        "def down(n):\n    return down(n + 1)\n\ndown(0)\n",
-        """
-        shop.py:2  RecursionError: maximum recursion depth exceeded
-        2 |     return down(n + 1)
-          |            ^^^^^^^^^^^ n = 997
-            called by shop.py:2  down(n + 1)  (997 times)
-            called by shop.py:4  down(0)
+    public void A_recursion_is_counted() =>
+        AssertTraceback(
+            "def down(n):\n    return down(n + 1)\n\ndown(0)\n",
+            """
+            shop.py:2  RecursionError: maximum recursion depth exceeded
+            2 |     return down(n + 1)
+              |            ^^^^^^^^^^^ n = 997
+                called by shop.py:2  down(n + 1)  (997 times)
+                called by shop.py:4  down(0)
 
-        """);
+            """
+        );
 
     [Theory]
     [InlineData("math.pi", "NameError: name 'math' is not defined. Did you forget to import 'math'?")]
@@ -72,23 +78,34 @@ public sealed class TracebackTests
     [InlineData("raise ValueError('x y')", "ValueError: x y")]
     [InlineData("raise ValueError(1, 'x')", "ValueError: (1, 'x')")]
     [InlineData("raise ValueError('\\x1b[31m\\nred')", "ValueError: \\x1b[31m\nred")]
-    [InlineData("import json; json.loads('{')", "json.decoder.JSONDecodeError: Expecting property name enclosed in double quotes: line 1 column 2 (char 1)")]
-    [InlineData("class Odd(Exception):\n    def __str__(self): return self.no\nraise Odd()", "shop.Odd: <exception str() failed>")]
+    [InlineData(
+        "import json; json.loads('{')",
+        "json.decoder.JSONDecodeError: Expecting property name enclosed in double quotes: line 1 column 2 (char 1)"
+    )]
+    [InlineData(
+        "class Odd(Exception):\n    def __str__(self): return self.no\nraise Odd()",
+        "shop.Odd: <exception str() failed>"
+    )]
     [InlineData("e = ValueError('x'); e.add_note('seen twice'); raise e", "ValueError: x\nseen twice")]
-    [InlineData("class A:\n    size = 1\n    def f(self): size\nA().f()", "NameError: name 'size' is not defined. Did you mean: 'self.size'?")]
+    [InlineData(
+        "class A:\n    size = 1\n    def f(self): size\nA().f()",
+        "NameError: name 'size' is not defined. Did you mean: 'self.size'?"
+    )]
     public void The_text_is_that_of_CPython(string source, string message) =>
         Assert.Equal(message, Fail(source).Message);
 
     [Fact]
     public void Values_are_shortened_without_running_the_programs_code()
     {
-        string traceback = Fail("""
+        string traceback = Fail(
+            """
             class Cart:
                 def __init__(self): self.lines = ["x" * 1000]; self.owner = None
                 def __repr__(self): raise SystemExit(3)
                 def total(self): return self.lines + self.owner
             Cart().total()
-            """).Traceback;
+            """
+        ).Traceback;
         Assert.Contains("^^^^^^^^^^^^^^^^^^^^^^^ self.lines = ['xxxxxxxxxx", traceback);
         Assert.Contains("...'], self.owner = None\n", traceback);
     }
@@ -100,12 +117,17 @@ public sealed class TracebackTests
     [Fact]
     public void A_program_that_waits_shows_its_line_and_its_variables_and_stays_as_it_is()
     {
-        byte[] image = PythonScript.Compile("total = 5\nmark = object()\ndef ask(who):\n    input()\nask('Ada')", "shop.py").Image!;
+        byte[] image = PythonScript
+            .Compile("total = 5\nmark = object()\ndef ask(who):\n    input()\nask('Ada')", "shop.py")
+            .Image!;
         var machine = new Machine(Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!);
         Interpreter.Instance.Run(machine, 10_000, []);
         byte[] before = Snapshot.Take(machine);
 
-        Assert.StartsWith("shop.py:4  input()\n  who = 'Ada'\n  total = 5\n  mark = ", PythonTraceback.StateOf(machine));
+        Assert.StartsWith(
+            "shop.py:4  input()\n  who = 'Ada'\n  total = 5\n  mark = ",
+            PythonTraceback.StateOf(machine)
+        );
         Assert.Equal(before, Snapshot.Take(machine));
     }
 

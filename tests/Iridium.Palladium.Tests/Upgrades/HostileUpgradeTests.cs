@@ -17,11 +17,17 @@ public sealed class HostileUpgradeTests
     [InlineData("T = dataclasses.make_dataclass('T', ['a', *[(name, int, 0) for name in NEW]])")]
     public void New_fields_of_many_objects_are_charged_before_they_are_allocated(string definition)
     {
-        string source = $"import collections, dataclasses\nNEW = [f'f{{i}}' for i in range(COUNT)]\n{definition}\nheld = []\ndef use(): held.extend([T(1) for _ in range(30_000)])";
+        string source =
+            $"import collections, dataclasses\nNEW = [f'f{{i}}' for i in range(COUNT)]\n{definition}\n"
+            + $"held = []\ndef use(): held.extend([T(1) for _ in range(30_000)])";
         var program = new UpgradedProgram(source.Replace("COUNT", "0", StringComparison.Ordinal));
         program.Call("use");
         long before = GC.GetAllocatedBytesForCurrentThread();
-        Assert.StartsWith("Merging the state", program.Reject(source.Replace("COUNT", "200", StringComparison.Ordinal)), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Merging the state",
+            program.Reject(source.Replace("COUNT", "200", StringComparison.Ordinal)),
+            StringComparison.Ordinal
+        );
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 90 << 20);
     }
 
@@ -30,16 +36,28 @@ public sealed class HostileUpgradeTests
     [InlineData("__dataclass_fields__")]
     public void A_long_name_that_many_classes_share_is_charged_for_each(string attribute)
     {
-        string classes = string.Concat(Enumerable.Range(0, 200).Select(number => $"class C{number}: {attribute} = shared\n"));
+        string classes = string.Concat(
+            Enumerable.Range(0, 200).Select(number => $"class C{number}: {attribute} = shared\n")
+        );
         var program = new UpgradedProgram($"shared = {{'x' * 1_000_000: 1}}\n{classes}");
-        Assert.Contains("fuel", program.Reject($"shared = {{'x' * 1_000_000: 1}}\n{classes}added = 1"), StringComparison.Ordinal);
+        Assert.Contains(
+            "fuel",
+            program.Reject($"shared = {{'x' * 1_000_000: 1}}\n{classes}added = 1"),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public void An_upgrade_runs_a_limited_number_of_migrations()
     {
-        string migrations = string.Concat(Enumerable.Range(0, 101).Select(number => $"\n@migration\ndef m{number}(old): pass"));
-        Assert.Contains("at most 100", new UpgradedProgram("x = 1").Reject($"from iridium import migration{migrations}"), StringComparison.Ordinal);
+        string migrations = string.Concat(
+            Enumerable.Range(0, 101).Select(number => $"\n@migration\ndef m{number}(old): pass")
+        );
+        Assert.Contains(
+            "at most 100",
+            new UpgradedProgram("x = 1").Reject($"from iridium import migration{migrations}"),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -48,12 +66,18 @@ public sealed class HostileUpgradeTests
 
     [Fact]
     public void A_named_tuple_is_not_converted_to_another_layout() =>
-        AssertLayoutIsKept("class A(tuple): _member_map_, _fields = {}, ('a', 'b')", "A((1, 2))", "class A(dict): _member_map_, _fields = {}, ('b', 'a')");
+        AssertLayoutIsKept(
+            "class A(tuple): _member_map_, _fields = {}, ('a', 'b')",
+            "A((1, 2))",
+            "class A(dict): _member_map_, _fields = {}, ('b', 'a')"
+        );
 
     [Fact]
     public void An_enum_can_change_its_layout()
     {
-        const string Source = "import enum\nclass E(enum.Enum): A = 'a'\nheld = []\ndef use(): held.append(E.A)\ndef show(): return held[0] + 'b'";
+        const string Source =
+            "import enum\nclass E(enum.Enum): A = 'a'\nheld = []\ndef use(): held.append(E.A)\n"
+            + "def show(): return held[0] + 'b'";
         var program = new UpgradedProgram(Source);
         program.Call("use");
         program.Upgrade(Source.Replace("enum.Enum", "enum.StrEnum", StringComparison.Ordinal));
@@ -74,7 +98,10 @@ public sealed class HostileUpgradeTests
             """;
         var program = new UpgradedProgram(Source);
         Assert.Equal("None", program.Call("use"));
-        Assert.Contains("metaclasses", program.Reject(Source.Replace("metaclass=type", "metaclass=stack(type)", StringComparison.Ordinal)));
+        Assert.Contains(
+            "metaclasses",
+            program.Reject(Source.Replace("metaclass=type", "metaclass=stack(type)", StringComparison.Ordinal))
+        );
     }
 
     [Theory]
@@ -107,7 +134,8 @@ public sealed class HostileUpgradeTests
     [Fact]
     public void A_script_that_is_upgraded_in_its_excepthook_still_ends_with_its_exception()
     {
-        const string Source = "import sys\ndef hook(*arguments): print(input())\nsys.excepthook = hook\nif __name__ == '__main__': 1 / 0";
+        const string Source =
+            "import sys\ndef hook(*arguments): print(input())\nsys.excepthook = hook\nif __name__ == '__main__': 1 / 0";
         var program = new UpgradedProgram(Source, isScript: true);
         program.Upgrade($"{Source}\nV = 2");
         Assert.Equal("done\n", program.Enter("done"));

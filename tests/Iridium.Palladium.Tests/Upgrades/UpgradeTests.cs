@@ -7,7 +7,9 @@ namespace Iridium.Palladium.Tests.Upgrades;
 
 public class UpgradeTests(ITestOutputHelper output)
 {
-    private const string Cards = "class Card:\n def name(self): return 'old'\ncards = []\ndef use(): cards.append(Card())\ndef show(): return [card.name() for card in cards]\n";
+    private const string Cards =
+        "class Card:\n def name(self): return 'old'\ncards = []\ndef use(): cards.append(Card())\n"
+        + "def show(): return [card.name() for card in cards]\n";
 
     [Fact]
     public void Lookups_that_were_cached_before_an_upgrade_find_the_new_members()
@@ -27,7 +29,8 @@ public class UpgradeTests(ITestOutputHelper output)
             """;
         var program = new UpgradedProgram(Source);
         program.Call("use");
-        for (int turn = 0; turn < 3; turn++) Assert.Equal("(1, 1, 1, 1)", program.Call("show"));
+        for (int turn = 0; turn < 3; turn++)
+            Assert.Equal("(1, 1, 1, 1)", program.Call("show"));
         program.Upgrade(Source.Replace("1", "2", StringComparison.Ordinal));
         Assert.Equal("(2, 2, 2, 2)", program.Call("show"));
     }
@@ -35,8 +38,12 @@ public class UpgradeTests(ITestOutputHelper output)
     [Fact]
     public void A_string_that_was_being_built_is_a_plain_string_in_the_new_version()
     {
-        var program = new UpgradedProgram("text = ''\ndef grow():\n    global text\n    text = 'a'\nfor i in range(300): text += 'abc'");
-        program.Upgrade("text = ''\ndef grow():\n    global text\n    text = 'a'\ndef show(): return [type(text).__name__]");
+        var program = new UpgradedProgram(
+            "text = ''\ndef grow():\n    global text\n    text = 'a'\nfor i in range(300): text += 'abc'"
+        );
+        program.Upgrade(
+            "text = ''\ndef grow():\n    global text\n    text = 'a'\ndef show(): return [type(text).__name__]"
+        );
         Assert.Equal("['str']", program.Call("show"));
     }
 
@@ -59,7 +66,9 @@ public class UpgradeTests(ITestOutputHelper output)
         var machine = new Machine(UpgradedProgram.Compile(Source));
         Assert.Equal(Stop.Waiting, Interpreter.Instance.Run(machine, 100_000, []).Stop);
 
-        UpgradeResult result = Upgrader.Run(new UpgradeRequest(machine, UpgradedProgram.Compile($"{Source}\nV = 2"), new UpgradedProgram("")));
+        UpgradeResult result = Upgrader.Run(
+            new UpgradeRequest(machine, UpgradedProgram.Compile($"{Source}\nV = 2"), new UpgradedProgram(""))
+        );
 
         Vm.Values.ValueMachine values = Assert.IsType<UpgradeResult.Upgraded>(result).Machine.Values!;
         Assert.Contains(values.Frames, frame => frame.Generator is { IsRunning: true, IsCompleted: false });
@@ -123,13 +132,33 @@ public class UpgradeTests(ITestOutputHelper output)
                 next(run)
                 return invoice.FIELD
             """;
-        string renamed = source.Replace("FIELD", "settled") + "\nfrom iridium import migration\n@migration\ndef rename(old): invoice.settled = vars(invoice).pop('paid')";
-        (var plain, var forwarding) = (new UpgradedProgram(source.Replace("FIELD", "paid")), new UpgradedProgram(source.Replace("FIELD", "paid")));
+        string renamed =
+            source.Replace("FIELD", "settled")
+            + "\nfrom iridium import migration\n@migration\n"
+            + "def rename(old): invoice.settled = vars(invoice).pop('paid')";
+        (var plain, var forwarding) = (
+            new UpgradedProgram(source.Replace("FIELD", "paid")),
+            new UpgradedProgram(source.Replace("FIELD", "paid"))
+        );
         plain.Call("use");
         forwarding.Call("use");
 
-        Assert.StartsWith("old code in collect() at line 9 of version 1 assigns the attribute `paid`, which Invoice no longer has", Assert.Single(plain.Upgrade(renamed).Warnings, IsOfOldCode));
-        Assert.DoesNotContain(forwarding.Upgrade(renamed.Replace("pass", "paid = property(lambda self: self.settled, lambda self, value: setattr(self, 'settled', value))")).Warnings, IsOfOldCode);
+        Assert.StartsWith(
+            "old code in collect() at line 9 of version 1 assigns the attribute `paid`, which Invoice no longer has",
+            Assert.Single(plain.Upgrade(renamed).Warnings, IsOfOldCode)
+        );
+        Assert.DoesNotContain(
+            forwarding
+                .Upgrade(
+                    renamed.Replace(
+                        "pass",
+                        "paid = property(lambda self: self.settled, lambda self, value: setattr(self, "
+                            + "'settled', value))"
+                    )
+                )
+                .Warnings,
+            IsOfOldCode
+        );
         Assert.Equal("100", forwarding.Call("use"));
 
         static bool IsOfOldCode(string warning) => warning.StartsWith("old code", StringComparison.Ordinal);
@@ -138,22 +167,34 @@ public class UpgradeTests(ITestOutputHelper output)
     [Fact]
     public void Old_code_is_reported_and_shows_its_own_lines()
     {
-        const string First = "def price(n): return n\ndef steps():\n    yield 1\n    yield price(1)\nrun = steps()\ndef use(): return next(run)";
+        const string First =
+            "def price(n): return n\ndef steps():\n    yield 1\n    yield price(1)\nrun = steps()\n"
+            + "def use(): return next(run)";
         var program = new UpgradedProgram(First);
         program.Call("use");
-        UpgradeReport report = program.Upgrade("\n\n\ndef price(n, tax): return n\ndef steps(): yield\nrun = steps()\ndef use(): return next(run)");
+        UpgradeReport report = program.Upgrade(
+            "\n\n\ndef price(n, tax): return n\ndef steps(): yield\nrun = steps()\ndef use(): return next(run)"
+        );
         Assert.Equal(new WaitingCode("steps", "app.py", 3, 1), Assert.Single(report.OldCode));
-        Assert.Contains("old code in steps() at line 4 of version 1 calls price() with arguments that no longer fit: `tax` is missing", report.Warnings);
+        Assert.Contains(
+            "old code in steps() at line 4 of version 1 calls price() with arguments that no longer fit: `tax` "
+                + "is missing",
+            report.Warnings
+        );
         Assert.Contains("4 |     yield price(1)", program.Call("use"));
     }
 
     [Fact]
     public void A_script_is_upgraded_while_it_waits_for_input()
     {
-        const string First = "class A: pass\ndef f(): return 10\nif __name__ == '__main__':\n    n = 0\n    while True:\n        input()\n        n += f()\n        print(n, 10, __name__, A)\n";
+        const string First =
+            "class A: pass\ndef f(): return 10\nif __name__ == '__main__':\n    n = 0\n    while True:\n"
+            + "        input()\n        n += f()\n        print(n, 10, __name__, A)\n";
         var program = new UpgradedProgram(First, isScript: true);
         program.Enter("");
-        program.Upgrade(First.Replace("10", "20") + "from iridium import migration\n@migration\ndef more(old):\n global n; n += 100");
+        program.Upgrade(
+            First.Replace("10", "20") + "from iridium import migration\n@migration\ndef more(old):\n global n; n += 100"
+        );
         program.Upgrade(First.Replace("10", "30"));
         Assert.Equal("10 10 __main__ <class '__main__.A'>\n140 10 __main__ <class '__main__.A'>\n", program.Enter(""));
     }
@@ -164,7 +205,9 @@ public class UpgradeTests(ITestOutputHelper output)
     public void A_timer_needs_its_function(string source, string expected)
     {
         var program = new UpgradedProgram("def expire(seat): pass");
-        program.Held.Add(new HeldCall("a timer", "expire", ProgramCalls.Arguments(ValueReader.For(Naming.Default), ["a1"])));
+        program.Held.Add(
+            new HeldCall("a timer", "expire", ProgramCalls.Arguments(ValueReader.For(Naming.Default), ["a1"]))
+        );
         Assert.Contains(expected, program.Reject(source));
         program.Upgrade("def expire(seat, reason=''): pass");
     }
@@ -172,34 +215,46 @@ public class UpgradeTests(ITestOutputHelper output)
     [Fact]
     public async Task A_task_survives_a_version_without_asyncio()
     {
-        PythonProgram program = PythonScript.Compile("""
-            import asyncio
-            gate = asyncio.Event()
-            tasks = []
-            def fee(): return 1
-            async def work():
-                await gate.wait()
-                await asyncio.sleep(0)
-                return fee()
-            def begin(): tasks.append(asyncio.create_task(work()))
-            """).Start();
+        PythonProgram program = PythonScript
+            .Compile(
+                """
+                import asyncio
+                gate = asyncio.Event()
+                tasks = []
+                def fee(): return 1
+                async def work():
+                    await gate.wait()
+                    await asyncio.sleep(0)
+                    return fee()
+                def begin(): tasks.append(asyncio.create_task(work()))
+                """
+            )
+            .Start();
         program.Call("begin");
-        program.Upgrade(PythonScript.Compile("gate = None\ntasks = []\ndef fee(): return 2\ndef release(): gate.set()"));
+        program.Upgrade(
+            PythonScript.Compile("gate = None\ntasks = []\ndef fee(): return 2\ndef release(): gate.set()")
+        );
         program.Call("release");
         Assert.Throws<MissingFunctionException>(() => program.Call("work"));
         Assert.Throws<UpgradeRejectedException>(() => program.Upgrade(PythonScript.Compile("1 / 0")));
-        program.Upgrade(PythonScript.Compile("tasks = []\ndef fee(): return 2\nasync def result(): return await tasks[0]"));
+        program.Upgrade(
+            PythonScript.Compile("tasks = []\ndef fee(): return 2\nasync def result(): return await tasks[0]")
+        );
         Assert.Equal(2, await program.CallAsync<int>("result"));
     }
 
     [Fact]
     public void Two_hundred_upgrades_leave_nothing_behind()
     {
-        static string Version(int number) => $"RATE = {number}\ndef fee{number}(): pass\ndef steps():\n while True: yield {number}\nrun = steps()\n{Cards}";
+        static string Version(int number) =>
+            $"RATE = {number}\ndef fee{number}(): pass\ndef steps():\n while True: yield {number}\n"
+            + $"run = steps()\n{Cards}";
         var program = new UpgradedProgram(Version(0));
         var fresh = new UpgradedProgram(Version(200));
-        for (int call = 0; call < 20; call++) Assert.Equal(fresh.Call("use"), program.Call("use"));
-        for (int number = 1; number <= 200; number++) program.Upgrade(Version(number));
+        for (int call = 0; call < 20; call++)
+            Assert.Equal(fresh.Call("use"), program.Call("use"));
+        for (int number = 1; number <= 200; number++)
+            program.Upgrade(Version(number));
         double snapshot = (double)Snapshot.Take(program.Machine).Length / Snapshot.Take(fresh.Machine).Length;
         double image = (double)program.Machine.Image.ToBytes().Length / fresh.Machine.Image.ToBytes().Length;
         output.WriteLine($"After 200 upgrades: snapshot x{snapshot:F3}, image x{image:F3}");
@@ -232,7 +287,10 @@ public class UpgradeTests(ITestOutputHelper output)
                     last.append(Plain())
                     print(seen, totals[Plain], last, PATTERN.findall(line), id(Key), hash(lines))
             """;
-        (var plain, var upgraded) = (new UpgradedProgram(Source, isScript: true), new UpgradedProgram(Source, isScript: true));
+        (var plain, var upgraded) = (
+            new UpgradedProgram(Source, isScript: true),
+            new UpgradedProgram(Source, isScript: true)
+        );
         for (int count = 1; count <= 5; count++)
         {
             UpgradeReport report = upgraded.Upgrade(string.Concat(Enumerable.Repeat("# note\n", count)) + Source);

@@ -5,7 +5,9 @@ using Iridium.Vm.Execution;
 
 namespace Iridium.Palladium.Tests.Upgrades;
 
-/// <summary>A program that is restored from a snapshot after each upgrade, and whose snapshot must survive each rejection.</summary>
+/// <summary>
+/// A program that is restored from a snapshot after each upgrade, and whose snapshot must survive each rejection.
+/// </summary>
 internal sealed class UpgradedProgram : IUpgradeHost
 {
     private readonly StringBuilder _output = new();
@@ -15,7 +17,8 @@ internal sealed class UpgradedProgram : IUpgradeHost
     public UpgradedProgram(string source, bool isScript = false)
     {
         Machine = new Machine(Compile(source), new Vm.Isa.Limits { HeapBytes = 8 << 20 });
-        if (!isScript) Machine.Values!.SetVariable("__name__", "app");
+        if (!isScript)
+            Machine.Values!.SetVariable("__name__", "app");
         Run();
     }
 
@@ -30,7 +33,8 @@ internal sealed class UpgradedProgram : IUpgradeHost
     {
         Machine.Begin(Machine.Values!.FindVariable(function), []);
         Run();
-        if (Machine.State.Stop != Stop.Halted) return PythonTraceback.Of(Machine)!;
+        if (Machine.State.Stop != Stop.Halted)
+            return PythonTraceback.Of(Machine)!;
         Machine.Begin(Machine.Values.Library.BuiltIns["repr"], [Machine.Values.Result]);
         Run();
         return Machine.Values.Result.String!;
@@ -49,7 +53,9 @@ internal sealed class UpgradedProgram : IUpgradeHost
         UpgradeResult result = Try(source, prune);
         Assert.True(result is UpgradeResult.Upgraded, result.ToString());
         (Machine upgraded, UpgradeReport report, _) = (UpgradeResult.Upgraded)result;
-        var image = Vm.Image.Verifier.Verify(upgraded.Image.ToBytes(), null, Palladium.Library.StandardLibrary.Instance).Image!;
+        var image = Vm
+            .Image.Verifier.Verify(upgraded.Image.ToBytes(), null, Palladium.Library.StandardLibrary.Instance)
+            .Image!;
         Machine = Snapshot.Restore(Snapshot.Take(upgraded), image, upgraded.Limits).Machine!;
         _version++;
         return report;
@@ -57,12 +63,13 @@ internal sealed class UpgradedProgram : IUpgradeHost
 
     public string Reject(string source) => Assert.IsType<UpgradeResult.Rejected>(Try(source, prune: false)).Reason;
 
-    public HostReply Read(HostRequest request) => request.Kind switch
-    {
-        HostRequestKind.Clock => new HostReply.Milliseconds(1.7e12),
-        HostRequestKind.Random => new HostReply.Number(_random.Next()),
-        _ => new HostReply.End(),
-    };
+    public HostReply Read(HostRequest request) =>
+        request.Kind switch
+        {
+            HostRequestKind.Clock => new HostReply.Milliseconds(1.7e12),
+            HostRequestKind.Random => new HostReply.Number(_random.Next()),
+            _ => new HostReply.End(),
+        };
 
     public HostResultData ResultOf(HostCallRequest request, UpgradeStep step) => HostResultData.None;
 
@@ -71,7 +78,14 @@ internal sealed class UpgradedProgram : IUpgradeHost
     private UpgradeResult Try(string source, bool prune)
     {
         byte[] before = Snapshot.Take(Machine);
-        UpgradeResult result = Upgrader.Run(new UpgradeRequest(Machine, Compile(source), this) { OldVersionNumber = _version, Fuel = 3_000_000, Prune = prune });
+        UpgradeResult result = Upgrader.Run(
+            new UpgradeRequest(Machine, Compile(source), this)
+            {
+                OldVersionNumber = _version,
+                Fuel = 3_000_000,
+                Prune = prune,
+            }
+        );
         Assert.Equal(before, Snapshot.Take(Machine));
         return result;
     }
@@ -81,9 +95,11 @@ internal sealed class UpgradedProgram : IUpgradeHost
         List<VmEffect> effects = [];
         while (!Machine.State.Ended && Machine.PendingRequest is not { Kind: HostRequestKind.Line })
         {
-            if (Machine.PendingRequest is { } request) Machine.Reply(Read(request));
+            if (Machine.PendingRequest is { } request)
+                Machine.Reply(Read(request));
             Interpreter.Instance.Run(Machine, 1_000_000, effects);
         }
-        foreach (VmEffect.Print print in effects.OfType<VmEffect.Print>()) _output.Append(print.Text);
+        foreach (VmEffect.Print print in effects.OfType<VmEffect.Print>())
+            _output.Append(print.Text);
     }
 }

@@ -11,17 +11,23 @@ public sealed class DiagnosticTests
     private static Diagnostic InCode(string code) => Single(".data\n.code\n" + code);
 
     [Fact]
-    public void An_error_shows_its_line_and_a_caret() => Assert.Equal(
-        """
-        demo.iasm:3:8: error: there is no register $40
-          3 | add $1 $40 $2
-            |        ^^^ registers are $0 to $31
-        """.ReplaceLineEndings("\n"), InCode("add $1 $40 $2").ToText());
+    public void An_error_shows_its_line_and_a_caret() =>
+        Assert.Equal(
+            """
+            demo.iasm:3:8: error: there is no register $40
+              3 | add $1 $40 $2
+                |        ^^^ registers are $0 to $31
+            """.ReplaceLineEndings("\n"),
+            InCode("add $1 $40 $2").ToText()
+        );
 
     [Fact]
-    public void Tabs_keep_the_caret_in_place() => Assert.Equal(
-        "demo.iasm:3:7: error: there is no register $99\n  3 | \tinc\t\t$99\n    | \t   \t\t^^^ registers are $0 to $31",
-        InCode("\tinc\t\t$99").ToText());
+    public void Tabs_keep_the_caret_in_place() =>
+        Assert.Equal(
+            "demo.iasm:3:7: error: there is no register $99\n  3 | \tinc\t\t$99\n"
+                + "    | \t   \t\t^^^ registers are $0 to $31",
+            InCode("\tinc\t\t$99").ToText()
+        );
 
     [Theory]
     [InlineData("lod $0 #1", DiagnosticKind.UnknownInstruction, 1, "did you mean LOAD?")]
@@ -103,7 +109,8 @@ public sealed class DiagnosticTests
             djmpe @nowhere
             cloop #99999
             hlt
-            """);
+            """
+        );
         Assert.Null(result.Image);
         Assert.Equal([2, 4, 5, 6, 7, 8], result.Diagnostics.Select(diagnostic => diagnostic.Line).Distinct());
     }

@@ -15,8 +15,11 @@ public sealed class PreprocessorTests
         Sources.TryGetValue(path, out string? text) ? new IncludedSource(path, text) : null;
 
     /// <summary>Returns macros, each of which expands the previous one twice.</summary>
-    private static readonly string Doubling = ".macro m0x\n nop\n.endmacro\n" + string.Concat(
-        Enumerable.Range(1, 40).Select(level => $".macro m{level}x\n m{level - 1}x m{level - 1}x\n.endmacro\n"));
+    private static readonly string Doubling =
+        ".macro m0x\n nop\n.endmacro\n"
+        + string.Concat(
+            Enumerable.Range(1, 40).Select(level => $".macro m{level}x\n m{level - 1}x m{level - 1}x\n.endmacro\n")
+        );
 
     private static AssemblyResult Assemble(string source) =>
         Assembler.Assemble(source, "main.iasm", new AssemblerOptions { Include = Resolve });
@@ -57,7 +60,10 @@ public sealed class PreprocessorTests
     [InlineData("m28x", DiagnosticKind.TooLarge, "'m28x' expands to more than 1048576 tokens")]
     [InlineData("m40x", DiagnosticKind.Macro, "macro 'm8x' is nested too deeply; is it recursive?")]
     [InlineData(
-        ".macro a\n a a\n.endmacro a", DiagnosticKind.Macro, "macro 'a' is nested too deeply; is it recursive?")]
+        ".macro a\n a a\n.endmacro a",
+        DiagnosticKind.Macro,
+        "macro 'a' is nested too deeply; is it recursive?"
+    )]
     public void Macros_that_multiply_are_stopped(string use, DiagnosticKind kind, string message)
     {
         Diagnostic diagnostic = Single($"{Doubling}.data .code {use} hlt");
@@ -72,12 +78,15 @@ public sealed class PreprocessorTests
     }
 
     [Fact]
-    public void Without_a_resolver_nothing_is_included() => Assert.Equal(DiagnosticKind.Include,
-        Assert.Single(Assembler.Assemble(".data .code .include 'x'").Diagnostics).Kind);
+    public void Without_a_resolver_nothing_is_included() =>
+        Assert.Equal(
+            DiagnosticKind.Include,
+            Assert.Single(Assembler.Assemble(".data .code .include 'x'").Diagnostics).Kind
+        );
 
     [Fact]
-    public void A_constant_that_depends_on_itself_is_an_error() => Assert.Equal(DiagnosticKind.Syntax,
-        Single(".data .code .equ A #B\n.equ B #A\ncloop #A").Kind);
+    public void A_constant_that_depends_on_itself_is_an_error() =>
+        Assert.Equal(DiagnosticKind.Syntax, Single(".data .code .equ A #B\n.equ B #A\ncloop #A").Kind);
 
     [Theory]
     [InlineData("cloop #(1/0)", DiagnosticKind.Range)]
@@ -92,13 +101,14 @@ public sealed class PreprocessorTests
         Assert.Equal(kind, Single(".data .code " + code).Kind);
 
     public static TheoryData<string> Deep =>
-    [
-        "cloop #" + new string('(', 100_000),
-        "cloop #" + new string('-', 100_000) + "1",
-        "cloop #(1" + string.Concat(Enumerable.Repeat("+1", 100_000)) + ")",
-        "cloop #A0" + string.Concat(Enumerable.Range(0, 3_000).Select(n => $" .equ A{n} #A{n + 1}")) +
-            " .equ A3000 #1",
-    ];
+        [
+            "cloop #" + new string('(', 100_000),
+            "cloop #" + new string('-', 100_000) + "1",
+            "cloop #(1" + string.Concat(Enumerable.Repeat("+1", 100_000)) + ")",
+            "cloop #A0"
+                + string.Concat(Enumerable.Range(0, 3_000).Select(n => $" .equ A{n} #A{n + 1}"))
+                + " .equ A3000 #1",
+        ];
 
     /// <summary>Deep nesting must cause an error, not a stack overflow.</summary>
     [Theory]

@@ -20,7 +20,9 @@ public sealed class RoundTripTests
         select new[] { (byte)row.Opcode, (byte)a, (byte)b, (byte)c };
 
     private static readonly Gen<byte[]> AnyWord = Gen.Frequency(
-        (4, LikelyWord), (1, Gen.Choose(0, 255).Select(value => (byte)value).ArrayOf(4)));
+        (4, LikelyWord),
+        (1, Gen.Choose(0, 255).Select(value => (byte)value).ArrayOf(4))
+    );
 
     [Fact]
     public void Any_bytes_survive_disassembly()
@@ -31,24 +33,24 @@ public sealed class RoundTripTests
             from words in AnyWord.ArrayOf()
             select (version, data, words);
         Check.One(Config.QuickThrowOnFailure.WithMaxTest(500), Prop.ForAll(images.ToArbitrary(), image =>
-        {
-            byte[] code = [.. image.Words.SelectMany(word => word)];
-            VerifiedImage verified = VerifiedImage.Create(image.Version, image.Data, code, []);
-            AssemblyResult again = Assembler.Assemble(Disassembler.ToText(verified));
-            Assert.True(again.Succeeded, again.ErrorText());
-            Assert.Equal(verified.ToBytes(), again.Image);
-        }));
+            {
+                byte[] code = [.. image.Words.SelectMany(word => word)];
+                VerifiedImage verified = VerifiedImage.Create(image.Version, image.Data, code, []);
+                AssemblyResult again = Assembler.Assemble(Disassembler.ToText(verified));
+                Assert.True(again.Succeeded, again.ErrorText());
+                Assert.Equal(verified.ToBytes(), again.Image);
+            }));
     }
 
     [Fact]
     public void Any_string_survives_as_data()
     {
         Check.One(Config.QuickThrowOnFailure.WithMaxTest(500), Prop.ForAll(AnyBytes.ToArbitrary(), data =>
-        {
-            byte[] image = ImageFormat.Compose(0, data, []);
-            string text = Disassembler.ToText(Verifier.Verify(image).Image!);
-            Assert.Equal(image, Assembler.Assemble(text).Image);
-        }));
+            {
+                byte[] image = ImageFormat.Compose(0, data, []);
+                string text = Disassembler.ToText(Verifier.Verify(image).Image!);
+                Assert.Equal(image, Assembler.Assemble(text).Image);
+            }));
     }
 
     /// <summary>Every row of the table is assembled, disassembled and assembled again.</summary>
@@ -59,15 +61,21 @@ public sealed class RoundTripTests
         {
             foreach (bool largest in new[] { false, true })
             {
-                string operands = string.Join(' ', row.Form.Operands.Select(operand => operand.Kind switch
-                {
-                    OperandKind.Register or OperandKind.FloatRegister => largest ? $"${operand.Maximum}" : "$0",
-                    OperandKind.Float => largest ? "#1.5e300" : "#-0.0",
-                    OperandKind.CodeAddress => $"#{ImageFormat.HeaderBytes}",
-                    _ => $"#{(largest ? operand.Maximum : operand.Minimum)}",
-                }));
-                AssemblyResult first =
-                    Assembler.Assemble($".version #{row.Version}\n.data\n.code\n{row.Name} {operands}");
+                string operands = string.Join(
+                    ' ',
+                    row.Form.Operands.Select(operand =>
+                        operand.Kind switch
+                        {
+                            OperandKind.Register or OperandKind.FloatRegister => largest ? $"${operand.Maximum}" : "$0",
+                            OperandKind.Float => largest ? "#1.5e300" : "#-0.0",
+                            OperandKind.CodeAddress => $"#{ImageFormat.HeaderBytes}",
+                            _ => $"#{(largest ? operand.Maximum : operand.Minimum)}",
+                        }
+                    )
+                );
+                AssemblyResult first = Assembler.Assemble(
+                    $".version #{row.Version}\n.data\n.code\n{row.Name} {operands}"
+                );
                 Assert.True(first.Succeeded, first.ErrorText());
                 Assert.Equal(ImageFormat.HeaderBytes + 4 * row.Form.Words, first.Image.Length);
                 Assert.Equal((byte)row.Opcode, first.Image[ImageFormat.HeaderBytes]);
@@ -95,6 +103,9 @@ public sealed class RoundTripTests
         Assert.Equal(message, Assert.Single(Assembler.Assemble(source).Diagnostics).Message);
 
     [Fact]
-    public void The_target_of_a_value_instruction_can_be_computed_from_labels() => Assert.Equal<byte?>(
-        1, Assembler.Assemble(".version #2 .data .code start: int $0 #1 top: jump #((@top - @start) / 8)").Image?[^1]);
+    public void The_target_of_a_value_instruction_can_be_computed_from_labels() =>
+        Assert.Equal<byte?>(
+            1,
+            Assembler.Assemble(".version #2 .data .code start: int $0 #1 top: jump #((@top - @start) / 8)").Image?[^1]
+        );
 }

@@ -11,11 +11,14 @@ public sealed class SourceTextTests
     private static readonly byte[] Expected = Assembler.Assemble(Source).Image!;
 
     public static TheoryData<string> SameSources =>
-    [
-        Source.Replace("\n", "\r\n"), Source.Replace('\n', '\r'), "\uFEFF" + Source,
-        "#!/usr/bin/env iridium\n" + Source, "\uFEFF#!/usr/bin/env -S iridium --json\r\n" + Source,
-        Source.Replace("text:", "text :"),
-    ];
+        [
+            Source.Replace("\n", "\r\n"),
+            Source.Replace('\n', '\r'),
+            "\uFEFF" + Source,
+            "#!/usr/bin/env iridium\n" + Source,
+            "\uFEFF#!/usr/bin/env -S iridium --json\r\n" + Source,
+            Source.Replace("text:", "text :"),
+        ];
 
     [Theory]
     [MemberData(nameof(SameSources))]
@@ -37,14 +40,15 @@ public sealed class SourceTextTests
         Assert.Equal((4, 5, "inc $99"), (diagnostic.Line, diagnostic.Column, diagnostic.LineText));
     }
 
-    public static TheoryData<string, int, string> Encodings => new()
-    {
-        { "iso-8859-1", 2, "save the file as UTF-8" },
-        { "utf-16", 1, "it seems to be UTF-16: save it as UTF-8" },
-        { "utf-16BE", 1, "it seems to be UTF-16BE: save it as UTF-8" },
-        { "utf-32", 1, "it seems to be UTF-32: save it as UTF-8" },
-        { "utf-32BE", 1, "it seems to be UTF-32BE: save it as UTF-8" },
-    };
+    public static TheoryData<string, int, string> Encodings =>
+        new()
+        {
+            { "iso-8859-1", 2, "save the file as UTF-8" },
+            { "utf-16", 1, "it seems to be UTF-16: save it as UTF-8" },
+            { "utf-16BE", 1, "it seems to be UTF-16BE: save it as UTF-8" },
+            { "utf-32", 1, "it seems to be UTF-32: save it as UTF-8" },
+            { "utf-32BE", 1, "it seems to be UTF-32BE: save it as UTF-8" },
+        };
 
     [Theory]
     [MemberData(nameof(Encodings))]
@@ -55,26 +59,33 @@ public sealed class SourceTextTests
         {
             byte[] bytes = [.. mark, .. encoding.GetBytes(Source)];
             Diagnostic diagnostic = Assert.Single(Assembler.Assemble(bytes, "demo.iasm").Diagnostics);
-            Assert.Equal((DiagnosticKind.Encoding, "demo.iasm", line, hint),
-                (diagnostic.Kind, diagnostic.File, diagnostic.Line, diagnostic.Hint));
+            Assert.Equal(
+                (DiagnosticKind.Encoding, "demo.iasm", line, hint),
+                (diagnostic.Kind, diagnostic.File, diagnostic.Line, diagnostic.Hint)
+            );
         }
     }
 
     [Fact]
-    public void The_caret_is_below_the_first_invalid_byte() => Assert.Equal(
-        """
-        demo.iasm:2:4: error: this line is not UTF-8 text
-          2 | caf? und mehr
-            |    ^ save the file as UTF-8
-        """.ReplaceLineEndings("\n").Replace('?', '\uFFFD'),
-        Assembler.Assemble(Encoding.Latin1.GetBytes("; eins\ncafé und mehr"), "demo.iasm").ErrorText());
+    public void The_caret_is_below_the_first_invalid_byte() =>
+        Assert.Equal(
+            """
+            demo.iasm:2:4: error: this line is not UTF-8 text
+              2 | caf? und mehr
+                |    ^ save the file as UTF-8
+            """.ReplaceLineEndings("\n").Replace('?', '\uFFFD'),
+            Assembler.Assemble(Encoding.Latin1.GetBytes("; eins\ncafé und mehr"), "demo.iasm").ErrorText()
+        );
 
     [Fact]
     public void An_included_source_in_another_encoding_is_named()
     {
         byte[] bytes = Encoding.Latin1.GetBytes("nop\n; é");
-        AssemblyResult result = Assembler.Assemble(".data .code .include 'lib.iasm'", "main.iasm",
-            new AssemblerOptions { Include = (path, _) => IncludedSource.Decode(path, bytes) });
+        AssemblyResult result = Assembler.Assemble(
+            ".data .code .include 'lib.iasm'",
+            "main.iasm",
+            new AssemblerOptions { Include = (path, _) => IncludedSource.Decode(path, bytes) }
+        );
         Diagnostic diagnostic = Assert.Single(result.Diagnostics);
         Assert.Equal(("lib.iasm", 2), (diagnostic.File, diagnostic.Line));
     }

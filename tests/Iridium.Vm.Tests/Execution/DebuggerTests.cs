@@ -8,8 +8,7 @@ namespace Iridium.Vm.Tests.Execution;
 
 public sealed class DebuggerTests
 {
-    private const string Source =
-        ".data\n.code\nload $0 #3\nagain: dec $0\ngt $0 $1\ndjmpe @again\ndiv $0 $1 $2\nhlt";
+    private const string Source = ".data\n.code\nload $0 #3\nagain: dec $0\ngt $0 $1\ndjmpe @again\ndiv $0 $1 $2\nhlt";
     private readonly AssemblyResult _assembled = Assembler.Assemble(Source, "demo.iasm");
     private readonly Machine _machine;
     private readonly Debugger _debugger = new(traceLength: 4);
@@ -50,7 +49,8 @@ public sealed class DebuggerTests
     [Fact]
     public void Fuel_is_exact()
     {
-        for (int step = 1; step <= 5; step++) Assert.Equal(1, Run(fuel: 1).FuelUsed);
+        for (int step = 1; step <= 5; step++)
+            Assert.Equal(1, Run(fuel: 1).FuelUsed);
         Assert.Equal(5, _machine.FuelUsed);
     }
 
@@ -65,7 +65,8 @@ public sealed class DebuggerTests
                   80  djmpe #72
                   84  div $0 $1 $2                      crashed with code 2: division by zero
             """.ReplaceLineEndings("\n"),
-            string.Join('\n', _debugger.Trace.Select(entry => entry.ToText())));
+            string.Join('\n', _debugger.Trace.Select(entry => entry.ToText()))
+        );
     }
 
     [Fact]
@@ -83,7 +84,9 @@ public sealed class DebuggerTests
                    84  div $0 $1 $2
                    88  hlt
 
-            """.ReplaceLineEndings("\n"), _debugger.Listing(_machine, _assembled.Symbols));
+            """.ReplaceLineEndings("\n"),
+            _debugger.Listing(_machine, _assembled.Symbols)
+        );
     }
 
     [Fact]
@@ -91,8 +94,11 @@ public sealed class DebuggerTests
     {
         Interpreter.Instance.Run(_machine, 1000, []);
         var started = new DateTimeOffset(2026, 11, 21, 4, 0, 0, TimeSpan.Zero);
-        VmEvent[] events = [VmEvent.Started(_machine, started),
-            VmEvent.Ended(_machine, _machine.State, started.AddSeconds(1))];
+        VmEvent[] events =
+        [
+            VmEvent.Started(_machine, started),
+            VmEvent.Ended(_machine, _machine.State, started.AddSeconds(1)),
+        ];
         Assert.Equal(
             """
             The program crashed with code 2: division by zero
@@ -103,7 +109,9 @@ public sealed class DebuggerTests
               2026-11-21T04:00:00.000Z 00000000-0000-0000-0000-000000000000 Start
               2026-11-21T04:00:01.000Z 00000000-0000-0000-0000-000000000000 Crash { code: 2 }
 
-            """.ReplaceLineEndings("\n"), CrashReport.Of(_machine, events, _assembled.Lines).ToText());
+            """.ReplaceLineEndings("\n"),
+            CrashReport.Of(_machine, events, _assembled.Lines).ToText()
+        );
     }
 
     public static TheoryData<string> Names => [.. GoldenProgram.All.Select(program => program.Name)];
@@ -114,7 +122,8 @@ public sealed class DebuggerTests
     {
         GoldenProgram program = GoldenProgram.All.Single(candidate => candidate.Name == name);
         // A program that overflows only after half a million instructions would take minutes with a trace.
-        if (program.Limits == Limits.Default && name.StartsWith("fault/") && name.Contains("overflow")) return;
+        if (program.Limits == Limits.Default && name.StartsWith("fault/") && name.Contains("overflow"))
+            return;
         var machine = new Machine(program.Assemble(), program.Limits);
         program.Check(machine, GoldenProgram.Run(_debugger, machine, 7, program.Replies));
     }

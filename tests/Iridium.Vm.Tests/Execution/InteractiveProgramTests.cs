@@ -17,7 +17,8 @@ public sealed class InteractiveProgramTests
     {
         AppendResult result = _program.Append(line);
         Assert.True(result.Succeeded, string.Concat(result.Diagnostics));
-        return result.IsReady ? Interpreter.Instance.Run(_program.Machine, 5_000_000, _effects)
+        return result.IsReady
+            ? Interpreter.Instance.Run(_program.Machine, 5_000_000, _effects)
             : _program.Machine.State;
     }
 
@@ -118,8 +119,10 @@ public sealed class InteractiveProgramTests
     {
         Assert.Equal(fault, Type(".data\n.code\n" + code).Fault);
         Assert.Equal(Stop.Halted, Type(Good).Stop);
-        Assert.Equal((1, 0, Limits.InitialHeapBytes), (_program.Machine.Registers[0], _program.Machine.Stack.Length,
-            _program.Machine.HeapBytes));
+        Assert.Equal(
+            (1, 0, Limits.InitialHeapBytes),
+            (_program.Machine.Registers[0], _program.Machine.Stack.Length, _program.Machine.HeapBytes)
+        );
     }
 
     [Fact]
@@ -150,8 +153,10 @@ public sealed class InteractiveProgramTests
         Type("a: load $1 #100 aloc $1 push $1 eq $1 $1 cloop #5");
         _program.Reset();
         Machine machine = _program.Machine;
-        Assert.Equal((0, 0, 64, false, 0u), (machine.Registers[1], machine.Stack.Length, machine.HeapBytes,
-            machine.EqualFlag, machine.LoopCounter));
+        Assert.Equal(
+            (0, 0, 64, false, 0u),
+            (machine.Registers[1], machine.Stack.Length, machine.HeapBytes, machine.EqualFlag, machine.LoopCounter)
+        );
         Assert.Empty(_program.Symbols.Symbols);
         Assert.Equal("", _program.Listing());
     }
@@ -184,8 +189,10 @@ public sealed class InteractiveProgramTests
     {
         VerifiedImage before = _program.Machine.Image;
         Type("t: .asciiz 'x'\nload $0 #1");
-        Assert.Equal((0, 4, 2), (before.Code.Length, _program.Machine.Image.Code.Length,
-            _program.Machine.Image.ReadOnlyData.Length));
+        Assert.Equal(
+            (0, 4, 2),
+            (before.Code.Length, _program.Machine.Image.Code.Length, _program.Machine.Image.ReadOnlyData.Length)
+        );
         var machine = new Machine(_program.Machine.Image);
         Type("load $0 #2");
         Interpreter.Instance.Run(machine, 100, []);
@@ -216,7 +223,8 @@ public sealed class InteractiveProgramTests
         long CostOf(int lines)
         {
             long before = GC.GetAllocatedBytesForCurrentThread();
-            for (int line = 0; line < lines; line++) Type($"l{_program.Code.Length}: .asciiz 'text'\ninc $1");
+            for (int line = 0; line < lines; line++)
+                Type($"l{_program.Code.Length}: .asciiz 'text'\ninc $1");
             return GC.GetAllocatedBytesForCurrentThread() - before;
         }
         CostOf(100);

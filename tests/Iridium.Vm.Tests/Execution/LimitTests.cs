@@ -31,13 +31,16 @@ public sealed class LimitTests
     [MemberData(nameof(Engines))]
     public void A_loop_of_pushes_and_returns_does_not_escape(IEngine engine)
     {
-        VerifiedImage image = Image("again: load $0 @again\npush $0\npush $1\ncall @next\n" +
-            "next: pop $5\npop $5\nenter #0\nload $6 @again\njmp $6");
+        VerifiedImage image = Image(
+            "again: load $0 @again\npush $0\npush $1\ncall @next\n"
+                + "next: pop $5\npop $5\nenter #0\nload $6 @again\njmp $6"
+        );
         var machine = new Machine(image);
         for (int slice = 0; slice < 50; slice++)
         {
             RunResult result = engine.Run(machine, 100, []);
-            if (result.Ended) return;
+            if (result.Ended)
+                return;
             Assert.InRange(result.FuelUsed, 100, 120);
         }
     }
@@ -47,7 +50,12 @@ public sealed class LimitTests
     public void A_slice_ends_when_it_has_printed_enough(IEngine engine)
     {
         var machine = new Machine(
-            Image("again: prts @t\neq $0 $0\ndjmpe @again"), Limits.Default with { SliceOutputBytes = 25 });
+            Image("again: prts @t\neq $0 $0\ndjmpe @again"),
+            Limits.Default with
+            {
+                SliceOutputBytes = 25,
+            }
+        );
         var effects = new List<VmEffect>();
         RunResult result = engine.Run(machine, 1_000_000, effects);
         Assert.Equal((Stop.OutOfFuel, 3, 30L), (result.Stop, effects.Count, machine.OutputBytes));
@@ -60,8 +68,9 @@ public sealed class LimitTests
     {
         var options = new AssemblerOptions { Limits = Limits.Default with { ImageBytes = 76 } };
         Assert.True(Assembler.Assemble(".data .code nop hlt", "fits", options).Succeeded);
-        Diagnostic diagnostic =
-            Assert.Single(Assembler.Assemble(".data .code nop nop hlt", "large", options).Diagnostics);
+        Diagnostic diagnostic = Assert.Single(
+            Assembler.Assemble(".data .code nop nop hlt", "large", options).Diagnostics
+        );
         Assert.Equal(DiagnosticKind.TooLarge, diagnostic.Kind);
     }
 
@@ -99,12 +108,13 @@ public sealed class LimitTests
     [MemberData(nameof(Engines))]
     public void A_slice_allocates_nothing(IEngine engine)
     {
-        var machine = new Machine(
-            Image("again: push $0\nsetm $1 $0\npop $0\naddf64 $0 $1 $2\neq $3 $3\ndjmpe @again"));
+        var machine = new Machine(Image("again: push $0\nsetm $1 $0\npop $0\naddf64 $0 $1 $2\neq $3 $3\ndjmpe @again"));
         var effects = new List<VmEffect>();
-        for (int warm = 0; warm < 100; warm++) engine.Run(machine, 1000, effects);
+        for (int warm = 0; warm < 100; warm++)
+            engine.Run(machine, 1000, effects);
         long before = GC.GetAllocatedBytesForCurrentThread();
-        for (int slice = 0; slice < 100; slice++) engine.Run(machine, 1000, effects);
+        for (int slice = 0; slice < 100; slice++)
+            engine.Run(machine, 1000, effects);
         Assert.Equal(0, GC.GetAllocatedBytesForCurrentThread() - before);
     }
 }

@@ -13,7 +13,10 @@ public sealed class SnapshotTests
 
     public static TheoryData<string> Names => [.. GoldenProgram.All.Select(program => program.Name)];
 
-    /// <summary>The machine is snapshotted and restored after each instruction, so any state that a snapshot loses changes the result.</summary>
+    /// <summary>
+    /// The machine is snapshotted and restored after each instruction, so any state that a snapshot loses changes the
+    /// result.
+    /// </summary>
     [Theory]
     [MemberData(nameof(Names))]
     public void A_program_survives_a_snapshot_after_every_instruction(string name)
@@ -37,7 +40,10 @@ public sealed class SnapshotTests
         program.Check(machine, effects);
     }
 
-    /// <summary>The engines take turns, each resuming the other's snapshot. A fuel of 1 ends each slice at the first possible point.</summary>
+    /// <summary>
+    /// The engines take turns, each resuming the other's snapshot. A fuel of 1 ends each slice at the first possible
+    /// point.
+    /// </summary>
     [Theory]
     [MemberData(nameof(Names))]
     public void A_program_resumes_in_another_engine_from_any_snapshot(string name)
@@ -53,7 +59,8 @@ public sealed class SnapshotTests
         {
             engines[slice % engines.Length].Run(machine, 1, effects);
             machine = Through(machine, image, program.Limits);
-            if (machine.PendingRequest is not null) machine.Reply(replies.Dequeue());
+            if (machine.PendingRequest is not null)
+                machine.Reply(replies.Dequeue());
         }
         if (!machine.State.Ended)
             effects.AddRange(GoldenProgram.Run(engines[0], machine, 100_000, replies));
@@ -99,8 +106,10 @@ public sealed class SnapshotTests
         Assert.Equal(SnapshotError.Checksum, RejectOf([.. snapshot, 0]));
         Assert.Equal(SnapshotError.Program, RejectOf(snapshot, VerifiedImage.FromCode([5, 0, 0, 0])));
         Assert.Equal(SnapshotError.Limits, RejectOf(snapshot, limits: Limits.Default with { StackSlots = 0 }));
-        Assert.Equal(SnapshotError.None,
-            RejectOf(snapshot, limits: Limits.Default with { StackSlots = 1, HeapBytes = 64 }));
+        Assert.Equal(
+            SnapshotError.None,
+            RejectOf(snapshot, limits: Limits.Default with { StackSlots = 1, HeapBytes = 64 })
+        );
         Assert.Equal(SnapshotError.Limits, RejectOf(snapshot, limits: Limits.Default with { HeapBytes = 63 }));
         byte[] newer = [.. snapshot];
         newer[4]++;

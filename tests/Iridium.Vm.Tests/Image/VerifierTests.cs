@@ -60,14 +60,17 @@ public sealed class VerifierTests
     [InlineData(ImageErrorKind.Target, 61, 0, 0, 64)]
     [InlineData(ImageErrorKind.String, 21, 0, 0, 0)]
     [InlineData(ImageErrorKind.TruncatedInstruction, 51, 0, 0, 0)]
-    public void Version_1_must_be_free_of_defects_and_version_0_keeps_its_meaning(ImageErrorKind reason,
-        params int[] word)
+    public void Version_1_must_be_free_of_defects_and_version_0_keeps_its_meaning(
+        ImageErrorKind reason,
+        params int[] word
+    )
     {
         byte[] code = [.. word.Select(part => (byte)part)];
         VerificationResult judged = Verifier.Verify(ImageFormat.Compose(1, [], code));
         Assert.Equal((reason, 68), (judged.Error!.Kind, judged.Error.Address));
         Assert.Contains("68", judged.Error.Message);
-        if (InstructionSet.Find(code[0], 0) is null) return;
+        if (InstructionSet.Find(code[0], 0) is null)
+            return;
         VerifiedImage admitted = Verifier.Verify(ImageFormat.Compose(0, [], code)).Image!;
         Assert.Equal(reason, Assert.Single(admitted.Warnings).Kind);
     }
@@ -84,7 +87,9 @@ public sealed class VerifierTests
         Assert.Equal(ImageErrorKind.Target, Reason(image));
     }
 
-    /// <summary>Any image that passes verification ends with a defined result. IRIDIUM_FUZZ raises the number of images.</summary>
+    /// <summary>
+    /// Any image that passes verification ends with a defined result. IRIDIUM_FUZZ raises the number of images.
+    /// </summary>
     [Fact]
     public void A_verified_image_never_throws()
     {
@@ -95,25 +100,28 @@ public sealed class VerifierTests
         for (int round = 0; round < rounds; round++)
         {
             byte[] image = round % 3 == 0 ? Noise(random) : Mutate(random, seeds[random.Next(seeds.Length)]);
-            if (Verifier.Verify(image) is not { Accepted: true, Image: var verified }) continue;
+            if (Verifier.Verify(image) is not { Accepted: true, Image: var verified })
+                continue;
             var machine = new Machine(verified, Limits.Tiny);
             for (int slice = 0; slice < 4 && !machine.State.Ended; slice++)
             {
                 RunResult result = Interpreter.Instance.Run(machine, 200, effects);
-                if (result.Stop == Stop.Waiting) machine.Reply(AnyReply(machine.PendingRequest!.Value, random));
+                if (result.Stop == Stop.Waiting)
+                    machine.Reply(AnyReply(machine.PendingRequest!.Value, random));
             }
             Assert.True(Enum.IsDefined(machine.State.Fault), $"round {round}");
             effects.Clear();
         }
     }
 
-    internal static HostReply AnyReply(HostRequest request, Random random) => request.Kind switch
-    {
-        HostRequestKind.Clock => new HostReply.Milliseconds(random.NextDouble()),
-        HostRequestKind.Random => new HostReply.Number(random.Next()),
-        _ when random.Next(3) == 0 => new HostReply.End(),
-        _ => new HostReply.Text(new string('ü', random.Next(20))),
-    };
+    internal static HostReply AnyReply(HostRequest request, Random random) =>
+        request.Kind switch
+        {
+            HostRequestKind.Clock => new HostReply.Milliseconds(random.NextDouble()),
+            HostRequestKind.Random => new HostReply.Number(random.Next()),
+            _ when random.Next(3) == 0 => new HostReply.End(),
+            _ => new HostReply.Text(new string('ü', random.Next(20))),
+        };
 
     internal static byte[] Noise(Random random)
     {
@@ -124,7 +132,8 @@ public sealed class VerifierTests
         {
             code[at] %= 101;
             for (int part = 1; part < 4; part++)
-                if (random.Next(8) > 0) code[at + part] %= 32;
+                if (random.Next(8) > 0)
+                    code[at + part] %= 32;
         }
         byte[] data = new byte[random.Next(8)];
         return ImageFormat.Compose(random.Next(2), data, code);
@@ -134,9 +143,11 @@ public sealed class VerifierTests
     {
         byte[] image = [.. seed];
         for (int change = random.Next(1, 6); change > 0; change--)
-            image[random.Next(10) == 0 ? random.Next(image.Length)
-                : random.Next(Math.Min(64, image.Length - 1), image.Length)] =
-                (byte)random.Next(random.Next(2) == 0 ? 48 : 256);
+            image[
+                random.Next(10) == 0
+                    ? random.Next(image.Length)
+                    : random.Next(Math.Min(64, image.Length - 1), image.Length)
+            ] = (byte)random.Next(random.Next(2) == 0 ? 48 : 256);
         return image;
     }
 }

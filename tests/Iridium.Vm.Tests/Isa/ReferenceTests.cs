@@ -7,8 +7,7 @@ namespace Iridium.Vm.Tests.Isa;
 
 public sealed class ReferenceTests
 {
-    private const string Start =
-        "<!-- generated from the instruction table: scripts/update-docs -->\n";
+    private const string Start = "<!-- generated from the instruction table: scripts/update-docs -->\n";
     private const string End = "<!-- end of the generated section -->\n";
 
     private static string PagePath([CallerFilePath] string here = "") =>
@@ -22,7 +21,8 @@ public sealed class ReferenceTests
         int to = page.IndexOf(End, StringComparison.Ordinal);
         if (Environment.GetEnvironmentVariable("UPDATE_GOLDEN") == "1")
             File.WriteAllText(PagePath(), page[..from] + Reference.ToMarkdown() + page[to..]);
-        else Assert.Equal(Reference.ToMarkdown(), page[from..to]);
+        else
+            Assert.Equal(Reference.ToMarkdown(), page[from..to]);
     }
 
     [Fact]
@@ -31,8 +31,11 @@ public sealed class ReferenceTests
         string page = File.ReadAllText(PagePath());
         int from = page.IndexOf("; a comment, to the end of the line", StringComparison.Ordinal);
         string example = page[from..page.IndexOf("```", from, StringComparison.Ordinal)];
-        AssemblyResult result = Assembler.Assemble(example, "assembly.md",
-            new AssemblerOptions { Include = (path, _) => new IncludedSource(path, "") });
+        AssemblyResult result = Assembler.Assemble(
+            example,
+            "assembly.md",
+            new AssemblerOptions { Include = (path, _) => new IncludedSource(path, "") }
+        );
         Assert.True(result.Succeeded, result.ErrorText());
         Assert.True(Verifier.Verify(result.Image).Accepted);
     }

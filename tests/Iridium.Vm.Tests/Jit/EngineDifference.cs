@@ -27,20 +27,28 @@ internal static class EngineDifference
             expected.SetRegister(register, value);
             actual.SetRegister(register, value);
         }
-        long longest = random.Next(3) switch { 0 => 4, 1 => 50, _ => 3000 };
+        long longest = random.Next(3) switch
+        {
+            0 => 4,
+            1 => 50,
+            _ => 3000,
+        };
         for (int slice = 0; slice < slices && !expected.State.Ended; slice++)
         {
             long fuel = 1 + random.NextInt64(longest);
             RunResult reference = Interpreter.Instance.Run(expected, fuel, expectedEffects);
             RunResult result = Engine.Run(actual, fuel, actualEffects);
             if (reference != result)
-                return $"slice {slice} of fuel {fuel}: {reference} at {expected.ProgramCounter}, " +
-                    $"but {result} at {actual.ProgramCounter}";
-            if (Difference(expected, actual) is { } difference) return $"slice {slice} of fuel {fuel}: {difference}";
+                return $"slice {slice} of fuel {fuel}: {reference} at {expected.ProgramCounter}, "
+                    + $"but {result} at {actual.ProgramCounter}";
+            if (Difference(expected, actual) is { } difference)
+                return $"slice {slice} of fuel {fuel}: {difference}";
             if (expected.PendingRequest != actual.PendingRequest)
                 return $"slice {slice}: {expected.PendingRequest} and {actual.PendingRequest}";
-            if (!expectedEffects.SequenceEqual(actualEffects)) return $"slice {slice}: other effects";
-            if (expected.PendingRequest is not { } request) continue;
+            if (!expectedEffects.SequenceEqual(actualEffects))
+                return $"slice {slice}: other effects";
+            if (expected.PendingRequest is not { } request)
+                continue;
             HostReply reply = VerifierTests.AnyReply(request, random);
             expected.Reply(reply);
             actual.Reply(reply);
@@ -50,7 +58,8 @@ internal static class EngineDifference
 
     private static string? Difference(Machine expected, Machine actual)
     {
-        if (Snapshot.Take(expected).AsSpan().SequenceEqual(Snapshot.Take(actual))) return null;
+        if (Snapshot.Take(expected).AsSpan().SequenceEqual(Snapshot.Take(actual)))
+            return null;
         return CrashReport.Of(expected, []).ToText() + "  but\n" + CrashReport.Of(actual, []).ToText();
     }
 }

@@ -9,8 +9,8 @@ using Iridium.Vm.Tests.Programs;
 namespace Iridium.Vm.Tests.Jit;
 
 /// <summary>
-/// The interpreter is the reference implementation, and compiled code must match it exactly, however the run is sliced. IRIDIUM_DIFFERENCES raises
-/// the number of programs, and IRIDIUM_SEED repeats one or sets the first.
+/// The interpreter is the reference implementation, and compiled code must match it exactly, however the run is sliced.
+/// IRIDIUM_DIFFERENCES raises the number of programs, and IRIDIUM_SEED repeats one or sets the first.
 /// </summary>
 public sealed class EngineDifferenceTests
 {
@@ -32,8 +32,10 @@ public sealed class EngineDifferenceTests
             Assert.True(verification.Accepted, verification.Error?.Message);
             Limits limits = random.Next(4) == 0 ? Limits.Tiny : Limits.Default;
             string? difference = EngineDifference.Of(verification.Image, limits, random);
-            Assert.True(difference is null,
-                $"IRIDIUM_SEED={seed}: {difference}\n{Disassembler.Listing(verification.Image)}");
+            Assert.True(
+                difference is null,
+                $"IRIDIUM_SEED={seed}: {difference}\n{Disassembler.Listing(verification.Image)}"
+            );
         }
     }
 
@@ -45,10 +47,12 @@ public sealed class EngineDifferenceTests
         for (int round = 0; round < rounds; round++)
         {
             var random = new Random(round);
-            byte[] image = round % 2 == 0
-                ? VerifierTests.Noise(random)
-                : VerifierTests.Mutate(random, seeds[random.Next(seeds.Length)]);
-            if (Verifier.Verify(image) is not { Accepted: true, Image: var verified }) continue;
+            byte[] image =
+                round % 2 == 0
+                    ? VerifierTests.Noise(random)
+                    : VerifierTests.Mutate(random, seeds[random.Next(seeds.Length)]);
+            if (Verifier.Verify(image) is not { Accepted: true, Image: var verified })
+                continue;
             string? difference = EngineDifference.Of(verified, Limits.Tiny, random, slices: 12);
             Assert.True(difference is null, $"round {round}: {difference}\n{Disassembler.Listing(verified)}");
         }

@@ -39,7 +39,8 @@ public sealed class JitEngineTests
         var later = new Queue<Action>();
         var engine = new JitEngine(later.Enqueue, hotFuel: 1) { Compiles = false };
         var machine = new Machine(image);
-        while (!machine.State.Ended) engine.Run(machine, 1_000, []);
+        while (!machine.State.Ended)
+            engine.Run(machine, 1_000, []);
         Assert.Empty(later);
         Assert.False(JitEngine.HasCompiled(image));
         Assert.Equal((10_000, 30_002L), (machine.Registers[0], machine.FuelUsed));
@@ -52,7 +53,8 @@ public sealed class JitEngineTests
         JitEngine.CompileAll(image);
         var machine = new Machine(image);
         IEngine[] engines = [new JitEngine(), Interpreter.Instance, new Debugger()];
-        for (int slice = 0; !machine.State.Ended; slice++) engines[slice % 3].Run(machine, 100 + slice, []);
+        for (int slice = 0; !machine.State.Ended; slice++)
+            engines[slice % 3].Run(machine, 100 + slice, []);
         Assert.Equal((10_000, 30_002L), (machine.Registers[0], machine.FuelUsed));
     }
 
@@ -60,8 +62,14 @@ public sealed class JitEngineTests
     public void A_program_is_split_into_regions_where_few_jumps_cross()
     {
         // Each part is a loop of ten words.
-        string code = string.Concat(Enumerable.Range(0, 300).Select(part =>
-            $"load $1 #3\nl{part}: dec $1\ninc $0\nnop\nnop\nnop\nnop\nnop\ngt $1 $2\ndjmpe @l{part}\n")) + "hlt";
+        string code =
+            string.Concat(
+                Enumerable
+                    .Range(0, 300)
+                    .Select(part =>
+                        $"load $1 #3\nl{part}: dec $1\ninc $0\nnop\nnop\nnop\nnop\nnop\ngt $1 $2\ndjmpe @l{part}\n"
+                    )
+            ) + "hlt";
         VerifiedImage image = Image(code);
         int[] bounds = RegionPartitioner.Partition(image.Program);
         Assert.True(bounds.Length > 8);
@@ -79,8 +87,10 @@ public sealed class JitEngineTests
     public void A_constant_whose_halves_are_in_two_regions_is_loaded_correctly()
     {
         string nops = string.Concat(Enumerable.Repeat("nop\n", 397));
-        VerifiedImage image = Image($"load $2 #50\nagain: add $5 $6 $7\n{nops}load $5 #70000\n" +
-            "add $5 $0 $0\ninc $1\nlt $1 $2\ndjmpe @again\nhlt");
+        VerifiedImage image = Image(
+            $"load $2 #50\nagain: add $5 $6 $7\n{nops}load $5 #70000\n"
+                + "add $5 $0 $0\ninc $1\nlt $1 $2\ndjmpe @again\nhlt"
+        );
         Assert.Equal([0, 400, 406], RegionPartitioner.Partition(image.Program));
         Assert.Equal(Opcode.Lui, (Opcode)image.Program.Words[400].Code);
         for (int seed = 0; seed < 8; seed++)
@@ -94,18 +104,26 @@ public sealed class JitEngineTests
         var engine = new JitEngine(hotFuel: 2_000);
         using var gate = new Barrier(4);
         var results = new int[4];
-        Thread[] crew = [.. Enumerable.Range(0, 4).Select(worker => new Thread(() =>
-        {
-            gate.SignalAndWait();
-            for (int round = 0; round < 20; round++)
-            {
-                var machine = new Machine(image);
-                while (!machine.State.Ended) engine.Run(machine, 700, []);
-                results[worker] += machine.Registers[0];
-            }
-        }))];
-        foreach (Thread thread in crew) thread.Start();
-        foreach (Thread thread in crew) thread.Join();
+        Thread[] crew =
+        [
+            .. Enumerable
+                .Range(0, 4)
+                .Select(worker => new Thread(() =>
+                {
+                    gate.SignalAndWait();
+                    for (int round = 0; round < 20; round++)
+                    {
+                        var machine = new Machine(image);
+                        while (!machine.State.Ended)
+                            engine.Run(machine, 700, []);
+                        results[worker] += machine.Registers[0];
+                    }
+                })),
+        ];
+        foreach (Thread thread in crew)
+            thread.Start();
+        foreach (Thread thread in crew)
+            thread.Join();
         Assert.All(results, result => Assert.Equal(200_000, result));
     }
 
@@ -120,7 +138,8 @@ public sealed class JitEngineTests
         machine.SetRegister(1, 1_000_000);
         engine.Run(machine, 10, []);
         later.Dequeue()();
-        while (later.Count == 0) Assert.Equal(Stop.OutOfFuel, engine.Run(machine, 1, []).Stop);
+        while (later.Count == 0)
+            Assert.Equal(Stop.OutOfFuel, engine.Run(machine, 1, []).Stop);
         Assert.InRange(machine.Registers[0], 1_000, 1_100);
         later.Dequeue()();
         Assert.Equal(Stop.Halted, engine.Run(machine, long.MaxValue / 4, []).Stop);
@@ -129,25 +148,32 @@ public sealed class JitEngineTests
     }
 
     /// <summary>
-    /// Every instruction with valid operands, whether it is compiled or left to the interpreter. It runs twice, because the first pass may be
-    /// interpreted.
+    /// Every instruction with valid operands, whether it is compiled or left to the interpreter. It runs twice, because
+    /// the first pass may be interpreted.
     /// </summary>
     [Fact]
     public void Every_instruction_runs_the_same_on_both_engines()
     {
         foreach (Instruction row in InstructionSet.Table.Where(row => row.Version < 2))
         {
-            string operands = string.Join(' ', row.Form.Operands.Select((operand, number) => operand.Kind switch
-            {
-                OperandKind.Register or OperandKind.FloatRegister => $"${number + 1}",
-                OperandKind.CodeAddress => "@there",
-                OperandKind.DataOffset => "@text",
-                OperandKind.Float => "#0.75",
-                _ => "#1",
-            }));
-            string source = $".data\ntext: .asciiz 'some text'\n.code\nload $1 #5\nload $2 #7\nload $3 #9\nloadf64 $1 #3\n" +
-                $"loadf64 $2 #2\nload $8 #1\nagain: push $1\npush $2\neq $1 $1\n{row.Name} {operands}\n" +
-                "there: dec $8\ngte $8 $9\ndjmpe @again\nhlt";
+            string operands = string.Join(
+                ' ',
+                row.Form.Operands.Select(
+                    (operand, number) =>
+                        operand.Kind switch
+                        {
+                            OperandKind.Register or OperandKind.FloatRegister => $"${number + 1}",
+                            OperandKind.CodeAddress => "@there",
+                            OperandKind.DataOffset => "@text",
+                            OperandKind.Float => "#0.75",
+                            _ => "#1",
+                        }
+                )
+            );
+            string source =
+                $".data\ntext: .asciiz 'some text'\n.code\nload $1 #5\nload $2 #7\nload $3 #9\nloadf64 $1 #3\n"
+                + $"loadf64 $2 #2\nload $8 #1\nagain: push $1\npush $2\neq $1 $1\n{row.Name} {operands}\n"
+                + "there: dec $8\ngte $8 $9\ndjmpe @again\nhlt";
             AssemblyResult assembled = Assembler.Assemble(source);
             Assert.True(assembled.Succeeded, assembled.ErrorText());
             VerifiedImage image = Verifier.Verify(assembled.Image).Image!;

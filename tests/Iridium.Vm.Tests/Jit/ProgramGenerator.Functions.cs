@@ -1,6 +1,7 @@
 namespace Iridium.Vm.Tests.Jit;
 
-// Functions as a compiler would emit them: with arguments and locals, recursion on smaller numbers, and an early return for the base case.
+// Functions as a compiler would emit them: with arguments and locals, recursion on smaller numbers, and an early return
+// for the base case.
 internal sealed partial class ProgramGenerator
 {
     /// <summary>Decreases with each call, so that most recursions end.</summary>
@@ -41,10 +42,12 @@ internal sealed partial class ProgramGenerator
     /// <summary>A function that calls itself, or the next, once or twice.</summary>
     private void Branching(int function)
     {
-        if (_newer && random.Next(3) == 0) Line($"enter #{random.Next(4)}");
+        if (_newer && random.Next(3) == 0)
+            Line($"enter #{random.Next(4)}");
         Some(function);
         Line(random.Next(4) > 0 ? $"lte {Size} $29" : $"{Comparison()} {Size} {Register()}");
-        if (random.Next(5) == 0) Some(function);
+        if (random.Next(5) == 0)
+            Some(function);
         Line(_newer && random.Next(2) == 0 ? $"gotoe @e{function}" : $"djmpe @e{function}");
         for (int calls = random.Next(1, 3); calls > 0; calls--)
         {
@@ -65,12 +68,24 @@ internal sealed partial class ProgramGenerator
     {
         switch (random.Next(_newer ? 16 : 14))
         {
-            case 0: Memory(); break;
-            case 1: Line($"inc {Register()}"); break;
-            case 2: Line($"{Comparison()} {Register()} {Register()}"); break;
-            case 3: Arithmetic(); break;
-            case 14: Line($"sete {Register()}"); break;
-            case 15: Line(Argument(function)); break;
+            case 0:
+                Memory();
+                break;
+            case 1:
+                Line($"inc {Register()}");
+                break;
+            case 2:
+                Line($"{Comparison()} {Register()} {Register()}");
+                break;
+            case 3:
+                Arithmetic();
+                break;
+            case 14:
+                Line($"sete {Register()}");
+                break;
+            case 15:
+                Line(Argument(function));
+                break;
         }
     }
 }

@@ -29,10 +29,15 @@ public sealed partial class GoldenProgram
             string text = match.Groups[2].Value.Trim();
             switch (match.Groups[1].Value)
             {
-                case "expect": Expectations.Add(text); break;
-                case "reply": Replies.Add(ParseReply(text)); break;
-                default: Limits = text == "tiny" ? Limits.Tiny
-                    : throw new FormatException($"{name}: limits {text}?"); break;
+                case "expect":
+                    Expectations.Add(text);
+                    break;
+                case "reply":
+                    Replies.Add(ParseReply(text));
+                    break;
+                default:
+                    Limits = text == "tiny" ? Limits.Tiny : throw new FormatException($"{name}: limits {text}?");
+                    break;
             }
         }
     }
@@ -64,9 +69,11 @@ public sealed partial class GoldenProgram
         while (true)
         {
             RunResult result = engine.Run(machine, fuel, effects);
-            if (result.Ended) return effects;
+            if (result.Ended)
+                return effects;
             Assert.True(machine.FuelUsed < MaxFuel, "The program does not end.");
-            if (result.Stop != Stop.Waiting) continue;
+            if (result.Stop != Stop.Waiting)
+                continue;
             Assert.True(next.MoveNext(), $"The program asks {machine.PendingRequest}, and no reply is left.");
             machine.Reply(next.Current);
         }
@@ -80,9 +87,12 @@ public sealed partial class GoldenProgram
     {
         Assert.NotEmpty(Expectations);
         foreach (string expectation in Expectations)
-            Assert.True(Holds(expectation, machine, effects),
-                $"{Name}: expected {expectation}; it {machine.State.ToText()}\n" +
-                CrashReport.Of(machine, []).ToText() + $"printed: {Printed(effects)}");
+            Assert.True(
+                Holds(expectation, machine, effects),
+                $"{Name}: expected {expectation}; it {machine.State.ToText()}\n"
+                    + CrashReport.Of(machine, []).ToText()
+                    + $"printed: {Printed(effects)}"
+            );
     }
 
     private static bool Holds(string expectation, Machine machine, List<VmEffect> effects)
@@ -91,33 +101,52 @@ public sealed partial class GoldenProgram
         string[] words = expectation.Split(' ', StringSplitOptions.RemoveEmptyEntries);
         long Number() => long.Parse(words[^1], CultureInfo.InvariantCulture);
         int Index() => int.Parse(Digits().Match(words[0]).Value, CultureInfo.InvariantCulture);
-        byte[] Bytes(int skip) =>
-            [.. words.Skip(skip).Select(word => byte.Parse(word, CultureInfo.InvariantCulture))];
+        byte[] Bytes(int skip) => [.. words.Skip(skip).Select(word => byte.Parse(word, CultureInfo.InvariantCulture))];
         switch (words[0])
         {
-            case "stop": return state.Stop == Stop.Halted && state.Code == Number();
-            case "runs": return state.Stop == Stop.RanOff && state.Code == 1;
-            case "illegal": return state.Stop == Stop.Illegal && state.Code == 1;
-            case "crash": return state.Stop == Stop.Crashed && state.Fault == Enum.Parse<Fault>(words[1]);
-            case "code": return state.Code == Number();
-            case "pc": return machine.ProgramCounter == Number();
-            case "fuel": return machine.FuelUsed == Number();
-            case "flag": return machine.EqualFlag == (words[1] == "set");
-            case "remainder": return machine.Remainder == Number();
-            case "counter": return machine.LoopCounter == Number();
-            case "base": return machine.BasePointer == Number();
-            case "depth": return machine.Stack.Length == Number();
-            case "heap": return machine.HeapBytes == Number();
-            case "output": return machine.OutputBytes == Number();
-            case "version": return machine.Image.Version == Number();
-            case "finding": return machine.Image.Warnings.Any(finding => finding.Kind.ToString() == words[1]);
-            case "data": return machine.Image.ReadOnlyData.Span.SequenceEqual(Bytes(1));
-            case "prints": return Printed(effects) == Unquote(expectation["prints ".Length..]);
+            case "stop":
+                return state.Stop == Stop.Halted && state.Code == Number();
+            case "runs":
+                return state.Stop == Stop.RanOff && state.Code == 1;
+            case "illegal":
+                return state.Stop == Stop.Illegal && state.Code == 1;
+            case "crash":
+                return state.Stop == Stop.Crashed && state.Fault == Enum.Parse<Fault>(words[1]);
+            case "code":
+                return state.Code == Number();
+            case "pc":
+                return machine.ProgramCounter == Number();
+            case "fuel":
+                return machine.FuelUsed == Number();
+            case "flag":
+                return machine.EqualFlag == (words[1] == "set");
+            case "remainder":
+                return machine.Remainder == Number();
+            case "counter":
+                return machine.LoopCounter == Number();
+            case "base":
+                return machine.BasePointer == Number();
+            case "depth":
+                return machine.Stack.Length == Number();
+            case "heap":
+                return machine.HeapBytes == Number();
+            case "output":
+                return machine.OutputBytes == Number();
+            case "version":
+                return machine.Image.Version == Number();
+            case "finding":
+                return machine.Image.Warnings.Any(finding => finding.Kind.ToString() == words[1]);
+            case "data":
+                return machine.Image.ReadOnlyData.Span.SequenceEqual(Bytes(1));
+            case "prints":
+                return Printed(effects) == Unquote(expectation["prints ".Length..]);
         }
-        if (words[0].StartsWith('$')) return machine.Registers[Index()] == Number();
+        if (words[0].StartsWith('$'))
+            return machine.Registers[Index()] == Number();
         if (words[0].StartsWith("f$"))
             return machine.FloatRegisters[Index()].Equals(double.Parse(words[^1], CultureInfo.InvariantCulture));
-        if (words[0].StartsWith("heap[")) return machine.Heap[Index()..].StartsWith(Bytes(2));
+        if (words[0].StartsWith("heap["))
+            return machine.Heap[Index()..].StartsWith(Bytes(2));
         throw new FormatException($"There is no expectation '{expectation}'.");
     }
 
@@ -126,11 +155,19 @@ public sealed partial class GoldenProgram
         var text = new StringBuilder();
         for (int i = 1; i < quoted.Length - 1; i++)
         {
-            if (quoted[i] != '\\') text.Append(quoted[i]);
-            else text.Append(quoted[++i] switch
-            {
-                'n' => '\n', 't' => '\t', 'r' => '\r', '0' => '\0', char other => other,
-            });
+            if (quoted[i] != '\\')
+                text.Append(quoted[i]);
+            else
+                text.Append(
+                    quoted[++i] switch
+                    {
+                        'n' => '\n',
+                        't' => '\t',
+                        'r' => '\r',
+                        '0' => '\0',
+                        char other => other,
+                    }
+                );
         }
         return text.ToString();
     }
@@ -153,7 +190,9 @@ public sealed partial class GoldenProgram
         string root = Path.Combine(AppContext.BaseDirectory, folder);
         return
         [
-            .. Directory.EnumerateFiles(root, "*.iasm", SearchOption.AllDirectories).Order(StringComparer.Ordinal)
+            .. Directory
+                .EnumerateFiles(root, "*.iasm", SearchOption.AllDirectories)
+                .Order(StringComparer.Ordinal)
                 .Select(file => new GoldenProgram(Path.GetRelativePath(root, file), File.ReadAllText(file))),
         ];
     }

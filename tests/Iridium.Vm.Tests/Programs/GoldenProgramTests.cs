@@ -45,8 +45,10 @@ public sealed class GoldenProgramTests
     public void Every_fault_has_its_program()
     {
         IEnumerable<string> expected = GoldenProgram.All.SelectMany(program => program.Expectations);
-        // The verifier's tests cover invalid images. A single step that takes seconds needs a library, so Palladium's hostile scripts cover it.
-        IEnumerable<Fault> missing = Enum.GetValues<Fault>().Except([Fault.None, Fault.Image, Fault.WorkLimit])
+        // The verifier's tests cover invalid images. A single step that takes seconds needs a library, so Palladium's
+        // hostile scripts cover it.
+        IEnumerable<Fault> missing = Enum.GetValues<Fault>()
+            .Except([Fault.None, Fault.Image, Fault.WorkLimit])
             .Where(fault => !expected.Contains($"crash {fault}"));
         Assert.Empty(missing);
     }
@@ -58,7 +60,10 @@ public sealed class GoldenProgramTests
         foreach (GoldenProgram program in GoldenProgram.All)
             for (int at = 0; at < program.Assemble().Code.Length; at += InstructionSet.WordBytes)
                 used.Add(program.Assemble().Code.Span[at]);
-        Assert.Empty(InstructionSet.Table.Where(row => row.Version < 2 && !used.Contains((byte)row.Opcode))
-            .Select(row => row.Name));
+        Assert.Empty(
+            InstructionSet
+                .Table.Where(row => row.Version < 2 && !used.Contains((byte)row.Opcode))
+                .Select(row => row.Name)
+        );
     }
 }

@@ -8,8 +8,9 @@ namespace Iridium.Vm.Tests.Programs;
 /// <summary>Sources and snapshots of the golden programs, changed at random. IRIDIUM_FUZZ says how many.</summary>
 public sealed class MutationTests
 {
-    private static readonly int Rounds =
-        int.TryParse(Environment.GetEnvironmentVariable("IRIDIUM_FUZZ"), out int asked) ? asked : 3_000;
+    private static readonly int Rounds = int.TryParse(Environment.GetEnvironmentVariable("IRIDIUM_FUZZ"), out int asked)
+        ? asked
+        : 3_000;
 
     private readonly Random _random = new(1);
 
@@ -22,7 +23,8 @@ public sealed class MutationTests
             string source = Any(GoldenProgram.All).Source;
             for (int left = _random.Next(1, 4); left > 0; left--)
             {
-                int at = _random.Next(source.Length), end = Math.Min(source.Length, at + _random.Next(8));
+                int at = _random.Next(source.Length),
+                    end = Math.Min(source.Length, at + _random.Next(8));
                 source = source[..at] + (left % 2 == 0 ? $"{(char)_random.Next(256)}" : Any(words)) + source[end..];
             }
             AssemblyResult result = Assembler.Assemble(source);
@@ -34,8 +36,11 @@ public sealed class MutationTests
     public void A_mutated_snapshot_with_a_valid_checksum_is_rejected_or_runs()
     {
         Machine[] machines =
-            [.. GoldenProgram.All.Select(program => new Machine(program.Assemble(), Vm.Isa.Limits.Tiny))];
-        foreach (Machine machine in machines) Interpreter.Instance.Run(machine, 8, []);
+        [
+            .. GoldenProgram.All.Select(program => new Machine(program.Assemble(), Vm.Isa.Limits.Tiny)),
+        ];
+        foreach (Machine machine in machines)
+            Interpreter.Instance.Run(machine, 8, []);
         for (int round = 0; round < Rounds; round++)
         {
             Machine machine = Any(machines);
@@ -43,7 +48,8 @@ public sealed class MutationTests
             BitConverter.TryWriteBytes(changed.AsSpan(^4..), Snapshot.Checksum(changed.AsSpan(..^4)));
             RestoreResult restored = Snapshot.Restore(changed, machine.Image, machine.Limits);
             Assert.NotEmpty(
-                restored.Succeeded ? Interpreter.Instance.Run(restored.Machine, 200, []).ToText() : restored.ToText());
+                restored.Succeeded ? Interpreter.Instance.Run(restored.Machine, 200, []).ToText() : restored.ToText()
+            );
         }
     }
 

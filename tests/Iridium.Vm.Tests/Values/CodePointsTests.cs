@@ -18,7 +18,8 @@ public class CodePointsTests
         for (int before = 250; before < 260; before++)
         {
             var text = new StringBuilder(new string('x', before));
-            for (int count = 0; count < 300; count++) text.Append(count % 3 == 0 ? "é" : "😀");
+            for (int count = 0; count < 300; count++)
+                text.Append(count % 3 == 0 ? "é" : "😀");
             Judge(text.ToString());
         }
     }

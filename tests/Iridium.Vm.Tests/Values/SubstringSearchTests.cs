@@ -12,9 +12,18 @@ public class SubstringSearchTests
         {
             string whole = Make(random, random.Next(400));
             int start = random.Next(whole.Length + 1);
-            string part = round % 3 == 0 ? Make(random, random.Next(200)) : whole.Substring(start, random.Next(whole.Length - start + 1));
-            Assert.Equal(whole.IndexOf(part, StringComparison.Ordinal), SubstringSearch.IndexOf<char>(Meter.Unlimited(), whole, part));
-            Assert.Equal(whole.LastIndexOf(part, StringComparison.Ordinal), SubstringSearch.LastIndexOf<char>(Meter.Unlimited(), whole, part));
+            string part =
+                round % 3 == 0
+                    ? Make(random, random.Next(200))
+                    : whole.Substring(start, random.Next(whole.Length - start + 1));
+            Assert.Equal(
+                whole.IndexOf(part, StringComparison.Ordinal),
+                SubstringSearch.IndexOf<char>(Meter.Unlimited(), whole, part)
+            );
+            Assert.Equal(
+                whole.LastIndexOf(part, StringComparison.Ordinal),
+                SubstringSearch.LastIndexOf<char>(Meter.Unlimited(), whole, part)
+            );
         }
     }
 
@@ -31,8 +40,7 @@ public class SubstringSearchTests
     }
 
     /// <summary>A small alphabet causes many partial matches.</summary>
-    private static string Make(Random random, int length) =>
-        string.Create(length, random, static (text, random) =>
+    private static string Make(Random random, int length) => string.Create(length, random, static (text, random) =>
         {
             int period = random.Next(1, 30);
             for (int index = 0; index < text.Length; index++)

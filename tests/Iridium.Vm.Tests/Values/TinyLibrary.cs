@@ -9,16 +9,22 @@ internal sealed class TinyLibrary : ILibrary
 
     public string Version => "tiny";
 
-    public IReadOnlyDictionary<string, Value> BuiltIns { get; } = new Dictionary<string, Value>
-    {
-        ["range"] = new NativeFunction("range", "stop, /", static (ref call) => new RangeObject(0, call.Integer(0), 1)),
-        ["print"] = new NativeFunction("print", "*values", static (ref call) =>
+    public IReadOnlyDictionary<string, Value> BuiltIns { get; } =
+        new Dictionary<string, Value>
         {
-            call.Print(string.Join(' ', call.Object<TupleObject>(0).Items.ToArray().Select(value => value.ToString())) + "\n");
-            return Value.None;
-        }),
-        ["ValueError"] = Classes.Of(ErrorKind.ValueError),
-    };
+            ["range"] = new NativeFunction("range", "stop, /", static (ref call) =>
+                new RangeObject(0, call.Integer(0), 1)
+            ),
+            ["print"] = new NativeFunction("print", "*values", static (ref call) =>
+            {
+                call.Print(
+                    string.Join(' ', call.Object<TupleObject>(0).Items.ToArray().Select(value => value.ToString()))
+                        + "\n"
+                );
+                return Value.None;
+            }),
+            ["ValueError"] = Classes.Of(ErrorKind.ValueError),
+        };
 
     public IReadOnlyDictionary<ClassObject, IReadOnlyDictionary<string, Value>> Members { get; } =
         new Dictionary<ClassObject, IReadOnlyDictionary<string, Value>>
@@ -26,7 +32,8 @@ internal sealed class TinyLibrary : ILibrary
             [Classes.Of(ErrorKind.BaseException)] = new Dictionary<string, Value>
             {
                 ["__new__"] = new NativeFunction("__new__", "cls, *args", static (ref call) =>
-                    new ExceptionObject(call.Object<ClassObject>(0), call.Object<TupleObject>(1).Items)),
+                    new ExceptionObject(call.Object<ClassObject>(0), call.Object<TupleObject>(1).Items)
+                ),
             },
         };
 

@@ -118,15 +118,16 @@ public sealed class ValueInterpreterTests
         Assert.Equal([new TracebackEntry(0, 1)], machine.Values.Uncaught.Traceback);
     }
 
-    private static FunctionCode Function(string name, int registers, params string[] parameters) => new()
-    {
-        Name = name,
-        QualifiedName = name,
-        Module = 0,
-        Registers = registers,
-        Parameters = [.. parameters],
-        Positional = parameters.Length,
-    };
+    private static FunctionCode Function(string name, int registers, params string[] parameters) =>
+        new()
+        {
+            Name = name,
+            QualifiedName = name,
+            Module = 0,
+            Registers = registers,
+            Parameters = [.. parameters],
+            Positional = parameters.Length,
+        };
 
     private static Machine Run(ImageBuilder image, out string output)
     {
@@ -134,7 +135,8 @@ public sealed class ValueInterpreterTests
         Assert.True(verified.Accepted, verified.Error?.Message);
         var machine = new Machine(verified.Image);
         var effects = new List<VmEffect>();
-        while (!Interpreter.Instance.Run(machine, 10, effects).Ended) Assert.InRange(machine.FuelUsed, 0, 1_000_000);
+        while (!Interpreter.Instance.Run(machine, 10, effects).Ended)
+            Assert.InRange(machine.FuelUsed, 0, 1_000_000);
         output = string.Concat(effects.Cast<VmEffect.Print>().Select(print => print.Text));
         return machine;
     }

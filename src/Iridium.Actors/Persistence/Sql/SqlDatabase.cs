@@ -4,9 +4,13 @@ using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.Persistence.Sql;
 
-/// <summary>Runs transactions on one database, with a timeout, and reports its errors as <see cref="StoreUnavailableException"/>.</summary>
+/// <summary>
+/// Runs transactions on one database, with a timeout, and reports its errors as
+/// <see cref="StoreUnavailableException"/>.
+/// </summary>
 /// <remarks>
-/// A transaction's body may be run again after a rollback, and must await nothing except its <see cref="SqlTransaction"/>.
+/// A transaction's body may be run again after a rollback, and must await nothing except its
+/// <see cref="SqlTransaction"/>.
 /// </remarks>
 internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IAsyncDisposable
 {
@@ -20,14 +24,17 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
     protected ILogger Logger => logger;
 
     public static SqlDatabase Create(StoreLocation location, ILogger logger) =>
-        location.Dialect == SqlDialect.Sqlite ? new SqliteDatabase(location, logger) : new PostgreSqlDatabase(location, logger);
+        location.Dialect == SqlDialect.Sqlite
+            ? new SqliteDatabase(location, logger)
+            : new PostgreSqlDatabase(location, logger);
 
     /// <summary>Checks or migrates the schema, once, and returns the store's id.</summary>
     public Task<string> OpenAsync()
     {
         lock (_gate)
         {
-            if (_opening is null or { IsFaulted: true } or { IsCanceled: true }) _opening = Task.Run(OpenOnceAsync);
+            if (_opening is null or { IsFaulted: true } or { IsCanceled: true })
+                _opening = Task.Run(OpenOnceAsync);
             return _opening;
         }
     }
@@ -40,13 +47,15 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
     }
 
     /// <summary>Runs a read transaction without creating or migrating the schema.</summary>
-    public Task<T> InspectAsync<T>(Func<SqlTransaction, ValueTask<T>> body) => TranslateErrorsAsync(RunAsync(body, isWrite: false));
+    public Task<T> InspectAsync<T>(Func<SqlTransaction, ValueTask<T>> body) =>
+        TranslateErrorsAsync(RunAsync(body, isWrite: false));
 
     public async Task<IReadOnlyList<T>> QueryAsync<T>(string sql, Func<SqlRow, T> map, params SqlValue[] arguments) =>
-        await ReadAsync(transaction => ValueTask.FromResult(transaction.Add(sql, map, arguments).Rows)).ConfigureAwait(false);
+        await ReadAsync(transaction => ValueTask.FromResult(transaction.Add(sql, map, arguments).Rows))
+            .ConfigureAwait(false);
 
-    public async Task<T?> FindAsync<T>(string sql, Func<SqlRow, T> map, params SqlValue[] arguments) where T : class =>
-        await QueryAsync(sql, map, arguments).ConfigureAwait(false) is [var row, ..] ? row : null;
+    public async Task<T?> FindAsync<T>(string sql, Func<SqlRow, T> map, params SqlValue[] arguments)
+        where T : class => await QueryAsync(sql, map, arguments).ConfigureAwait(false) is [var row, ..] ? row : null;
 
     /// <summary>Runs a write transaction, which is on disk when the task completes.</summary>
     /// <param name="operation">What the transaction is for, as a tag of the metrics.</param>
@@ -78,14 +87,18 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
         return await TranslateErrorsAsync(VacuumAsync()).ConfigureAwait(false);
     }
 
-    /// <summary>Whether a transaction certainly rolled back, for a reason that may lie in the data of one of its statements.</summary>
+    /// <summary>
+    /// Whether a transaction certainly rolled back, for a reason that may lie in the data of one of its statements.
+    /// </summary>
     public abstract bool IsRejection(Exception? cause);
 
     public abstract ValueTask DisposeAsync();
 
     protected abstract Task<T> RunAsync<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite);
 
-    /// <summary>Applies settings. It is called only after the database is known to be empty or a store of a supported version.</summary>
+    /// <summary>
+    /// Applies settings. It is called only after the database is known to be empty or a store of a supported version.
+    /// </summary>
     protected abstract Task ConfigureAsync();
 
     protected abstract Task<bool> VacuumAsync();
@@ -93,9 +106,13 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
     /// <summary>Says what an operator can do about an error; null if its own message is all that is known.</summary>
     protected abstract string? Advise(Exception error);
 
-    /// <summary>The advice for a missing table or column. Until the first release, the schema changes without a new version number.</summary>
+    /// <summary>
+    /// The advice for a missing table or column. Until the first release, the schema changes without a new version
+    /// number.
+    /// </summary>
     protected static string SchemaAdvice =>
-        "Its tables were created by another pre-release build of Iridium, or were altered. Choose another location, or delete the store if you no longer need its programs.";
+        "Its tables were created by another pre-release build of Iridium, or were altered. "
+        + "Choose another location, or delete the store if you no longer need its programs.";
 
     private async Task<string> OpenOnceAsync()
     {
@@ -104,14 +121,22 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
         return await TranslateErrorsAsync(RunAsync(StoreSchema.ReadIdAsync, isWrite: false)).ConfigureAwait(false);
     }
 
-    private ValueTask<int> ReadVersionAsync(SqlTransaction transaction) => StoreSchema.ReadVersionAsync(transaction, location);
+    private ValueTask<int> ReadVersionAsync(SqlTransaction transaction) =>
+        StoreSchema.ReadVersionAsync(transaction, location);
 
     private async Task<bool> ConfigureAndMigrateAsync(int version)
     {
         await ConfigureAsync().ConfigureAwait(false);
-        if (version == StoreSchema.Version) return false;
-        bool isMigrated = await RunAsync(transaction => StoreSchema.MigrateAsync(transaction, location), isWrite: true).ConfigureAwait(false);
-        if (isMigrated) logger.LogInformation("Migrated the store {Store} to schema version {Version}.", location, StoreSchema.Version);
+        if (version == StoreSchema.Version)
+            return false;
+        bool isMigrated = await RunAsync(transaction => StoreSchema.MigrateAsync(transaction, location), isWrite: true)
+            .ConfigureAwait(false);
+        if (isMigrated)
+            logger.LogInformation(
+                "Migrated the store {Store} to schema version {Version}.",
+                location,
+                StoreSchema.Version
+            );
         return isMigrated;
     }
 
@@ -124,14 +149,26 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
         catch (Exception error) when (error is TimeoutException or OperationCanceledException)
         {
             throw new StoreUnavailableException(
-                $"The store {location} did not respond within {Timeout.TotalSeconds} s. Check that it is running, and that no other process holds a lock on it.",
-                error);
+                $"The store {location} did not respond within {Timeout.TotalSeconds} s. "
+                    + $"Check that it is running, and that no other process holds a lock on it.",
+                error
+            );
         }
-        catch (Exception error) when (error is DbException or IOException or UnauthorizedAccessException or OutOfMemoryException
-            or ObjectDisposedException or System.Net.Sockets.SocketException)
+        catch (Exception error)
+            when (error
+                    is DbException
+                        or IOException
+                        or UnauthorizedAccessException
+                        or OutOfMemoryException
+                        or ObjectDisposedException
+                        or System.Net.Sockets.SocketException
+            )
         {
             string reason = error is ObjectDisposedException ? "it is closed" : error.Message.TrimEnd('.');
-            throw new StoreUnavailableException($"The store {location} is unavailable: {reason}. {Advise(error)}".TrimEnd(), error);
+            throw new StoreUnavailableException(
+                $"The store {location} is unavailable: {reason}. {Advise(error)}".TrimEnd(),
+                error
+            );
         }
     }
 }

@@ -37,7 +37,8 @@ internal abstract class SqlRow
 
     private bool SkipNull()
     {
-        if (!IsNull(_column)) return false;
+        if (!IsNull(_column))
+            return false;
         _column++;
         return true;
     }

@@ -11,7 +11,8 @@ internal abstract class SqlTransaction
     public SqlStatement Add(string sql, params SqlValue[] arguments) => Submit(new SqlStatement(sql, arguments));
 
     /// <summary>Adds a query.</summary>
-    public SqlQuery<T> Add<T>(string sql, Func<SqlRow, T> map, params SqlValue[] arguments) => Submit(new SqlQuery<T>(sql, arguments, map));
+    public SqlQuery<T> Add<T>(string sql, Func<SqlRow, T> map, params SqlValue[] arguments) =>
+        Submit(new SqlQuery<T>(sql, arguments, map));
 
     public async ValueTask<List<T>> QueryAsync<T>(string sql, Func<SqlRow, T> map, params SqlValue[] arguments)
     {
@@ -20,16 +21,17 @@ internal abstract class SqlTransaction
         return query.Rows;
     }
 
-    /// <summary>Waits for a lock that is held until the transaction ends. SQLite's write lock already includes it.</summary>
-    public virtual void Lock(AdvisoryLock name)
-    {
-    }
+    /// <summary>
+    /// Waits for a lock that is held until the transaction ends. SQLite's write lock already includes it.
+    /// </summary>
+    public virtual void Lock(AdvisoryLock name) { }
 
     public abstract ValueTask FlushAsync();
 
     protected abstract void Enqueue(SqlStatement statement);
 
-    private T Submit<T>(T statement) where T : SqlStatement
+    private T Submit<T>(T statement)
+        where T : SqlStatement
     {
         Enqueue(statement);
         return statement;
@@ -55,9 +57,7 @@ internal class SqlStatement(string sql, SqlValue[] arguments)
 
     public virtual bool ReturnsRows => false;
 
-    public virtual void Read(SqlRow row)
-    {
-    }
+    public virtual void Read(SqlRow row) { }
 }
 
 /// <summary>A statement that returns rows.</summary>

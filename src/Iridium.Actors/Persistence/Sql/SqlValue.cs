@@ -1,10 +1,17 @@
 namespace Iridium.Actors.Persistence.Sql;
 
-/// <summary>An argument of a statement. A null keeps its type, so that PostgreSQL can reuse one prepared statement.</summary>
+/// <summary>
+/// An argument of a statement. A null keeps its type, so that PostgreSQL can reuse one prepared statement.
+/// </summary>
 internal readonly struct SqlValue
 {
-    private SqlValue(SqlType type, bool isNull, long integer = 0, object? reference = null, ReadOnlyMemory<byte> bytes = default) =>
-        (Type, IsNull, Integer, Reference, Bytes) = (type, isNull, integer, reference, bytes);
+    private SqlValue(
+        SqlType type,
+        bool isNull,
+        long integer = 0,
+        object? reference = null,
+        ReadOnlyMemory<byte> bytes = default
+    ) => (Type, IsNull, Integer, Reference, Bytes) = (type, isNull, integer, reference, bytes);
 
     public SqlType Type { get; }
 

@@ -4,13 +4,17 @@ using SQLitePCL;
 
 namespace Iridium.Actors.Persistence.Sql;
 
-/// <summary>One SQLite connection with its prepared statements. It belongs to one thread, and runs each statement at once.</summary>
+/// <summary>
+/// One SQLite connection with its prepared statements. It belongs to one thread, and runs each statement at once.
+/// </summary>
 /// <remarks>
-/// Statements use the native API, because <see cref="SqliteCommand"/> cannot bind a span and sleeps 150 ms when the database is busy.
+/// Statements use the native API, because <see cref="SqliteCommand"/> cannot bind a span and sleeps 150 ms when the
+/// database is busy.
 /// </remarks>
 internal sealed class SqliteSession : SqlTransaction, IDisposable
 {
-    // SQLite's own backoff grows to 100 ms, which lets a busy process starve the others. A short timeout that is repeated polls evenly.
+    // SQLite's own backoff grows to 100 ms, which lets a busy process starve the others. A short timeout that is
+    // repeated polls evenly.
     private const int BusyMilliseconds = 3;
 
     private readonly SqliteConnection _connection;
@@ -23,7 +27,14 @@ internal sealed class SqliteSession : SqlTransaction, IDisposable
     {
         (_timeout, _closing) = (timeout, closing);
         SqliteOpenMode mode = canCreate ? SqliteOpenMode.ReadWriteCreate : SqliteOpenMode.ReadWrite;
-        _connection = new SqliteConnection(new SqliteConnectionStringBuilder { DataSource = path, Mode = mode, Pooling = false }.ToString());
+        _connection = new SqliteConnection(
+            new SqliteConnectionStringBuilder
+            {
+                DataSource = path,
+                Mode = mode,
+                Pooling = false,
+            }.ToString()
+        );
         try
         {
             _connection.Open();
@@ -42,8 +53,13 @@ internal sealed class SqliteSession : SqlTransaction, IDisposable
         }
     }
 
-    /// <summary>The instructions that SQLite has run on this connection: a measure of work that does not depend on the machine.</summary>
-    public long Steps => _statements.Values.Sum(statement => (long)raw.sqlite3_stmt_status(statement.Handle, raw.SQLITE_STMTSTATUS_VM_STEP, 0));
+    /// <summary>
+    /// The instructions that SQLite has run on this connection: a measure of work that does not depend on the machine.
+    /// </summary>
+    public long Steps =>
+        _statements.Values.Sum(statement =>
+            (long)raw.sqlite3_stmt_status(statement.Handle, raw.SQLITE_STMTSTATUS_VM_STEP, 0)
+        );
 
     public T InTransaction<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite)
     {
@@ -51,14 +67,16 @@ internal sealed class SqliteSession : SqlTransaction, IDisposable
         try
         {
             ValueTask<T> task = body(this);
-            if (!task.IsCompleted) throw new InvalidOperationException("A transaction awaited something other than its statements.");
+            if (!task.IsCompleted)
+                throw new InvalidOperationException("A transaction awaited something other than its statements.");
             T result = task.GetAwaiter().GetResult();
             Add("COMMIT");
             return result;
         }
         finally
         {
-            if (raw.sqlite3_get_autocommit(_handle) == 0) Add("ROLLBACK");
+            if (raw.sqlite3_get_autocommit(_handle) == 0)
+                Add("ROLLBACK");
         }
     }
 
@@ -68,7 +86,8 @@ internal sealed class SqliteSession : SqlTransaction, IDisposable
 
     public void Dispose()
     {
-        foreach (PreparedStatement statement in _statements.Values) statement.Handle.Dispose();
+        foreach (PreparedStatement statement in _statements.Values)
+            statement.Handle.Dispose();
         _connection.Dispose();
     }
 
@@ -80,7 +99,8 @@ internal sealed class SqliteSession : SqlTransaction, IDisposable
         while (!TryRun(statement))
         {
             ObjectDisposedException.ThrowIf(_closing.IsCancellationRequested, this);
-            if (Stopwatch.GetElapsedTime(start) > _timeout) throw new TimeoutException("The database is locked.");
+            if (Stopwatch.GetElapsedTime(start) > _timeout)
+                throw new TimeoutException("The database is locked.");
             Thread.Yield();
         }
     }
@@ -89,16 +109,24 @@ internal sealed class SqliteSession : SqlTransaction, IDisposable
     {
         if (!_statements.TryGetValue(statement.Sql, out PreparedStatement? prepared))
         {
-            if (IsBusy(raw.sqlite3_prepare_v2(_handle, SqlDialect.Sqlite.Translate(statement.Sql), out sqlite3_stmt handle))) return false;
+            if (
+                IsBusy(
+                    raw.sqlite3_prepare_v2(_handle, SqlDialect.Sqlite.Translate(statement.Sql), out sqlite3_stmt handle)
+                )
+            )
+                return false;
             _statements.Add(statement.Sql, prepared = new PreparedStatement(handle));
         }
         try
         {
             SqlValue[] arguments = statement.Arguments;
-            for (int i = 0; i < arguments.Length; i++) SqliteException.ThrowExceptionForRC(prepared.Bind(i + 1, arguments[i]), _handle);
+            for (int i = 0; i < arguments.Length; i++)
+                SqliteException.ThrowExceptionForRC(prepared.Bind(i + 1, arguments[i]), _handle);
             int code;
-            while ((code = raw.sqlite3_step(prepared.Handle)) == raw.SQLITE_ROW) statement.Read(prepared);
-            if (IsBusy(code)) return false;
+            while ((code = raw.sqlite3_step(prepared.Handle)) == raw.SQLITE_ROW)
+                statement.Read(prepared);
+            if (IsBusy(code))
+                return false;
             statement.Changes = raw.sqlite3_changes(_handle);
             return true;
         }
@@ -111,7 +139,8 @@ internal sealed class SqliteSession : SqlTransaction, IDisposable
 
     private bool IsBusy(int code)
     {
-        if ((code & 0xFF) == raw.SQLITE_BUSY) return true;
+        if ((code & 0xFF) == raw.SQLITE_BUSY)
+            return true;
         SqliteException.ThrowExceptionForRC(code, _handle);
         return false;
     }
@@ -120,15 +149,20 @@ internal sealed class SqliteSession : SqlTransaction, IDisposable
     {
         public sqlite3_stmt Handle => handle;
 
-        public int Bind(int index, in SqlValue value) => value switch
-        {
-            { IsNull: true } => raw.SQLITE_OK,
-            { Type: SqlType.Integer } => raw.sqlite3_bind_int64(handle, index, value.Integer),
-            { Type: SqlType.Text } => raw.sqlite3_bind_text(handle, index, value.Text),
-            { Type: SqlType.Integers } => raw.sqlite3_bind_text(handle, index, $"[{string.Join(',', value.Integers)}]"),
-            { Bytes.IsEmpty: true } => raw.sqlite3_bind_zeroblob(handle, index, 0),
-            _ => raw.sqlite3_bind_blob(handle, index, value.Bytes.Span),
-        };
+        public int Bind(int index, in SqlValue value) =>
+            value switch
+            {
+                { IsNull: true } => raw.SQLITE_OK,
+                { Type: SqlType.Integer } => raw.sqlite3_bind_int64(handle, index, value.Integer),
+                { Type: SqlType.Text } => raw.sqlite3_bind_text(handle, index, value.Text),
+                { Type: SqlType.Integers } => raw.sqlite3_bind_text(
+                    handle,
+                    index,
+                    $"[{string.Join(',', value.Integers)}]"
+                ),
+                { Bytes.IsEmpty: true } => raw.sqlite3_bind_zeroblob(handle, index, 0),
+                _ => raw.sqlite3_bind_blob(handle, index, value.Bytes.Span),
+            };
 
         protected override bool IsNull(int column) => raw.sqlite3_column_type(handle, column) == raw.SQLITE_NULL;
 

@@ -4,7 +4,9 @@ using SQLitePCL;
 
 namespace Iridium.Actors.Persistence.Sql;
 
-/// <summary>Dedicated threads that each own a connection, so that waiting for a lock or the disk never blocks the thread pool.</summary>
+/// <summary>
+/// Dedicated threads that each own a connection, so that waiting for a lock or the disk never blocks the thread pool.
+/// </summary>
 internal sealed class SqliteWorkers
 {
     private readonly BlockingCollection<Job> _jobs = [];
@@ -18,8 +20,19 @@ internal sealed class SqliteWorkers
         (_connect, _canReconnect) = (connect, canReconnect);
         using (ExecutionContext.SuppressFlow())
         {
-            _threads = [.. Enumerable.Range(0, count).Select(_ =>
-                Task.Factory.StartNew(Work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default))];
+            _threads =
+            [
+                .. Enumerable
+                    .Range(0, count)
+                    .Select(_ =>
+                        Task.Factory.StartNew(
+                            Work,
+                            CancellationToken.None,
+                            TaskCreationOptions.LongRunning,
+                            TaskScheduler.Default
+                        )
+                    ),
+            ];
         }
     }
 
@@ -59,14 +72,19 @@ internal sealed class SqliteWorkers
         {
             try
             {
-                if (!job.IsAbandoned) job.Run(session ??= _connect());
+                if (!job.IsAbandoned)
+                    job.Run(session ??= _connect());
             }
             catch (Exception error)
             {
                 job.Fail(error);
 
-                // A connection keeps its file descriptor and its read-only mode, so only a new one notices that the disk is back.
-                if (_canReconnect && error is IOException or SqliteException { SqliteErrorCode: not raw.SQLITE_CONSTRAINT })
+                // A connection keeps its file descriptor and its read-only mode, so only a new one notices that the
+                // disk is back.
+                if (
+                    _canReconnect
+                    && error is IOException or SqliteException { SqliteErrorCode: not raw.SQLITE_CONSTRAINT }
+                )
                 {
                     session?.Dispose();
                     session = null;

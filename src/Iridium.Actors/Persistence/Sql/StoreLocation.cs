@@ -2,7 +2,9 @@ using Npgsql;
 
 namespace Iridium.Actors.Persistence.Sql;
 
-/// <summary>A parsed <see cref="StoreOptions.Location"/>. Its string form and its errors never contain credentials.</summary>
+/// <summary>
+/// A parsed <see cref="StoreOptions.Location"/>. Its string form and its errors never contain credentials.
+/// </summary>
 internal sealed class StoreLocation
 {
     private const string Memory = ":memory:";
@@ -21,7 +23,8 @@ internal sealed class StoreLocation
 
     private readonly string _description;
 
-    private StoreLocation(SqlDialect dialect, string target, string description) => (Dialect, Target, _description) = (dialect, target, description);
+    private StoreLocation(SqlDialect dialect, string target, string description) =>
+        (Dialect, Target, _description) = (dialect, target, description);
 
     public SqlDialect Dialect { get; }
 
@@ -34,20 +37,33 @@ internal sealed class StoreLocation
     public static StoreLocation Parse(string location)
     {
         location = location.Trim();
-        if (location.Length == 0) throw Invalid("it is empty");
-        if (location == Memory) return new StoreLocation(SqlDialect.Sqlite, Memory, Memory);
+        if (location.Length == 0)
+            throw Invalid("it is empty");
+        if (location == Memory)
+            return new StoreLocation(SqlDialect.Sqlite, Memory, Memory);
         try
         {
             if (location.Split("://", 2) is [var scheme, var rest] && !scheme.Contains('='))
             {
-                return scheme.ToLowerInvariant() is "postgres" or "postgresql" ? ForPostgreSql(ParseUrl(rest)) : throw Invalid("its URL scheme is unknown");
+                return scheme.ToLowerInvariant() is "postgres" or "postgresql"
+                    ? ForPostgreSql(ParseUrl(rest))
+                    : throw Invalid("its URL scheme is unknown");
             }
-            if (location.StartsWith("postgres:") || location.StartsWith("postgresql:")) throw Invalid("its URL scheme must be followed by '://'");
-            if (IsConnectionString(location)) return ForPostgreSql(new NpgsqlConnectionStringBuilder(location));
+            if (location.StartsWith("postgres:") || location.StartsWith("postgresql:"))
+                throw Invalid("its URL scheme must be followed by '://'");
+            if (IsConnectionString(location))
+                return ForPostgreSql(new NpgsqlConnectionStringBuilder(location));
             string path = Path.GetFullPath(location);
             return new StoreLocation(SqlDialect.Sqlite, path, path);
         }
-        catch (Exception error) when (error is ArgumentException or FormatException or OverflowException or KeyNotFoundException or InvalidCastException)
+        catch (Exception error)
+            when (error
+                    is ArgumentException
+                        or FormatException
+                        or OverflowException
+                        or KeyNotFoundException
+                        or InvalidCastException
+            )
         {
             // The parser's message can quote a part of the password.
             throw Invalid("it has an unknown keyword or a malformed value");
@@ -57,16 +73,25 @@ internal sealed class StoreLocation
     public override string ToString() => _description;
 
     // A path may contain an equals sign, but not before its first separator, and not as part of a list of settings.
-    private static bool IsConnectionString(string location) => location.IndexOf('=') is >= 0 and var equals
-        && (location.AsSpan(0, equals).IndexOfAny('/', '\\') < 0 || location.Contains(';') || MentionsPassword(location));
+    private static bool IsConnectionString(string location) =>
+        location.IndexOf('=') is >= 0 and var equals
+        && (
+            location.AsSpan(0, equals).IndexOfAny('/', '\\') < 0 || location.Contains(';') || MentionsPassword(location)
+        );
 
-    private static bool MentionsPassword(string? text) => text?.Replace(" ", "").ToLowerInvariant() is { } plain
+    private static bool MentionsPassword(string? text) =>
+        text?.Replace(" ", "").ToLowerInvariant() is { } plain
         && (plain.Contains("password=") || plain.Contains("pwd=") || plain.Contains("psw="));
 
     private static StoreLocation ForPostgreSql(NpgsqlConnectionStringBuilder settings)
     {
-        if (string.IsNullOrEmpty(settings.Host)) throw Invalid("it names no host");
-        if (settings.Host.AsSpan().ContainsAny('=', '@') || MentionsPassword(settings.Database) || MentionsPassword(settings.Username))
+        if (string.IsNullOrEmpty(settings.Host))
+            throw Invalid("it names no host");
+        if (
+            settings.Host.AsSpan().ContainsAny('=', '@')
+            || MentionsPassword(settings.Database)
+            || MentionsPassword(settings.Username)
+        )
         {
             throw Invalid("its settings are not separated by semicolons");
         }
@@ -74,19 +99,28 @@ internal sealed class StoreLocation
         SetDefault("Application Name", "Iridium");
         SetDefault("No Reset On Close", true);
         SetDefault("GSS Encryption Mode", "Disable");
-        if (settings.Host.Contains(',')) SetDefault("Target Session Attributes", "primary");
+        if (settings.Host.Contains(','))
+            SetDefault("Target Session Attributes", "primary");
         settings.Enlist = false;
         settings.Multiplexing = false;
         string server = settings.Host.Contains(':') ? settings.Host : $"{settings.Host}:{settings.Port}";
-        return new StoreLocation(SqlDialect.PostgreSql, settings.ConnectionString, $"postgresql://{server}/{settings.Database ?? settings.Username}");
+        return new StoreLocation(
+            SqlDialect.PostgreSql,
+            settings.ConnectionString,
+            $"postgresql://{server}/{settings.Database ?? settings.Username}"
+        );
 
         void SetDefault(string keyword, object value)
         {
-            if (!settings.ShouldSerialize(keyword)) settings[keyword] = value;
+            if (!settings.ShouldSerialize(keyword))
+                settings[keyword] = value;
         }
     }
 
-    /// <summary>Parses <c>user:password@host:port,host:port/database?name=value</c>. <see cref="Uri"/> rejects several hosts, or none.</summary>
+    /// <summary>
+    /// Parses <c>user:password@host:port,host:port/database?name=value</c>. <see cref="Uri"/> rejects several hosts, or
+    /// none.
+    /// </summary>
     private static NpgsqlConnectionStringBuilder ParseUrl(string url)
     {
         var settings = new NpgsqlConnectionStringBuilder();
@@ -94,13 +128,16 @@ internal sealed class StoreLocation
         int at = url.AsSpan(0, end).LastIndexOf('@');
         string[] pathAndQuery = url[end..].Split('?', 2);
 
-        // An unescaped separator in the password would turn the rest of it into the host or the database, which messages show.
-        if (pathAndQuery[0].Contains('@')) throw Invalid("its password must be percent-encoded");
+        // An unescaped separator in the password would turn the rest of it into the host or the database, which
+        // messages show.
+        if (pathAndQuery[0].Contains('@'))
+            throw Invalid("its password must be percent-encoded");
         if (at >= 0)
         {
             string[] credentials = url[..at].Split(':', 2);
             settings.Username = Uri.UnescapeDataString(credentials[0]);
-            if (credentials.Length == 2) settings.Password = Uri.UnescapeDataString(credentials[1]);
+            if (credentials.Length == 2)
+                settings.Password = Uri.UnescapeDataString(credentials[1]);
         }
         string host = Uri.UnescapeDataString(url[(at + 1)..end]);
         if (!host.Contains(',') && host.LastIndexOf(':') is var colon && colon > host.LastIndexOf(']'))
@@ -109,10 +146,15 @@ internal sealed class StoreLocation
             host = host[..colon];
         }
         settings.Host = host.Contains(',') ? host : host.Trim('[', ']');
-        if (pathAndQuery[0].Length > 1) settings.Database = Uri.UnescapeDataString(pathAndQuery[0][1..]);
-        foreach (string parameter in pathAndQuery.ElementAtOrDefault(1)?.Split('&', StringSplitOptions.RemoveEmptyEntries) ?? [])
+        if (pathAndQuery[0].Length > 1)
+            settings.Database = Uri.UnescapeDataString(pathAndQuery[0][1..]);
+        foreach (
+            string parameter in pathAndQuery.ElementAtOrDefault(1)?.Split('&', StringSplitOptions.RemoveEmptyEntries)
+                ?? []
+        )
         {
-            if (parameter.Split('=', 2) is not [var name, var encoded]) throw new FormatException();
+            if (parameter.Split('=', 2) is not [var name, var encoded])
+                throw new FormatException();
             string value = Uri.UnescapeDataString(encoded);
             settings[UrlParameters.GetValueOrDefault(name) ?? Uri.UnescapeDataString(name).Replace("_", "")] =
                 name == "sslmode" ? value.Replace("-", "") : value;
@@ -120,7 +162,11 @@ internal sealed class StoreLocation
         return settings;
     }
 
-    private static StoreUnavailableException Invalid(string reason) => new(
-        $"The store's location is invalid: {reason}. Use the path of a SQLite file, ':memory:', a connection string such as " +
-        "'Host=db;Database=iridium;Username=app;Password=...', or a URL such as 'postgres://app:...@db/iridium'.");
+    private static StoreUnavailableException Invalid(string reason) =>
+        new(
+            $"The store's location is invalid: {reason}. "
+                + $"Use the path of a SQLite file, ':memory:', a connection string such as "
+                + "'Host=db;Database=iridium;Username=app;Password=...', or a URL such as "
+                + "'postgres://app:...@db/iridium'."
+        );
 }

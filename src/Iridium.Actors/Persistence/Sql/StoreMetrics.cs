@@ -9,17 +9,29 @@ internal static class StoreMetrics
     private static readonly Meter Meter = Diagnostics.Telemetry.Meter;
 
     private static readonly Counter<long> Transactions = Meter.CreateCounter<long>(
-        "iridium.store.transactions", "{transaction}", "Write transactions. One transaction can hold the commits of many programs.");
+        "iridium.store.transactions",
+        "{transaction}",
+        "Write transactions. One transaction can hold the commits of many programs."
+    );
 
     private static readonly Histogram<double> Duration = Meter.CreateHistogram(
-        "iridium.store.commit.duration", "s", "The duration of a write transaction, including the wait for locks and for the disk.", tags: null,
-        new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.0005, 0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10] });
+        "iridium.store.commit.duration",
+        "s",
+        "The duration of a write transaction, including the wait for locks and for the disk.",
+        tags: null,
+        new InstrumentAdvice<double>
+        {
+            HistogramBucketBoundaries = [0.0005, 0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10],
+        }
+    );
 
     public static void RecordTransaction(string system, string operation, long startTimestamp, Exception? error)
     {
-        if (!Transactions.Enabled && !Duration.Enabled) return;
+        if (!Transactions.Enabled && !Duration.Enabled)
+            return;
         var tags = new TagList { { "db.system.name", system }, { "db.operation.name", operation } };
-        if (error is not null) tags.Add("error.type", error.GetType().FullName);
+        if (error is not null)
+            tags.Add("error.type", error.GetType().FullName);
         Transactions.Add(1, tags);
         Duration.Record(Stopwatch.GetElapsedTime(startTimestamp).TotalSeconds, tags);
     }

@@ -1,14 +1,18 @@
 namespace Iridium.Actors.Persistence.Sql;
 
-/// <summary>The schema, as one script per version. Add a script for every change; never edit one that has been released.</summary>
+/// <summary>
+/// The schema, as one script per version. Add a script for every change; never edit one that has been released.
+/// </summary>
 /// <remarks>Scripts use the placeholders of <see cref="SqlDialect"/>, and semicolons only between statements.</remarks>
 internal static class StoreMigrations
 {
     public static string[] All { get; } = [Version1];
 
-    // Large values are in the last column and outside the primary key's b-tree, so that SQLite finds a row without reading them.
+    // Large values are in the last column and outside the primary key's b-tree, so that SQLite finds a row without
+    // reading them.
     private const string Version1 = """
-        -- Times are 100-nanosecond ticks since 1970 (UTC). Strings that programs control are bytes, because they can contain NUL.
+        -- Times are 100-nanosecond ticks since 1970 (UTC). Strings that programs control are bytes, because they can
+        -- contain NUL.
         CREATE TABLE iridium_store (id TEXT NOT NULL PRIMARY KEY, revision BIGINT NOT NULL);
         INSERT INTO iridium_store (id, revision) VALUES ({uuid}, 0);
 
@@ -27,11 +31,13 @@ internal static class StoreMigrations
             programs BIGINT NOT NULL DEFAULT 0, calls BIGINT NOT NULL DEFAULT 0, fuel BIGINT NOT NULL DEFAULT 0,
             stored_bytes BIGINT NOT NULL DEFAULT 0,
             max_programs BIGINT, max_stored_bytes BIGINT, max_program_memory_bytes BIGINT, max_memory_bytes BIGINT,
-            max_fuel_per_call BIGINT, max_fuel_per_second BIGINT, max_calls_per_second BIGINT, max_concurrent_host_calls BIGINT);
+            max_fuel_per_call BIGINT, max_fuel_per_second BIGINT, max_calls_per_second BIGINT,
+            max_concurrent_host_calls BIGINT);
 
         CREATE TABLE iridium_blob (hash {name} NOT NULL PRIMARY KEY, data {bytes} NOT NULL);
 
-        -- A row is added when a blob is stored or loses a reference. It protects the blob for a day, then has the sweep check it.
+        -- A row is added when a blob is stored or loses a reference. It protects the blob for a day, then has the sweep
+        -- check it.
         CREATE TABLE iridium_blob_hold (hash {name} NOT NULL, held_at BIGINT NOT NULL);
         CREATE INDEX iridium_blob_hold_time ON iridium_blob_hold (held_at);
         CREATE INDEX iridium_blob_hold_hash ON iridium_blob_hold (hash, held_at);
@@ -44,7 +50,8 @@ internal static class StoreMigrations
         CREATE INDEX iridium_deployment_template ON iridium_deployment (template);
         CREATE INDEX iridium_deployment_image ON iridium_deployment (image);
 
-        -- What the programs of one version have in common. A row stays as long as its version, because histories need its blobs.
+        -- What the programs of one version have in common. A row stays as long as its version, because histories need
+        -- its blobs.
         CREATE TABLE iridium_origin (
             id {identity}, tenant BIGINT NOT NULL, deployment {name} NOT NULL, version BIGINT NOT NULL,
             template {name} NOT NULL, image {name} NOT NULL, kind BIGINT NOT NULL, is_durable BIGINT NOT NULL,
@@ -52,10 +59,12 @@ internal static class StoreMigrations
         CREATE INDEX iridium_origin_template ON iridium_origin (template);
         CREATE INDEX iridium_origin_image ON iridium_origin (image);
 
-        -- The catalog. A program's size is billed_bytes, which its tenant's row includes, plus unbilled_bytes, plus its journal
-        -- after billed_sequence. oldest_at is the time of the oldest history or output that the age limit can remove.
+        -- The catalog. A program's size is billed_bytes, which its tenant's row includes, plus unbilled_bytes, plus its
+        -- journal after billed_sequence. oldest_at is the time of the oldest history or output that the age limit can
+        -- remove.
         CREATE TABLE iridium_program (
-            instance {key}, tenant BIGINT NOT NULL, name {name} NOT NULL, origin BIGINT NOT NULL, created_at BIGINT NOT NULL,
+            instance {key}, tenant BIGINT NOT NULL, name {name} NOT NULL, origin BIGINT NOT NULL,
+            created_at BIGINT NOT NULL,
             epoch BIGINT NOT NULL, status BIGINT NOT NULL, owner BIGINT, wake_at BIGINT, ended_at BIGINT,
             exit_code BIGINT NOT NULL, restarts BIGINT NOT NULL, calls BIGINT NOT NULL, fuel BIGINT NOT NULL,
             memory_bytes BIGINT NOT NULL, failures BIGINT NOT NULL, preferred_node TEXT,
@@ -69,7 +78,8 @@ internal static class StoreMigrations
         CREATE INDEX iridium_program_rejection ON iridium_program (origin, name) WHERE rejection IS NOT NULL;
         CREATE INDEX iridium_program_owner ON iridium_program (owner) WHERE owner IS NOT NULL;
         CREATE INDEX iridium_program_wake ON iridium_program (wake_at, instance) WHERE wake_at IS NOT NULL;
-        CREATE INDEX iridium_program_ended ON iridium_program (ended_at) WHERE ended_at IS NOT NULL AND owner IS NULL AND wake_at IS NULL;
+        CREATE INDEX iridium_program_ended ON iridium_program (ended_at)
+            WHERE ended_at IS NOT NULL AND owner IS NULL AND wake_at IS NULL;
         CREATE INDEX iridium_program_oldest ON iridium_program (oldest_at) WHERE oldest_at IS NOT NULL;
 
         -- Deleted programs whose data has not been purged yet.
@@ -79,17 +89,21 @@ internal static class StoreMigrations
             instance BIGINT NOT NULL, sequence BIGINT NOT NULL, written_at BIGINT NOT NULL, checksum BIGINT NOT NULL,
             data {bytes} NOT NULL, PRIMARY KEY (instance, sequence));
 
-        -- The data is Brotli-compressed if size differs from its length. bytes_before counts all history that preceded it.
+        -- The data is Brotli-compressed if size differs from its length. bytes_before counts all history that preceded
+        -- it.
         CREATE TABLE iridium_snapshot (
             instance BIGINT NOT NULL, sequence BIGINT NOT NULL, written_at BIGINT NOT NULL, checksum BIGINT NOT NULL,
-            size BIGINT NOT NULL, bytes_before BIGINT NOT NULL, pinned_after BIGINT, data {bytes} NOT NULL, PRIMARY KEY (instance, sequence));
+            size BIGINT NOT NULL, bytes_before BIGINT NOT NULL, pinned_after BIGINT, data {bytes} NOT NULL,
+            PRIMARY KEY (instance, sequence));
 
         CREATE TABLE iridium_output (
-            instance BIGINT NOT NULL, end_offset BIGINT NOT NULL, start_offset BIGINT NOT NULL, written_at BIGINT NOT NULL,
+            instance BIGINT NOT NULL, end_offset BIGINT NOT NULL, start_offset BIGINT NOT NULL,
+            written_at BIGINT NOT NULL,
             is_error BIGINT NOT NULL, data {bytes} NOT NULL, PRIMARY KEY (instance, end_offset));
 
         CREATE TABLE iridium_call (
-            instance BIGINT NOT NULL, key {bytes} NOT NULL, expires_at BIGINT NOT NULL, data {bytes} NOT NULL, PRIMARY KEY (instance, key));
+            instance BIGINT NOT NULL, key {bytes} NOT NULL, expires_at BIGINT NOT NULL, data {bytes} NOT NULL,
+            PRIMARY KEY (instance, key));
         CREATE INDEX iridium_call_expiry ON iridium_call (expires_at);
 
         CREATE TABLE iridium_watch (
@@ -101,7 +115,8 @@ internal static class StoreMigrations
 
         -- The tenant is a name, because a token can be created before its tenant's first use.
         CREATE TABLE iridium_token (
-            id {name} NOT NULL PRIMARY KEY, name TEXT NOT NULL, roles BIGINT NOT NULL, tenant {name}, created_at BIGINT NOT NULL,
+            id {name} NOT NULL PRIMARY KEY, name TEXT NOT NULL, roles BIGINT NOT NULL, tenant {name},
+            created_at BIGINT NOT NULL,
             expires_at BIGINT, is_revoked BIGINT NOT NULL, secret_hash {bytes} NOT NULL);
         CREATE INDEX iridium_token_tenant ON iridium_token (tenant) WHERE tenant IS NOT NULL;
         """;

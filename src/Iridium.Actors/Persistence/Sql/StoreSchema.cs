@@ -3,10 +3,14 @@ using System.Text;
 namespace Iridium.Actors.Persistence.Sql;
 
 /// <summary>Reads the schema's version and applies the missing <see cref="StoreMigrations"/>.</summary>
-/// <remarks>DbUp is not used: it takes no lock against concurrent first starts, and accepts a schema that is newer than its scripts.</remarks>
+/// <remarks>
+/// DbUp is not used: it takes no lock against concurrent first starts, and accepts a schema that is newer than its
+/// scripts.
+/// </remarks>
 internal static class StoreSchema
 {
-    private const string CreateVersionTable = "CREATE TABLE IF NOT EXISTS iridium_schema (version {key}, applied_at BIGINT NOT NULL)";
+    private const string CreateVersionTable =
+        "CREATE TABLE IF NOT EXISTS iridium_schema (version {key}, applied_at BIGINT NOT NULL)";
 
     public static int Version => StoreMigrations.All.Length;
 
@@ -14,20 +18,35 @@ internal static class StoreSchema
     /// <exception cref="StoreUnavailableException">This release cannot use the schema.</exception>
     public static async ValueTask<int> ReadVersionAsync(SqlTransaction transaction, StoreLocation location)
     {
-        List<string> tables = await transaction.QueryAsync(
-            "SELECT name FROM ({tables}) t WHERE name IN ('iridium_schema', 'iridium_program', 'iridium_journal', 'iridium_image')",
-            row => row.Text()).ConfigureAwait(false);
-        if (tables.Count == 0) return 0;
+        List<string> tables = await transaction
+            .QueryAsync(
+                "SELECT name FROM ({tables}) t WHERE name IN ('iridium_schema', 'iridium_program', "
+                    + "'iridium_journal', 'iridium_image')",
+                row => row.Text()
+            )
+            .ConfigureAwait(false);
+        if (tables.Count == 0)
+            return 0;
         if (!tables.Contains("iridium_schema"))
         {
             throw new StoreUnavailableException(
-                $"The store {location} was written by a pre-release version of Iridium, and cannot be migrated. It was not changed. " +
-                "Choose another location, or delete the store if you no longer need its programs.");
+                $"The store {location} was written by a pre-release version of Iridium, and cannot be "
+                    + $"migrated. It was not changed. "
+                    + "Choose another location, or delete the store if you no longer need its programs."
+            );
         }
-        int version = (await transaction.QueryAsync("SELECT COALESCE(MAX(version), 0) FROM iridium_schema", row => row.Int()).ConfigureAwait(false))[0];
-        return version <= Version ? version : throw new StoreUnavailableException(
-            $"The store {location} has schema version {version}, and this release of Iridium supports versions up to {Version}. " +
-            "It was not changed. Upgrade this node.");
+        int version = (
+            await transaction
+                .QueryAsync("SELECT COALESCE(MAX(version), 0) FROM iridium_schema", row => row.Int())
+                .ConfigureAwait(false)
+        )[0];
+        return version <= Version
+            ? version
+            : throw new StoreUnavailableException(
+                $"The store {location} has schema version {version}, and this release of Iridium supports "
+                    + $"versions up to {Version}. "
+                    + "It was not changed. Upgrade this node."
+            );
     }
 
     /// <returns>False if another process migrated first.</returns>
@@ -35,16 +54,20 @@ internal static class StoreSchema
     {
         transaction.Lock(AdvisoryLock.Schema);
         int current = await ReadVersionAsync(transaction, location).ConfigureAwait(false);
-        if (current == 0) transaction.Add(CreateVersionTable);
+        if (current == 0)
+            transaction.Add(CreateVersionTable);
         for (int version = current + 1; version <= Version; version++)
         {
-            foreach (string statement in Statements(version)) transaction.Add(statement);
+            foreach (string statement in Statements(version))
+                transaction.Add(statement);
         }
         return current < Version;
     }
 
     public static async ValueTask<string> ReadIdAsync(SqlTransaction transaction) =>
-        (await transaction.QueryAsync("SELECT id FROM iridium_store", row => row.Text()).ConfigureAwait(false)).Single();
+        (
+            await transaction.QueryAsync("SELECT id FROM iridium_store", row => row.Text()).ConfigureAwait(false)
+        ).Single();
 
     /// <summary>Returns all migrations as one script. PostgreSQL's skips those that are already applied.</summary>
     public static string GetScript(SqlDialect dialect)
@@ -55,16 +78,23 @@ internal static class StoreSchema
         for (int version = 1; version <= Version; version++)
         {
             script.Append($"\n-- Version {version}\n");
-            if (!isSqlite) script.Append($"DO $$ BEGIN IF NOT EXISTS (SELECT 1 FROM iridium_schema WHERE version = {version}) THEN\n");
-            foreach (string statement in Statements(version)) script.Append($"{statement};\n");
-            if (!isSqlite) script.Append("END IF; END $$;\n");
+            if (!isSqlite)
+                script.Append(
+                    $"DO $$ BEGIN IF NOT EXISTS (SELECT 1 FROM iridium_schema WHERE version = {version}) THEN\n"
+                );
+            foreach (string statement in Statements(version))
+                script.Append($"{statement};\n");
+            if (!isSqlite)
+                script.Append("END IF; END $$;\n");
         }
         return dialect.Translate(script.Append("\nCOMMIT;\n").ToString());
     }
 
     private static string[] Statements(int version) =>
-    [
-        .. StoreMigrations.All[version - 1].Split(';', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries),
-        $"INSERT INTO iridium_schema (version, applied_at) VALUES ({version}, {{now}})",
-    ];
+        [
+            .. StoreMigrations
+                .All[version - 1]
+                .Split(';', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries),
+            $"INSERT INTO iridium_schema (version, applied_at) VALUES ({version}, {{now}})",
+        ];
 }

@@ -17,22 +17,30 @@ internal sealed record PbmRequest(string Command, Dictionary<string, string> Arg
 /// <summary>The table of <c>pbm</c>'s commands, from which its parser and its help follow.</summary>
 internal static class PbmCommands
 {
-    private static readonly PbmArgument Node = new("address", 'a', true,
-        "the member: akka.tcp://iridium@host:port, host:port, or its alias");
+    private static readonly PbmArgument Node = new(
+        "address",
+        'a',
+        true,
+        "the member: akka.tcp://iridium@host:port, host:port, or its alias"
+    );
 
     public static readonly ImmutableArray<PbmCommand> All =
     [
         new("cluster show", [], "every member: address | roles | status | reachability | version"),
         new("cluster status", [], "this node's view of itself and of the cluster"),
         new("cluster leader", [], "the cluster's leader"),
-        new("cluster join", [new("address", 'a', true, "a member of the cluster to join: host:port")],
-            "join the cluster of another node; to the node's own address, start one"),
+        new(
+            "cluster join",
+            [new("address", 'a', true, "a member of the cluster to join: host:port")],
+            "join the cluster of another node; to the node's own address, start one"
+        ),
         new("cluster leave", [Node with { IsRequired = false }], "let a member, or this node, leave gracefully"),
         new("cluster down", [Node], "mark a member as down"),
         new("cluster down-unreachable", [], "mark every unreachable member as down"),
         new("cluster tail", [], "follow the members' changes until Ctrl+C"),
         new("program show", [], "every program: pid | node | file | state | instructions"),
-        new("program call",
+        new(
+            "program call",
             [
                 new("program", 'p', true, "deployment or deployment/key"),
                 new("function", 'f', true, "one of its functions"),
@@ -40,18 +48,25 @@ internal static class PbmCommands
                 new("named", 'n', false, "a JSON object of named arguments"),
                 new("tenant", 't', false, "the program's tenant"),
             ],
-            "call a function; `iridium call` is shorter"),
+            "call a function; `iridium call` is shorter"
+        ),
         new("program stubs", [], "what programs may import from this node; `iridium stubs` writes the files"),
-        new("actor hierarchy",
+        new(
+            "actor hierarchy",
             [
                 new("path", 's', false, "where to start, such as /user/iridium"),
                 new("depth", 'd', false, "how many levels to show"),
             ],
-            "the tree of this node's actors"),
+            "the tree of this node's actors"
+        ),
     ];
 
-    /// <summary>Returns the words that can follow <c>pbm SERVER</c> or its group of commands, for a shell's completion.</summary>
-    /// <param name="typed">The words of the command line, including <paramref name="partial"/> unless that is empty.</param>
+    /// <summary>
+    /// Returns the words that can follow <c>pbm SERVER</c> or its group of commands, for a shell's completion.
+    /// </summary>
+    /// <param name="typed">
+    /// The words of the command line, including <paramref name="partial"/> unless that is empty.
+    /// </param>
     public static IEnumerable<string> WordsAfter(string[] typed, string partial)
     {
         string[] words = [.. typed.SkipLast(partial.Length == 0 ? 0 : 1).SkipWhile(word => word != "pbm").Skip(1)];
@@ -73,15 +88,19 @@ internal static class PbmCommands
         if (command is null)
         {
             string? meant = Spelling.Nearest(name, All.Select(c => c.Name));
-            throw Invalid(name.Length == 0 ? "no command is given" : $"`{name}` is not a command", "iridium pbm",
-                (meant is null ? "" : $"did you mean `{meant}`? ") + "`iridium pbm help` lists them");
+            throw Invalid(
+                name.Length == 0 ? "no command is given" : $"`{name}` is not a command",
+                "iridium pbm",
+                (meant is null ? "" : $"did you mean `{meant}`? ") + "`iridium pbm help` lists them"
+            );
         }
         Dictionary<string, string> arguments = [];
         for (int at = 2; at < words.Count; at++)
         {
             string word = words[at];
-            PbmArgument? argument = command.Arguments.FirstOrDefault(
-                a => word == $"-{a.Letter}" || word == $"--{a.Name}");
+            PbmArgument? argument = command.Arguments.FirstOrDefault(a =>
+                word == $"-{a.Letter}" || word == $"--{a.Name}"
+            );
             if (argument is not null && ++at == words.Count)
                 throw Invalid($"`{word}` needs a value", name, $"give {argument.Meaning}");
             bool isOption = word.StartsWith('-') && argument is null;
@@ -93,30 +112,41 @@ internal static class PbmCommands
         PbmArgument? missing = command.Arguments.FirstOrDefault(a => a.IsRequired && !arguments.ContainsKey(a.Name));
         return missing is null
             ? new PbmRequest(name, arguments)
-            : throw Invalid($"`{name}` needs -{missing.Letter} <{missing.Name}>", "iridium pbm", $"give {missing.Meaning}");
+            : throw Invalid(
+                $"`{name}` needs -{missing.Letter} <{missing.Name}>",
+                "iridium pbm",
+                $"give {missing.Meaning}"
+            );
     }
 
-    private static UserErrorException Invalid(string what, string where, string next) => new(new UserError(what, where, next));
+    private static UserErrorException Invalid(string what, string where, string next) =>
+        new(new UserError(what, where, next));
 
     public static string Help()
     {
-        var help = new StringBuilder("""
+        var help = new StringBuilder(
+            """
             iridium pbm <host:port or URL> <command> [--output json]
 
             A node prints its HTTP address when it starts; the default is 127.0.0.1:9110. IRIDIUM_TOKEN holds the token.
 
 
-            """);
+            """
+        );
         foreach (PbmCommand command in All)
         {
-            string arguments = string.Concat(command.Arguments.Select(a =>
-                a.IsRequired ? $" -{a.Letter} <{a.Name}>" : $" [-{a.Letter} <{a.Name}>]"));
-            help.AppendLine($"  {command.Name + arguments,-38} {command.Meaning}");
+            string arguments = string.Concat(
+                command.Arguments.Select(a => a.IsRequired ? $" -{a.Letter} <{a.Name}>" : $" [-{a.Letter} <{a.Name}>]")
+            );
+            help.AppendLine($"  {command.Name + arguments, -38} {command.Meaning}");
         }
-        return help.Append("""
+        return help.Append(
+                """
 
-            Exit codes: 0 done, 1 the node rejected the command, 2 the command line is wrong, 7 no node replied.
+                Exit codes: 0 done, 1 the node rejected the command, 2 the command line is wrong, 7 no node replied.
 
-            """).ToString();
+                """
+            )
+            .ToString();
     }
 }

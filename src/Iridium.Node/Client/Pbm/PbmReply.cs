@@ -17,20 +17,24 @@ namespace Iridium.Node.Client;
 [JsonDerivedType(typeof(Stub), "stub")]
 internal abstract record PbmReply
 {
-    private PbmReply()
-    {
-    }
+    private PbmReply() { }
 
     /// <param name="State">The Akka.Cluster status in lower case.</param>
-    public sealed record Member(
-        string Address, string[] Roles, string State, bool Reachable, string Version) : PbmReply;
+    public sealed record Member(string Address, string[] Roles, string State, bool Reachable, string Version)
+        : PbmReply;
 
     public sealed record Count(int Nodes) : PbmReply;
 
     /// <param name="State">The Akka.Cluster status in lower case, or <c>none</c> before a cluster was joined.</param>
     public sealed record Status(
-        string Address, string[] Roles, string State, string Version, string? Leader, int Members,
-        int Unreachable) : PbmReply;
+        string Address,
+        string[] Roles,
+        string State,
+        string Version,
+        string? Leader,
+        int Members,
+        int Unreachable
+    ) : PbmReply;
 
     /// <param name="Address">Null while there is no leader.</param>
     public sealed record ClusterLeader(string? Address) : PbmReply;
@@ -47,8 +51,15 @@ internal abstract record PbmReply
     /// <param name="Node">Null if the program is not in memory.</param>
     /// <param name="Code">The exit code; null unless the program completed or failed.</param>
     public sealed record Program(
-        string Pid, string? Node, string File, string State, int? Code, long Instructions, int Restarts,
-        double Seconds) : PbmReply;
+        string Pid,
+        string? Node,
+        string File,
+        string State,
+        int? Code,
+        long Instructions,
+        int Restarts,
+        double Seconds
+    ) : PbmReply;
 
     /// <summary>A function's result.</summary>
     public sealed record Returned(JsonElement Value) : PbmReply;

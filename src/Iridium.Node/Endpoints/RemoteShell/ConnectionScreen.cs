@@ -9,13 +9,14 @@ using Iridium.Node.Terminal;
 namespace Iridium.Node.Endpoints;
 
 /// <summary>
-/// A session's screen over TCP. The client (nc or telnet) echoes and edits. This side reads lines, and shows events on a new line
-/// followed by the prompt.
+/// A session's screen over TCP. The client (nc or telnet) echoes and edits. This side reads lines, and shows events on
+/// a new line followed by the prompt.
 /// </summary>
 internal sealed class ConnectionScreen(IDuplexPipe connection, RemoteShellLimits limits) : IScreen
 {
     private readonly Channel<string> _output = Channel.CreateUnbounded<string>(
-        new UnboundedChannelOptions { SingleReader = true });
+        new UnboundedChannelOptions { SingleReader = true }
+    );
 
     private readonly CancellationTokenSource _written = new();
     private readonly Lock _lock = new();
@@ -31,14 +32,16 @@ internal sealed class ConnectionScreen(IDuplexPipe connection, RemoteShellLimits
     public void Write(ImmutableArray<ScreenLine> lines)
     {
         string text = string.Concat(lines.Select(line => line.Text + "\r\n"));
-        lock (_lock) Put(_prompt is null ? text : "\r\n" + text + _prompt);
+        lock (_lock)
+            Put(_prompt is null ? text : "\r\n" + text + _prompt);
     }
 
     public void Prompt(string text)
     {
         lock (_lock)
         {
-            if (text == _prompt) return;
+            if (text == _prompt)
+                return;
             Put(_prompt is null ? text : "\r\n" + text);
             _prompt = text;
             _prompted.TrySetResult();
@@ -90,8 +93,10 @@ internal sealed class ConnectionScreen(IDuplexPipe connection, RemoteShellLimits
     private void Put(string text)
     {
         int waiting = Interlocked.Add(ref _waitingBytes, text.Length);
-        if (waiting > limits.WaitingBytes) _output.Writer.TryComplete();
-        else _output.Writer.TryWrite(text);
+        if (waiting > limits.WaitingBytes)
+            _output.Writer.TryComplete();
+        else
+            _output.Writer.TryWrite(text);
     }
 
     private async Task WriteOutput()
@@ -122,14 +127,16 @@ internal sealed class ConnectionScreen(IDuplexPipe connection, RemoteShellLimits
         {
             string farewell = await ReadUntilEnd(perform);
             error = farewell.Length > 0;
-            if (error) Put(farewell + "\r\n");
+            if (error)
+                Put(farewell + "\r\n");
         }
         catch (Exception gone) when (gone is IOException or OperationCanceledException)
         {
             // One side has closed the connection.
         }
         perform(new ShellEffect.EndInput());
-        if (error) Close(0);
+        if (error)
+            Close(0);
     }
 
     /// <returns>The message to send before closing; empty for none.</returns>
@@ -159,7 +166,8 @@ internal sealed class ConnectionScreen(IDuplexPipe connection, RemoteShellLimits
                 {
                     case LineDecoder.Result.Line:
                         // A web page can make a browser send requests to this port. They must not be executed.
-                        if (LooksLikeHttp(line)) return "This is not a web server. Farewell!";
+                        if (LooksLikeHttp(line))
+                            return "This is not a web server. Farewell!";
                         await Prompted();
                         perform(new ShellEffect.Submit(line));
                         break;
@@ -172,7 +180,8 @@ internal sealed class ConnectionScreen(IDuplexPipe connection, RemoteShellLimits
                         return $"A line has at most {limits.LineBytes} bytes. Farewell!";
                 }
             }
-            if (read.IsCompleted) return "";
+            if (read.IsCompleted)
+                return "";
         }
     }
 
@@ -183,7 +192,8 @@ internal sealed class ConnectionScreen(IDuplexPipe connection, RemoteShellLimits
     private async Task Prompted()
     {
         Task prompted;
-        lock (_lock) prompted = _prompted.Task;
+        lock (_lock)
+            prompted = _prompted.Task;
         await prompted.WaitAsync(_written.Token);
         lock (_lock)
         {

@@ -36,7 +36,8 @@ public sealed class LineDecoder(int lineBytes)
     public Result Take(byte next, out string line)
     {
         line = "";
-        if (_telnet != Telnet.Text) return TakeTelnet(next);
+        if (_telnet != Telnet.Text)
+            return TakeTelnet(next);
         switch (next)
         {
             case TelnetEscape:
@@ -54,7 +55,8 @@ public sealed class LineDecoder(int lineBytes)
             case CtrlD when _line.Length == 0:
                 return Result.EndOfInput;
         }
-        if (_line.Length >= lineBytes) return Result.TooLong;
+        if (_line.Length >= lineBytes)
+            return Result.TooLong;
         _line.WriteByte(next);
         return Result.More;
     }

@@ -31,8 +31,8 @@ public enum TextStyle
 public readonly record struct TextSpan(TextStyle Style, string Text);
 
 /// <summary>
-/// One line for a screen, without its terminator. All text passes through <see cref="TextSanitizer"/> here, so that output from a
-/// program or another node cannot move the cursor, change colors or reverse the writing direction.
+/// One line for a screen, without its terminator. All text passes through <see cref="TextSanitizer"/> here, so that
+/// output from a program or another node cannot move the cursor, change colors or reverse the writing direction.
 /// </summary>
 public sealed class ScreenLine
 {
@@ -56,7 +56,8 @@ public sealed class ScreenLine
     public static ImmutableArray<ScreenLine> Lines(string text, TextStyle style = TextStyle.Plain)
     {
         string body = text.Replace("\r\n", "\n", StringComparison.Ordinal);
-        if (body.EndsWith('\n')) body = body[..^1];
+        if (body.EndsWith('\n'))
+            body = body[..^1];
         return [.. body.Split('\n').Select(line => Of(line, style))];
     }
 

@@ -19,11 +19,11 @@ internal static class Tables
     }
 
     public static ImmutableArray<ScreenLine> Help(CommandEntry entry) =>
-    [
-        ScreenLine.Of(entry.Syntax, TextStyle.Heading),
-        ScreenLine.Of("  " + entry.Summary),
-        .. entry.Details.Length == 0 ? [] : entry.Details.Split('\n').Select(line => ScreenLine.Of("  " + line)),
-    ];
+        [
+            ScreenLine.Of(entry.Syntax, TextStyle.Heading),
+            ScreenLine.Of("  " + entry.Summary),
+            .. entry.Details.Length == 0 ? [] : entry.Details.Split('\n').Select(line => ScreenLine.Of("  " + line)),
+        ];
 
     public static ImmutableArray<ScreenLine> Members(IEnumerable<ClusterMember> nodes)
     {
@@ -33,13 +33,15 @@ internal static class Tables
             string reachability = string.Concat(
                 node.IsReachable ? "reachable" : "unreachable",
                 node.IsSelf ? " (this node)" : "",
-                node.IsLeader ? " (leader)" : "");
+                node.IsLeader ? " (leader)" : ""
+            );
             table.Add(
                 new(TextStyle.Heading, node.Alias ?? "-"),
                 new(TextStyle.Plain, node.Address),
                 new(node.Status == "Up" ? TextStyle.Good : TextStyle.Warning, node.Status),
                 new(TextStyle.Plain, string.Join(',', node.Roles)),
-                new(node.IsReachable ? TextStyle.Good : TextStyle.Bad, reachability));
+                new(node.IsReachable ? TextStyle.Good : TextStyle.Bad, reachability)
+            );
         }
         return table.ToLines();
     }
@@ -47,7 +49,14 @@ internal static class Tables
     public static ImmutableArray<ScreenLine> Programs(IEnumerable<ProgramDescription> programs, DateTimeOffset now)
     {
         var table = new TextTable(
-            new("NAME"), new("NODE"), new("FILE"), new("STATUS"), new("INSTRUCTIONS", true), new("RESTARTS", true), new("AGE", true));
+            new("NAME"),
+            new("NODE"),
+            new("FILE"),
+            new("STATUS"),
+            new("INSTRUCTIONS", true),
+            new("RESTARTS", true),
+            new("AGE", true)
+        );
         foreach (ProgramDescription program in programs)
         {
             table.Add(
@@ -57,7 +66,8 @@ internal static class Tables
                 new(StyleOf(program.Status), Status(program)),
                 new(TextStyle.Plain, program.Fuel.ToString("N0", CultureInfo.InvariantCulture)),
                 new(TextStyle.Plain, program.Restarts.ToString(CultureInfo.InvariantCulture)),
-                new(TextStyle.Plain, Age(now - program.CreatedAt)));
+                new(TextStyle.Plain, Age(now - program.CreatedAt))
+            );
         }
         return table.ToLines();
     }
@@ -68,10 +78,16 @@ internal static class Tables
         lines.AddRange(RegisterFile(view.Integers, value => value.ToString(CultureInfo.InvariantCulture)));
         lines.Add(ScreenLine.Of("Float registers:"));
         lines.AddRange(RegisterFile(view.Floats, value => value.ToString("R", CultureInfo.InvariantCulture)));
-        lines.Add(ScreenLine.Of(string.Create(
-            CultureInfo.InvariantCulture,
-            $"pc {view.ProgramCounter}, equal flag {(view.EqualFlag ? "set" : "clear")}, remainder {view.Remainder}, "
-            + $"loop counter {view.LoopCounter}, stack {view.StackSlots} slots, heap {view.HeapBytes} bytes")));
+        lines.Add(
+            ScreenLine.Of(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"pc {view.ProgramCounter}, equal flag {(view.EqualFlag ? "set" : "clear")}, remainder "
+                        + $"{view.Remainder}, "
+                        + $"loop counter {view.LoopCounter}, stack {view.StackSlots} slots, heap {view.HeapBytes} bytes"
+                )
+            )
+        );
         return [.. lines];
     }
 
@@ -92,7 +108,8 @@ internal static class Tables
             table.Add(
                 new(TextStyle.Heading, symbol.Name),
                 new(TextStyle.Plain, kind),
-                new(TextStyle.Plain, symbol.Value.ToString("R", CultureInfo.InvariantCulture)));
+                new(TextStyle.Plain, symbol.Value.ToString("R", CultureInfo.InvariantCulture))
+            );
         }
         return table.ToLines();
     }
@@ -102,9 +119,13 @@ internal static class Tables
         int width = Number(lines.Count - 1).Length;
         return
         [
-            .. lines.Select((line, index) => ScreenLine.Of(
-                new TextSpan(TextStyle.Quiet, Number(index).PadLeft(width) + "  "),
-                new TextSpan(TextStyle.Plain, line))),
+            .. lines.Select(
+                (line, index) =>
+                    ScreenLine.Of(
+                        new TextSpan(TextStyle.Quiet, Number(index).PadLeft(width) + "  "),
+                        new TextSpan(TextStyle.Plain, line)
+                    )
+            ),
         ];
 
         string Number(int index) => (first + index).ToString(CultureInfo.InvariantCulture);
@@ -114,7 +135,8 @@ internal static class Tables
     private static string Shortened(string name)
     {
         string plain = TextSanitizer.Of(name);
-        if (plain.Length <= MaxNameWidth) return plain;
+        if (plain.Length <= MaxNameWidth)
+            return plain;
         string end = plain[^(MaxNameWidth - 3)..];
         return "..." + (char.IsLowSurrogate(end[0]) ? end[1..] : end);
     }
@@ -123,10 +145,12 @@ internal static class Tables
     private static IEnumerable<ScreenLine> Command(CommandEntry entry, int width)
     {
         bool wide = entry.Syntax.Length > width;
-        if (wide) yield return ScreenLine.Of("  " + entry.Syntax, TextStyle.Heading);
+        if (wide)
+            yield return ScreenLine.Of("  " + entry.Syntax, TextStyle.Heading);
         yield return ScreenLine.Of(
             new TextSpan(TextStyle.Heading, "  " + (wide ? "" : entry.Syntax).PadRight(width) + "  "),
-            new TextSpan(TextStyle.Plain, entry.Summary));
+            new TextSpan(TextStyle.Plain, entry.Summary)
+        );
     }
 
     private static IEnumerable<ScreenLine> RegisterFile<T>(ImmutableArray<T> values, Func<T, string> text)
@@ -134,26 +158,31 @@ internal static class Tables
     {
         string[] cells = [.. values.Select((value, index) => $"${index}".PadRight(4) + text(value))];
         int width = cells.Max(cell => cell.Length) + 2;
-        return cells.Chunk(RegistersPerLine)
+        return cells
+            .Chunk(RegistersPerLine)
             .Select(line => ScreenLine.Of("  " + string.Concat(line.Select(cell => cell.PadRight(width))).TrimEnd()));
     }
 
-    private static string Status(ProgramDescription program) => program.Status is ProgramStatus.Completed or ProgramStatus.Failed
-        ? string.Create(CultureInfo.InvariantCulture, $"{Texts.Status(program.Status)} {program.ExitCode}")
-        : Texts.Status(program.Status);
+    private static string Status(ProgramDescription program) =>
+        program.Status is ProgramStatus.Completed or ProgramStatus.Failed
+            ? string.Create(CultureInfo.InvariantCulture, $"{Texts.Status(program.Status)} {program.ExitCode}")
+            : Texts.Status(program.Status);
 
-    private static TextStyle StyleOf(ProgramStatus status) => status switch
-    {
-        ProgramStatus.Running => TextStyle.Good,
-        ProgramStatus.Throttled or ProgramStatus.Restarting or ProgramStatus.Terminated or ProgramStatus.Stalled => TextStyle.Warning,
-        ProgramStatus.Faulted or ProgramStatus.Failed or ProgramStatus.Lost => TextStyle.Bad,
-        _ => TextStyle.Quiet,
-    };
+    private static TextStyle StyleOf(ProgramStatus status) =>
+        status switch
+        {
+            ProgramStatus.Running => TextStyle.Good,
+            ProgramStatus.Throttled or ProgramStatus.Restarting or ProgramStatus.Terminated or ProgramStatus.Stalled =>
+                TextStyle.Warning,
+            ProgramStatus.Faulted or ProgramStatus.Failed or ProgramStatus.Lost => TextStyle.Bad,
+            _ => TextStyle.Quiet,
+        };
 
-    private static string Age(TimeSpan age) => age switch
-    {
-        { TotalMinutes: < 1 } => string.Create(CultureInfo.InvariantCulture, $"{age.TotalSeconds:0.0} s"),
-        { TotalDays: < 1 } => age.ToString(@"h\:mm\:ss", CultureInfo.InvariantCulture),
-        _ => string.Create(CultureInfo.InvariantCulture, $"{(long)age.TotalDays} d {age:h\\:mm}"),
-    };
+    private static string Age(TimeSpan age) =>
+        age switch
+        {
+            { TotalMinutes: < 1 } => string.Create(CultureInfo.InvariantCulture, $"{age.TotalSeconds:0.0} s"),
+            { TotalDays: < 1 } => age.ToString(@"h\:mm\:ss", CultureInfo.InvariantCulture),
+            _ => string.Create(CultureInfo.InvariantCulture, $"{(long)age.TotalDays} d {age:h\\:mm}"),
+        };
 }

@@ -4,8 +4,9 @@ using System.Text;
 namespace Iridium.Node.Shell;
 
 /// <summary>
-/// Makes untrusted text safe for a terminal or a log. Control characters (C0, DEL, C1), bidirectional and invisible format
-/// characters, line and paragraph separators and unpaired surrogates become visible escapes such as <c>\u001B</c>. Tabs become spaces.
+/// Makes untrusted text safe for a terminal or a log. Control characters (C0, DEL, C1), bidirectional and invisible
+/// format characters, line and paragraph separators and unpaired surrogates become visible escapes such as
+/// <c>\u001B</c>. Tabs become spaces.
 /// </summary>
 public static class TextSanitizer
 {
@@ -18,18 +19,23 @@ public static class TextSanitizer
     }
 
     /// <summary>Returns whether a character may reach a screen. <see cref="Of"/> checks surrogates in pairs.</summary>
-    private static bool IsSafe(char character) => char.GetUnicodeCategory(character) switch
-    {
-        UnicodeCategory.Control or UnicodeCategory.Format or UnicodeCategory.LineSeparator
-            or UnicodeCategory.ParagraphSeparator or UnicodeCategory.Surrogate => false,
-        _ => true,
-    };
+    private static bool IsSafe(char character) =>
+        char.GetUnicodeCategory(character) switch
+        {
+            UnicodeCategory.Control
+            or UnicodeCategory.Format
+            or UnicodeCategory.LineSeparator
+            or UnicodeCategory.ParagraphSeparator
+            or UnicodeCategory.Surrogate => false,
+            _ => true,
+        };
 
     private static int IndexOfUnsafe(string text)
     {
         for (int index = 0; index < text.Length; index++)
         {
-            if (!IsSafe(text[index])) return index;
+            if (!IsSafe(text[index]))
+                return index;
         }
         return -1;
     }
@@ -62,6 +68,7 @@ public static class TextSanitizer
 
     // Tags (U+E0000…) are invisible format characters outside the Basic Multilingual Plane.
     private static bool IsVisiblePair(string text, int index) =>
-        index + 1 < text.Length && char.IsSurrogatePair(text, index)
+        index + 1 < text.Length
+        && char.IsSurrogatePair(text, index)
         && CharUnicodeInfo.GetUnicodeCategory(text, index) != UnicodeCategory.Format;
 }

@@ -21,8 +21,12 @@ internal sealed class TextTable(params TextTable.Column[] columns)
 
     public ImmutableArray<ScreenLine> ToLines()
     {
-        int[] widths = [.. columns.Select((column, index) =>
-            _rows.Select(row => Width(row[index].Text)).Append(Width(column.Heading)).Max())];
+        int[] widths =
+        [
+            .. columns.Select(
+                (column, index) => _rows.Select(row => Width(row[index].Text)).Append(Width(column.Heading)).Max()
+            ),
+        ];
         TextSpan[] headings = [.. columns.Select(column => new TextSpan(TextStyle.Heading, column.Heading))];
         return [.. _rows.Prepend(headings).Select(row => Line(row, widths))];
     }
@@ -35,7 +39,10 @@ internal sealed class TextTable(params TextTable.Column[] columns)
             bool isLast = index == row.Length - 1;
             string padding = new(' ', widths[index] - Width(row[index].Text));
             string text = row[index].Text;
-            text = columns[index].IsNumber ? padding + text : isLast ? text : text + padding;
+            text =
+                columns[index].IsNumber ? padding + text
+                : isLast ? text
+                : text + padding;
             spans.Add(row[index] with { Text = isLast ? text : text + Gap });
         }
         return ScreenLine.Of(spans);

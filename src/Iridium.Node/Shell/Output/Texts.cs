@@ -4,7 +4,9 @@ using Iridium.Vm.Execution;
 
 namespace Iridium.Node.Shell;
 
-/// <summary>The messages of a session. <see cref="ReplyTexts"/> formats replies, and <see cref="Tables"/> formats lists.</summary>
+/// <summary>
+/// The messages of a session. <see cref="ReplyTexts"/> formats replies, and <see cref="Tables"/> formats lists.
+/// </summary>
 internal static class Texts
 {
     // The tutorial's texts, which must not change.
@@ -23,7 +25,8 @@ internal static class Texts
     public const string Symbols = "Listing symbols table:";
 
     public const string ContinuationPrompt = "... ";
-    public const string Commands = "A line that starts with ! is a command. Any other line is run as Python or assembly.";
+    public const string Commands =
+        "A line that starts with ! is a command. Any other line is run as Python or assembly.";
     public const string ListOfCommands = "!help lists the commands.";
     public const string HelpHint = "!help <command> describes one command.";
     public const string StillRunning = "The program is still running. Ctrl+C or !kill stops it.";
@@ -48,22 +51,28 @@ internal static class Texts
 
     public static string InvalidAlias(string text) => $"`{text}` is not a valid alias. Use {AliasRule}";
 
-    public static string InvalidCount(string text, int max) => Invariant($"`{text}` is not a number of instructions from 1 to {max}.");
+    public static string InvalidCount(string text, int max) =>
+        Invariant($"`{text}` is not a number of instructions from 1 to {max}.");
 
-    public static string InvalidPeer(string text) => $"`{text}` is not a node address. Specify a host and a port, such as 127.0.0.1 2254.";
+    public static string InvalidPeer(string text) =>
+        $"`{text}` is not a node address. Specify a host and a port, such as 127.0.0.1 2254.";
 
     public static string InvalidPort(string text) => $"`{text}` is not a port from 1 to 65535.";
 
-    public static string ImageInShell(string name) => $"{name} is an image. Run it with !spawn; !load_file needs source code.";
+    public static string ImageInShell(string name) =>
+        $"{name} is an image. Run it with !spawn; !load_file needs source code.";
 
-    public static string StartNeedsPython(string name) => $"{name} is not Python source. Only Python modules can be deployed; run it with !spawn.";
+    public static string StartNeedsPython(string name) =>
+        $"{name} is not Python source. Only Python modules can be deployed; run it with !spawn.";
 
-    public static string VmFailed(string reason) => $"This shell's VM failed and was replaced by an empty one: {reason}";
+    public static string VmFailed(string reason) =>
+        $"This shell's VM failed and was replaced by an empty one: {reason}";
 
     /// <summary>Names a program in a message. A script's id says little, so its file is added.</summary>
     public static string Label(ProgramId id, string file) => id.Node is null ? id.Name : $"{id} {file}";
 
-    public static string Status(ProgramStatus status) => Enum.IsDefined(status) ? status.ToString().ToLowerInvariant() : "unknown";
+    public static string Status(ProgramStatus status) =>
+        Enum.IsDefined(status) ? status.ToString().ToLowerInvariant() : "unknown";
 
     public static string SpawnedOn(string program, ProgramAttached at) => $"Spawned {program} on {Location(at)}";
 
@@ -75,45 +84,55 @@ internal static class Texts
 
     public static string SubscriptionFailed(string program, string error) => $"Detached from {program}: {error}";
 
-    public static string RunsOnce(string program) => $"A durable script runs only once. To run it again, delete it first: !kill {program}";
+    public static string RunsOnce(string program) =>
+        $"A durable script runs only once. To run it again, delete it first: !kill {program}";
 
     public static string AlreadyAttached(string program) => $"{program} is already attached to this shell.";
 
     public static string NotAttached(string program) => $"{program} is not attached to this shell.";
 
-    public static string Detached(string program) => $"Detached from {program}. !attach {program} continues its output.";
+    public static string Detached(string program) =>
+        $"Detached from {program}. !attach {program} continues its output.";
 
     public static string DeploymentHasInstances(string name) =>
         $"The deployment {name} still has other instances. `!kill {name} --all` deletes it with all of them.";
 
-    public static string StoreUnavailable(string reason) => $"This node cannot run named programs: {reason.TrimEnd('.')}.";
+    public static string StoreUnavailable(string reason) =>
+        $"This node cannot run named programs: {reason.TrimEnd('.')}.";
 
-    public static string JoinFailed(JoinFailure reason, string detail) => reason switch
-    {
-        Actors.JoinFailure.AliasTaken => $"The alias is taken by {detail}. Start this node with another --node-alias.",
-        Actors.JoinFailure.NoCluster => $"{detail} is not in a cluster yet. Type !start_cluster there first.",
-        Actors.JoinFailure.InvalidAlias => $"This node's alias is invalid. Use {AliasRule}",
-        Actors.JoinFailure.TimedOut =>
-            $"No reply from {detail}. Check that a node is running there, and use the address that its !start_cluster printed.",
-        Actors.JoinFailure.CannotConnect => $"No connection to {detail}.",
-        Actors.JoinFailure.AlreadyMember => "This node is already in a cluster. !cluster_members lists the nodes.",
-        Actors.JoinFailure.InvalidEndpoint =>
-            $"{detail} is not another node's address. !start_cluster on the other node prints the address to join.",
-        Actors.JoinFailure.NoEndpoint => "This node was started without a cluster endpoint.",
-        Actors.JoinFailure.Leaving => $"{detail} is leaving its cluster.",
-        Actors.JoinFailure.Busy => "This node is already joining a cluster.",
-        Actors.JoinFailure.InMemoryServices =>
-            "This node runs in-memory services, whose names the cluster may already use. Delete them with !kill first.",
-        _ => $"Unknown reason {reason:D}: {detail}",
-    };
+    public static string JoinFailed(JoinFailure reason, string detail) =>
+        reason switch
+        {
+            Actors.JoinFailure.AliasTaken =>
+                $"The alias is taken by {detail}. Start this node with another --node-alias.",
+            Actors.JoinFailure.NoCluster => $"{detail} is not in a cluster yet. Type !start_cluster there first.",
+            Actors.JoinFailure.InvalidAlias => $"This node's alias is invalid. Use {AliasRule}",
+            Actors.JoinFailure.TimedOut =>
+                $"No reply from {detail}. Check that a node is running there, and use the address that its "
+                    + $"!start_cluster printed.",
+            Actors.JoinFailure.CannotConnect => $"No connection to {detail}.",
+            Actors.JoinFailure.AlreadyMember => "This node is already in a cluster. !cluster_members lists the nodes.",
+            Actors.JoinFailure.InvalidEndpoint =>
+                $"{detail} is not another node's address. !start_cluster on the other node prints the address to join.",
+            Actors.JoinFailure.NoEndpoint => "This node was started without a cluster endpoint.",
+            Actors.JoinFailure.Leaving => $"{detail} is leaving its cluster.",
+            Actors.JoinFailure.Busy => "This node is already joining a cluster.",
+            Actors.JoinFailure.InMemoryServices =>
+                "This node runs in-memory services, whose names the cluster may already use. "
+                    + "Delete them with !kill first.",
+            _ => $"Unknown reason {reason:D}: {detail}",
+        };
 
     public static string AliasStillTaken(string holder, TimeSpan timeout) =>
-        Invariant($"{holder} has this node's alias. It may have just stopped, so the join is retried for {timeout.TotalSeconds:0.#} s.");
+        Invariant($"{holder} has this node's alias. It may have just stopped, so the join is retried for ")
+        + Invariant($"{timeout.TotalSeconds:0.#} s.");
 
     public static string AliasTaken(string alias, string holder) =>
         $"The alias {alias} is taken by {holder}, so this node is leaving. Start it with another --node-alias.";
 
-    /// <summary>Describes a membership change in the tutorial's words, followed by Akka.NET's address and status.</summary>
+    /// <summary>
+    /// Describes a membership change in the tutorial's words, followed by Akka.NET's address and status.
+    /// </summary>
     public static ScreenLine MemberChanged(MemberChanged changed)
     {
         string alias = changed.Alias;
@@ -129,18 +148,24 @@ internal static class Texts
             MemberChange.Downed => ($"{alias} was downed", TextStyle.Warning),
             _ => ($"{alias}: {changed.Change}", TextStyle.Warning),
         };
-        return ScreenLine.Of(new TextSpan(style, text), new TextSpan(TextStyle.Quiet, $"  {changed.Address} {changed.Status}"));
+        return ScreenLine.Of(
+            new TextSpan(style, text),
+            new TextSpan(TextStyle.Quiet, $"  {changed.Address} {changed.Status}")
+        );
     }
 
-    /// <summary>Describes how an evaluation ended, or returns <see langword="null"/> if that needs no message.</summary>
-    public static (string Text, TextStyle Style)? EvaluationEnded(RunResult result) => result.Stop switch
-    {
-        // Every typed line ends by running past its last instruction.
-        Stop.RanOff => null,
-        Stop.Halted => ($"The program {result.ToText()}.", TextStyle.Quiet),
-        Stop.Crashed or Stop.Illegal or Stop.Raised => ($"The program {result.ToText()}.", TextStyle.Bad),
-        _ => ("Stopped.", TextStyle.Warning),
-    };
+    /// <summary>
+    /// Describes how an evaluation ended, or returns <see langword="null"/> if that needs no message.
+    /// </summary>
+    public static (string Text, TextStyle Style)? EvaluationEnded(RunResult result) =>
+        result.Stop switch
+        {
+            // Every typed line ends by running past its last instruction.
+            Stop.RanOff => null,
+            Stop.Halted => ($"The program {result.ToText()}.", TextStyle.Quiet),
+            Stop.Crashed or Stop.Illegal or Stop.Raised => ($"The program {result.ToText()}.", TextStyle.Bad),
+            _ => ("Stopped.", TextStyle.Warning),
+        };
 
     public static (string Text, TextStyle Style) ProgramExited(string label, ProgramExit exit)
     {
@@ -148,7 +173,10 @@ internal static class Texts
         (string text, TextStyle style) = exit.Status switch
         {
             ProgramStatus.Completed => (Invariant($"finished with code {exit.Code} {after}"), TextStyle.Quiet),
-            ProgramStatus.Failed => ($"{exit.Crash?.Result.ToText() ?? Invariant($"failed with code {exit.Code}")} {after}", TextStyle.Bad),
+            ProgramStatus.Failed => (
+                $"{exit.Crash?.Result.ToText() ?? Invariant($"failed with code {exit.Code}")} {after}",
+                TextStyle.Bad
+            ),
             ProgramStatus.Lost => ("was lost with its node", TextStyle.Bad),
             _ => ($"was killed {after}", TextStyle.Warning),
         };

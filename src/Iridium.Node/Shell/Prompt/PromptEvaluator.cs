@@ -5,7 +5,9 @@ using Limits = Iridium.Vm.Isa.Limits;
 
 namespace Iridium.Node.Shell;
 
-/// <summary>Evaluates what is typed at a prompt in an <see cref="IInteractiveSession"/>, one evaluation at a time.</summary>
+/// <summary>
+/// Evaluates what is typed at a prompt in an <see cref="IInteractiveSession"/>, one evaluation at a time.
+/// </summary>
 internal sealed class PromptEvaluator : IAsyncDisposable
 {
     private readonly IIridiumClient _client;
@@ -18,13 +20,22 @@ internal sealed class PromptEvaluator : IAsyncDisposable
 
     /// <param name="lookupTimeout">How long to look for programs that an undefined name may refer to.</param>
     /// <param name="publish">Receives the events. The VM's output is not read further until its task completes.</param>
-    public PromptEvaluator(IIridiumClient client, Limits limits, TimeSpan lookupTimeout, Func<PromptEvent, Task> publish)
+    public PromptEvaluator(
+        IIridiumClient client,
+        Limits limits,
+        TimeSpan lookupTimeout,
+        Func<PromptEvent, Task> publish
+    )
     {
         (_client, _limits, _lookupTimeout, _publish) = (client, limits, lookupTimeout, publish);
         _vm = Task.Run(OpenAsync);
     }
 
-    private sealed record PromptVm(IInteractiveSession Session, PromptMachines Machines, IAsyncEnumerator<ProgramUpdate> Updates);
+    private sealed record PromptVm(
+        IInteractiveSession Session,
+        PromptMachines Machines,
+        IAsyncEnumerator<ProgramUpdate> Updates
+    );
 
     private sealed class Evaluation
     {
@@ -50,22 +61,33 @@ internal sealed class PromptEvaluator : IAsyncDisposable
         InvokeAsync((machines, _) => machines.View(part), cancellationToken);
 
     /// <returns><see langword="false"/> if nothing was cleared because an evaluation is running.</returns>
-    public Task<bool> ClearAsync(VmPart part, CancellationToken cancellationToken) => InvokeAsync(
-        (machines, isRunning) =>
-        {
-            if (!isRunning) machines.Clear(part);
-            return !isRunning;
-        },
-        cancellationToken);
+    public Task<bool> ClearAsync(VmPart part, CancellationToken cancellationToken) =>
+        InvokeAsync(
+            (machines, isRunning) =>
+            {
+                if (!isRunning)
+                    machines.Clear(part);
+                return !isRunning;
+            },
+            cancellationToken
+        );
 
-    /// <summary>Completes a Python name such as <c>order.cou</c>, or a function of a program such as <c>counter.a</c>.</summary>
+    /// <summary>
+    /// Completes a Python name such as <c>order.cou</c>, or a function of a program such as <c>counter.a</c>.
+    /// </summary>
     public async Task<ImmutableArray<string>> CompleteAsync(string typed, CancellationToken cancellationToken)
     {
         ImmutableArray<string> known = await InvokeAsync((machines, _) => machines.Complete(typed), cancellationToken);
-        if (!known.IsEmpty || typed.Split('.') is not [{ Length: > 0 } program, _]) return known;
+        if (!known.IsEmpty || typed.Split('.') is not [{ Length: > 0 } program, _])
+            return known;
         ProgramInspection inspection = await _client.GetProgram(program).InspectAsync(0, cancellationToken);
-        return [.. inspection.Functions.Select(function => $"{program}.{function}")
-            .Where(name => name.StartsWith(typed, StringComparison.Ordinal)).Order(StringComparer.Ordinal)];
+        return
+        [
+            .. inspection
+                .Functions.Select(function => $"{program}.{function}")
+                .Where(name => name.StartsWith(typed, StringComparison.Ordinal))
+                .Order(StringComparer.Ordinal),
+        ];
     }
 
     public async ValueTask DisposeAsync()
@@ -78,8 +100,10 @@ internal sealed class PromptEvaluator : IAsyncDisposable
     {
         IInteractiveSession session = await _client.OpenSessionAsync(_disposed.Token);
         return new PromptVm(
-            session, new PromptMachines(_limits, Guid.NewGuid()),
-            session.Program.SubscribeAsync(0, _disposed.Token).GetAsyncEnumerator(_disposed.Token));
+            session,
+            new PromptMachines(_limits, Guid.NewGuid()),
+            session.Program.SubscribeAsync(0, _disposed.Token).GetAsyncEnumerator(_disposed.Token)
+        );
     }
 
     private static async Task CloseAsync(Task<PromptVm> vm)
@@ -122,22 +146,29 @@ internal sealed class PromptEvaluator : IAsyncDisposable
     {
         CancellationToken interrupted = evaluation.Interrupted.Token;
         PromptVm vm = await _vm.WaitAsync(interrupted);
-        ImmutableArray<string> unknown = await vm.Session.InvokeAsync(_ => vm.Machines.UnknownNames(source), _disposed.Token);
+        ImmutableArray<string> unknown = await vm.Session.InvokeAsync(
+            _ => vm.Machines.UnknownNames(source),
+            _disposed.Token
+        );
         bool[] exists = await Task.WhenAll(unknown.Select(name => IsProgramAsync(name, interrupted)));
         interrupted.ThrowIfCancellationRequested();
 
         PromptEvent? outcome = null;
         await vm.Session.EvaluateAsync(
             () => vm.Machines.Prepare(source, unknown.Where((_, index) => exists[index]), out outcome),
-            (source as PromptSource.AssemblyFile)?.Arguments ?? [], _disposed.Token);
-        if (outcome is not null) return outcome;
+            (source as PromptSource.AssemblyFile)?.Arguments ?? [],
+            _disposed.Token
+        );
+        if (outcome is not null)
+            return outcome;
 
         ProgramExit exit;
         await using (interrupted.Register(() => _ = vm.Session.InterruptAsync(_disposed.Token)))
         {
             exit = await ReadUntilExitAsync(vm, evaluation);
         }
-        if (exit.Status == ProgramStatus.Terminated) return new PromptEvent.Ended(default, null);
+        if (exit.Status == ProgramStatus.Terminated)
+            return new PromptEvent.Ended(default, null);
         return await vm.Session.InvokeAsync(_ => vm.Machines.Finish(exit.Crash), _disposed.Token);
     }
 
@@ -163,11 +194,16 @@ internal sealed class PromptEvaluator : IAsyncDisposable
 
     private async Task ForwardInputAsync(IProgramHandle program, Evaluation evaluation)
     {
-        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(evaluation.Interrupted.Token, _disposed.Token);
+        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(
+            evaluation.Interrupted.Token,
+            _disposed.Token
+        );
         try
         {
             string? line = await evaluation.Input.Reader.ReadAsync(waiting.Token);
-            await (line is null ? program.CloseInputAsync(_disposed.Token) : program.WriteLineAsync(line, _disposed.Token));
+            await (
+                line is null ? program.CloseInputAsync(_disposed.Token) : program.WriteLineAsync(line, _disposed.Token)
+            );
         }
         catch (OperationCanceledException) when (evaluation.Interrupted.IsCancellationRequested)
         {
@@ -181,7 +217,8 @@ internal sealed class PromptEvaluator : IAsyncDisposable
         timeout.CancelAfter(_lookupTimeout);
         try
         {
-            // A deployment's singleton is created by its first call; a program started with start() has no deployment of its name.
+            // A deployment's singleton is created by its first call; a program started with start() has no deployment
+            // of its name.
             return await _client.GetDeploymentAsync(name, timeout.Token) is { } deployment
                 ? deployment.Kind == ProgramKind.Service
                 : await _client.GetProgram(name).DescribeAsync(timeout.Token) is { Kind: ProgramKind.Service };

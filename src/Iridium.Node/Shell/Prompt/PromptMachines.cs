@@ -23,9 +23,13 @@ internal sealed class PromptMachines(Limits limits, Guid id)
 
     /// <summary>Returns the undefined names whose members the source uses. They may be names of programs.</summary>
     public ImmutableArray<string> UnknownNames(PromptSource source) =>
-        source is PromptSource.Typed typed && !IsAssembly(typed.Text) && IsComplete(typed) ? Python.UnknownNames(typed.Text) : [];
+        source is PromptSource.Typed typed && !IsAssembly(typed.Text) && IsComplete(typed)
+            ? Python.UnknownNames(typed.Text)
+            : [];
 
-    /// <summary>Compiles the source and returns the machine to run, or <see langword="null"/> if there is nothing to run.</summary>
+    /// <summary>
+    /// Compiles the source and returns the machine to run, or <see langword="null"/> if there is nothing to run.
+    /// </summary>
     /// <param name="programs">The names from <see cref="UnknownNames"/> that are programs.</param>
     /// <param name="outcome">The evaluation's final event if there is nothing to run.</param>
     public Machine? Prepare(PromptSource source, IEnumerable<string> programs, out PromptEvent? outcome)
@@ -33,7 +37,9 @@ internal sealed class PromptMachines(Limits limits, Guid id)
         outcome = source switch
         {
             PromptSource.AssemblyFile file => AppendAssembly(file),
-            _ when IsAssembly(source.Text) => AppendAssembly(new PromptSource.AssemblyFile(source.Text, "line", [], null)),
+            _ when IsAssembly(source.Text) => AppendAssembly(
+                new PromptSource.AssemblyFile(source.Text, "line", [], null)
+            ),
             _ => AppendPython((PromptSource.Typed)source, programs),
         };
         return outcome is null ? _current : null;
@@ -48,7 +54,8 @@ internal sealed class PromptMachines(Limits limits, Guid id)
         if (machine.Values is null)
             return new(result, result.Stop == Stop.Crashed ? (crash ?? CrashReport.Of(machine, [])).ToText() : null);
         // Reaching the end of Python source is not worth a message.
-        if (result is { Stop: Stop.Halted, Code: 0 }) result = result with { Stop = Stop.RanOff };
+        if (result is { Stop: Stop.Halted, Code: 0 })
+            result = result with { Stop = Stop.RanOff };
         return new(result, LimitTexts.Traceback(machine));
     }
 
@@ -58,9 +65,15 @@ internal sealed class PromptMachines(Limits limits, Guid id)
         return part switch
         {
             VmPart.Registers => new VmView.Registers(
-                [.. machine.Registers], [.. machine.FloatRegisters],
-                machine.ProgramCounter, machine.EqualFlag, machine.Remainder, machine.LoopCounter,
-                machine.Stack.Length, machine.HeapBytes),
+                [.. machine.Registers],
+                [.. machine.FloatRegisters],
+                machine.ProgramCounter,
+                machine.EqualFlag,
+                machine.Remainder,
+                machine.LoopCounter,
+                machine.Stack.Length,
+                machine.HeapBytes
+            ),
             VmPart.Program => new VmView.Program(_assembly.Listing()),
             VmPart.Symbols => new VmView.Symbols(_assembly.Symbols.Symbols),
             VmPart.Variables => new VmView.Variables(_python?.Variables() ?? []),
@@ -87,26 +100,34 @@ internal sealed class PromptMachines(Limits limits, Guid id)
 
     public ImmutableArray<string> Complete(string typed) => Python.Complete(typed);
 
-    private static bool IsComplete(PromptSource.Typed typed) => typed.IsComplete || InteractivePython.IsCompleteInput(typed.Text);
+    private static bool IsComplete(PromptSource.Typed typed) =>
+        typed.IsComplete || InteractivePython.IsCompleteInput(typed.Text);
 
-    private bool IsAssembly(string source) => TypedLanguage.IsAssembly(
-        source, word => InteractivePython.IsPythonName(word) || _python?.HasVariable(word) == true);
+    private bool IsAssembly(string source) =>
+        TypedLanguage.IsAssembly(source, word =>
+            InteractivePython.IsPythonName(word) || _python?.HasVariable(word) == true
+        );
 
     private PromptEvent? AppendAssembly(PromptSource.AssemblyFile file)
     {
         AppendResult appended = _assembly.Append(file.Text, file.Name, file.Include);
-        if (!appended.Succeeded) return new PromptEvent.Rejected([.. appended.Diagnostics.Select(error => error.ToText())]);
-        if (!appended.IsReady) return new PromptEvent.Ended(new RunResult(Stop.RanOff, Fault.None, 0, 0), null);
+        if (!appended.Succeeded)
+            return new PromptEvent.Rejected([.. appended.Diagnostics.Select(error => error.ToText())]);
+        if (!appended.IsReady)
+            return new PromptEvent.Ended(new RunResult(Stop.RanOff, Fault.None, 0, 0), null);
         _current = _assembly.Machine;
         return null;
     }
 
     private PromptEvent? AppendPython(PromptSource.Typed typed, IEnumerable<string> programs)
     {
-        if (!IsComplete(typed)) return new PromptEvent.Incomplete();
+        if (!IsComplete(typed))
+            return new PromptEvent.Incomplete();
         ImmutableArray<SourceError> errors = Python.Append(typed.Text);
-        if (!errors.IsEmpty) return new PromptEvent.Rejected([.. errors.Select(error => error.ToText())]);
-        foreach (string program in programs) Python.AddProgram(program);
+        if (!errors.IsEmpty)
+            return new PromptEvent.Rejected([.. errors.Select(error => error.ToText())]);
+        foreach (string program in programs)
+            Python.AddProgram(program);
         _current = Python.Machine;
         return null;
     }

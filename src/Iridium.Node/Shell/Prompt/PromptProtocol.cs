@@ -14,8 +14,12 @@ internal abstract record PromptSource(string Text)
     /// <summary>An assembly file.</summary>
     /// <param name="Name">The file name that errors show.</param>
     /// <param name="Include">Resolves the files that it includes.</param>
-    public sealed record AssemblyFile(string Text, string Name, ImmutableArray<string> Arguments, SourceResolver? Include)
-        : PromptSource(Text);
+    public sealed record AssemblyFile(
+        string Text,
+        string Name,
+        ImmutableArray<string> Arguments,
+        SourceResolver? Include
+    ) : PromptSource(Text);
 }
 
 /// <summary>The progress of an evaluation. Every evaluation ends with exactly one event that is neither
@@ -63,9 +67,15 @@ internal abstract record VmView
     private VmView() { }
 
     public sealed record Registers(
-        ImmutableArray<int> Integers, ImmutableArray<double> Floats,
-        int ProgramCounter, bool EqualFlag, int Remainder, uint LoopCounter, int StackSlots, int HeapBytes)
-        : VmView;
+        ImmutableArray<int> Integers,
+        ImmutableArray<double> Floats,
+        int ProgramCounter,
+        bool EqualFlag,
+        int Remainder,
+        uint LoopCounter,
+        int StackSlots,
+        int HeapBytes
+    ) : VmView;
 
     /// <param name="Listing">The disassembly, one line per instruction.</param>
     public sealed record Program(string Listing) : VmView;

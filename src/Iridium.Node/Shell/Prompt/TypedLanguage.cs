@@ -13,15 +13,20 @@ internal static partial class TypedLanguage
     [GeneratedRegex(@"^[^'""#]*\$\d")]
     private static partial Regex Register { get; }
 
-    /// <param name="isName">Returns whether a word is defined in Python, which hides an instruction of that name.</param>
+    /// <param name="isName">
+    /// Returns whether a word is defined in Python, which hides an instruction of that name.
+    /// </param>
     public static bool IsAssembly(string line, Func<string, bool> isName)
     {
         // Python has no registers, so a line with one is meant as assembly.
-        if (line.TrimStart() is ['.' or ';', ..] || Register.IsMatch(line)) return true;
+        if (line.TrimStart() is ['.' or ';', ..] || Register.IsMatch(line))
+            return true;
         Match shape = Shape.Match(line);
         string word = shape.Groups["word"].Value;
-        if (word.Length == 0) return shape.Groups["label"] is { Success: true } label && !isName(label.Value);
-        return shape.Groups["rest"].Success && InstructionSet.Find(word) is { Version: <= InstructionSet.NewestVersion }
+        if (word.Length == 0)
+            return shape.Groups["label"] is { Success: true } label && !isName(label.Value);
+        return shape.Groups["rest"].Success
+            && InstructionSet.Find(word) is { Version: <= InstructionSet.NewestVersion }
             && !isName(word);
     }
 }

@@ -66,7 +66,8 @@ internal readonly record struct DoubleDouble(double High, double Low)
 
     public static DoubleDouble Sqrt(DoubleDouble number)
     {
-        if (number.High <= 0) return 0;
+        if (number.High <= 0)
+            return 0;
         double root = Math.Sqrt(number.High);
         return Ordered(root, (number - Product(root, root)).High / (2 * root));
     }

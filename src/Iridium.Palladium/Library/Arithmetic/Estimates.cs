@@ -3,15 +3,20 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Arithmetic;
 
 /// <summary>
-/// Table-driven estimates of elementary functions with about 65 correct bits. That decides the correctly rounded result of all but one
-/// call in several hundred, in a tenth of the time that the full series in <see cref="Exponentials"/> and <see cref="Trigonometry"/> take.
+/// Table-driven estimates of elementary functions with about 65 correct bits. That decides the correctly rounded result
+/// of all but one call in several hundred, in a tenth of the time that the full series in <see cref="Exponentials"/>
+/// and <see cref="Trigonometry"/> take.
 /// </summary>
 internal static class Estimates
 {
-    /// <summary>A bound on the relative error of <see cref="Exp"/> and <see cref="Log"/>: 2 to the power of -65.</summary>
+    /// <summary>
+    /// A bound on the relative error of <see cref="Exp"/> and <see cref="Log"/>: 2 to the power of -65.
+    /// </summary>
     public const double Error = 1.0 / (1L << 60) / 32;
 
-    /// <summary>The largest argument of <see cref="Exp"/>, whose result is then far from overflow and underflow.</summary>
+    /// <summary>
+    /// The largest argument of <see cref="Exp"/>, whose result is then far from overflow and underflow.
+    /// </summary>
     public const double MaxExponent = 700;
 
     /// <summary>The largest argument of <see cref="Sine"/>.</summary>
@@ -31,8 +36,17 @@ internal static class Estimates
     {
         double steps = Math.Round(number.High * (Steps / Exponentials.Ln2.High));
         DoubleDouble step = Exponentials.Ln2.Scale(1.0 / Steps);
-        (double rest, double restLow) = DoubleDouble.Sum(Math.FusedMultiplyAdd(-steps, step.High, number.High), number.Low - steps * step.Low);
-        double tail = restLow + rest * (restLow + rest * (1.0 / 2 + rest * (1.0 / 6 + rest * (1.0 / 24 + rest * (1.0 / 120 + rest * (1.0 / 720))))));
+        (double rest, double restLow) = DoubleDouble.Sum(
+            Math.FusedMultiplyAdd(-steps, step.High, number.High),
+            number.Low - steps * step.Low
+        );
+        double tail =
+            restLow
+            + rest
+                * (
+                    restLow
+                    + rest * (1.0 / 2 + rest * (1.0 / 6 + rest * (1.0 / 24 + rest * (1.0 / 120 + rest * (1.0 / 720)))))
+                );
         DoubleDouble power = Powers.OfTwo[(int)steps & (Steps - 1)];
         scale = BitConverter.Int64BitsToDouble(1023L + ((int)steps >> 7) << 52);
         DoubleDouble product = DoubleDouble.Product(power.High, rest);
@@ -51,30 +65,56 @@ internal static class Estimates
         DoubleDouble product = DoubleDouble.Product(part, inverse);
         (double rest, double restLow) = DoubleDouble.Sum(product.High - 1, product.Low);
         DoubleDouble square = DoubleDouble.Product(rest, rest);
-        double tail = 1.0 / 3 - rest * (1.0 / 4 - rest * (1.0 / 5 - rest * (1.0 / 6 - rest * (1.0 / 7 - rest * (1.0 / 8 - rest * (1.0 / 9 - rest * (1.0 / 10)))))));
+        double tail =
+            1.0 / 3
+            - rest
+                * (
+                    1.0 / 4
+                    - rest
+                        * (
+                            1.0 / 5
+                            - rest
+                                * (1.0 / 6 - rest * (1.0 / 7 - rest * (1.0 / 8 - rest * (1.0 / 9 - rest * (1.0 / 10)))))
+                        )
+                );
         DoubleDouble series = DoubleDouble.Sum(rest, -square.High / 2);
         double low = series.Low + (restLow - rest * restLow - square.Low / 2) + square.High * rest * tail;
         DoubleDouble whole = DoubleDouble.Product(power, Exponentials.Ln2.High);
         DoubleDouble known = DoubleDouble.Sum(whole.High, logarithm.High);
         DoubleDouble sum = DoubleDouble.Sum(known.High, series.High);
-        return DoubleDouble.Sum(sum.High, sum.Low + known.Low + whole.Low + power * Exponentials.Ln2.Low + logarithm.Low + low);
+        return DoubleDouble.Sum(
+            sum.High,
+            sum.Low + known.Low + whole.Low + power * Exponentials.Ln2.Low + logarithm.Low + low
+        );
     }
 
-    /// <summary>The sine of an angle plus a number of right angles. Its error is at most <see cref="SineError"/>.</summary>
+    /// <summary>
+    /// The sine of an angle plus a number of right angles. Its error is at most <see cref="SineError"/>.
+    /// </summary>
     public static DoubleDouble Sine(double angle, int rightAngles)
     {
         double steps = Math.Round(angle * (Steps / Math.PI));
         DoubleDouble correction = DoubleDouble.Product(-steps, Trigonometry.Pi.Low / Steps);
-        (double rest, double restLow) = DoubleDouble.Sum(Math.FusedMultiplyAdd(-steps, Math.PI / Steps, angle), correction.High);
+        (double rest, double restLow) = DoubleDouble.Sum(
+            Math.FusedMultiplyAdd(-steps, Math.PI / Steps, angle),
+            correction.High
+        );
         restLow += correction.Low;
         int index = (int)steps + rightAngles * (Steps / 2);
-        (DoubleDouble sine, DoubleDouble cosine) = (Sines.OfSteps[index & (2 * Steps - 1)], Sines.OfSteps[index + Steps / 2 & (2 * Steps - 1)]);
+        (DoubleDouble sine, DoubleDouble cosine) = (
+            Sines.OfSteps[index & (2 * Steps - 1)],
+            Sines.OfSteps[index + Steps / 2 & (2 * Steps - 1)]
+        );
         double square = rest * rest;
         double sineTail = restLow - rest * square * (1.0 / 6 - square * (1.0 / 120 - square * (1.0 / 5040)));
-        double cosineTail = rest * restLow + square * (1.0 / 2 - square * (1.0 / 24 - square * (1.0 / 720 - square * (1.0 / 40320))));
+        double cosineTail =
+            rest * restLow + square * (1.0 / 2 - square * (1.0 / 24 - square * (1.0 / 720 - square * (1.0 / 40320))));
         DoubleDouble product = DoubleDouble.Product(cosine.High, rest);
         DoubleDouble sum = DoubleDouble.Sum(sine.High, product.High);
-        return DoubleDouble.Sum(sum.High, sum.Low + product.Low + sine.Low + cosine.Low * rest + cosine.High * sineTail - sine.High * cosineTail);
+        return DoubleDouble.Sum(
+            sum.High,
+            sum.Low + product.Low + sine.Low + cosine.Low * rest + cosine.High * sineTail - sine.High * cosineTail
+        );
     }
 
     /// <summary>The second term covers the reduction of a large angle, which matters near a zero.</summary>
@@ -84,30 +124,38 @@ internal static class Estimates
 
     private static class Powers
     {
-        public static readonly DoubleDouble[] OfTwo = Table(Steps, static step => Exponentials.Small(Exponentials.Ln2 * ((double)step / Steps)) + 1);
+        public static readonly DoubleDouble[] OfTwo = Table(Steps, static step =>
+            Exponentials.Small(Exponentials.Ln2 * ((double)step / Steps)) + 1
+        );
     }
 
     private static class Logarithms
     {
         public const int First = Steps * 3 / 4;
 
-        public static readonly (double Inverse, DoubleDouble Logarithm)[] Nearest =
-            Table(First + 1, static step => ((double)Steps / (First + step), -Exponentials.LogExact((double)Steps / (First + step))));
+        public static readonly (double Inverse, DoubleDouble Logarithm)[] Nearest = Table(First + 1, static step =>
+            ((double)Steps / (First + step), -Exponentials.LogExact((double)Steps / (First + step)))
+        );
     }
 
     private static class Sines
     {
-        public static readonly DoubleDouble[] OfSteps = Table(2 * Steps, static step => step < Steps ? OfHalfTurn(step) : -OfHalfTurn(step - Steps));
+        public static readonly DoubleDouble[] OfSteps = Table(2 * Steps, static step =>
+            step < Steps ? OfHalfTurn(step) : -OfHalfTurn(step - Steps)
+        );
 
-        private static DoubleDouble OfHalfTurn(int step) => (step = Math.Min(step, Steps - step)) <= Steps / 4
-            ? Trigonometry.Sine(Trigonometry.Pi * ((double)step / Steps)) : Trigonometry.Cosine(Trigonometry.Pi * (0.5 - (double)step / Steps));
+        private static DoubleDouble OfHalfTurn(int step) =>
+            (step = Math.Min(step, Steps - step)) <= Steps / 4
+                ? Trigonometry.Sine(Trigonometry.Pi * ((double)step / Steps))
+                : Trigonometry.Cosine(Trigonometry.Pi * (0.5 - (double)step / Steps));
     }
 
     [Bounded("It builds static tables.")]
     private static T[] Table<T>(int count, Func<int, T> entry)
     {
         var table = new T[count];
-        for (int index = 0; index < count; index++) table[index] = entry(index);
+        for (int index = 0; index < count; index++)
+            table[index] = entry(index);
         return table;
     }
 }

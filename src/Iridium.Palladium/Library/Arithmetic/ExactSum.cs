@@ -27,10 +27,12 @@ internal sealed class ExactSum
         for (int index = 0; index < _parts.Count; index++)
         {
             DoubleDouble sum = DoubleDouble.Sum(number, _parts[index]);
-            if (sum.Low != 0) _parts[kept++] = sum.Low;
+            if (sum.Low != 0)
+                _parts[kept++] = sum.Low;
             number = sum.High;
         }
-        if (double.IsInfinity(number)) throw ProgramErrors.Overflow("intermediate overflow in fsum");
+        if (double.IsInfinity(number))
+            throw ProgramErrors.Overflow("intermediate overflow in fsum");
         _parts.RemoveRange(kept, _parts.Count - kept);
         _parts.Add(number);
     }
@@ -38,9 +40,11 @@ internal sealed class ExactSum
     /// <summary>The float nearest to the sum.</summary>
     public double Round()
     {
-        if (_isSpecial) return _special;
+        if (_isSpecial)
+            return _special;
         int index = _parts.Count - 1;
-        if (index < 0) return 0;
+        if (index < 0)
+            return 0;
         double high = _parts[index];
         double low = 0;
         while (index > 0 && low == 0)
@@ -53,7 +57,8 @@ internal sealed class ExactSum
         {
             double twice = low * 2;
             double next = high + twice;
-            if (twice == next - high) high = next;
+            if (twice == next - high)
+                high = next;
         }
         return high;
     }

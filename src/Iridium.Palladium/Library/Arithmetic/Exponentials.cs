@@ -19,21 +19,29 @@ internal static class Exponentials
 
     public static double Exp(double number)
     {
-        if (TryEstimateExp(number, Estimates.Error, out double estimate)) return estimate;
-        if (double.IsNaN(number)) return number;
-        if (number > 710) return double.PositiveInfinity;
-        if (number < -746) return 0;
+        if (TryEstimateExp(number, Estimates.Error, out double estimate))
+            return estimate;
+        if (double.IsNaN(number))
+            return number;
+        if (number > 710)
+            return double.PositiveInfinity;
+        if (number < -746)
+            return 0;
         return Round(Exp(number, out int power), power);
     }
 
     /// <summary><c>exp(number) - 1</c> without losing digits near 0.</summary>
     public static double Expm1(double number)
     {
-        if (double.IsNaN(number) || number == 0 || number > 710) return number > 710 ? double.PositiveInfinity : number;
-        if (number < -60) return -1;
-        if (Math.Abs(number) < 0.5) return Small(number).High;
+        if (double.IsNaN(number) || number == 0 || number > 710)
+            return number > 710 ? double.PositiveInfinity : number;
+        if (number < -60)
+            return -1;
+        if (Math.Abs(number) < 0.5)
+            return Small(number).High;
         DoubleDouble result = Exp(number, out int power);
-        if (power > 1000) return Round(result, power);
+        if (power > 1000)
+            return Round(result, power);
         return (result.Scale(Math.ScaleB(1, power)) - 1).High;
     }
 
@@ -47,8 +55,11 @@ internal static class Exponentials
     public static double Log1p(double number)
     {
         if (!(number > -1) || double.IsInfinity(number))
-            return number == -1 ? double.NegativeInfinity : number < -1 ? double.NaN : number;
-        if (Math.Abs(number) < 1e-3) return number == 0 ? number : NearOne(number).High;
+            return number == -1 ? double.NegativeInfinity
+                : number < -1 ? double.NaN
+                : number;
+        if (Math.Abs(number) < 1e-3)
+            return number == 0 ? number : NearOne(number).High;
         DoubleDouble sum = DoubleDouble.Sum(1, number);
         return (LogExact(sum.High) + sum.Low / sum.High).High;
     }
@@ -63,22 +74,35 @@ internal static class Exponentials
     [Bounded("Floats only.")]
     public static double Pow(double number, double exponent)
     {
-        if (exponent == 0 || number == 1) return 1;
-        if (exponent == 1) return number;
-        if (exponent == 2) return number * number;
-        if (!double.IsFinite(number) || !double.IsFinite(exponent) || number == 0) return Math.Pow(number, exponent);
+        if (exponent == 0 || number == 1)
+            return 1;
+        if (exponent == 1)
+            return number;
+        if (exponent == 2)
+            return number * number;
+        if (!double.IsFinite(number) || !double.IsFinite(exponent) || number == 0)
+            return Math.Pow(number, exponent);
         bool isInteger = exponent == Math.Floor(exponent);
-        if (number < 0 && !isInteger) return double.NaN;
-        if (exponent == 0.5) return Math.Sqrt(number);
+        if (number < 0 && !isInteger)
+            return double.NaN;
+        if (exponent == 0.5)
+            return Math.Sqrt(number);
         bool isNegative = number < 0 && Math.Abs(exponent) < 9007199254740992 && (long)exponent % 2 != 0;
-        if (double.IsNormal(number) && exponent is not (3 or 4) && Estimates.Log(Math.Abs(number)) * exponent is var product
-            && TryEstimateExp(product, Estimates.Error * (1 + Math.Abs(product.High)), out double estimate))
+        if (
+            double.IsNormal(number)
+            && exponent is not (3 or 4)
+            && Estimates.Log(Math.Abs(number)) * exponent is var product
+            && TryEstimateExp(product, Estimates.Error * (1 + Math.Abs(product.High)), out double estimate)
+        )
             return isNegative ? -estimate : estimate;
         // Only multiplication gets a result exactly that is halfway between two floats.
-        if (isInteger && exponent > 0 && exponent * (Math.Abs(Math.ILogB(number)) + 1) < 900) return Multiply(number, (int)exponent);
+        if (isInteger && exponent > 0 && exponent * (Math.Abs(Math.ILogB(number)) + 1) < 900)
+            return Multiply(number, (int)exponent);
         // Beyond this exponent, only a base of 1 gives a finite nonzero result, and the product would overflow.
         DoubleDouble logarithm = LogExact(Math.Abs(number)) * Math.Clamp(exponent, -1e30, 1e30);
-        double result = logarithm.High > 710 ? double.PositiveInfinity : logarithm.High < -746 ? 0
+        double result =
+            logarithm.High > 710 ? double.PositiveInfinity
+            : logarithm.High < -746 ? 0
             : Round(Exp(logarithm, out int power), power);
         return isNegative ? -result : result;
     }
@@ -95,10 +119,13 @@ internal static class Exponentials
 
     public static double Sinh(double number)
     {
-        if (!double.IsFinite(number) || number == 0) return number;
+        if (!double.IsFinite(number) || number == 0)
+            return number;
         double size = Math.Abs(number);
-        if (size > 711) return number > 0 ? double.PositiveInfinity : double.NegativeInfinity;
-        if (size > 700) return Math.CopySign(Round(Exp(size, out int large), large - 1), number);
+        if (size > 711)
+            return number > 0 ? double.PositiveInfinity : double.NegativeInfinity;
+        if (size > 700)
+            return Math.CopySign(Round(Exp(size, out int large), large - 1), number);
         DoubleDouble growth = size < 0.5 ? Small(size) : Exp(size, out int power) * Power(power) - 1;
         return Math.CopySign((growth + growth / (growth + 1)).High / 2, number);
     }
@@ -106,20 +133,27 @@ internal static class Exponentials
     public static double Cosh(double number)
     {
         number = Math.Abs(number);
-        if (!(number <= 711)) return double.IsNaN(number) ? number : double.PositiveInfinity;
+        if (!(number <= 711))
+            return double.IsNaN(number) ? number : double.PositiveInfinity;
         DoubleDouble result = Exp(number, out int power);
-        if (number > 700) return Round(result, power - 1);
+        if (number > 700)
+            return Round(result, power - 1);
         result *= Power(power);
         return (result + (DoubleDouble)1 / result).High / 2;
     }
 
     public static double Tanh(double number)
     {
-        if (double.IsNaN(number) || number == 0) return number;
+        if (double.IsNaN(number) || number == 0)
+            return number;
         double size = Math.Abs(number);
-        if (size > 22) return Math.Sign(number);
-        if (size > 0.125 && Estimates.Exp(2 * size, out double scale).Scale(scale) is var exponential
-            && Estimates.TryRound((exponential - 1) / (exponential + 1), Estimates.Error, out double estimate))
+        if (size > 22)
+            return Math.Sign(number);
+        if (
+            size > 0.125
+            && Estimates.Exp(2 * size, out double scale).Scale(scale) is var exponential
+            && Estimates.TryRound((exponential - 1) / (exponential + 1), Estimates.Error, out double estimate)
+        )
             return Math.CopySign(estimate, number);
         DoubleDouble growth = size < 0.25 ? Small(2 * size) : Exp(2 * size, out int power) * Power(power) - 1;
         return Math.CopySign((growth / (growth + 2)).High, number);
@@ -136,7 +170,8 @@ internal static class Exponentials
             power++;
         }
         DoubleDouble result;
-        if (Math.Abs(part - 1) < 1e-3) result = NearOne(part - 1);
+        if (Math.Abs(part - 1) < 1e-3)
+            result = NearOne(part - 1);
         else
         {
             // One Newton step doubles the precision of the C library's result.
@@ -150,7 +185,8 @@ internal static class Exponentials
     private static bool TryEstimateExp(DoubleDouble number, double relativeError, out double result)
     {
         result = 0;
-        if (!(Math.Abs(number.High) < Estimates.MaxExponent)) return false;
+        if (!(Math.Abs(number.High) < Estimates.MaxExponent))
+            return false;
         bool isDecided = Estimates.TryRound(Estimates.Exp(number, out double scale), 2 * relativeError, out result);
         result *= scale;
         return isDecided;
@@ -159,11 +195,14 @@ internal static class Exponentials
     private static double Logarithm(double number, DoubleDouble divisor)
     {
         if (!(number > 0) || double.IsInfinity(number))
-            return number == 0 ? double.NegativeInfinity : number < 0 ? double.NaN : number;
+            return number == 0 ? double.NegativeInfinity
+                : number < 0 ? double.NaN
+                : number;
         if (double.IsNormal(number))
         {
             DoubleDouble estimate = divisor.High == 1 ? Estimates.Log(number) : Estimates.Log(number) / divisor;
-            if (Estimates.TryRound(estimate, Math.Abs(estimate.High) * Estimates.Error, out double rounded)) return rounded;
+            if (Estimates.TryRound(estimate, Math.Abs(estimate.High) * Estimates.Error, out double rounded))
+                return rounded;
         }
         DoubleDouble result = LogExact(number);
         return divisor.High == 1 ? result.High : (result / divisor).High;
@@ -176,7 +215,8 @@ internal static class Exponentials
         DoubleDouble part = (DoubleDouble)rest / DoubleDouble.Sum(2, rest);
         DoubleDouble square = part * part;
         DoubleDouble sum = 0;
-        for (int term = 11; term >= 1; term -= 2) sum = sum * square + (DoubleDouble)2 / term;
+        for (int term = 11; term >= 1; term -= 2)
+            sum = sum * square + (DoubleDouble)2 / term;
         return sum * part;
     }
 
@@ -194,9 +234,11 @@ internal static class Exponentials
     {
         DoubleDouble part = number.Scale(1.0 / (1 << Halvings));
         DoubleDouble sum = Inverses[Terms];
-        for (int term = Terms - 1; term >= 1; term--) sum = sum * part + Inverses[term];
+        for (int term = Terms - 1; term >= 1; term--)
+            sum = sum * part + Inverses[term];
         sum *= part;
-        for (int step = 0; step < Halvings; step++) sum = sum * sum + sum.Scale(2);
+        for (int step = 0; step < Halvings; step++)
+            sum = sum * sum + sum.Scale(2);
         return sum;
     }
 
@@ -208,7 +250,8 @@ internal static class Exponentials
     {
         var inverses = new DoubleDouble[Terms + 1];
         inverses[0] = 1;
-        for (int term = 1; term <= Terms; term++) inverses[term] = inverses[term - 1] / term;
+        for (int term = 1; term <= Terms; term++)
+            inverses[term] = inverses[term - 1] / term;
         return inverses;
     }
 }

@@ -21,8 +21,10 @@ internal static class Trigonometry
 
     public static double Sin(double number)
     {
-        if (TryEstimateSine(number, 0, out double estimate)) return estimate;
-        if (number == 0 || !double.IsFinite(number)) return number == 0 ? number : double.NaN;
+        if (TryEstimateSine(number, 0, out double estimate))
+            return estimate;
+        if (number == 0 || !double.IsFinite(number))
+            return number == 0 ? number : double.NaN;
         int turn = Reduce(number, out DoubleDouble rest);
         DoubleDouble result = (turn & 1) == 0 ? Sine(rest) : Cosine(rest);
         return (turn & 2) == 0 ? result.High : -result.High;
@@ -30,8 +32,10 @@ internal static class Trigonometry
 
     public static double Cos(double number)
     {
-        if (TryEstimateSine(number, 1, out double estimate)) return estimate;
-        if (!double.IsFinite(number)) return double.NaN;
+        if (TryEstimateSine(number, 1, out double estimate))
+            return estimate;
+        if (!double.IsFinite(number))
+            return double.NaN;
         int turn = Reduce(number, out DoubleDouble rest) + 1;
         DoubleDouble result = (turn & 1) == 0 ? Sine(rest) : Cosine(rest);
         return (turn & 2) == 0 ? result.High : -result.High;
@@ -39,28 +43,37 @@ internal static class Trigonometry
 
     public static double Tan(double number)
     {
-        if (number == 0 || !double.IsFinite(number)) return number == 0 ? number : double.NaN;
+        if (number == 0 || !double.IsFinite(number))
+            return number == 0 ? number : double.NaN;
         int turn = Reduce(number, out DoubleDouble rest);
         (DoubleDouble sine, DoubleDouble cosine) = (Sine(rest), Cosine(rest));
         return (turn & 1) == 0 ? (sine / cosine).High : -(cosine / sine).High;
     }
 
     public static double Asin(double number) =>
-        Math.Abs(number) <= 1 ? number == 0 ? number : Angle(number, Complement(number)) : double.NaN;
+        Math.Abs(number) <= 1
+            ? number == 0
+                ? number
+                : Angle(number, Complement(number))
+            : double.NaN;
 
     public static double Acos(double number) => Math.Abs(number) <= 1 ? Angle(Complement(number), number) : double.NaN;
 
     public static double Atan(double number) =>
-        number == 0 || double.IsNaN(number) ? number : double.IsInfinity(number) ? Math.CopySign(Quarter[0], number)
-            : Math.Abs(number) < 1e-160 ? number : Angle(number, 1);
+        number == 0 || double.IsNaN(number) ? number
+        : double.IsInfinity(number) ? Math.CopySign(Quarter[0], number)
+        : Math.Abs(number) < 1e-160 ? number
+        : Angle(number, 1);
 
     public static double Atan2(double y, double x)
     {
-        if (x == 0 || y == 0 || !double.IsFinite(x) || !double.IsFinite(y)) return Math.Atan2(y, x);
+        if (x == 0 || y == 0 || !double.IsFinite(x) || !double.IsFinite(y))
+            return Math.Atan2(y, x);
         int power = Math.Max(Math.ILogB(x), Math.ILogB(y));
         (double nearX, double nearY) = (Math.ScaleB(x, -power), Math.ScaleB(y, -power));
         // One of them is too small to matter, or to be multiplied exactly.
-        if (Math.Abs(nearX) < 1e-150 || Math.Abs(nearY) < 1e-150) return Math.Atan2(y, x);
+        if (Math.Abs(nearX) < 1e-150 || Math.Abs(nearY) < 1e-150)
+            return Math.Atan2(y, x);
         return Angle(nearY, nearX);
     }
 
@@ -75,17 +88,21 @@ internal static class Trigonometry
     private static double Angle(DoubleDouble y, DoubleDouble x)
     {
         double guess = Math.Atan2(y.High, x.High);
-        if (TryEstimateAngle(y, x, guess, out double estimate)) return estimate;
+        if (TryEstimateAngle(y, x, guess, out double estimate))
+            return estimate;
         int turn = Reduce(guess, out DoubleDouble rest);
         (DoubleDouble sine, DoubleDouble cosine) = (Sine(rest), Cosine(rest));
-        for (; turn > 0; turn--) (sine, cosine) = (cosine, -sine);
+        for (; turn > 0; turn--)
+            (sine, cosine) = (cosine, -sine);
         return (guess + (y * cosine - x * sine) / (x * cosine + y * sine)).High;
     }
 
     private static bool TryEstimateSine(double angle, int rightAngles, out double result)
     {
         result = 0;
-        return Math.Abs(angle) < Estimates.MaxAngle && Estimates.Sine(angle, rightAngles) is var sine && Estimates.TryRound(sine, Estimates.SineError(sine), out result);
+        return Math.Abs(angle) < Estimates.MaxAngle
+            && Estimates.Sine(angle, rightAngles) is var sine
+            && Estimates.TryRound(sine, Estimates.SineError(sine), out result);
     }
 
     private static bool TryEstimateAngle(DoubleDouble y, DoubleDouble x, double guess, out double result)
@@ -100,7 +117,8 @@ internal static class Trigonometry
     private static int Reduce(double number, out DoubleDouble rest)
     {
         double quarters = Math.Round(number / Quarter[0]);
-        if (Math.Abs(quarters) > 1e9) return ReduceExactly(number, out rest);
+        if (Math.Abs(quarters) > 1e9)
+            return ReduceExactly(number, out rest);
         rest = number - DoubleDouble.Product(quarters, Quarter[0]);
         rest -= DoubleDouble.Product(quarters, Quarter[1]);
         rest -= DoubleDouble.Product(quarters, Quarter[2]);
@@ -117,7 +135,8 @@ internal static class Trigonometry
         BigInteger quarters = BigInteger.DivRem(size + (quarter >> 1), quarter, out BigInteger left);
         rest = DoubleDouble.FromFixed(left - (quarter >> 1), QuarterBits);
         int turn = (int)(quarters & 3);
-        if (number > 0) return turn;
+        if (number > 0)
+            return turn;
         rest = -rest;
         return -turn & 3;
     }
@@ -127,7 +146,8 @@ internal static class Trigonometry
     {
         DoubleDouble square = number * number;
         DoubleDouble sum = Inverses[Terms];
-        for (int term = Terms - 2; term >= 1; term -= 2) sum = Inverses[term] - sum * square;
+        for (int term = Terms - 2; term >= 1; term -= 2)
+            sum = Inverses[term] - sum * square;
         return sum * number;
     }
 
@@ -136,7 +156,8 @@ internal static class Trigonometry
     {
         DoubleDouble square = number * number;
         DoubleDouble sum = Inverses[Terms - 1];
-        for (int term = Terms - 3; term >= 0; term -= 2) sum = Inverses[term] - sum * square;
+        for (int term = Terms - 3; term >= 0; term -= 2)
+            sum = Inverses[term] - sum * square;
         return sum;
     }
 
@@ -144,7 +165,8 @@ internal static class Trigonometry
     {
         var inverses = new DoubleDouble[Terms + 1];
         inverses[0] = 1;
-        for (int term = 1; term <= Terms; term++) inverses[term] = inverses[term - 1] / term;
+        for (int term = 1; term <= Terms; term++)
+            inverses[term] = inverses[term - 1] / term;
         return inverses;
     }
 

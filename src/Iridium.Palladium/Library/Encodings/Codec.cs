@@ -9,7 +9,8 @@ namespace Iridium.Palladium.Library;
 internal abstract class Codec(string name)
 {
     /// <summary>Special decoding results: the bytes represent no character, or each represents itself.</summary>
-    public const int Nothing = -1, Verbatim = -2;
+    public const int Nothing = -1,
+        Verbatim = -2;
 
     public string Name { get; } = name;
 
@@ -55,36 +56,46 @@ internal sealed class Utf8Codec(string name, bool hasMark = false) : Codec(name)
         return rune.Value;
     }
 
-    public override byte[] EncodeSurrogate(int code) => [0xED, (byte)(0x80 | code >> 6 & 0x3F), (byte)(0x80 | code & 0x3F)];
+    public override byte[] EncodeSurrogate(int code) =>
+        [0xED, (byte)(0x80 | code >> 6 & 0x3F), (byte)(0x80 | code & 0x3F)];
 
     public override (int Code, int Length)? DecodeSurrogate(ReadOnlySpan<byte> bytes) =>
         bytes is [0xED, >= 0xA0 and < 0xC0, >= 0x80 and < 0xC0, ..]
-            ? (0xD000 | (bytes[1] & 0x3F) << 6 | bytes[2] & 0x3F, 3) : null;
+            ? (0xD000 | (bytes[1] & 0x3F) << 6 | bytes[2] & 0x3F, 3)
+            : null;
 }
 
 /// <summary>UTF-16 and UTF-32.</summary>
 [Bounded("Each method handles one code point or a byte order mark.")]
 internal sealed class WideCodec(string name, int size, bool isBigEndian, bool hasMark) : Codec(name)
 {
-    public override ReadOnlySpan<byte> Mark => !hasMark ? [] : size == 2 ? [0xFF, 0xFE] : [0xFF, 0xFE, 0, 0];
+    public override ReadOnlySpan<byte> Mark =>
+        !hasMark ? []
+        : size == 2 ? [0xFF, 0xFE]
+        : [0xFF, 0xFE, 0, 0];
 
     public override string CannotEncode => "surrogates not allowed";
 
     public override int Encode(int code, Span<byte> room)
     {
-        if (!Rune.TryCreate(code, out Rune rune)) return 0;
+        if (!Rune.TryCreate(code, out Rune rune))
+            return 0;
         if (size == 4)
         {
-            if (isBigEndian) BinaryPrimitives.WriteInt32BigEndian(room, code);
-            else BinaryPrimitives.WriteInt32LittleEndian(room, code);
+            if (isBigEndian)
+                BinaryPrimitives.WriteInt32BigEndian(room, code);
+            else
+                BinaryPrimitives.WriteInt32LittleEndian(room, code);
             return 4;
         }
         Span<char> units = stackalloc char[2];
         int count = rune.EncodeToUtf16(units);
         for (int index = 0; index < count; index++)
         {
-            if (isBigEndian) BinaryPrimitives.WriteUInt16BigEndian(room[(2 * index)..], units[index]);
-            else BinaryPrimitives.WriteUInt16LittleEndian(room[(2 * index)..], units[index]);
+            if (isBigEndian)
+                BinaryPrimitives.WriteUInt16BigEndian(room[(2 * index)..], units[index]);
+            else
+                BinaryPrimitives.WriteUInt16LittleEndian(room[(2 * index)..], units[index]);
         }
         return 2 * count;
     }
@@ -93,20 +104,30 @@ internal sealed class WideCodec(string name, int size, bool isBigEndian, bool ha
     {
         length = Math.Min(size, bytes.Length);
         error = length < size ? "truncated data" : null;
-        if (error is not null) return 0;
+        if (error is not null)
+            return 0;
         if (size == 4)
         {
-            int code = isBigEndian ? BinaryPrimitives.ReadInt32BigEndian(bytes) : BinaryPrimitives.ReadInt32LittleEndian(bytes);
-            if (code is >= 0xD800 and < 0xE000) error = "code point in surrogate code point range(0xd800, 0xe000)";
-            else if (!Rune.IsValid(code)) error = "code point not in range(0x110000)";
+            int code = isBigEndian
+                ? BinaryPrimitives.ReadInt32BigEndian(bytes)
+                : BinaryPrimitives.ReadInt32LittleEndian(bytes);
+            if (code is >= 0xD800 and < 0xE000)
+                error = "code point in surrogate code point range(0xd800, 0xe000)";
+            else if (!Rune.IsValid(code))
+                error = "code point not in range(0x110000)";
             return code;
         }
         char first = Unit(bytes);
-        if (!char.IsSurrogate(first)) return first;
-        if (char.IsLowSurrogate(first)) error = "illegal encoding";
-        else if (bytes.Length < 4) (error, length) = ("unexpected end of data", bytes.Length);
-        else if (!char.IsLowSurrogate(Unit(bytes[2..]))) error = "illegal UTF-16 surrogate";
-        if (error is not null) return first;
+        if (!char.IsSurrogate(first))
+            return first;
+        if (char.IsLowSurrogate(first))
+            error = "illegal encoding";
+        else if (bytes.Length < 4)
+            (error, length) = ("unexpected end of data", bytes.Length);
+        else if (!char.IsLowSurrogate(Unit(bytes[2..])))
+            error = "illegal UTF-16 surrogate";
+        if (error is not null)
+            return first;
         length = 4;
         return char.ConvertToUtf32(first, Unit(bytes[2..]));
     }
@@ -115,7 +136,8 @@ internal sealed class WideCodec(string name, int size, bool isBigEndian, bool ha
     {
         byte[] word = new byte[size];
         BinaryPrimitives.WriteUInt16LittleEndian(word, (ushort)code);
-        if (isBigEndian) Array.Reverse(word);
+        if (isBigEndian)
+            Array.Reverse(word);
         return word;
     }
 
@@ -126,14 +148,18 @@ internal sealed class WideCodec(string name, int size, bool isBigEndian, bool ha
     public Codec InOrderOf(ReadOnlySpan<byte> bytes, out int markLength)
     {
         markLength = 0;
-        if (!hasMark) return this;
+        if (!hasMark)
+            return this;
         bool isReversed = size == 2 ? bytes is [0xFE, 0xFF, ..] : bytes is [0, 0, 0xFE, 0xFF, ..];
-        if (isReversed || bytes.StartsWith(Mark)) markLength = size;
+        if (isReversed || bytes.StartsWith(Mark))
+            markLength = size;
         return new WideCodec(Name + (isReversed ? "-be" : "-le"), size, isReversed, hasMark: false);
     }
 
     private char Unit(ReadOnlySpan<byte> bytes) =>
-        (char)(isBigEndian ? BinaryPrimitives.ReadUInt16BigEndian(bytes) : BinaryPrimitives.ReadUInt16LittleEndian(bytes));
+        (char)(
+            isBigEndian ? BinaryPrimitives.ReadUInt16BigEndian(bytes) : BinaryPrimitives.ReadUInt16LittleEndian(bytes)
+        );
 }
 
 /// <summary>ASCII and Latin-1, which map the first code points directly to bytes.</summary>
@@ -143,7 +169,8 @@ internal sealed class NarrowCodec(string name, int limit) : Codec(name)
 
     public override int Encode(int code, Span<byte> room)
     {
-        if (code >= limit) return 0;
+        if (code >= limit)
+            return 0;
         room[0] = (byte)code;
         return 1;
     }
@@ -168,14 +195,16 @@ internal sealed class TableCodec : Codec
     {
         _characters = characters;
         for (int one = 0; one < characters.Length; one++)
-            if (IsDefined(one)) _bytes[characters[one]] = (byte)one;
+            if (IsDefined(one))
+                _bytes[characters[one]] = (byte)one;
     }
 
     public override string CannotEncode => "character maps to <undefined>";
 
     public override int Encode(int code, Span<byte> room)
     {
-        if (code > char.MaxValue || !_bytes.TryGetValue((char)code, out byte found)) return 0;
+        if (code > char.MaxValue || !_bytes.TryGetValue((char)code, out byte found))
+            return 0;
         room[0] = found;
         return 1;
     }

@@ -11,7 +11,8 @@ internal static class Encodings
 {
     public static Value Encode(ref NativeCall call, string text, string encoding, string errors)
     {
-        if (Find(ref call, encoding) is not { } codec) return call.Defer("encode_by_lookup", text, encoding, errors);
+        if (Find(ref call, encoding) is not { } codec)
+            return call.Defer("encode_by_lookup", text, encoding, errors);
         call.Work(text.Length / 8);
         if (codec is Utf8Codec or NarrowCodec && Ascii.IsValid(text) && codec.Mark.IsEmpty)
         {
@@ -20,7 +21,8 @@ internal static class Encodings
         if (codec is Utf8Codec && codec.Mark.IsEmpty)
         {
             // .NET counts a lone surrogate through a slow fallback.
-            if (CodePoints.HasSurrogates(text)) call.Work(text.Length);
+            if (CodePoints.HasSurrogates(text))
+                call.Work(text.Length);
             byte[] all = call.Meter.NewArray<byte>(Encoding.UTF8.GetByteCount(text));
             if (Utf8.FromUtf16(text, all, out _, out _, replaceInvalidSequences: false) == OperationStatus.Done)
                 return new BytesObject(all);
@@ -29,7 +31,7 @@ internal static class Encodings
         var bytes = new MeteredList<byte>(call.Meter);
         bytes.AddRange(codec.Mark);
         Span<byte> room = stackalloc byte[10];
-        for (int offset = 0; offset < text.Length;)
+        for (int offset = 0; offset < text.Length; )
         {
             int code = Characters.CodeAt(text, offset);
             int written = codec.Encode(code, room);
@@ -42,8 +44,12 @@ internal static class Encodings
             {
                 int end = offset;
                 do end += CodePoints.IsPair(text, end) ? 2 : 1;
-                while (errors is "strict" or "surrogateescape" or "surrogatepass" && codec is not WideCodec && end < text.Length
-                    && codec.Encode(Characters.CodeAt(text, end), room) == 0);
+                while (
+                    errors is "strict" or "surrogateescape" or "surrogatepass"
+                    && codec is not WideCodec
+                    && end < text.Length
+                    && codec.Encode(Characters.CodeAt(text, end), room) == 0
+                );
                 HandleError(ref call, bytes, codec, text, offset, end, errors);
                 offset = end;
             }
@@ -57,25 +63,31 @@ internal static class Encodings
             return call.Defer("decode_by_lookup", new BytesObject(call.Meter.Copy(bytes)), encoding, errors);
         call.Work(bytes.Length / 8);
         int start = 0;
-        if (codec is WideCodec wide) codec = wide.InOrderOf(bytes, out start);
-        else if (bytes.StartsWith(codec.Mark)) bytes = bytes[codec.Mark.Length..];
+        if (codec is WideCodec wide)
+            codec = wide.InOrderOf(bytes, out start);
+        else if (bytes.StartsWith(codec.Mark))
+            bytes = bytes[codec.Mark.Length..];
         if (codec is Utf8Codec or NarrowCodec && Ascii.IsValid(bytes))
         {
             return call.Meter.NewString(bytes.Length, bytes, static (text, bytes) => Ascii.ToUtf16(bytes, text, out _));
         }
         if (codec is Utf8Codec && Utf8.IsValid(bytes))
-            return call.Meter.NewString(Encoding.UTF8.GetCharCount(bytes), bytes,
-                static (text, bytes) => Utf8.ToUtf16(bytes, text, out _, out _));
+            return call.Meter.NewString(Encoding.UTF8.GetCharCount(bytes), bytes, static (text, bytes) =>
+                Utf8.ToUtf16(bytes, text, out _, out _)
+            );
         call.Meter.WorkInBulk(bytes.Length);
         var buffer = new TextBuffer(call.Meter);
-        for (int offset = start; offset < bytes.Length;)
+        for (int offset = start; offset < bytes.Length; )
         {
             int code = codec.Decode(bytes[offset..], out int length, out string? error);
             if (error is not null && errors == "surrogatepass" && codec.DecodeSurrogate(bytes[offset..]) is { } passed)
                 (code, length, error) = (passed.Code, passed.Length, null);
-            if (error is not null) AppendError(ref buffer, codec, bytes, offset, offset + length, error, errors);
-            else if (code == Codec.Verbatim) buffer.Append(call.Meter.ScratchLatin1(bytes.Slice(offset, length)));
-            else if (code != Codec.Nothing) buffer.AppendCode(code);
+            if (error is not null)
+                AppendError(ref buffer, codec, bytes, offset, offset + length, error, errors);
+            else if (code == Codec.Verbatim)
+                buffer.Append(call.Meter.ScratchLatin1(bytes.Slice(offset, length)));
+            else if (code != Codec.Nothing)
+                buffer.AppendCode(code);
             offset += length;
         }
         return buffer.Finish();
@@ -86,18 +98,34 @@ internal static class Encodings
     {
         call.Work(Math.Min(name.Length, Codecs.MaxNameLength) / 16);
         Codec? codec = Codecs.Find(name);
-        if (codec is not null || call.Machine.HasModule(Codecs.PythonModule) && !Codecs.IsMissing(name)) return codec;
+        if (codec is not null || call.Machine.HasModule(Codecs.PythonModule) && !Codecs.IsMissing(name))
+            return codec;
         string note = Codecs.IsMissing(name) || Codecs.IsInPython(name) ? UnsupportedApis.Note : "";
         throw new ProgramError(ErrorKind.LookupError, $"unknown encoding: {name}{note}");
     }
 
     private static void HandleError(
-        ref NativeCall call, MeteredList<byte> bytes, Codec codec, string text, int start, int end, string errors)
+        ref NativeCall call,
+        MeteredList<byte> bytes,
+        Codec codec,
+        string text,
+        int start,
+        int end,
+        string errors
+    )
     {
         CodePoints points = call.Meter.CodePoints;
         if (errors == "strict")
-            throw new ProgramError(new ExceptionObject(Classes.Of(ErrorKind.UnicodeEncodeError), codec.Name, text,
-                points.IndexOf(text, start), points.IndexOf(text, end), codec.CannotEncode));
+            throw new ProgramError(
+                new ExceptionObject(
+                    Classes.Of(ErrorKind.UnicodeEncodeError),
+                    codec.Name,
+                    text,
+                    points.IndexOf(text, start),
+                    points.IndexOf(text, end),
+                    codec.CannotEncode
+                )
+            );
         for (int offset = start; offset < end; offset += CodePoints.IsPair(text, offset) ? 2 : 1)
         {
             int code = Characters.CodeAt(text, offset);
@@ -116,7 +144,13 @@ internal static class Encodings
                     Write(bytes, codec, "}");
                     break;
                 case "backslashreplace" or "namereplace":
-                    Write(bytes, codec, code < 0x100 ? $"\\x{code:x2}" : code < 0x10000 ? $"\\u{code:x4}" : $"\\U{code:x8}");
+                    Write(
+                        bytes,
+                        codec,
+                        code < 0x100 ? $"\\x{code:x2}"
+                            : code < 0x10000 ? $"\\u{code:x4}"
+                            : $"\\U{code:x8}"
+                    );
                     break;
                 case "xmlcharrefreplace":
                     Write(bytes, codec, $"&#{code};");
@@ -139,12 +173,20 @@ internal static class Encodings
     private static void Write(MeteredList<byte> bytes, Codec codec, string text)
     {
         Span<byte> room = stackalloc byte[4];
-        foreach (char unit in text) bytes.AddRange(room[..codec.Encode(unit, room)]);
+        foreach (char unit in text)
+            bytes.AddRange(room[..codec.Encode(unit, room)]);
     }
 
     [ChargedByCaller("The bytes from start to end.")]
     private static void AppendError(
-        ref TextBuffer buffer, Codec codec, ReadOnlySpan<byte> bytes, int start, int end, string error, string errors)
+        ref TextBuffer buffer,
+        Codec codec,
+        ReadOnlySpan<byte> bytes,
+        int start,
+        int end,
+        string error,
+        string errors
+    )
     {
         switch (errors)
         {
@@ -154,16 +196,26 @@ internal static class Encodings
                 buffer.Append('\uFFFD');
                 break;
             case "backslashreplace":
-                foreach (byte one in bytes[start..end]) buffer.Append($"\\x{one:x2}");
+                foreach (byte one in bytes[start..end])
+                    buffer.Append($"\\x{one:x2}");
                 break;
             case "surrogateescape" when !bytes[start..end].ContainsAnyInRange((byte)0, (byte)0x7F):
-                foreach (byte one in bytes[start..end]) buffer.Append((char)(0xDC00 + one));
+                foreach (byte one in bytes[start..end])
+                    buffer.Append((char)(0xDC00 + one));
                 break;
             case "xmlcharrefreplace" or "namereplace":
                 throw ProgramErrors.Type("don't know how to handle UnicodeDecodeError in error callback");
             case "strict" or "surrogateescape" or "surrogatepass":
-                throw new ProgramError(new ExceptionObject(
-                    Classes.Of(ErrorKind.UnicodeDecodeError), codec.Name, new BytesObject(buffer.Meter.Copy(bytes)), start, end, error));
+                throw new ProgramError(
+                    new ExceptionObject(
+                        Classes.Of(ErrorKind.UnicodeDecodeError),
+                        codec.Name,
+                        new BytesObject(buffer.Meter.Copy(bytes)),
+                        start,
+                        end,
+                        error
+                    )
+                );
             default:
                 throw new ProgramError(ErrorKind.LookupError, $"unknown error handler name '{errors}'");
         }

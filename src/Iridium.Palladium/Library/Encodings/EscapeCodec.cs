@@ -14,30 +14,34 @@ internal sealed class EscapeCodec(bool isRaw) : Codec(isRaw ? "rawunicodeescape"
     public override string CannotEncode => "";
 
     [Bounded("An escape has at most ten characters.")]
-    public override int Encode(int code, Span<byte> room) => Encoding.Latin1.GetBytes(
-        code switch
-        {
-            < 0x100 when isRaw => ((char)code).ToString(),
-            '\n' => "\\n",
-            '\r' => "\\r",
-            '\t' => "\\t",
-            '\\' => "\\\\",
-            >= ' ' and < 0x7F => ((char)code).ToString(),
-            < 0x100 => $"\\x{code:x2}",
-            < 0x10000 => $"\\u{code:x4}",
-            _ => $"\\U{code:x8}",
-        },
-        room);
+    public override int Encode(int code, Span<byte> room) =>
+        Encoding.Latin1.GetBytes(
+            code switch
+            {
+                < 0x100 when isRaw => ((char)code).ToString(),
+                '\n' => "\\n",
+                '\r' => "\\r",
+                '\t' => "\\t",
+                '\\' => "\\\\",
+                >= ' ' and < 0x7F => ((char)code).ToString(),
+                < 0x100 => $"\\x{code:x2}",
+                < 0x10000 => $"\\u{code:x4}",
+                _ => $"\\U{code:x8}",
+            },
+            room
+        );
 
     [ChargedByCaller("The bytes that it consumes.")]
     public override int Decode(ReadOnlySpan<byte> bytes, out int length, out string? error)
     {
         length = 1;
         error = null;
-        if (bytes[0] != '\\') return bytes[0];
+        if (bytes[0] != '\\')
+            return bytes[0];
         if (isRaw && bytes is not [_, (byte)'u' or (byte)'U', ..])
         {
-            if (bytes is not [_, (byte)'\\', ..]) return '\\';
+            if (bytes is not [_, (byte)'\\', ..])
+                return '\\';
             length = 2;
             return Verbatim;
         }
@@ -47,10 +51,13 @@ internal sealed class EscapeCodec(bool isRaw) : Codec(isRaw ? "rawunicodeescape"
             error = "\\ at end of string";
             return 0;
         }
-        if (bytes[1] == '\n') return Nothing;
-        if (bytes[1] == 'N') return DecodeName(bytes, out length, out error);
+        if (bytes[1] == '\n')
+            return Nothing;
+        if (bytes[1] == 'N')
+            return DecodeName(bytes, out length, out error);
         for (int place = 1; place < Letters.Length; place += 2)
-            if (Letters[place] == bytes[1]) return Letters[place + 1];
+            if (Letters[place] == bytes[1])
+                return Letters[place + 1];
         if (bytes[1] is >= (byte)'0' and <= (byte)'7')
         {
             int octal = bytes[1] - '0';
@@ -58,22 +65,39 @@ internal sealed class EscapeCodec(bool isRaw) : Codec(isRaw ? "rawunicodeescape"
                 octal = 8 * octal + bytes[length++] - '0';
             return octal;
         }
-        int digits = bytes[1] switch { (byte)'x' => 2, (byte)'u' => 4, (byte)'U' => 8, _ => 0 };
+        int digits = bytes[1] switch
+        {
+            (byte)'x' => 2,
+            (byte)'u' => 4,
+            (byte)'U' => 8,
+            _ => 0,
+        };
         if (digits == 0)
         {
             // An unknown escape is kept literally.
             length = 1;
             return '\\';
         }
-        if (bytes.Length >= 2 + digits && int.TryParse(
-            bytes.Slice(2, digits), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out int code) && code is >= 0 and <= 0x10FFFF)
+        if (
+            bytes.Length >= 2 + digits
+            && int.TryParse(
+                bytes.Slice(2, digits),
+                NumberStyles.AllowHexSpecifier,
+                CultureInfo.InvariantCulture,
+                out int code
+            )
+            && code is >= 0 and <= 0x10FFFF
+        )
         {
             length = 2 + digits;
             return code;
         }
-        while (length < Math.Min(2 + digits, bytes.Length) && char.IsAsciiHexDigit((char)bytes[length])) length++;
-        error = length < 2 + digits ? $"truncated \\{(char)bytes[1]}{"XXXXXXXX"[..digits]} escape"
-            : isRaw ? "\\Uxxxxxxxx out of range" : "illegal Unicode character";
+        while (length < Math.Min(2 + digits, bytes.Length) && char.IsAsciiHexDigit((char)bytes[length]))
+            length++;
+        error =
+            length < 2 + digits ? $"truncated \\{(char)bytes[1]}{"XXXXXXXX"[..digits]} escape"
+            : isRaw ? "\\Uxxxxxxxx out of range"
+            : "illegal Unicode character";
         return 0;
     }
 
@@ -82,11 +106,15 @@ internal sealed class EscapeCodec(bool isRaw) : Codec(isRaw ? "rawunicodeescape"
     {
         error = "malformed \\N character escape";
         length = bytes is [_, _, (byte)'{', ..] ? bytes.IndexOf((byte)'}') : 2;
-        if (length < 0) length = bytes.Length;
-        if (length <= 3 || length == bytes.Length) return 0;
+        if (length < 0)
+            length = bytes.Length;
+        if (length <= 3 || length == bytes.Length)
+            return 0;
         ReadOnlySpan<byte> name = bytes[3..length++];
         Span<char> letters = stackalloc char[Modules.Unicode.CharacterNames.MaxLength];
-        int code = Encoding.Latin1.TryGetChars(name, letters, out int count) ? Modules.Unicode.CharacterNames.Find(letters[..count].ToString()) : -1;
+        int code = Encoding.Latin1.TryGetChars(name, letters, out int count)
+            ? Modules.Unicode.CharacterNames.Find(letters[..count].ToString())
+            : -1;
         error = code < 0 ? "unknown Unicode character name" : null;
         return code;
     }

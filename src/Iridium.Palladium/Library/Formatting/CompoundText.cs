@@ -31,7 +31,8 @@ internal struct CompoundText
                     buffer.Append(set.Class.Name);
                     buffer.Append('(');
                 }
-                if (set.Count > 0) buffer.Append('{');
+                if (set.Count > 0)
+                    buffer.Append('{');
                 break;
             default:
                 _parts = SplitIntoParts(buffer.Meter, container);
@@ -42,20 +43,28 @@ internal struct CompoundText
     public HeapObject Container { get; }
 
     /// <summary>Returns the placeholder for a container that contains itself.</summary>
-    public static string RecursiveRepr(HeapObject container) => container switch
-    {
-        ListObject => "[...]",
-        TupleObject => "(...)",
-        DictObject => "{...}",
-        SetObject => $"{container.Class.Name}(...)",
-        ICompound compound => compound.RecursiveRepr,
-        _ => "...",
-    };
+    public static string RecursiveRepr(HeapObject container) =>
+        container switch
+        {
+            ListObject => "[...]",
+            TupleObject => "(...)",
+            DictObject => "{...}",
+            SetObject => $"{container.Class.Name}(...)",
+            ICompound compound => compound.RecursiveRepr,
+            _ => "...",
+        };
 
     /// <summary>Whether an object's repr is composed of the reprs of other values.</summary>
-    public static bool IsCompound(HeapObject item) => item is ListObject or HashTable
+    public static bool IsCompound(HeapObject item) =>
+        item is ListObject or HashTable
         || item is TupleObject tuple && (tuple.Class == Classes.Tuple || !tuple.Class.IsBuiltIn)
-        || item is DictViewObject or SliceObject or ExceptionObject or BoundMethod { Function.Ref: FunctionObject } or MethodWrapper or ICompound;
+        || item
+            is DictViewObject
+                or SliceObject
+                or ExceptionObject
+                or BoundMethod { Function.Ref: FunctionObject }
+                or MethodWrapper
+                or ICompound;
 
     /// <summary>Writes up to the next value, or to the end.</summary>
     public bool MoveNext(ref TextBuffer buffer, out Value value)
@@ -64,11 +73,13 @@ internal struct CompoundText
         switch (Container)
         {
             case ListObject list:
-                if (_index >= list.Count) return End(ref buffer, "]");
+                if (_index >= list.Count)
+                    return End(ref buffer, "]");
                 value = list[_index];
                 break;
             case TupleObject tuple:
-                if (_index >= tuple.Count) return End(ref buffer, tuple.Count == 1 ? ",)" : ")");
+                if (_index >= tuple.Count)
+                    return End(ref buffer, tuple.Count == 1 ? ",)" : ")");
                 value = tuple[_index];
                 break;
             case DictObject dict:
@@ -76,15 +87,22 @@ internal struct CompoundText
             case SetObject set:
                 int index = SkipDeleted(buffer.Meter, set, _index);
                 if (index >= set.End)
-                    return End(ref buffer, set.Count == 0 ? ")" : set.Class == Classes.Set ? "}" : "})");
-                if (_index > 0) buffer.Append(", ");
+                    return End(
+                        ref buffer,
+                        set.Count == 0 ? ")"
+                            : set.Class == Classes.Set ? "}"
+                            : "})"
+                    );
+                if (_index > 0)
+                    buffer.Append(", ");
                 value = set.KeyAt(index);
                 _index = index + 1;
                 return true;
             default:
                 return MoveNext(ref buffer, _parts!, out value);
         }
-        if (_index++ > 0) buffer.Append(", ");
+        if (_index++ > 0)
+            buffer.Append(", ");
         return true;
     }
 
@@ -101,8 +119,10 @@ internal struct CompoundText
         }
         entry = SkipDeleted(buffer.Meter, dict, entry);
         value = default;
-        if (entry >= dict.End) return End(ref buffer, "}");
-        if (_index > 0) buffer.Append(", ");
+        if (entry >= dict.End)
+            return End(ref buffer, "}");
+        if (_index > 0)
+            buffer.Append(", ");
         value = dict.KeyAt(entry);
         _index = 2 * entry + 1;
         return true;
@@ -128,7 +148,8 @@ internal struct CompoundText
     private static int SkipDeleted(Meter meter, HashTable table, int start)
     {
         int entry = start;
-        while (entry < table.End && !table.IsAt(entry)) entry++;
+        while (entry < table.End && !table.IsAt(entry))
+            entry++;
         meter.Work((entry - start) / 16);
         return entry;
     }
@@ -166,7 +187,12 @@ internal struct CompoundText
                 parts.Add($"<{wrapper.Class.Name}(").Add(wrapper.Function).Add(")>");
                 break;
             case BoundMethod method:
-                parts.Add("<bound method ").Add((method.Function.Ref as FunctionObject)?.QualifiedName ?? "").Add(" of ").Add(method.Self).Add(">");
+                parts
+                    .Add("<bound method ")
+                    .Add((method.Function.Ref as FunctionObject)?.QualifiedName ?? "")
+                    .Add(" of ")
+                    .Add(method.Self)
+                    .Add(">");
                 break;
         }
         return parts;
@@ -178,7 +204,8 @@ internal struct CompoundText
         meter.Work(view.Dict.Count);
         var items = new ListObject(meter, view.Dict.Count);
         IteratorObject iterator = view.Iterate();
-        while (iterator.TryNext(meter, out Value item)) items.Add(meter, item);
+        while (iterator.TryNext(meter, out Value item))
+            items.Add(meter, item);
         return items;
     }
 }

@@ -14,7 +14,9 @@ namespace Iridium.Palladium.Library.Formatting;
 /// The number of digits before the point. A negative value, or one beyond the end, implies zeros in between.
 /// </param>
 internal readonly record struct Digits(
-    [property: Bounded("A float has at most 309 digits before the point, and MaxPlaces after it.")] string Text, int Point)
+    [property: Bounded("A float has at most 309 digits before the point, and MaxPlaces after it.")] string Text,
+    int Point
+)
 {
     /// <summary>The most decimal places that a float can have.</summary>
     public const int MaxPlaces = 1074;
@@ -28,7 +30,8 @@ internal readonly record struct Digits(
     [Bounded("The text fits in 32 characters.")]
     public static Digits Shortest(double number)
     {
-        if (OfHundredths(Math.Abs(number)) is { } few) return few;
+        if (OfHundredths(Math.Abs(number)) is { } few)
+            return few;
         Span<char> text = stackalloc char[32];
         Math.Abs(number).TryFormat(text, out int length, "R", CultureInfo.InvariantCulture);
         text = text[..length];
@@ -39,23 +42,29 @@ internal readonly record struct Digits(
             text = text[..mark];
         }
         int point = text.IndexOf('.');
-        if (point >= 0) text[(point + 1)..].CopyTo(text[point..]);
-        if (point >= 0) text = text[..^1];
-        else point = text.Length;
+        if (point >= 0)
+            text[(point + 1)..].CopyTo(text[point..]);
+        if (point >= 0)
+            text = text[..^1];
+        else
+            point = text.Length;
         int zeros = text.IndexOfAnyExcept('0');
-        if (zeros < 0) return new Digits("0", 1);
+        if (zeros < 0)
+            return new Digits("0", 1);
         return new Digits(text[zeros..].TrimEnd('0').ToString(), point - zeros + exponent);
     }
 
     /// <summary>
-    /// Most floats in business data have at most two decimal places. If such digits round-trip, they are the shortest ones, because no
-    /// two decimals of up to 15 digits have the same float.
+    /// Most floats in business data have at most two decimal places. If such digits round-trip, they are the shortest
+    /// ones, because no two decimals of up to 15 digits have the same float.
     /// </summary>
     private static Digits? OfHundredths(double number)
     {
-        if (number is not (>= 0.01 and < 1e12)) return null;
+        if (number is not (>= 0.01 and < 1e12))
+            return null;
         long hundredths = (long)(number * 100 + 0.5);
-        if (hundredths / 100.0 != number) return null;
+        if (hundredths / 100.0 != number)
+            return null;
         Span<char> text = stackalloc char[16];
         hundredths.TryFormat(text, out int length, default, CultureInfo.InvariantCulture);
         return new Digits(text[..length].TrimEnd('0').ToString(), length - 2);
@@ -73,15 +82,19 @@ internal readonly record struct Digits(
     [Bounded("There are at most MaxPlaces digits, and the first estimate of the exponent is wrong by at most one.")]
     public static Digits Significant(double number, long max)
     {
-        if (number == 0) return new Digits("0", 1);
+        if (number == 0)
+            return new Digits("0", 1);
         int count = (int)Math.Min(max, MaxPlaces);
         // The logarithm may be wrong by one near a power of ten, and rounding up may add a digit.
         for (int exponent = (int)Math.Floor(Math.Log10(Math.Abs(number))); ; exponent++)
         {
             string text = Scale(number, count - 1 - exponent);
-            if (text.Length < count) exponent -= 2;
-            else if (text.Length > count) continue;
-            else if (text[0] != '1' || text.AsSpan(1).ContainsAnyExcept('0')) return new Digits(text, exponent + 1);
+            if (text.Length < count)
+                exponent -= 2;
+            else if (text.Length > count)
+                continue;
+            else if (text[0] != '1' || text.AsSpan(1).ContainsAnyExcept('0'))
+                return new Digits(text, exponent + 1);
             else
             {
                 // The exponent was overestimated, as for 999.96, so there is room for another digit.
@@ -91,12 +104,16 @@ internal readonly record struct Digits(
         }
     }
 
-    /// <summary>Like <see cref="Scale"/>, in floating point. Returns -1 if the result is long or the product is a tie.</summary>
+    /// <summary>
+    /// Like <see cref="Scale"/>, in floating point. Returns -1 if the result is long or the product is a tie.
+    /// </summary>
     public static long ScaleFast(double number, long power)
     {
-        if (power is < 0 or > 15) return -1;
+        if (power is < 0 or > 15)
+            return -1;
         // Halves are floats in this range, so rounding the product can reach one but not cross it.
-        double product = Math.Abs(number) * SmallDecimals.Powers[(int)power], nearest = Math.Round(product);
+        double product = Math.Abs(number) * SmallDecimals.Powers[(int)power],
+            nearest = Math.Round(product);
         return product < 1e15 && Math.Abs(product - nearest) != 0.5 ? (long)nearest : -1;
     }
 
@@ -104,12 +121,15 @@ internal readonly record struct Digits(
     [Bounded("The range of floats and MaxPlaces keep the integers below 6,000 bits.")]
     private static string Scale(double number, int power)
     {
-        if (ScaleFast(number, power) is >= 0 and var scaled) return scaled.ToString(CultureInfo.InvariantCulture);
+        if (ScaleFast(number, power) is >= 0 and var scaled)
+            return scaled.ToString(CultureInfo.InvariantCulture);
         long bits = BitConverter.DoubleToInt64Bits(number);
         int exponent = (int)(bits >> MantissaBits & 0x7FF);
         ulong mantissa = (ulong)bits & ((1UL << MantissaBits) - 1);
-        if (exponent == 0) exponent = 1;
-        else mantissa |= 1UL << MantissaBits;
+        if (exponent == 0)
+            exponent = 1;
+        else
+            mantissa |= 1UL << MantissaBits;
         exponent -= 1075;
         if (power is >= 0 and <= FastPower && exponent is < 0 and > -127)
         {
@@ -117,20 +137,26 @@ internal readonly record struct Digits(
             UInt128 whole = product >> -exponent;
             UInt128 half = UInt128.One << (-exponent - 1);
             UInt128 rest = product & ((half << 1) - 1);
-            if (rest > half || rest == half && UInt128.IsOddInteger(whole)) whole++;
+            if (rest > half || rest == half && UInt128.IsOddInteger(whole))
+                whole++;
             return whole <= ulong.MaxValue
                 ? ((ulong)whole).ToString(CultureInfo.InvariantCulture)
                 : whole.ToString(CultureInfo.InvariantCulture);
         }
         BigInteger above = mantissa;
         BigInteger below = BigInteger.One;
-        if (exponent >= 0) above <<= exponent;
-        else below <<= -exponent;
-        if (power >= 0) above *= BigInteger.Pow(10, power);
-        else below *= BigInteger.Pow(10, -power);
+        if (exponent >= 0)
+            above <<= exponent;
+        else
+            below <<= -exponent;
+        if (power >= 0)
+            above *= BigInteger.Pow(10, power);
+        else
+            below *= BigInteger.Pow(10, -power);
         var (quotient, remainder) = BigInteger.DivRem(above, below);
         int order = (remainder * 2).CompareTo(below);
-        if (order > 0 || order == 0 && !quotient.IsEven) quotient++;
+        if (order > 0 || order == 0 && !quotient.IsEven)
+            quotient++;
         return quotient.ToString(CultureInfo.InvariantCulture);
     }
 
@@ -138,7 +164,8 @@ internal readonly record struct Digits(
     private static UInt128 Power(int power)
     {
         UInt128 result = 1;
-        for (; power > 0; power--) result *= 10;
+        for (; power > 0; power--)
+            result *= 10;
         return result;
     }
 }

@@ -8,7 +8,9 @@ internal static class ExceptionText
 {
     private static readonly string[] UnicodeDetails = ["encoding", "object", "start", "end", "reason"];
 
-    /// <summary>Appends the result of <c>str</c>. Any field can be a long string, so each goes straight to the buffer.</summary>
+    /// <summary>
+    /// Appends the result of <c>str</c>. Any field can be a long string, so each goes straight to the buffer.
+    /// </summary>
     /// <returns>False, with no change, if the default formatting of the arguments applies.</returns>
     public static bool TryAppend(ref TextBuffer buffer, ExceptionObject exception)
     {
@@ -22,39 +24,49 @@ internal static class ExceptionText
             AppendFile(ref buffer, " -> ", exception.Detail("filename2"));
             return true;
         }
-        if (Is(exception, ErrorKind.SyntaxError)) return TryAppendSyntaxError(ref buffer, exception);
-        return arguments.Count == 0 || Is(exception, ErrorKind.UnicodeError) && TryAppendUnicodeError(ref buffer, exception);
+        if (Is(exception, ErrorKind.SyntaxError))
+            return TryAppendSyntaxError(ref buffer, exception);
+        return arguments.Count == 0
+            || Is(exception, ErrorKind.UnicodeError) && TryAppendUnicodeError(ref buffer, exception);
 
         string? Detail(string name, int place)
         {
             Value detail = exception.Detail(name);
-            if (!detail.IsBound && arguments.Count is 2 or 3) detail = arguments[place];
+            if (!detail.IsBound && arguments.Count is 2 or 3)
+                detail = arguments[place];
             return Plain(meter, detail);
         }
     }
 
     private static void AppendFile(ref TextBuffer buffer, string before, Value file)
     {
-        if (!file.IsInteger && file.Ref is not (string or BytesObject)) return;
+        if (!file.IsInteger && file.Ref is not (string or BytesObject))
+            return;
         buffer.Append(before);
-        if (file.Ref is string path) Literals.Append(ref buffer, path);
-        else if (file.Ref is BytesObject encoded) Literals.Append(ref buffer, encoded.Bytes);
-        else buffer.Append(file.Bits);
+        if (file.Ref is string path)
+            Literals.Append(ref buffer, path);
+        else if (file.Ref is BytesObject encoded)
+            Literals.Append(ref buffer, encoded.Bytes);
+        else
+            buffer.Append(file.Bits);
     }
 
     private static bool TryAppendSyntaxError(ref TextBuffer buffer, ExceptionObject exception)
     {
-        if (Plain(buffer.Meter, Field(exception, "msg", 0)) is not { } message) return false;
+        if (Plain(buffer.Meter, Field(exception, "msg", 0)) is not { } message)
+            return false;
         buffer.Append(message);
         (string? file, Value line) = (exception.Detail("filename").String, exception.Detail("lineno"));
-        if (file is null && !line.IsInteger) return true;
+        if (file is null && !line.IsInteger)
+            return true;
         buffer.Append(" (");
         if (file is not null)
         {
             buffer.Meter.Scan<char>(file.Length);
             buffer.Append(file.AsSpan(file.LastIndexOf('/') + 1));
         }
-        if (line.IsInteger) buffer.AppendAll(file is null ? "line " : ", line ", Plain(buffer.Meter, line));
+        if (line.IsInteger)
+            buffer.AppendAll(file is null ? "line " : ", line ", Plain(buffer.Meter, line));
         buffer.Append(')');
         return true;
     }
@@ -64,43 +76,74 @@ internal static class ExceptionText
         Meter meter = buffer.Meter;
         meter.Work(4);
         bool translates = Is(exception, ErrorKind.UnicodeTranslateError);
-        Value[] fields = [.. UnicodeDetails.Select((name, place) => Field(exception, name, translates ? place - 1 : place))];
-        if (fields
-            is not [var encoding, var subject, { IsInteger: true, Bits: var start }, { IsInteger: true, Bits: var end }, var why])
+        Value[] fields =
+        [
+            .. UnicodeDetails.Select((name, place) => Field(exception, name, translates ? place - 1 : place)),
+        ];
+        if (
+            fields
+            is not [
+                var encoding,
+                var subject,
+                { IsInteger: true, Bits: var start },
+                { IsInteger: true, Bits: var end },
+                var why,
+            ]
+        )
             return false;
         if (translates && subject.Ref is string original)
             buffer.AppendAll("can't translate ", DescribeCharacters(meter, original, start, end));
         else if (Is(exception, ErrorKind.UnicodeEncodeError) && subject.Ref is string text)
-            buffer.AppendAll("'", Plain(meter, encoding), "' codec can't encode ", DescribeCharacters(meter, text, start, end));
+            buffer.AppendAll(
+                "'",
+                Plain(meter, encoding),
+                "' codec can't encode ",
+                DescribeCharacters(meter, text, start, end)
+            );
         else if (Is(exception, ErrorKind.UnicodeDecodeError) && BytesLike.Is(subject))
-            buffer.AppendAll("'", Plain(meter, encoding), "' codec can't decode ", DescribeBytes(BytesLike.Read(subject), start, end));
-        else return false;
+            buffer.AppendAll(
+                "'",
+                Plain(meter, encoding),
+                "' codec can't decode ",
+                DescribeBytes(BytesLike.Read(subject), start, end)
+            );
+        else
+            return false;
         buffer.AppendAll(": ", Plain(meter, why));
         return true;
     }
 
     private static Value Field(ExceptionObject exception, string name, int place) =>
-        exception.Detail(name) is { IsBound: true } set
-            ? set : (uint)place < exception.Arguments.Count ? exception.Arguments[place] : Value.None;
+        exception.Detail(name) is { IsBound: true } set ? set
+        : (uint)place < exception.Arguments.Count ? exception.Arguments[place]
+        : Value.None;
 
     /// <summary>Formats a field if it has one of the expected plain types.</summary>
-    private static string? Plain(Meter meter, Value field) => field.IsNone ? "None" : field.IsInteger ? field.Bits.ToString(CultureInfo.InvariantCulture)
-        : field.Ref is BigIntegerObject { Size: < 128 } big ? NumberText.Of(meter, big.Number) : field.String;
+    private static string? Plain(Meter meter, Value field) =>
+        field.IsNone ? "None"
+        : field.IsInteger ? field.Bits.ToString(CultureInfo.InvariantCulture)
+        : field.Ref is BigIntegerObject { Size: < 128 } big ? NumberText.Of(meter, big.Number)
+        : field.String;
 
     private static bool Is(ExceptionObject exception, ErrorKind kind) => exception.Class.IsSubclassOf(Classes.Of(kind));
 
     private static string DescribeCharacters(Meter meter, string text, long start, long end)
     {
-        if (end != start + 1 || start < 0) return $"characters in position {start}-{end - 1}";
-        if (start >= meter.CodePoints.Length(text)) return $"character in position {start}";
+        if (end != start + 1 || start < 0)
+            return $"characters in position {start}-{end - 1}";
+        if (start >= meter.CodePoints.Length(text))
+            return $"character in position {start}";
         int offset = meter.CodePoints.OffsetOf(text, (int)start);
         int code = CodePoints.IsPair(text, offset) ? char.ConvertToUtf32(text, offset) : text[offset];
-        string escape = code < 0x100 ? $"\\x{code:x2}" : code < 0x10000 ? $"\\u{code:x4}" : $"\\U{code:x8}";
+        string escape =
+            code < 0x100 ? $"\\x{code:x2}"
+            : code < 0x10000 ? $"\\u{code:x4}"
+            : $"\\U{code:x8}";
         return $"character '{escape}' in position {start}";
     }
 
     private static string DescribeBytes(ReadOnlySpan<byte> bytes, long start, long end) =>
         end == start + 1 && (ulong)start < (ulong)bytes.Length
-        ? string.Create(CultureInfo.InvariantCulture, $"byte 0x{bytes[(int)start]:x2} in position {start}")
-        : $"bytes in position {start}-{end - 1}";
+            ? string.Create(CultureInfo.InvariantCulture, $"byte 0x{bytes[(int)start]:x2} in position {start}")
+            : $"bytes in position {start}-{end - 1}";
 }

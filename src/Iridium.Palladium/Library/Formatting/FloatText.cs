@@ -9,12 +9,14 @@ internal static class FloatText
     public static void Append(ref TextBuffer buffer, double number, in FormatSpecification specification)
     {
         char type = specification.Type;
-        if (type == '%') number *= 100;
+        if (type == '%')
+            number *= 100;
         if (!double.IsFinite(number))
         {
             string name = double.IsNaN(number) ? "nan" : "inf";
             buffer.Append(type is 'E' or 'F' or 'G' ? name.ToUpperInvariant() : name);
-            if (type == '%') buffer.Append('%');
+            if (type == '%')
+                buffer.Append('%');
             return;
         }
         int precision = specification.Precision;
@@ -32,13 +34,19 @@ internal static class FloatText
             case 'e' or 'E':
                 precision = precision < 0 ? 6 : precision;
                 AppendExponential(
-                    ref buffer, Digits.Significant(number, precision + 1L), precision, type, specification.IsAlternate);
+                    ref buffer,
+                    Digits.Significant(number, precision + 1L),
+                    precision,
+                    type,
+                    specification.IsAlternate
+                );
                 break;
             default:
                 precision = precision < 0 ? 6 : precision;
                 Digits digits = Digits.Fixed(number, precision);
                 AppendPlain(ref buffer, digits, precision, specification.IsAlternate);
-                if (type == '%') buffer.Append('%');
+                if (type == '%')
+                    buffer.Append('%');
                 break;
         }
     }
@@ -60,19 +68,27 @@ internal static class FloatText
         buffer.Meter.Work(4);
         Digits digits = Digits.Shortest(number);
         int places = Math.Max(digits.Text.Length - digits.Point, least);
-        if (digits.Point is > -4 and <= ShortestPoint) AppendPlain(ref buffer, digits, places, isAlternate);
-        else AppendExponential(ref buffer, digits, digits.Text.Length - 1, 'e', isAlternate);
+        if (digits.Point is > -4 and <= ShortestPoint)
+            AppendPlain(ref buffer, digits, places, isAlternate);
+        else
+            AppendExponential(ref buffer, digits, digits.Text.Length - 1, 'e', isAlternate);
     }
 
     /// <summary>
     /// The <c>g</c> format: the given significant digits, with an exponent if that is shorter, and no trailing zeros.
     /// </summary>
-    private static void AppendGeneral(ref TextBuffer buffer, double number, int count, in FormatSpecification specification)
+    private static void AppendGeneral(
+        ref TextBuffer buffer,
+        double number,
+        int count,
+        in FormatSpecification specification
+    )
     {
         // Without a type, a number keeps one decimal place, so it switches to an exponent one digit earlier.
         bool keepsPoint = specification.Type == '\0';
         Digits digits = Digits.Significant(number, count);
-        if (!specification.IsAlternate) digits = digits with { Text = digits.Text.TrimEnd('0') is { Length: > 0 } text ? text : "0" };
+        if (!specification.IsAlternate)
+            digits = digits with { Text = digits.Text.TrimEnd('0') is { Length: > 0 } text ? text : "0" };
         char exponent = specification.Type == 'G' ? 'E' : 'e';
         if (digits.Point <= -4 || digits.Point > count - (keepsPoint ? 1 : 0))
         {
@@ -81,8 +97,11 @@ internal static class FloatText
         }
         else
         {
-            int places = int.CreateSaturating(specification.IsAlternate ? (long)count - digits.Point : Math.Max(0, digits.Text.Length - digits.Point));
-            if (keepsPoint) places = Math.Max(places, 1);
+            int places = int.CreateSaturating(
+                specification.IsAlternate ? (long)count - digits.Point : Math.Max(0, digits.Text.Length - digits.Point)
+            );
+            if (keepsPoint)
+                places = Math.Max(places, 1);
             AppendPlain(ref buffer, digits, places, specification.IsAlternate);
         }
     }
@@ -90,36 +109,42 @@ internal static class FloatText
     private static void AppendPlain(ref TextBuffer buffer, Digits digits, int places, bool isAlternate)
     {
         (string text, int point) = digits;
-        if (point <= 0) buffer.Append('0');
+        if (point <= 0)
+            buffer.Append('0');
         else
         {
             buffer.Append(text.AsSpan(0, Math.Min(point, text.Length)));
             buffer.Append('0', Math.Max(0, point - text.Length));
         }
-        if (places > 0 || isAlternate) buffer.Append('.');
-        if (places == 0) return;
+        if (places > 0 || isAlternate)
+            buffer.Append('.');
+        if (places == 0)
+            return;
         int zeros = Math.Min(Math.Max(0, -point), places);
         ReadOnlySpan<char> fraction = text.AsSpan(Math.Clamp(point, 0, text.Length));
-        if (fraction.Length > places - zeros) fraction = fraction[..(places - zeros)];
+        if (fraction.Length > places - zeros)
+            fraction = fraction[..(places - zeros)];
         buffer.Append('0', zeros);
         buffer.Append(fraction);
         buffer.Append('0', places - zeros - fraction.Length);
     }
 
-    private static void AppendExponential(
-        ref TextBuffer buffer, Digits digits, int places, char mark, bool isAlternate)
+    private static void AppendExponential(ref TextBuffer buffer, Digits digits, int places, char mark, bool isAlternate)
     {
         buffer.Append(digits.Text[0]);
-        if (places > 0 || isAlternate) buffer.Append('.');
+        if (places > 0 || isAlternate)
+            buffer.Append('.');
         ReadOnlySpan<char> fraction = digits.Text.AsSpan(1);
-        if (fraction.Length > places) fraction = fraction[..places];
+        if (fraction.Length > places)
+            fraction = fraction[..places];
         buffer.Append(fraction);
         buffer.Append('0', places - fraction.Length);
         int exponent = digits.Text == "0" ? 0 : digits.Point - 1;
         buffer.Append(mark);
         buffer.Append(exponent < 0 ? '-' : '+');
         exponent = Math.Abs(exponent);
-        if (exponent < 10) buffer.Append('0');
+        if (exponent < 10)
+            buffer.Append('0');
         buffer.Append((long)exponent);
     }
 }

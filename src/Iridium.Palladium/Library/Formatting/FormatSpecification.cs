@@ -65,7 +65,8 @@ internal readonly record struct FormatSpecification()
         bool isAlignGiven = index > 0;
         char Current() => index < text.Length ? text[index] : '\0';
 
-        if (Current() is '+' or '-' or ' ') result = result with { Sign = text[index++] };
+        if (Current() is '+' or '-' or ' ')
+            result = result with { Sign = text[index++] };
         if (Current() == 'z')
         {
             result = result with { DropsNegativeZero = true };
@@ -92,12 +93,14 @@ internal readonly record struct FormatSpecification()
         {
             index++;
             result = result with { Precision = ParseInteger(text, ref index, "precision too big") };
-            if (result.Precision < 0) throw ProgramErrors.Value("Format specifier missing precision");
+            if (result.Precision < 0)
+                throw ProgramErrors.Value("Format specifier missing precision");
         }
         if (text.Length - index > 1)
             throw ProgramErrors.Value($"Invalid format specifier '{text}' for object of type '{type}'");
         result = result with { Type = Current() };
-        if (result.Grouping != 0) CheckGrouping(result, type == "str" && result.Type == 0 ? 's' : result.Type);
+        if (result.Grouping != 0)
+            CheckGrouping(result, type == "str" && result.Type == 0 ? 's' : result.Type);
         return result;
     }
 
@@ -109,14 +112,15 @@ internal readonly record struct FormatSpecification()
 
     private static void CheckGrouping(in FormatSpecification specification, char type)
     {
-        if (type is '\0' or 'd' or 'e' or 'f' or 'g' or 'E' or 'G' or '%' or 'F') return;
-        if (type is 'b' or 'o' or 'x' or 'X' && specification.Grouping == '_') return;
+        if (type is '\0' or 'd' or 'e' or 'f' or 'g' or 'E' or 'G' or '%' or 'F')
+            return;
+        if (type is 'b' or 'o' or 'x' or 'X' && specification.Grouping == '_')
+            return;
         throw ProgramErrors.Value($"Cannot specify '{specification.Grouping}' with '{Show(type)}'.");
     }
 
-    private static string Show(char type) => type is > ' ' and < '\x80'
-        ? type.ToString()
-        : string.Create(CultureInfo.InvariantCulture, $"\\x{(int)type:x}");
+    private static string Show(char type) =>
+        type is > ' ' and < '\x80' ? type.ToString() : string.Create(CultureInfo.InvariantCulture, $"\\x{(int)type:x}");
 
     /// <summary>Parses decimal digits of any script. Returns -1 if there are none.</summary>
     [Bounded("It reads at most MaxDigits digits.")]
@@ -127,7 +131,8 @@ internal readonly record struct FormatSpecification()
         for (; index < text.Length && CharUnicodeInfo.GetDecimalDigitValue(text[index]) is >= 0 and var digit; index++)
         {
             number = 10 * number + digit;
-            if (number > int.MaxValue || index - start > MaxDigits) throw ProgramErrors.Value(tooLarge);
+            if (number > int.MaxValue || index - start > MaxDigits)
+                throw ProgramErrors.Value(tooLarge);
         }
         return index == start ? -1 : (int)number;
     }

@@ -22,7 +22,8 @@ internal sealed class Parts(Meter meter)
 
     public int Count => _parts.Count;
 
-    public (string? Text, Value Value) this[int index] => _parts[index] is { Ref: string text, Bits: 1 } ? (text, default) : (null, _parts[index]);
+    public (string? Text, Value Value) this[int index] =>
+        _parts[index] is { Ref: string text, Bits: 1 } ? (text, default) : (null, _parts[index]);
 
     /// <summary>Charges for a loop that adds parts for that many items.</summary>
     public void ChargeForItems(int count) => meter.Loop(count);

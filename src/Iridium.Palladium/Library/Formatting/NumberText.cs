@@ -16,12 +16,17 @@ internal static class NumberText
     {
         // log10(2) * bits: below 4300 digits the estimate is exact enough to decide without the text.
         if (BigInteger.Abs(number).GetBitLength() > 14_285)
-            throw ProgramErrors.Value($"Exceeds the limit ({MaxDigits} digits) for integer string conversion; " +
-                "use sys.set_int_max_str_digits() to increase the limit");
+            throw ProgramErrors.Value(
+                $"Exceeds the limit ({MaxDigits} digits) for integer string conversion; "
+                    + "use sys.set_int_max_str_digits() to increase the limit"
+            );
         string text = IntegerArithmetic.ToDecimal(meter, number);
-        return text.Length - (number.Sign < 0 ? 1 : 0) <= MaxDigits ? text
-            : throw ProgramErrors.Value($"Exceeds the limit ({MaxDigits} digits) for integer string conversion; " +
-                "use sys.set_int_max_str_digits() to increase the limit");
+        return text.Length - (number.Sign < 0 ? 1 : 0) <= MaxDigits
+            ? text
+            : throw ProgramErrors.Value(
+                $"Exceeds the limit ({MaxDigits} digits) for integer string conversion; "
+                    + "use sys.set_int_max_str_digits() to increase the limit"
+            );
     }
 
     public static void Append(ref TextBuffer buffer, long number, in FormatSpecification specification)
@@ -42,7 +47,11 @@ internal static class NumberText
     /// <param name="specification">The format.</param>
     /// <param name="least">The minimum number of digits, padded with zeros regardless of the width.</param>
     public static void Append(
-        ref TextBuffer buffer, BigInteger number, in FormatSpecification specification, int least = 0)
+        ref TextBuffer buffer,
+        BigInteger number,
+        in FormatSpecification specification,
+        int least = 0
+    )
     {
         switch (specification.Type)
         {
@@ -54,7 +63,8 @@ internal static class NumberText
         }
         if (specification.DropsNegativeZero)
             throw ProgramErrors.Value("Negative zero coercion (z) not allowed in integer format specifier");
-        if (specification.Precision >= 0) throw ProgramErrors.Value("Precision not allowed in integer format specifier");
+        if (specification.Precision >= 0)
+            throw ProgramErrors.Value("Precision not allowed in integer format specifier");
         if (specification.Type == 'c')
         {
             AppendCharacter(ref buffer, number, specification);
@@ -86,8 +96,10 @@ internal static class NumberText
     {
         if (specification.Type is not ('\0' or 'e' or 'E' or 'f' or 'F' or 'g' or 'G' or 'n' or '%'))
             throw specification.UnknownType();
-        if (specification is { Type: 'f', IsAlternate: false, DropsNegativeZero: false }
-            && Digits.ScaleFast(number, specification.Precision) is >= 0 and var scaled)
+        if (
+            specification is { Type: 'f', IsAlternate: false, DropsNegativeZero: false }
+            && Digits.ScaleFast(number, specification.Precision) is >= 0 and var scaled
+        )
         {
             AppendScaled(ref buffer, double.IsNegative(number), scaled, specification.Precision, specification);
             return;
@@ -102,7 +114,8 @@ internal static class NumberText
     {
         if (specification.Type is not ('\0' or 'e' or 'E' or 'f' or 'F' or 'g' or 'G' or 'n'))
             throw specification.UnknownType();
-        if (specification.Fill == '0') throw ProgramErrors.Value("Zero padding is not allowed in complex format specifier");
+        if (specification.Fill == '0')
+            throw ProgramErrors.Value("Zero padding is not allowed in complex format specifier");
         if (specification.Align == '=')
             throw ProgramErrors.Value("'=' alignment flag is not allowed in complex format specifier");
         var text = new TextBuffer(buffer.Meter);
@@ -110,58 +123,92 @@ internal static class NumberText
         bool isPlain = specification.Type == '\0';
         bool hasReal = !isPlain || number.Real != 0 || double.IsNegative(number.Real);
         FormatSpecification part = specification with { Width = -1 };
-        if (isPlain && hasReal) text.Append('(');
-        if (hasReal) AppendPart(ref text, number.Real, part);
+        if (isPlain && hasReal)
+            text.Append('(');
+        if (hasReal)
+            AppendPart(ref text, number.Real, part);
         AppendPart(ref text, number.Imaginary, hasReal ? part with { Sign = '+' } : part);
         text.Append(isPlain && hasReal ? "j)" : "j");
         AppendAligned(ref buffer, text.Written, specification);
         text.Release();
     }
 
-    /// <summary>Appends a number that is given as its digits and how many of them, at most 18, follow the point.</summary>
+    /// <summary>
+    /// Appends a number that is given as its digits and how many of them, at most 18, follow the point.
+    /// </summary>
     [Prepaid("The number fits in 24 characters.")]
-    public static void AppendScaled(ref TextBuffer buffer, bool isNegative, long digits, int places, in FormatSpecification specification)
+    public static void AppendScaled(
+        ref TextBuffer buffer,
+        bool isNegative,
+        long digits,
+        int places,
+        in FormatSpecification specification
+    )
     {
         buffer.Meter.Work(2);
         Span<char> text = stackalloc char[24];
         int start = text.Length;
         for (int written = 0; digits > 0 || written <= places; written++, digits /= 10)
         {
-            if (written == places && places > 0) text[--start] = '.';
+            if (written == places && places > 0)
+                text[--start] = '.';
             text[--start] = (char)('0' + digits % 10);
         }
-        AppendNumber(ref buffer, isNegative, "", text[start..], text.Length - start - (places > 0 ? places + 1 : 0), specification, 3);
+        AppendNumber(
+            ref buffer,
+            isNegative,
+            "",
+            text[start..],
+            text.Length - start - (places > 0 ? places + 1 : 0),
+            specification,
+            3
+        );
     }
 
     /// <summary>Appends text padded to the specified width.</summary>
     [Amortized("Charged afterwards: one pass over the text, which the buffer then charges for.")]
-    public static void AppendAligned(ref TextBuffer buffer, ReadOnlySpan<char> text, in FormatSpecification specification)
+    public static void AppendAligned(
+        ref TextBuffer buffer,
+        ReadOnlySpan<char> text,
+        in FormatSpecification specification
+    )
     {
         int length = text.Length;
         if (specification.Width > 0 && CodePoints.HasSurrogates(text))
         {
             buffer.Meter.Loop(text.Length);
             for (int index = 0; index < text.Length; index++)
-                if (CodePoints.IsPair(text, index)) length--;
+                if (CodePoints.IsPair(text, index))
+                    length--;
         }
         long missing = Math.Max(0, (long)specification.Width - length);
-        long before = specification.Align switch { '<' => 0, '^' => missing / 2, _ => missing };
+        long before = specification.Align switch
+        {
+            '<' => 0,
+            '^' => missing / 2,
+            _ => missing,
+        };
         AppendFill(ref buffer, specification.Fill, before);
         buffer.Append(text);
         AppendFill(ref buffer, specification.Fill, missing - before);
     }
 
     /// <summary>Converts like <c>int(number)</c>.</summary>
-    public static BigInteger ToInteger(double number) => double.IsFinite(number) ? new BigInteger(number)
-        : throw (double.IsNaN(number)
-            ? ProgramErrors.Value("cannot convert float NaN to integer")
-            : ProgramErrors.Overflow("cannot convert float infinity to integer"));
+    public static BigInteger ToInteger(double number) =>
+        double.IsFinite(number)
+            ? new BigInteger(number)
+            : throw (
+                double.IsNaN(number)
+                    ? ProgramErrors.Value("cannot convert float NaN to integer")
+                    : ProgramErrors.Overflow("cannot convert float infinity to integer")
+            );
 
     /// <summary>The digits of a number in base 2, 8 or 16.</summary>
     [Prepaid("The temporary bytes are no more than the number has, and fewer than the digits.")]
     public static string ToPowerOfTwo(BigInteger size, int bits, Meter meter, bool isUpper = false)
     {
-        if (size.IsZero) return "0";
+        if (size.IsZero)
+            return "0";
         long length = (size.GetBitLength() + bits - 1) / bits;
         meter.Work(length / 8);
         byte[] bytes = size.ToByteArray(isUnsigned: true);
@@ -182,8 +229,17 @@ internal static class NumberText
     private static void AppendPart(ref TextBuffer text, double part, in FormatSpecification specification)
     {
         var number = new TextBuffer(text.Meter);
-        if (specification.Type == '\0' && specification.Precision < 0) FloatText.AppendShortest(ref number, part, 0, specification.IsAlternate);
-        else FloatText.Append(ref number, part, specification with { Type = specification.Type == '\0' ? 'g' : specification.Type });
+        if (specification.Type == '\0' && specification.Precision < 0)
+            FloatText.AppendShortest(ref number, part, 0, specification.IsAlternate);
+        else
+            FloatText.Append(
+                ref number,
+                part,
+                specification with
+                {
+                    Type = specification.Type == '\0' ? 'g' : specification.Type,
+                }
+            );
         AppendSigned(ref text, part, number.Written, specification);
         number.Release();
     }
@@ -193,22 +249,30 @@ internal static class NumberText
     /// <param name="text">The formatted magnitude.</param>
     /// <param name="specification">The sign, width, fill and grouping.</param>
     private static void AppendSigned(
-        ref TextBuffer buffer, double number, ReadOnlySpan<char> text, in FormatSpecification specification)
+        ref TextBuffer buffer,
+        double number,
+        ReadOnlySpan<char> text,
+        in FormatSpecification specification
+    )
     {
         buffer.Meter.Scan<char>(text.Length);
         bool isNegative = double.IsNegative(number) && !double.IsNaN(number);
-        if (specification.DropsNegativeZero && char.IsAsciiDigit(text[0]) && !text.ContainsAnyInRange('1', '9')) isNegative = false;
+        if (specification.DropsNegativeZero && char.IsAsciiDigit(text[0]) && !text.ContainsAnyInRange('1', '9'))
+            isNegative = false;
         int digits = text.IndexOfAnyExceptInRange('0', '9');
         AppendNumber(ref buffer, isNegative, "", text, digits < 0 ? text.Length : digits, specification, 3);
     }
 
     private static void AppendCharacter(ref TextBuffer buffer, BigInteger number, in FormatSpecification specification)
     {
-        if (specification.Sign != 0) throw ProgramErrors.Value("Sign not allowed with integer format specifier 'c'");
+        if (specification.Sign != 0)
+            throw ProgramErrors.Value("Sign not allowed with integer format specifier 'c'");
         if (specification.IsAlternate)
             throw ProgramErrors.Value("Alternate form (#) not allowed with integer format specifier 'c'");
-        if (number < long.MinValue || number > long.MaxValue) throw ProgramErrors.Overflow("Python int too large to convert to C long");
-        if (number < 0 || number > 0x10FFFF) throw ProgramErrors.Overflow("%c arg not in range(0x110000)");
+        if (number < long.MinValue || number > long.MaxValue)
+            throw ProgramErrors.Overflow("Python int too large to convert to C long");
+        if (number < 0 || number > 0x10FFFF)
+            throw ProgramErrors.Overflow("%c arg not in range(0x110000)");
         var text = new TextBuffer(buffer.Meter);
         text.AppendCode((int)number);
         AppendAligned(ref buffer, text.Written, specification);
@@ -223,8 +287,14 @@ internal static class NumberText
     /// <param name="specification">The sign, width, fill and grouping.</param>
     /// <param name="group">The number of digits per group.</param>
     public static void AppendNumber(
-        ref TextBuffer buffer, bool isNegative, string prefix, scoped ReadOnlySpan<char> text, int digits,
-        in FormatSpecification specification, int group)
+        ref TextBuffer buffer,
+        bool isNegative,
+        string prefix,
+        scoped ReadOnlySpan<char> text,
+        int digits,
+        in FormatSpecification specification,
+        int group
+    )
     {
         bool hasSign = isNegative || specification.Sign is '+' or ' ';
         char sign = isNegative ? '-' : specification.Sign;
@@ -238,11 +308,19 @@ internal static class NumberText
         long separators = isGrouped ? (all - 1) / group : 0;
 
         long missing = Math.Max(0, specification.Width - (others + all + separators));
-        long before = specification.Align switch { '<' => 0, '^' => missing / 2, _ => missing };
-        if (specification.Align != '=') AppendFill(ref buffer, specification.Fill, before);
-        if (hasSign) buffer.Append(sign);
+        long before = specification.Align switch
+        {
+            '<' => 0,
+            '^' => missing / 2,
+            _ => missing,
+        };
+        if (specification.Align != '=')
+            AppendFill(ref buffer, specification.Fill, before);
+        if (hasSign)
+            buffer.Append(sign);
         buffer.Append(prefix);
-        if (specification.Align == '=') AppendFill(ref buffer, specification.Fill, before);
+        if (specification.Align == '=')
+            AppendFill(ref buffer, specification.Fill, before);
         if (separators == 0)
         {
             AppendFill(ref buffer, '0', all - digits);
@@ -279,8 +357,10 @@ internal static class NumberText
 
     private static void AppendFill(ref TextBuffer buffer, int fill, long count)
     {
-        if (count == 0) return;
-        if (fill < 0x10000) buffer.Append((char)fill, count);
+        if (count == 0)
+            return;
+        if (fill < 0x10000)
+            buffer.Append((char)fill, count);
         else
         {
             Span<char> room = buffer.Reserve(2 * count);

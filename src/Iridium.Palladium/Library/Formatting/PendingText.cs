@@ -26,7 +26,8 @@ internal struct PendingText(Meter meter)
     /// <summary>Returns the string, or the list if there are placeholders.</summary>
     public Value Finish()
     {
-        if (_parts is null) return Buffer.Finish();
+        if (_parts is null)
+            return Buffer.Finish();
         _parts.Add(meter, Take());
         Buffer.Release();
         return _parts;
@@ -35,7 +36,8 @@ internal struct PendingText(Meter meter)
     /// <summary>
     /// Completes a call with the string, or defers to a prelude function that fills the placeholders.
     /// </summary>
-    public Value Finish(ref NativeCall call, string prelude) => HasPlaceholders ? call.Defer(prelude, Finish()) : Finish();
+    public Value Finish(ref NativeCall call, string prelude) =>
+        HasPlaceholders ? call.Defer(prelude, Finish()) : Finish();
 
     private Value Take()
     {

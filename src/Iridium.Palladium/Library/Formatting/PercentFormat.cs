@@ -22,12 +22,14 @@ internal ref struct PercentFormat
         _text = text;
         _values = values;
         _isBytes = isBytes;
-        _isMapping = values.Object is not (null or TupleObject) && !(isBytes && values.Ref is BytesObject or ByteArrayObject)
+        _isMapping =
+            values.Object is not (null or TupleObject)
+            && !(isBytes && values.Ref is BytesObject or ByteArrayObject)
             && machine.FindMember(values, "__getitem__").IsBound;
     }
 
-    public static Value Format(ref NativeCall call) => Write(call.Machine, call.String(0), call[1], isBytes: false)
-        .Finish(ref call, "fill_percent");
+    public static Value Format(ref NativeCall call) =>
+        Write(call.Machine, call.String(0), call[1], isBytes: false).Finish(ref call, "fill_percent");
 
     /// <param name="machine">Looks up the methods of types.</param>
     /// <param name="text">The left operand. Bytes are passed as Latin-1 characters.</param>
@@ -48,21 +50,26 @@ internal ref struct PercentFormat
         while (_index < _text.Length)
         {
             int percent = _text.IndexOf('%', _index);
-            if (percent < 0) percent = _text.Length;
+            if (percent < 0)
+                percent = _text.Length;
             result.Buffer.Append(_text.AsSpan(_index, percent - _index));
             _machine.Meter.Work(1 + (percent - _index) / 32);
             _index = percent + 1;
-            if (percent == _text.Length) break;
+            if (percent == _text.Length)
+                break;
             if (_index < _text.Length && _text[_index] == '%')
             {
                 result.Buffer.Append('%');
                 _index++;
             }
-            else WriteField(ref result);
+            else
+                WriteField(ref result);
         }
         bool isLeft = _values.Ref is TupleObject tuple ? _taken < tuple.Count : _taken == 0 && !_isMapping;
         if (isLeft)
-            throw ProgramErrors.Type($"not all arguments converted during {(_isBytes ? "bytes" : "string")} formatting");
+            throw ProgramErrors.Type(
+                $"not all arguments converted during {(_isBytes ? "bytes" : "string")} formatting"
+            );
     }
 
     [ChargedByCaller("The characters of the field.")]
@@ -71,7 +78,8 @@ internal ref struct PercentFormat
         _machine.Meter.Work(2);
         Value value = default;
         Value key = default;
-        if (Current() == '(') value = TakeNamed(out key);
+        if (Current() == '(')
+            value = TakeNamed(out key);
         var specification = new FormatSpecification { Align = '>' };
         bool hasZeros = false;
         bool isLeft = false;
@@ -94,31 +102,72 @@ internal ref struct PercentFormat
             }
         }
         int width = TakeInteger("width") ?? 0;
-        if (width < 0) isLeft = true;
+        if (width < 0)
+            isLeft = true;
         int precision = -1;
         if (Current() == '.')
         {
             _index++;
             precision = Math.Max(0, TakeInteger("precision") ?? 0);
         }
-        if (Current() is 'h' or 'l' or 'L') _index++;
-        if (_index >= _text.Length) throw ProgramErrors.Value("incomplete format");
+        if (Current() is 'h' or 'l' or 'L')
+            _index++;
+        if (_index >= _text.Length)
+            throw ProgramErrors.Value("incomplete format");
         char type = _text[_index++];
-        if (!value.IsBound) value = Take();
-        if (type is not ('s' or 'r' or 'a' or 'c' or 'd' or 'i' or 'u' or 'o' or 'x' or 'X' or 'e' or 'E' or 'f' or 'F' or 'g' or 'G')
-            && !(type == 'b' && _isBytes))
+        if (!value.IsBound)
+            value = Take();
+        if (
+            type
+                is not (
+                    's'
+                    or 'r'
+                    or 'a'
+                    or 'c'
+                    or 'd'
+                    or 'i'
+                    or 'u'
+                    or 'o'
+                    or 'x'
+                    or 'X'
+                    or 'e'
+                    or 'E'
+                    or 'f'
+                    or 'F'
+                    or 'g'
+                    or 'G'
+                )
+            && !(type == 'b' && _isBytes)
+        )
         {
             char shown = type is >= ' ' and < '\x7F' ? type : '?';
-            throw ProgramErrors.Value($"unsupported format character '{shown}' (0x{(int)type:x}) at index {_index - 1}");
+            throw ProgramErrors.Value(
+                $"unsupported format character '{shown}' (0x{(int)type:x}) at index {_index - 1}"
+            );
         }
-        specification = specification with { Width = Math.Abs(width), Precision = precision, Align = isLeft ? '<' : '>' };
+        specification = specification with
+        {
+            Width = Math.Abs(width),
+            Precision = precision,
+            Align = isLeft ? '<' : '>',
+        };
         bool isNumber = type is not ('s' or 'r' or 'a' or 'b' or 'c');
-        if (isNumber && hasZeros && !isLeft) specification = specification with { Fill = '0', Align = '=' };
-        if (!key.IsBound && (isNumber ? TryWriteNumber(ref result.Buffer, value, type, specification)
-            : TryWriteText(ref result.Buffer, value, type, specification))) return;
+        if (isNumber && hasZeros && !isLeft)
+            specification = specification with { Fill = '0', Align = '=' };
+        if (
+            !key.IsBound
+            && (
+                isNumber
+                    ? TryWriteNumber(ref result.Buffer, value, type, specification)
+                    : TryWriteText(ref result.Buffer, value, type, specification)
+            )
+        )
+            return;
         (Value source, Value letter) = (Describe(specification, isNumber ? type : 's'), CodePoints.Of(type));
         _machine.Meter.TakeWithoutFuel(ValueMachine.StringBytes(source.String!.Length));
-        result.AddPlaceholder(key.IsBound ? new TupleObject([source, letter, value, key]) : new TupleObject([source, letter, value]));
+        result.AddPlaceholder(
+            key.IsBound ? new TupleObject([source, letter, value, key]) : new TupleObject([source, letter, value])
+        );
     }
 
     private readonly char Current() => _index < _text.Length ? _text[_index] : '\0';
@@ -131,19 +180,28 @@ internal ref struct PercentFormat
     private Value TakeNamed(out Value left)
     {
         left = default;
-        if (!_isMapping) throw ProgramErrors.Type("format requires a mapping");
+        if (!_isMapping)
+            throw ProgramErrors.Type("format requires a mapping");
         int start = ++_index;
         for (int open = 1; open > 0; _index++)
         {
-            if (_index >= _text.Length) throw ProgramErrors.Value("incomplete format key");
-            if (_text[_index] == '(') open++;
-            else if (_text[_index] == ')') open--;
+            if (_index >= _text.Length)
+                throw ProgramErrors.Value("incomplete format key");
+            if (_text[_index] == '(')
+                open++;
+            else if (_text[_index] == ')')
+                open--;
         }
         string name = TemplateField.Cut(_machine.Meter, _text.AsSpan(start..(_index - 1)));
         Value key = _isBytes ? new BytesObject(_machine.Meter.CopyLatin1(name)) : name;
         _taken++;
-        if (_values.Ref is DictObject { Class.IsBuiltIn: true } dict && dict.TryFind(_machine.Meter, key, out int index))
-            return index >= 0 ? dict.ItemAt(index) : throw new ProgramError(new ExceptionObject(Classes.Of(ErrorKind.KeyError), key));
+        if (
+            _values.Ref is DictObject { Class.IsBuiltIn: true } dict
+            && dict.TryFind(_machine.Meter, key, out int index)
+        )
+            return index >= 0
+                ? dict.ItemAt(index)
+                : throw new ProgramError(new ExceptionObject(Classes.Of(ErrorKind.KeyError), key));
         // User code can keep the key.
         _machine.Meter.Take(ValueMachine.StringBytes(name.Length));
         left = key;
@@ -153,8 +211,11 @@ internal ref struct PercentFormat
     private Value Take()
     {
         int index = _taken++;
-        if (_values.Ref is TupleObject tuple && index < tuple.Count) return tuple[index];
-        return _values.Ref is not TupleObject && index == 0 ? _values : throw ProgramErrors.Type("not enough arguments for format string");
+        if (_values.Ref is TupleObject tuple && index < tuple.Count)
+            return tuple[index];
+        return _values.Ref is not TupleObject && index == 0
+            ? _values
+            : throw ProgramErrors.Type("not enough arguments for format string");
     }
 
     /// <summary>Digits, or a <c>*</c> for the next value; null if there is neither.</summary>
@@ -165,19 +226,27 @@ internal ref struct PercentFormat
         {
             _index++;
             Value value = Take();
-            if (value.Ref is BigIntegerObject) throw ProgramErrors.Overflow("Python int too large to convert to C ssize_t");
-            if (!value.IsIntegral) throw ProgramErrors.Type("* wants int");
+            if (value.Ref is BigIntegerObject)
+                throw ProgramErrors.Overflow("Python int too large to convert to C ssize_t");
+            if (!value.IsIntegral)
+                throw ProgramErrors.Type("* wants int");
             // An oversized result fails at the memory limit, and only if all its values are present.
             return (int)Math.Clamp(value.Bits, -int.MaxValue + 1, int.MaxValue - 1);
         }
         int start = _index;
         long number = 0;
         for (; char.IsAsciiDigit(Current()); _index++)
-            if ((number = 10 * number + Current() - '0') > int.MaxValue) throw ProgramErrors.Value($"{what} too big");
+            if ((number = 10 * number + Current() - '0') > int.MaxValue)
+                throw ProgramErrors.Value($"{what} too big");
         return _index == start ? null : (int)number;
     }
 
-    private readonly bool TryWriteText(ref TextBuffer buffer, Value value, char type, in FormatSpecification specification)
+    private readonly bool TryWriteText(
+        ref TextBuffer buffer,
+        Value value,
+        char type,
+        in FormatSpecification specification
+    )
     {
         if (type == 'c')
         {
@@ -187,8 +256,10 @@ internal ref struct PercentFormat
         if (_isBytes && type is 's' or 'b')
         {
             if (PlainData.Unwrap(value).Ref is not (BytesObject or ByteArrayObject))
-                throw ProgramErrors.Type("%b requires a bytes-like object, or an object that implements __bytes__, not " +
-                    $"'{Classes.Of(value).FullName}'");
+                throw ProgramErrors.Type(
+                    "%b requires a bytes-like object, or an object that implements __bytes__, not "
+                        + $"'{Classes.Of(value).FullName}'"
+                );
             string bytes = buffer.Meter.ScratchLatin1(PlainData.Bytes(PlainData.Unwrap(value)));
             ValueFormat.AppendText(ref buffer, bytes, specification);
             return true;
@@ -197,21 +268,28 @@ internal ref struct PercentFormat
         if (isPlain && type is 's' or 'r' && !_isBytes)
         {
             int start = buffer.Length;
-            if (type == 's' ? Representation.TryAppendText(ref buffer, _machine, value)
-                : Representation.TryAppend(ref buffer, _machine, value)) return true;
+            if (
+                type == 's'
+                    ? Representation.TryAppendText(ref buffer, _machine, value)
+                    : Representation.TryAppend(ref buffer, _machine, value)
+            )
+                return true;
             buffer.Truncate(start);
             return false;
         }
         var text = new TextBuffer(buffer.Meter);
-        bool done = type == 's' ? Representation.TryAppendText(ref text, _machine, value)
-            : Representation.TryAppend(ref text, _machine, value);
+        bool done =
+            type == 's'
+                ? Representation.TryAppendText(ref text, _machine, value)
+                : Representation.TryAppend(ref text, _machine, value);
         if (!done)
         {
             text.Release();
             return false;
         }
         string written = text.Finish();
-        if (type == 'a' || type == 'r' && _isBytes) written = Literals.ToAscii(buffer.Meter, written);
+        if (type == 'a' || type == 'r' && _isBytes)
+            written = Literals.ToAscii(buffer.Meter, written);
         ValueFormat.AppendText(ref buffer, written, specification with { Sign = '\0', IsAlternate = false });
         return true;
     }
@@ -219,28 +297,38 @@ internal ref struct PercentFormat
     private readonly string Character(Value value)
     {
         Value plain = PlainData.Unwrap(value);
-        if (!_isBytes && plain.Ref is string text && _machine.Meter.CodePoints.Length(text) == 1) return text;
+        if (!_isBytes && plain.Ref is string text && _machine.Meter.CodePoints.Length(text) == 1)
+            return text;
         if (_isBytes && plain.Ref is BytesObject { Count: 1 } or ByteArrayObject { Count: 1 })
             return ((char)PlainData.Bytes(plain)[0]).ToString();
-        if (plain.Ref is BigIntegerObject) plain = -1;
+        if (plain.Ref is BigIntegerObject)
+            plain = -1;
         if (!plain.IsIntegral)
-            throw ProgramErrors.Type(_isBytes
-                ? $"%c requires an integer in range(256) or a single byte, not {Classes.Of(value).FullName}"
-                : "%c requires int or char");
+            throw ProgramErrors.Type(
+                _isBytes
+                    ? $"%c requires an integer in range(256) or a single byte, not {Classes.Of(value).FullName}"
+                    : "%c requires int or char"
+            );
         if (plain.Bits < 0 || plain.Bits > (_isBytes ? 255 : 0x10FFFF))
             throw ProgramErrors.Overflow(_isBytes ? "%c arg not in range(256)" : "%c arg not in range(0x110000)");
         return plain.Bits < 0x10000 ? ((char)plain.Bits).ToString() : char.ConvertFromUtf32((int)plain.Bits);
     }
 
     /// <returns>False if a method of the value must first convert it to a number.</returns>
-    private readonly bool TryWriteNumber(ref TextBuffer buffer, Value value, char type, in FormatSpecification specification)
+    private readonly bool TryWriteNumber(
+        ref TextBuffer buffer,
+        Value value,
+        char type,
+        in FormatSpecification specification
+    )
     {
         Value plain = PlainData.Unwrap(value);
         bool isInteger = plain.IsIntegral || plain.Ref is BigIntegerObject;
         if (type is 'e' or 'E' or 'f' or 'F' or 'g' or 'G')
         {
             if (!isInteger && !plain.IsFloat)
-                return _machine.FindMember(value, "__float__").IsBound ? false
+                return _machine.FindMember(value, "__float__").IsBound
+                    ? false
                     : throw ProgramErrors.Type($"must be real number, not {Classes.Of(value).FullName}");
             double number = plain.IsFloat ? plain.Float : PlainData.ToFloat(PlainData.Integer(plain));
             NumberText.Append(ref buffer, number, specification with { Type = type });
@@ -249,11 +337,15 @@ internal ref struct PercentFormat
         bool isHexadecimal = type is 'o' or 'x' or 'X';
         if (!isInteger && (isHexadecimal || !plain.IsFloat))
         {
-            if (_machine.FindMember(value, "__index__").IsBound) return false;
-            if (!isHexadecimal && _machine.FindMember(value, "__int__").IsBound) return false;
-            throw ProgramErrors.Type(isHexadecimal
-                ? $"%{type} format: an integer is required, not {Classes.Of(value).FullName}"
-                : $"%{type} format: a real number is required, not {Classes.Of(value).FullName}");
+            if (_machine.FindMember(value, "__index__").IsBound)
+                return false;
+            if (!isHexadecimal && _machine.FindMember(value, "__int__").IsBound)
+                return false;
+            throw ProgramErrors.Type(
+                isHexadecimal
+                    ? $"%{type} format: an integer is required, not {Classes.Of(value).FullName}"
+                    : $"%{type} format: a real number is required, not {Classes.Of(value).FullName}"
+            );
         }
         if (plain.IsIntegral && !isHexadecimal && specification.Precision < 0)
         {
@@ -262,15 +354,26 @@ internal ref struct PercentFormat
         }
         BigInteger integer = plain.IsFloat ? NumberText.ToInteger(plain.Float) : PlainData.Integer(plain);
         NumberText.Append(
-            ref buffer, integer, specification with { Type = isHexadecimal ? type : 'd', Precision = -1 }, specification.Precision);
+            ref buffer,
+            integer,
+            specification with
+            {
+                Type = isHexadecimal ? type : 'd',
+                Precision = -1,
+            },
+            specification.Precision
+        );
         return true;
     }
 
     /// <summary>Rebuilds the field's source text, for the prelude to apply to a plain value.</summary>
     private static string Describe(in FormatSpecification specification, char type)
     {
-        string flags = (specification.Align == '<' ? "-" : "") + (specification.Fill == '0' ? "0" : "") +
-            (specification.IsAlternate ? "#" : "") + (specification.Sign == 0 ? "" : specification.Sign.ToString());
+        string flags =
+            (specification.Align == '<' ? "-" : "")
+            + (specification.Fill == '0' ? "0" : "")
+            + (specification.IsAlternate ? "#" : "")
+            + (specification.Sign == 0 ? "" : specification.Sign.ToString());
         string width = specification.Width > 0 ? $"{specification.Width}" : "";
         return $"%{flags}{width}{(specification.Precision < 0 ? "" : $".{specification.Precision}")}{type}";
     }

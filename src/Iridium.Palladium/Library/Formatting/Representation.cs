@@ -22,7 +22,8 @@ internal static class Representation
     /// </returns>
     public static bool TryAppend(ref TextBuffer buffer, ValueMachine machine, Value value, bool isOwn = false)
     {
-        if (!isOwn && HasUserFormatting(machine, value)) return false;
+        if (!isOwn && HasUserFormatting(machine, value))
+            return false;
         if (value.Object is not { } first || !CompoundText.IsCompound(first))
             return TryAppendSimple(ref buffer, machine, value);
         var levels = new Levels();
@@ -32,12 +33,15 @@ internal static class Representation
             CompoundText level = levels.Pop();
             while (true)
             {
-                if (!level.MoveNext(ref buffer, out Value item)) break;
+                if (!level.MoveNext(ref buffer, out Value item))
+                    break;
                 buffer.Meter.Work(1);
-                if (HasUserFormatting(machine, item)) return false;
+                if (HasUserFormatting(machine, item))
+                    return false;
                 if (item.Object is not { } inner || !CompoundText.IsCompound(inner))
                 {
-                    if (!TryAppendSimple(ref buffer, machine, item)) return false;
+                    if (!TryAppendSimple(ref buffer, machine, item))
+                        return false;
                     continue;
                 }
                 levels.Push(level);
@@ -50,7 +54,9 @@ internal static class Representation
                 }
                 if (levels.Count > MaxDepth)
                     throw new ProgramError(
-                        ErrorKind.RecursionError, "maximum recursion depth exceeded while getting the repr of an object");
+                        ErrorKind.RecursionError,
+                        "maximum recursion depth exceeded while getting the repr of an object"
+                    );
                 level = new CompoundText(ref buffer, inner);
             }
         }
@@ -67,8 +73,10 @@ internal static class Representation
                 buffer.Append(text);
                 return true;
             }
-            if (value.Object is not { } item) return TryAppendSimple(ref buffer, machine, value);
-            if (!isOwn && HasUserFormatting(machine, value, "__str__")) return EnumText.TryAppend(ref buffer, machine, value);
+            if (value.Object is not { } item)
+                return TryAppendSimple(ref buffer, machine, value);
+            if (!isOwn && HasUserFormatting(machine, value, "__str__"))
+                return EnumText.TryAppend(ref buffer, machine, value);
             isOwn = false;
             switch (item)
             {
@@ -76,15 +84,19 @@ internal static class Representation
                     buffer.Append(payload);
                     return true;
                 case ExceptionObject exception:
-                    if (ExceptionText.TryAppend(ref buffer, exception)) return true;
-                    if (exception.Arguments.Count != 1) return TryAppend(ref buffer, machine, exception.Arguments);
+                    if (ExceptionText.TryAppend(ref buffer, exception))
+                        return true;
+                    if (exception.Arguments.Count != 1)
+                        return TryAppend(ref buffer, machine, exception.Arguments);
                     value = exception.Arguments[0];
-                    if (exception.Class.IsSubclassOf(Classes.Of(ErrorKind.KeyError))) return TryAppend(ref buffer, machine, value);
+                    if (exception.Class.IsSubclassOf(Classes.Of(ErrorKind.KeyError)))
+                        return TryAppend(ref buffer, machine, value);
                     buffer.Meter.Work(1);
                     continue;
                 case MappingProxy proxy:
                     return TryAppend(ref buffer, machine, proxy.Dict);
-                case LibraryObject when machine.FindMember(value, "__str__").Ref is NativeFunction { Owner: not "object" } native:
+                case LibraryObject
+                    when machine.FindMember(value, "__str__").Ref is NativeFunction { Owner: not "object" } native:
                     return TryAppendResult(ref buffer, machine, native, value);
                 default:
                     return TryAppend(ref buffer, machine, value);
@@ -99,11 +111,20 @@ internal static class Representation
 
     private static bool TryAppendSimple(ref TextBuffer buffer, ValueMachine machine, Value value)
     {
-        if (value.Object is { } item) return TryAppendObject(ref buffer, machine, item);
-        if (value.Ref is string text) Literals.Append(ref buffer, text);
-        else if (value.IsInteger) buffer.Append(value.Bits);
-        else if (value.IsFloat) Literals.Append(ref buffer, value.Float);
-        else buffer.Append(value.IsNone ? "None" : value.Bits != 0 ? "True" : "False");
+        if (value.Object is { } item)
+            return TryAppendObject(ref buffer, machine, item);
+        if (value.Ref is string text)
+            Literals.Append(ref buffer, text);
+        else if (value.IsInteger)
+            buffer.Append(value.Bits);
+        else if (value.IsFloat)
+            Literals.Append(ref buffer, value.Float);
+        else
+            buffer.Append(
+                value.IsNone ? "None"
+                : value.Bits != 0 ? "True"
+                : "False"
+            );
         return true;
     }
 
@@ -128,7 +149,8 @@ internal static class Representation
                 return true;
             case InstanceObject { Payload.IsBound: true } instance:
                 return TryAppendSimple(ref buffer, machine, instance.Payload);
-            case LibraryObject or TupleObject
+            case LibraryObject
+            or TupleObject
                 when machine.FindMember(item, "__repr__").Ref is NativeFunction { Owner: not "object" } native:
                 return TryAppendResult(ref buffer, machine, native, item);
         }
@@ -137,40 +159,95 @@ internal static class Representation
         return true;
     }
 
-    /// <remarks>The name of a function and the module of a class can be long, so they go straight to the buffer.</remarks>
+    /// <remarks>
+    /// The name of a function and the module of a class can be long, so they go straight to the buffer.
+    /// </remarks>
     private static void AppendDescription(ref TextBuffer buffer, ValueMachine machine, HeapObject item)
     {
-        buffer.AppendAll(item switch
-        {
-            RangeObject range => [range.Step == 1 ? $"range({range.Start}, {range.Stop})" : $"range({range.Start}, {range.Stop}, {range.Step})"],
-            SingletonObject => [item.ToString()],
-            SuperObject super => ["<super: <class '", super.After.Name, "'>, <", super.Start.Name, " object>>"],
-            ClassObject type => ShowsModule(type) ? ["<class '", type.Module, ".", type.QualifiedName, "'>"] : ["<class '", type.QualifiedName, "'>"],
-            MemoryView => ["<memory", Address(item), ">"],
-            CellObject { Content: { IsBound: true } content } =>
-                ["<cell", Address(item), ": ", Classes.Of(content).FullName, " object", Address(content), ">"],
-            CellObject => ["<cell", Address(item), ": empty>"],
-            ModuleObject module => ["<module '", module.Name, "'>"],
-            FunctionObject function => ["<function ", function.QualifiedName, Address(item), ">"],
-            NativeFunction function when Classes.ByName.ContainsKey(function.Owner) =>
-                ["<method '", function.Name, "' of '", function.Owner, "' objects>"],
-            NativeFunction function => ["<built-in function ", function.Name, ">"],
-            BoundMethod { Function.Ref: NativeFunction function } method =>
-                ["<built-in method ", function.Name, " of ", Classes.Of(method.Self).FullName, " object", Address(item), ">"],
-            GeneratorObject { Class.Module: "types" } generator =>
-                ["<", generator.Class.Name, " object ", generator.Body.Code.QualifiedName, Address(item), ">"],
-            _ when ShowsModule(item.Class) => ["<", item.Class.Module, ".", item.Class.QualifiedName, " object", Address(item), ">"],
-            _ => ["<", item.Class.QualifiedName, " object", Address(item), ">"],
-        });
+        buffer.AppendAll(
+            item switch
+            {
+                RangeObject range =>
+                [
+                    range.Step == 1
+                        ? $"range({range.Start}, {range.Stop})"
+                        : $"range({range.Start}, {range.Stop}, {range.Step})",
+                ],
+                SingletonObject => [item.ToString()],
+                SuperObject super => ["<super: <class '", super.After.Name, "'>, <", super.Start.Name, " object>>"],
+                ClassObject type => ShowsModule(type)
+                    ? ["<class '", type.Module, ".", type.QualifiedName, "'>"]
+                    : ["<class '", type.QualifiedName, "'>"],
+                MemoryView => ["<memory", Address(item), ">"],
+                CellObject { Content: { IsBound: true } content } =>
+                [
+                    "<cell",
+                    Address(item),
+                    ": ",
+                    Classes.Of(content).FullName,
+                    " object",
+                    Address(content),
+                    ">",
+                ],
+                CellObject => ["<cell", Address(item), ": empty>"],
+                ModuleObject module => ["<module '", module.Name, "'>"],
+                FunctionObject function => ["<function ", function.QualifiedName, Address(item), ">"],
+                NativeFunction function when Classes.ByName.ContainsKey(function.Owner) =>
+                [
+                    "<method '",
+                    function.Name,
+                    "' of '",
+                    function.Owner,
+                    "' objects>",
+                ],
+                NativeFunction function => ["<built-in function ", function.Name, ">"],
+                BoundMethod { Function.Ref: NativeFunction function } method =>
+                [
+                    "<built-in method ",
+                    function.Name,
+                    " of ",
+                    Classes.Of(method.Self).FullName,
+                    " object",
+                    Address(item),
+                    ">",
+                ],
+                GeneratorObject { Class.Module: "types" } generator =>
+                [
+                    "<",
+                    generator.Class.Name,
+                    " object ",
+                    generator.Body.Code.QualifiedName,
+                    Address(item),
+                    ">",
+                ],
+                _ when ShowsModule(item.Class) =>
+                [
+                    "<",
+                    item.Class.Module,
+                    ".",
+                    item.Class.QualifiedName,
+                    " object",
+                    Address(item),
+                    ">",
+                ],
+                _ => ["<", item.Class.QualifiedName, " object", Address(item), ">"],
+            }
+        );
 
         string Address(Value value) => $" at 0x{machine.IdentityOf(value):x}";
     }
 
     /// <summary>Whether a type's name is shown with its module, which all but the built-ins are.</summary>
     private static bool ShowsModule(ClassObject type) =>
-        type is not ({ Module: "builtins" or "" } or { Module: "types", IsBuiltIn: true, Name: not ("GenericAlias" or "UnionType") });
+        type
+            is not (
+                { Module: "builtins" or "" }
+                or { Module: "types", IsBuiltIn: true, Name: not ("GenericAlias" or "UnionType") }
+            );
 
-    /// <summary>Appends the result of a native method, unless that needs user code, as a time in a program's zone does.</summary>
+    /// <summary>
+    /// Appends the result of a native method, unless that needs user code, as a time in a program's zone does.
+    /// </summary>
     private static bool TryAppendResult(ref TextBuffer buffer, ValueMachine machine, NativeFunction method, Value self)
     {
         using Meter.NestingScope scope = machine.Meter.Nest(ValueMachine.LevelsOfCall);
@@ -178,7 +255,8 @@ internal static class Representation
         machine.Meter.Work(method.Price);
         Value result = method.Code(ref call);
         machine.WithdrawCall();
-        if (result.Ref is not string text) return false;
+        if (result.Ref is not string text)
+            return false;
         buffer.Append(text);
         return true;
     }
@@ -198,7 +276,8 @@ internal static class Representation
         public bool Contains(HeapObject item)
         {
             foreach (CompoundText level in _open)
-                if (ReferenceEquals(level.Container, item)) return true;
+                if (ReferenceEquals(level.Container, item))
+                    return true;
             return false;
         }
     }

@@ -13,7 +13,8 @@ namespace Iridium.Palladium.Library.Formatting;
 internal readonly record struct TemplateField(Range Literal, string? Name, char Conversion, string Specification)
 {
     /// <summary>Returns a temporary copy of a part of a template. The price of a field covers a short one.</summary>
-    public static string Cut(Meter meter, ReadOnlySpan<char> part) => part.Length < 64 ? part.ToString() : meter.ScratchString(part);
+    public static string Cut(Meter meter, ReadOnlySpan<char> part) =>
+        part.Length < 64 ? part.ToString() : meter.ScratchString(part);
 
     /// <summary>Reads the next segment.</summary>
     /// <param name="meter">The meter to charge for long names and specifications.</param>
@@ -31,18 +32,23 @@ internal readonly record struct TemplateField(Range Literal, string? Name, char 
         index = start + brace + 1;
         char mark = text[index - 1];
         bool isLast = index == text.Length;
-        if (!isLast && text[index] == mark) return new TemplateField(start..index++, null, '\0', "");
-        if (mark == '}' || isLast) throw ProgramErrors.Value($"Single '{mark}' encountered in format string");
+        if (!isLast && text[index] == mark)
+            return new TemplateField(start..index++, null, '\0', "");
+        if (mark == '}' || isLast)
+            throw ProgramErrors.Value($"Single '{mark}' encountered in format string");
         Range literal = start..(index - 1);
         string name = Cut(meter, ReadName(text, ref index, out char end));
-        if (end == '}') return new TemplateField(literal, name, '\0', "");
+        if (end == '}')
+            return new TemplateField(literal, name, '\0', "");
         char conversion = '\0';
         if (end == '!')
         {
-            if (index == text.Length) throw ProgramErrors.Value("end of string while looking for conversion specifier");
+            if (index == text.Length)
+                throw ProgramErrors.Value("end of string while looking for conversion specifier");
             conversion = text[index++];
             if (index < text.Length && text[index++] is var next && next != ':')
-                return next == '}' ? new TemplateField(literal, name, conversion, "")
+                return next == '}'
+                    ? new TemplateField(literal, name, conversion, "")
                     : throw ProgramErrors.Value("expected ':' after conversion specifier");
         }
         return new TemplateField(literal, name, conversion, Cut(meter, ReadSpecification(text, ref index)));
@@ -77,8 +83,10 @@ internal readonly record struct TemplateField(Range Literal, string? Name, char 
         int start = index;
         for (int open = 1; index < text.Length; index++)
         {
-            if (text[index] == '{') open++;
-            else if (text[index] == '}' && --open == 0) return text[start..index++];
+            if (text[index] == '{')
+                open++;
+            else if (text[index] == '}' && --open == 0)
+                return text[start..index++];
         }
         throw ProgramErrors.Value("unmatched '{' in format spec");
     }

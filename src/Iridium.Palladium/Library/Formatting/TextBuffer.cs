@@ -4,8 +4,8 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Formatting;
 
 /// <summary>
-/// Builds a string and charges as it grows. Use it in place of a <see cref="System.Text.StringBuilder"/>. Pass it by reference, and
-/// end with <see cref="Finish"/> or <see cref="Release"/>.
+/// Builds a string and charges as it grows. Use it in place of a <see cref="System.Text.StringBuilder"/>. Pass it by
+/// reference, and end with <see cref="Finish"/> or <see cref="Release"/>.
 /// </summary>
 internal struct TextBuffer(Meter meter)
 {
@@ -35,7 +35,8 @@ internal struct TextBuffer(Meter meter)
 
     public void Append(char unit)
     {
-        if (Length == _units.Length) Grow(1);
+        if (Length == _units.Length)
+            Grow(1);
         _units[Length++] = unit;
     }
 
@@ -46,12 +47,14 @@ internal struct TextBuffer(Meter meter)
     /// <summary>Appends several strings without joining them first. Null counts as empty.</summary>
     public void AppendAll(params scoped ReadOnlySpan<string?> parts)
     {
-        foreach (string? part in parts) Append(part);
+        foreach (string? part in parts)
+            Append(part);
     }
 
     public void AppendCode(int code)
     {
-        if (code < 0x10000) Append((char)code);
+        if (code < 0x10000)
+            Append((char)code);
         else
         {
             Append((char)(0xD7C0 + (code >> 10)));
@@ -71,7 +74,8 @@ internal struct TextBuffer(Meter meter)
 
     private Span<char> ChargeForRoom(long count)
     {
-        if (count > _units.Length - Length) Grow(count);
+        if (count > _units.Length - Length)
+            Grow(count);
         Span<char> room = _units.AsSpan(Length, (int)count);
         Length += (int)count;
         return room;
@@ -89,7 +93,8 @@ internal struct TextBuffer(Meter meter)
     {
         // A buffer that has grown was charged for all but its first capacity, and becomes garbage now.
         meter.Take(ValueMachine.StringBytes(_units.Length > First ? 0 : Length));
-        if (_units.Length > First) meter.TakeWithoutFuel(2 * First);
+        if (_units.Length > First)
+            meter.TakeWithoutFuel(2 * First);
         string text = Written.ToString();
         Release();
         return text;
@@ -105,7 +110,8 @@ internal struct TextBuffer(Meter meter)
 
     public void Release()
     {
-        if (_units.Length == First) (_spare, _secondSpare) = (_units, _spare);
+        if (_units.Length == First)
+            (_spare, _secondSpare) = (_units, _spare);
         _units = [];
         Truncate(0);
     }
@@ -113,12 +119,14 @@ internal struct TextBuffer(Meter meter)
     /// <summary>Stores the buffer in a snapshot, with its capacity.</summary>
     public void Visit(IFieldVisitor fields)
     {
-        if (fields.CountsOnly) return;
+        if (fields.CountsOnly)
+            return;
         (string? text, int capacity, long unused) = (Written.ToString(), _units?.Length ?? 0, 0);
         fields.Visit(ref text);
         fields.Visit(ref capacity);
         fields.Visit(ref unused);
-        if (fields.IsReading) Restore(fields.Meter, text, fields.ValidateLength(capacity, text.Length));
+        if (fields.IsReading)
+            Restore(fields.Meter, text, fields.ValidateLength(capacity, text.Length));
     }
 
     /// <summary>Stores only the text of a buffer that was never truncated, or nothing if it is not open.</summary>
@@ -126,7 +134,8 @@ internal struct TextBuffer(Meter meter)
     {
         string? text = IsOpen ? Written.ToString() : null;
         fields.Visit(ref text);
-        if (fields.IsReading && text is not null) Restore(fields.Meter, text, (int)CapacityFor(text.Length));
+        if (fields.IsReading && text is not null)
+            Restore(fields.Meter, text, (int)CapacityFor(text.Length));
     }
 
     [ChargedByCaller("The capacity, which the reader of the snapshot has validated.")]
@@ -143,7 +152,10 @@ internal struct TextBuffer(Meter meter)
         return units;
     }
 
-    /// <summary>Depends on the length alone, so that a restored buffer grows when the original does. Large ones grow by a quarter or less.</summary>
+    /// <summary>
+    /// Depends on the length alone, so that a restored buffer grows when the original does. Large ones grow by a
+    /// quarter or less.
+    /// </summary>
     private static long CapacityFor(long length)
     {
         long power = (long)BitOperations.RoundUpToPowerOf2((ulong)Math.Max(length, First));
@@ -153,10 +165,12 @@ internal struct TextBuffer(Meter meter)
 
     private void Grow(long more)
     {
-        if (more > ValueMachine.MaxStringLength - Length) throw ProgramError.OutOfMemory();
+        if (more > ValueMachine.MaxStringLength - Length)
+            throw ProgramError.OutOfMemory();
         char[] outgrown = _units;
         meter.Scan<char>(Length);
         meter.Grow(ref _units, CapacityFor(Length + more));
-        if (outgrown.Length == First) _spare = outgrown;
+        if (outgrown.Length == First)
+            _spare = outgrown;
     }
 }

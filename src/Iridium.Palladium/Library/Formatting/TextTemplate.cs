@@ -34,17 +34,19 @@ internal ref struct TextTemplate
 
     private PendingText Write(string text, int depth)
     {
-        if (depth == 0) throw ProgramErrors.Value("Max string recursion exceeded");
+        if (depth == 0)
+            throw ProgramErrors.Value("Max string recursion exceeded");
         // One field may be as long as the whole text, and end in an error.
         _machine.Meter.WorkInBulk(text.Length / 16);
         var result = new PendingText(_machine.Meter);
-        for (int index = 0; index < text.Length;)
+        for (int index = 0; index < text.Length; )
         {
             TemplateField field = TemplateField.Read(_machine.Meter, text, ref index);
             ReadOnlySpan<char> literal = text.AsSpan(field.Literal);
             result.Buffer.Append(literal);
             _machine.Meter.Work(1 + literal.Length / 32);
-            if (field.Name is not null) WriteField(ref result, field, depth);
+            if (field.Name is not null)
+                WriteField(ref result, field, depth);
         }
         return result;
     }
@@ -54,14 +56,28 @@ internal ref struct TextTemplate
         _machine.Meter.Work(2);
         Value value = Find(field.Name!, out ListObject? path);
         Value specification = field.Specification;
-        if (field.Specification.AsSpan().ContainsAny('{', '}')) specification = Write(field.Specification, depth - 1).Finish();
+        if (field.Specification.AsSpan().ContainsAny('{', '}'))
+            specification = Write(field.Specification, depth - 1).Finish();
         if (field.Conversion is not ('\0' or 'r' or 's' or 'a'))
             throw ProgramErrors.Value($"Unknown conversion specifier {field.Conversion}");
-        if (path is null && specification.Ref is string plain && TryWrite(ref result.Buffer, value, field.Conversion, plain)) return;
+        if (
+            path is null
+            && specification.Ref is string plain
+            && TryWrite(ref result.Buffer, value, field.Conversion, plain)
+        )
+            return;
         // User code can keep the keys and the specification, which were cut from the template.
-        _machine.Meter.Take(ValueMachine.StringBytes(field.Name!.Length) + ValueMachine.StringBytes(field.Specification.Length));
-        result.AddPlaceholder(new TupleObject(
-            [value, path is null ? Value.None : path, field.Conversion == '\0' ? "" : field.Conversion.ToString(), specification]));
+        _machine.Meter.Take(
+            ValueMachine.StringBytes(field.Name!.Length) + ValueMachine.StringBytes(field.Specification.Length)
+        );
+        result.AddPlaceholder(
+            new TupleObject([
+                value,
+                path is null ? Value.None : path,
+                field.Conversion == '\0' ? "" : field.Conversion.ToString(),
+                specification,
+            ])
+        );
     }
 
     /// <returns>False if user code must format the value. The buffer is then unchanged.</returns>
@@ -69,13 +85,18 @@ internal ref struct TextTemplate
     {
         int start = buffer.Length;
         bool done;
-        if (conversion == '\0') done = ValueFormat.TryAppend(ref buffer, _machine, value, specification);
-        else if (specification.Length > 0 || conversion == 'a') done = false;
-        else done = conversion == 'r'
-            ? Representation.TryAppend(ref buffer, _machine, value)
-            : Representation.TryAppendText(ref buffer, _machine, value);
+        if (conversion == '\0')
+            done = ValueFormat.TryAppend(ref buffer, _machine, value, specification);
+        else if (specification.Length > 0 || conversion == 'a')
+            done = false;
+        else
+            done =
+                conversion == 'r'
+                    ? Representation.TryAppend(ref buffer, _machine, value)
+                    : Representation.TryAppendText(ref buffer, _machine, value);
         _machine.WithdrawCall();
-        if (!done) buffer.Truncate(start);
+        if (!done)
+            buffer.Truncate(start);
         return done;
     }
 
@@ -91,20 +112,26 @@ internal ref struct TextTemplate
         Value value;
         if (TryNumber(first, out int number))
         {
-            value = number < _positional.Length ? _positional[number] : throw new ProgramError(
-                ErrorKind.IndexError, $"Replacement index {number} out of range for positional args tuple");
+            value =
+                number < _positional.Length
+                    ? _positional[number]
+                    : throw new ProgramError(
+                        ErrorKind.IndexError,
+                        $"Replacement index {number} out of range for positional args tuple"
+                    );
         }
         else if (_named.Ref is DictObject { Class.IsBuiltIn: true } named)
         {
             value = named.Get(first);
-            if (!value.IsBound) throw new ProgramError(new ExceptionObject(Classes.Of(ErrorKind.KeyError), first));
+            if (!value.IsBound)
+                throw new ProgramError(new ExceptionObject(Classes.Of(ErrorKind.KeyError), first));
         }
         else
         {
             value = _named;
             path = new ListObject(_machine.Meter, [new TupleObject([false, first])]);
         }
-        for (int index = end; index >= 0 && index < name.Length;)
+        for (int index = end; index >= 0 && index < name.Length; )
         {
             path ??= new ListObject(_machine.Meter);
             _machine.Meter.Take(TupleObject.BytesFor(5));
@@ -126,8 +153,11 @@ internal ref struct TextTemplate
             return true;
         }
         if (!int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out number))
-            return !name.AsSpan().ContainsAnyExceptInRange('0', '9') ? throw ProgramErrors.Value("Too many decimal digits in format string") : false;
-        if (_next >= 0) throw ProgramErrors.Value("cannot switch from automatic field numbering to manual field specification");
+            return !name.AsSpan().ContainsAnyExceptInRange('0', '9')
+                ? throw ProgramErrors.Value("Too many decimal digits in format string")
+                : false;
+        if (_next >= 0)
+            throw ProgramErrors.Value("cannot switch from automatic field numbering to manual field specification");
         _next = -1;
         return true;
     }
@@ -141,9 +171,12 @@ internal ref struct TextTemplate
             throw ProgramErrors.Value("Only '.' or '[' may follow ']' in format field specifier");
         ReadOnlySpan<char> rest = name.AsSpan(index);
         int length = isAttribute ? rest.IndexOfAny('.', '[') : rest.IndexOf(']');
-        if (length < 0 && !isAttribute) throw ProgramErrors.Value("Missing ']' in format string");
-        if (length < 0) length = rest.Length;
-        if (length == 0) throw ProgramErrors.Value("Empty attribute in format string");
+        if (length < 0 && !isAttribute)
+            throw ProgramErrors.Value("Missing ']' in format string");
+        if (length < 0)
+            length = rest.Length;
+        if (length == 0)
+            throw ProgramErrors.Value("Empty attribute in format string");
         string key = TemplateField.Cut(meter, rest[..length]);
         index += isAttribute ? length : length + 1;
         bool isNumber = !isAttribute && long.TryParse(key, NumberStyles.None, CultureInfo.InvariantCulture, out _);

@@ -9,12 +9,22 @@ internal static class ValueFormat
 {
     /// <summary>Appends the text; the result is that of <see cref="Representation.TryAppend"/>.</summary>
     public static bool TryAppend(
-        ref TextBuffer buffer, ValueMachine machine, Value value, string specification, bool isOwn = false)
+        ref TextBuffer buffer,
+        ValueMachine machine,
+        Value value,
+        string specification,
+        bool isOwn = false
+    )
     {
-        if (!isOwn && Representation.HasUserFormatting(machine, value, "__format__")) return EnumText.TryAppend(ref buffer, machine, value, specification);
-        if (value.Object is LibraryObject && machine.FindMember(value, "__format__").Ref is NativeFunction { Owner: not "object" } native)
+        if (!isOwn && Representation.HasUserFormatting(machine, value, "__format__"))
+            return EnumText.TryAppend(ref buffer, machine, value, specification);
+        if (
+            value.Object is LibraryObject
+            && machine.FindMember(value, "__format__").Ref is NativeFunction { Owner: not "object" } native
+        )
             return TryAppendResult(ref buffer, machine, native, value, specification);
-        if (specification.Length == 0) return Representation.TryAppendText(ref buffer, machine, value);
+        if (specification.Length == 0)
+            return Representation.TryAppendText(ref buffer, machine, value);
         buffer.Meter.Work(2 + specification.Length / 16);
         Value plain = PlainData.Unwrap(value);
         switch (plain.Ref)
@@ -29,22 +39,33 @@ internal static class ValueFormat
                 NumberText.Append(ref buffer, complex.Number, FormatSpecification.Parse(specification, "complex", '>'));
                 return true;
         }
-        if (plain.IsFloat) NumberText.Append(ref buffer, plain.Float, FormatSpecification.Parse(specification, "float", '>'));
+        if (plain.IsFloat)
+            NumberText.Append(ref buffer, plain.Float, FormatSpecification.Parse(specification, "float", '>'));
         else if (plain.IsIntegral)
-            NumberText.Append(ref buffer, plain.Bits, FormatSpecification.Parse(specification, plain.IsBoolean ? "bool" : "int", '>'));
-        else throw ProgramErrors.Type($"unsupported format string passed to {Classes.Of(value).FullName}.__format__");
+            NumberText.Append(
+                ref buffer,
+                plain.Bits,
+                FormatSpecification.Parse(specification, plain.IsBoolean ? "bool" : "int", '>')
+            );
+        else
+            throw ProgramErrors.Type($"unsupported format string passed to {Classes.Of(value).FullName}.__format__");
         return true;
     }
 
     public static void AppendText(ref TextBuffer buffer, string text, in FormatSpecification specification)
     {
-        if (specification.Type is not ('\0' or 's')) throw specification.UnknownType();
+        if (specification.Type is not ('\0' or 's'))
+            throw specification.UnknownType();
         if (specification.Sign != 0)
-            throw ProgramErrors.Value($"{(specification.Sign == ' ' ? "Space" : "Sign")} not allowed in string format specifier");
+            throw ProgramErrors.Value(
+                $"{(specification.Sign == ' ' ? "Space" : "Sign")} not allowed in string format specifier"
+            );
         if (specification.DropsNegativeZero)
             throw ProgramErrors.Value("Negative zero coercion (z) not allowed in string format specifier");
-        if (specification.IsAlternate) throw ProgramErrors.Value("Alternate form (#) not allowed in string format specifier");
-        if (specification.Align == '=') throw ProgramErrors.Value("'=' alignment not allowed in string format specifier");
+        if (specification.IsAlternate)
+            throw ProgramErrors.Value("Alternate form (#) not allowed in string format specifier");
+        if (specification.Align == '=')
+            throw ProgramErrors.Value("'=' alignment not allowed in string format specifier");
         ReadOnlySpan<char> shown = text;
         if (specification.Precision >= 0 && specification.Precision < text.Length)
         {
@@ -55,13 +76,19 @@ internal static class ValueFormat
     }
 
     private static bool TryAppendResult(
-        ref TextBuffer buffer, ValueMachine machine, NativeFunction method, Value self, string specification)
+        ref TextBuffer buffer,
+        ValueMachine machine,
+        NativeFunction method,
+        Value self,
+        string specification
+    )
     {
         using Meter.NestingScope scope = machine.Meter.Nest(ValueMachine.LevelsOfCall);
         Span<Value> arguments = [self, specification];
         var call = new NativeCall(machine, arguments, method);
         machine.Meter.Work(method.Price);
-        if (method.Code(ref call).Ref is not string text) return false;
+        if (method.Code(ref call).Ref is not string text)
+            return false;
         buffer.Append(text);
         return true;
     }

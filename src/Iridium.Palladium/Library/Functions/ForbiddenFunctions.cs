@@ -33,7 +33,8 @@ internal static class ForbiddenFunctions
     private static MemberTable MakeTable()
     {
         var table = new MemberTable();
-        foreach (string name in Reasons.Keys) table.Add(name, "*args, **kwargs", Reject);
+        foreach (string name in Reasons.Keys)
+            table.Add(name, "*args, **kwargs", Reject);
         return table;
     }
 

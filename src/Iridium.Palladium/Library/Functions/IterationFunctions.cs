@@ -6,31 +6,60 @@ namespace Iridium.Palladium.Library;
 /// <summary>Built-in functions that consume iterables.</summary>
 internal static class IterationFunctions
 {
-    public static MemberTable Table { get; } = new()
-    {
-        { "len", "obj, /", Length },
-        { "all", "iterable, /", static (ref call) => FindByTruth(ref call, "all_items", endsWith: false) },
-        { "any", "iterable, /", static (ref call) => FindByTruth(ref call, "any_item", endsWith: true) },
-        { "max", "*args, key=None, default=", static (ref call) => Choose(ref call, "max", ">") },
-        { "min", "*args, key=None, default=", static (ref call) => Choose(ref call, "min", "<") },
-        { "sorted", "iterable, /, *, key=None, reverse=False", Sorted },
-        { "sum", "iterable, /, start=0", Sum },
-        { "_first_items", "source, count, /", static (ref call) => new FirstItemsIterator(call[0], call.Integer(1)) },
-        { "_sort_by_keys", "items, keys, reverse, /", static (ref call) =>
-            SortByKeys(ref call, call.Object<ListObject>(0), call.Object<ListObject>(1), call[2].Bits != 0) },
-        { "_sort", "items, key, reverse, /", static (ref call) => Sort(ref call, call.Object<ListObject>(0), call[1], call[2].Bits != 0) },
-        { "_swap_items", "first, second, /", ListMembers.SwapItems },
-        { "_keys_of", "key, items, /", static (ref call) => DirectCalls.TryMap(ref call, call[0], call.Object<ListObject>(1).Items) is { } keys ? keys
-            : call.Machine.Outcome == NativeOutcome.Nothing ? Value.None : default },
-        { "_sort_part", "keys, source, target, width, start, reverse, /", StepwiseSort.SortPart },
-        { "_permute", "items, places, /", StepwiseSort.Permute },
-        { "_add_all", "total, items, /", AddAll },
-        { "_add", "total, item, /", Add },
-        { "_total", "total, /", static (ref call) => call[0].Ref is RunningTotal total ? total.ChargeResult(call.Meter) : call[0] },
-        { "_new_total", "start, /", static (ref call) =>
-            call[0].Object is null or BigIntegerObject && call[0].Ref is not string ? new RunningTotal(call[0]) : CheckStart(ref call, call[0]) },
-        { "_is_among", "value, members, /", IsAmong },
-    };
+    public static MemberTable Table { get; } =
+        new()
+        {
+            { "len", "obj, /", Length },
+            { "all", "iterable, /", static (ref call) => FindByTruth(ref call, "all_items", endsWith: false) },
+            { "any", "iterable, /", static (ref call) => FindByTruth(ref call, "any_item", endsWith: true) },
+            { "max", "*args, key=None, default=", static (ref call) => Choose(ref call, "max", ">") },
+            { "min", "*args, key=None, default=", static (ref call) => Choose(ref call, "min", "<") },
+            { "sorted", "iterable, /, *, key=None, reverse=False", Sorted },
+            { "sum", "iterable, /, start=0", Sum },
+            {
+                "_first_items",
+                "source, count, /",
+                static (ref call) => new FirstItemsIterator(call[0], call.Integer(1))
+            },
+            {
+                "_sort_by_keys",
+                "items, keys, reverse, /",
+                static (ref call) =>
+                    SortByKeys(ref call, call.Object<ListObject>(0), call.Object<ListObject>(1), call[2].Bits != 0)
+            },
+            {
+                "_sort",
+                "items, key, reverse, /",
+                static (ref call) => Sort(ref call, call.Object<ListObject>(0), call[1], call[2].Bits != 0)
+            },
+            { "_swap_items", "first, second, /", ListMembers.SwapItems },
+            {
+                "_keys_of",
+                "key, items, /",
+                static (ref call) =>
+                    DirectCalls.TryMap(ref call, call[0], call.Object<ListObject>(1).Items) is { } keys ? keys
+                    : call.Machine.Outcome == NativeOutcome.Nothing ? Value.None
+                    : default
+            },
+            { "_sort_part", "keys, source, target, width, start, reverse, /", StepwiseSort.SortPart },
+            { "_permute", "items, places, /", StepwiseSort.Permute },
+            { "_add_all", "total, items, /", AddAll },
+            { "_add", "total, item, /", Add },
+            {
+                "_total",
+                "total, /",
+                static (ref call) => call[0].Ref is RunningTotal total ? total.ChargeResult(call.Meter) : call[0]
+            },
+            {
+                "_new_total",
+                "start, /",
+                static (ref call) =>
+                    call[0].Object is null or BigIntegerObject && call[0].Ref is not string
+                        ? new RunningTotal(call[0])
+                        : CheckStart(ref call, call[0])
+            },
+            { "_is_among", "value, members, /", IsAmong },
+        };
 
     private static Value Length(ref NativeCall call)
     {
@@ -45,7 +74,8 @@ internal static class IterationFunctions
                 return growing.Length(call.Meter);
         }
         Value method = call.Machine.FindMember(value, "__len__");
-        if (!method.IsBound) return call.Raise(ErrorKind.TypeError, $"object of type '{Classes.Of(value).FullName}' has no len()");
+        if (!method.IsBound)
+            return call.Raise(ErrorKind.TypeError, $"object of type '{Classes.Of(value).FullName}' has no len()");
         return method.Ref is NativeFunction ? call.Call(method, value) : call.Defer("length_by_method", method, value);
     }
 
@@ -57,8 +87,10 @@ internal static class IterationFunctions
         while (call.Machine.TryNext(iterator, out Value item))
         {
             call.Work(1);
-            if (!ValueMachine.TryTruth(item, out bool truth)) return call.Defer(prelude, new TupleObject([item]), iterator);
-            if (truth == endsWith) return endsWith;
+            if (!ValueMachine.TryTruth(item, out bool truth))
+                return call.Defer(prelude, new TupleObject([item]), iterator);
+            if (truth == endsWith)
+                return endsWith;
         }
         return call.Machine.Outcome == NativeOutcome.Nothing ? !endsWith : default(Value);
     }
@@ -66,16 +98,23 @@ internal static class IterationFunctions
     private static Value Choose(ref NativeCall call, string name, string symbol)
     {
         var given = call.Object<TupleObject>(0);
-        if (given.Count == 0) return call.Raise(ErrorKind.TypeError, $"{name} expected at least 1 argument, got 0");
+        if (given.Count == 0)
+            return call.Raise(ErrorKind.TypeError, $"{name} expected at least 1 argument, got 0");
         if (given.Count > 1 && call.Has(2))
-            return call.Raise(ErrorKind.TypeError, $"Cannot specify a default for {name}() with multiple positional arguments");
+            return call.Raise(
+                ErrorKind.TypeError,
+                $"Cannot specify a default for {name}() with multiple positional arguments"
+            );
         Value source = given.Count == 1 ? given[0] : given;
-        if (call[1].Ref is FunctionObject || !Iterables.TryGet(ref call, source, out ReadOnlySpan<Value> items)) return ChooseInPrelude(ref call, name, source);
-        if (items.IsEmpty) return call.Has(2) ? call[2] : call.Raise(ErrorKind.ValueError, $"{name}() iterable argument is empty");
+        if (call[1].Ref is FunctionObject || !Iterables.TryGet(ref call, source, out ReadOnlySpan<Value> items))
+            return ChooseInPrelude(ref call, name, source);
+        if (items.IsEmpty)
+            return call.Has(2) ? call[2] : call.Raise(ErrorKind.ValueError, $"{name}() iterable argument is empty");
         ReadOnlySpan<Value> keys = items;
         if (!call[1].IsNone)
         {
-            if (DirectCalls.TryMap(ref call, call[1], items) is not { } mapped) return ChooseInPrelude(ref call, name, source);
+            if (DirectCalls.TryMap(ref call, call[1], items) is not { } mapped)
+                return ChooseInPrelude(ref call, name, source);
             keys = mapped.Items;
         }
         call.Work(keys.Length);
@@ -85,75 +124,107 @@ internal static class IterationFunctions
         {
             (Value key, Value bestKey) = (keys[index], keys[best]);
             bool isBetter;
-            if (key.IsInteger && bestKey.IsInteger) isBetter = isMax ? key.Bits > bestKey.Bits : key.Bits < bestKey.Bits;
-            else if (key.IsFloat && bestKey.IsFloat) isBetter = isMax ? key.Float > bestKey.Float : key.Float < bestKey.Float;
-            else if (!PlainData.TryOrder(call.Meter, key, bestKey, symbol, out isBetter)) return ChooseInPrelude(ref call, name, source);
-            if (isBetter) best = index;
+            if (key.IsInteger && bestKey.IsInteger)
+                isBetter = isMax ? key.Bits > bestKey.Bits : key.Bits < bestKey.Bits;
+            else if (key.IsFloat && bestKey.IsFloat)
+                isBetter = isMax ? key.Float > bestKey.Float : key.Float < bestKey.Float;
+            else if (!PlainData.TryOrder(call.Meter, key, bestKey, symbol, out isBetter))
+                return ChooseInPrelude(ref call, name, source);
+            if (isBetter)
+                best = index;
         }
         return items[best];
     }
 
     private static Value ChooseInPrelude(ref NativeCall call, string name, Value source) =>
-        call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("choose_item", name, source, call[1], call.Has(2), call[2]) : default;
+        call.Machine.Outcome == NativeOutcome.Nothing
+            ? call.Defer("choose_item", name, source, call[1], call.Has(2), call[2])
+            : default;
 
     /// <summary>For the compiler: <c>value in {…}</c>, given the strings and integers of the set as a tuple.</summary>
     private static Value IsAmong(ref NativeCall call)
     {
         Value value = call[0];
         ReadOnlySpan<Value> members = call.Object<TupleObject>(1).Items;
-        if (!value.IsInteger && !value.IsNone && value.Ref is not string { Length: < 64 }) return call.Defer("set_contains", call[1], value);
+        if (!value.IsInteger && !value.IsNone && value.Ref is not string { Length: < 64 })
+            return call.Defer("set_contains", call[1], value);
         call.Meter.Loop(members.Length);
         foreach (Value member in members)
-            if (value.Ref is string text ? text == member.String : member.Ref == value.Ref && member.Bits == value.Bits) return true;
+            if (value.Ref is string text ? text == member.String : member.Ref == value.Ref && member.Bits == value.Bits)
+                return true;
         return false;
     }
 
     private static Value Sorted(ref NativeCall call)
     {
         bool isReversed = call.Truth(2);
-        if (Iterables.TryGet(ref call, call[0], out ReadOnlySpan<Value> items)) return Sort(ref call, new ListObject(call.Meter, items), call[1], isReversed);
-        return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("sorted_by_key", call[0], call[1], isReversed) : default;
+        if (Iterables.TryGet(ref call, call[0], out ReadOnlySpan<Value> items))
+            return Sort(ref call, new ListObject(call.Meter, items), call[1], isReversed);
+        return call.Machine.Outcome == NativeOutcome.Nothing
+            ? call.Defer("sorted_by_key", call[0], call[1], isReversed)
+            : default;
     }
 
     /// <summary>Completes a call with the sorted items of a new list.</summary>
     private static Value Sort(ref NativeCall call, ListObject items, Value key, bool isReversed)
     {
-        if ((key.IsNone ? items : DirectCalls.TryMap(ref call, key, items.Items)) is { } keys) return SortByKeys(ref call, items, keys, isReversed);
-        return call.Machine.Outcome != NativeOutcome.Nothing ? default
-            : call.Defer(call.Machine.HasPrelude("sorted_by_calls") ? "sorted_by_calls" : "sorted_by_key", items, key, isReversed);
+        if ((key.IsNone ? items : DirectCalls.TryMap(ref call, key, items.Items)) is { } keys)
+            return SortByKeys(ref call, items, keys, isReversed);
+        return call.Machine.Outcome != NativeOutcome.Nothing
+            ? default
+            : call.Defer(
+                call.Machine.HasPrelude("sorted_by_calls") ? "sorted_by_calls" : "sorted_by_key",
+                items,
+                key,
+                isReversed
+            );
     }
 
     /// <summary>Completes a call with the items sorted by their keys. It may reorder the list itself.</summary>
     private static Value SortByKeys(ref NativeCall call, ListObject items, ListObject keys, bool isReversed)
     {
-        if (keys.Count != items.Count) return call.Raise(ErrorKind.ValueError, "list modified during sort");
-        if (StepwiseSort.IsNeeded(call.Meter, keys.Items)) return call.Defer("sorted_in_steps", items, keys, isReversed);
-        return Sorting.TrySort(call.Meter, keys.Items, items.Items, isReversed) ? items : call.Defer("merge_sort", items, keys, isReversed);
+        if (keys.Count != items.Count)
+            return call.Raise(ErrorKind.ValueError, "list modified during sort");
+        if (StepwiseSort.IsNeeded(call.Meter, keys.Items))
+            return call.Defer("sorted_in_steps", items, keys, isReversed);
+        return Sorting.TrySort(call.Meter, keys.Items, items.Items, isReversed)
+            ? items
+            : call.Defer("merge_sort", items, keys, isReversed);
     }
 
-    private static Value CheckStart(ref NativeCall call, Value start) => start.Ref switch
-    {
-        string => call.Raise(ErrorKind.TypeError, "sum() can't sum strings [use ''.join(seq) instead]"),
-        BytesObject => call.Raise(ErrorKind.TypeError, "sum() can't sum bytes [use b''.join(seq) instead]"),
-        ByteArrayObject => call.Raise(ErrorKind.TypeError, "sum() can't sum bytearray [use b''.join(seq) instead]"),
-        _ => start,
-    };
+    private static Value CheckStart(ref NativeCall call, Value start) =>
+        start.Ref switch
+        {
+            string => call.Raise(ErrorKind.TypeError, "sum() can't sum strings [use ''.join(seq) instead]"),
+            BytesObject => call.Raise(ErrorKind.TypeError, "sum() can't sum bytes [use b''.join(seq) instead]"),
+            ByteArrayObject => call.Raise(ErrorKind.TypeError, "sum() can't sum bytearray [use b''.join(seq) instead]"),
+            _ => start,
+        };
 
     private static Value Sum(ref NativeCall call)
     {
-        if (!CheckStart(ref call, call[1]).IsBound) return default;
+        if (!CheckStart(ref call, call[1]).IsBound)
+            return default;
         if (call[0].Ref is RangeObject { Count: > 0 } range && call[1].IsInteger)
             return Value.Of(call[1].Bits + range.Count * ((BigInteger)range[0] + range[range.Count - 1]) / 2);
         var total = new RunningTotal(call[1]);
-        if (call[0].Ref is ListObject or TupleObject or DictViewObject && call[0].Object!.Class != DictViewObject.Pairs
-            && call[0].Object!.Class.IsBuiltIn && Iterables.TryGet(ref call, call[0], out ReadOnlySpan<Value> items) && total.TryAddAll(call.Meter, items))
+        if (
+            call[0].Ref is ListObject or TupleObject or DictViewObject
+            && call[0].Object!.Class != DictViewObject.Pairs
+            && call[0].Object!.Class.IsBuiltIn
+            && Iterables.TryGet(ref call, call[0], out ReadOnlySpan<Value> items)
+            && total.TryAddAll(call.Meter, items)
+        )
             return total.Result;
         if (!Iterables.TryOpen(ref call, call[0], out Value iterator))
-            return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("sum_portions", call[0], call[1]) : default;
+            return call.Machine.Outcome == NativeOutcome.Nothing
+                ? call.Defer("sum_portions", call[0], call[1])
+                : default;
         while (call.Machine.TryNext(iterator, out Value item))
         {
             call.Work(1);
-            if (!total.TryAdd(call.Meter, item)) return call.Defer("sum_items", total.ChargeResult(call.Meter), item, iterator);
+            if (!total.TryAdd(call.Meter, item))
+                return call.Defer("sum_items", total.ChargeResult(call.Meter), item, iterator);
         }
         return call.Machine.Outcome == NativeOutcome.Nothing ? total.ChargeResult(call.Meter) : default;
     }
@@ -161,7 +232,8 @@ internal static class IterationFunctions
     private static Value Add(ref NativeCall call)
     {
         var total = call.Object<RunningTotal>(0);
-        if (!total.TryAdd(call.Meter, call[1])) return false;
+        if (!total.TryAdd(call.Meter, call[1]))
+            return false;
         total.ChargeResult(call.Meter);
         return true;
     }
@@ -173,7 +245,8 @@ internal static class IterationFunctions
         ReadOnlySpan<Value> items = call.Object<ListObject>(1).Items;
         call.Work(items.Length);
         int added = 0;
-        while (added < items.Length && total.TryAdd(call.Meter, items[added])) added++;
+        while (added < items.Length && total.TryAdd(call.Meter, items[added]))
+            added++;
         total.ChargeResult(call.Meter);
         return added;
     }

@@ -7,18 +7,19 @@ namespace Iridium.Palladium.Library;
 /// <summary>Built-in functions that format or print values, and <c>input</c>.</summary>
 internal static class OutputFunctions
 {
-    public static MemberTable Table { get; } = new()
-    {
-        { "repr", "obj, /", Representation },
-        { "ascii", "obj, /", Ascii },
-        { "format", "value, format_spec='', /", Format },
-        { "print", "*args, sep=None, end=None, file=None, flush=False", Print },
-        { "input", "prompt='', /", Input },
-        { "_read_line", "", static (ref call) => call.RequestFromHost(HostRequestKind.Line) },
-        { "_to_ascii", "text, /", static (ref call) => Literals.ToAscii(call.Meter, call.String(0)) },
-        { "_make_instance", "cls, value, /", Payloads.Wrap },
-        { "_parts", "value, /", Parts },
-    };
+    public static MemberTable Table { get; } =
+        new()
+        {
+            { "repr", "obj, /", Representation },
+            { "ascii", "obj, /", Ascii },
+            { "format", "value, format_spec='', /", Format },
+            { "print", "*args, sep=None, end=None, file=None, flush=False", Print },
+            { "input", "prompt='', /", Input },
+            { "_read_line", "", static (ref call) => call.RequestFromHost(HostRequestKind.Line) },
+            { "_to_ascii", "text, /", static (ref call) => Literals.ToAscii(call.Meter, call.String(0)) },
+            { "_make_instance", "cls, value, /", Payloads.Wrap },
+            { "_parts", "value, /", Parts },
+        };
 
     private static Value Representation(ref NativeCall call)
     {
@@ -32,23 +33,32 @@ internal static class OutputFunctions
     public static Value DeferRepr(ref NativeCall call, ref TextBuffer buffer, Value value)
     {
         buffer.Release();
-        if (call.Machine.Outcome != NativeOutcome.Nothing) return default;
+        if (call.Machine.Outcome != NativeOutcome.Nothing)
+            return default;
         return Formatting.Representation.HasUserFormatting(call.Machine, value)
-            ? CallFormatter(ref call, value, "__repr__", "repr_by_method") : DeferOwnRepr(ref call, value);
+            ? CallFormatter(ref call, value, "__repr__", "repr_by_method")
+            : DeferOwnRepr(ref call, value);
     }
 
     /// <summary>Either a part of the value needs user code, or its own native method does.</summary>
     public static Value DeferOwnRepr(ref NativeCall call, Value value) =>
-        NativeFormatter(ref call, value, "__repr__") is { } native ? call.Call(native, value) : call.Defer("repr_by_parts", value);
+        NativeFormatter(ref call, value, "__repr__") is { } native
+            ? call.Call(native, value)
+            : call.Defer("repr_by_parts", value);
 
     private static NativeFunction? NativeFormatter(ref NativeCall call, Value value, string method) =>
-        value.Ref is LibraryObject item && !CompoundText.IsCompound(item)
-        && call.Machine.FindMember(value, method).Ref is NativeFunction { Owner: not "object" } native ? native : null;
+        value.Ref is LibraryObject item
+        && !CompoundText.IsCompound(item)
+        && call.Machine.FindMember(value, method).Ref is NativeFunction { Owner: not "object" } native
+            ? native
+            : null;
 
     /// <summary>A plain function needs no binding, which takes longer than most of these methods.</summary>
     private static Value CallFormatter(ref NativeCall call, Value value, string method, string prelude) =>
-        call.Machine.FindMember(value, method) is { Ref: FunctionObject } function && call.Machine.HasPrelude("text_by_function")
-            ? call.Defer("text_by_function", function, value, method) : call.Defer(prelude, value);
+        call.Machine.FindMember(value, method) is { Ref: FunctionObject } function
+        && call.Machine.HasPrelude("text_by_function")
+            ? call.Defer("text_by_function", function, value, method)
+            : call.Defer(prelude, value);
 
     /// <summary>Implements <c>str</c>, deferring to user code if necessary.</summary>
     /// <param name="call">The call to complete.</param>
@@ -56,7 +66,8 @@ internal static class OutputFunctions
     /// <param name="isOwn">Whether to bypass a user-defined <c>__str__</c> of the value itself.</param>
     public static Value Text(ref NativeCall call, Value value, bool isOwn = false)
     {
-        if (value.Ref is string) return value;
+        if (value.Ref is string)
+            return value;
         var buffer = new TextBuffer(call.Meter);
         return Formatting.Representation.TryAppendText(ref buffer, call.Machine, value, isOwn)
             ? buffer.Finish()
@@ -80,7 +91,8 @@ internal static class OutputFunctions
             if (value.Ref is ExceptionObject { Arguments.Count: > 0 } exception)
             {
                 buffer.Release();
-                if (exception.Arguments.Count > 1) return call.Defer("repr_by_parts", exception.Arguments);
+                if (exception.Arguments.Count > 1)
+                    return call.Defer("repr_by_parts", exception.Arguments);
                 bool isKey = exception.Class.IsSubclassOf(Classes.Of(ErrorKind.KeyError));
                 return call.Call(isKey ? Table.Members["repr"] : Classes.Str, exception.Arguments[0]);
             }
@@ -91,7 +103,8 @@ internal static class OutputFunctions
     private static Value Ascii(ref NativeCall call)
     {
         var buffer = new TextBuffer(call.Meter);
-        if (Formatting.Representation.TryAppend(ref buffer, call.Machine, call[0])) return Literals.ToAscii(call.Meter, buffer.Finish());
+        if (Formatting.Representation.TryAppend(ref buffer, call.Machine, call[0]))
+            return Literals.ToAscii(call.Meter, buffer.Finish());
         buffer.Release();
         return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("ascii_by_program", call[0]) : default;
     }
@@ -99,18 +112,26 @@ internal static class OutputFunctions
     private static Value Format(ref NativeCall call)
     {
         if (PlainData.Unwrap(call[1]).Ref is not string specification)
-            return call.Raise(ErrorKind.TypeError, $"format() argument 2 must be str, not {Classes.Of(call[1]).FullName}");
+            return call.Raise(
+                ErrorKind.TypeError,
+                $"format() argument 2 must be str, not {Classes.Of(call[1]).FullName}"
+            );
         return Format(ref call, call[0], specification);
     }
 
     /// <summary>Implements <c>format</c>, deferring to user code if necessary.</summary>
     public static Value Format(ref NativeCall call, Value value, string specification, bool isOwn = false)
     {
-        if (value.Ref is string && specification.Length == 0) return value;
+        if (value.Ref is string && specification.Length == 0)
+            return value;
         var buffer = new TextBuffer(call.Meter);
-        if (ValueFormat.TryAppend(ref buffer, call.Machine, value, specification, isOwn)) return buffer.Finish();
-        if (call.Machine.Outcome == NativeOutcome.Nothing && !isOwn
-            && Formatting.Representation.HasUserFormatting(call.Machine, value, "__format__"))
+        if (ValueFormat.TryAppend(ref buffer, call.Machine, value, specification, isOwn))
+            return buffer.Finish();
+        if (
+            call.Machine.Outcome == NativeOutcome.Nothing
+            && !isOwn
+            && Formatting.Representation.HasUserFormatting(call.Machine, value, "__format__")
+        )
         {
             buffer.Release();
             return call.Defer("format_by_method", value, specification);
@@ -120,17 +141,23 @@ internal static class OutputFunctions
 
     private static Value Print(ref NativeCall call)
     {
-        if (StringOption(ref call, 1, "sep", " ") is not { } separator || StringOption(ref call, 2, "end", "\n") is not { } end)
+        if (
+            StringOption(ref call, 1, "sep", " ") is not { } separator
+            || StringOption(ref call, 2, "end", "\n") is not { } end
+        )
             return default;
         Value file = call[3].IsNone ? RedirectedOutput(call.Machine) : call[3];
-        if (file.IsBound) return call.Defer("print_to", file, call[0], separator, end, call[4]);
+        if (file.IsBound)
+            return call.Defer("print_to", file, call[0], separator, end, call[4]);
         var buffer = new TextBuffer(call.Meter);
         ReadOnlySpan<Value> values = ((TupleObject)call[0].Ref!).Items;
         call.Meter.WorkInBulk(values.Length);
         for (int index = 0; index < values.Length; index++)
         {
-            if (index > 0) buffer.Append(separator);
-            if (Formatting.Representation.TryAppendText(ref buffer, call.Machine, values[index])) continue;
+            if (index > 0)
+                buffer.Append(separator);
+            if (Formatting.Representation.TryAppendText(ref buffer, call.Machine, values[index]))
+                continue;
             buffer.Release();
             return call.Machine.Outcome == NativeOutcome.Nothing
                 ? call.Defer("print_by_program", call[0], separator, end)
@@ -144,8 +171,10 @@ internal static class OutputFunctions
     /// <returns>Null if the argument is not a string, after raising a TypeError.</returns>
     private static string? StringOption(ref NativeCall call, int index, string name, string none)
     {
-        if (call[index].IsNone) return none;
-        if (PlainData.Unwrap(call[index]).Ref is string text) return text;
+        if (call[index].IsNone)
+            return none;
+        if (PlainData.Unwrap(call[index]).Ref is string text)
+            return text;
         call.Raise(ErrorKind.TypeError, $"{name} must be None or a string, not {Classes.Of(call[index]).FullName}");
         return null;
     }
@@ -155,7 +184,8 @@ internal static class OutputFunctions
     /// </summary>
     private static Value RedirectedOutput(ValueMachine machine)
     {
-        if (machine.ModuleOf("sys") is not { } sys) return default;
+        if (machine.ModuleOf("sys") is not { } sys)
+            return default;
         Value now = machine.FindInModule(sys, "stdout");
         return ReferenceEquals(now.Ref, machine.FindInModule(sys, "__stdout__").Ref) ? default : now;
     }
@@ -163,13 +193,16 @@ internal static class OutputFunctions
     private static Value Input(ref NativeCall call)
     {
         Value prompt = call[0];
-        if (Formatting.Representation.HasUserFormatting(call.Machine, prompt, "__str__")) return call.Defer("input_by_program", prompt);
+        if (Formatting.Representation.HasUserFormatting(call.Machine, prompt, "__str__"))
+            return call.Defer("input_by_program", prompt);
         Value text = Text(ref call, prompt);
-        if (!text.IsBound) return default;
+        if (!text.IsBound)
+            return default;
         if (RedirectedOutput(call.Machine).IsBound && call.Machine.HasPrelude("prompt_and_read"))
             return call.Defer("prompt_and_read", text);
         call.Meter.Scan<char>(text.String!.Length);
-        if (text.String!.Length > 0) call.Print(text.String!);
+        if (text.String!.Length > 0)
+            call.Print(text.String!);
         return call.Defer("read_line");
     }
 
@@ -179,7 +212,8 @@ internal static class OutputFunctions
     /// </summary>
     private static Value Parts(ref NativeCall call)
     {
-        if (call[0].Object is not { } container || !CompoundText.IsCompound(container)) return call.Raise(ErrorKind.TypeError, "expected a container");
+        if (call[0].Object is not { } container || !CompoundText.IsCompound(container))
+            return call.Raise(ErrorKind.TypeError, "expected a container");
         var parts = new ListObject(call.Meter);
         if (call.Machine.IsInProgress("repr_by_parts", container))
         {

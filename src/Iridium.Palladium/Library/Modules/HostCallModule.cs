@@ -8,20 +8,41 @@ internal static class HostCallModule
 {
     public const string Name = "_host";
 
-    public static NativeModule Module { get; } = new(Name, new MemberTable
-    {
-        { "imported", "name, /", static (ref call) => call.Machine.ModuleOf(call.Name(0)) is { } module ? module : Value.None },
-        { "ask", "function, /, *arguments", static (ref call) => call.RequestFromHost(new TupleObject(call.String(0), call[1])) },
-        { "ask_async", "function, /, *arguments, **named", static (ref call) => TasksModule.InLoop(ref call, "call_host", call[0], call[1], call[2]) },
-        { "in_coroutine", "", static (ref call) => IsCalledByCoroutine(ref call) },
-    });
+    public static NativeModule Module { get; } =
+        new(
+            Name,
+            new MemberTable
+            {
+                {
+                    "imported",
+                    "name, /",
+                    static (ref call) => call.Machine.ModuleOf(call.Name(0)) is { } module ? module : Value.None
+                },
+                {
+                    "ask",
+                    "function, /, *arguments",
+                    static (ref call) => call.RequestFromHost(new TupleObject(call.String(0), call[1]))
+                },
+                {
+                    "ask_async",
+                    "function, /, *arguments, **named",
+                    static (ref call) => TasksModule.InLoop(ref call, "call_host", call[0], call[1], call[2])
+                },
+                { "in_coroutine", "", static (ref call) => IsCalledByCoroutine(ref call) },
+            }
+        );
 
-    /// <summary>Whether the innermost function of the program, apart from lambdas and comprehensions, is <c>async def</c>.</summary>
+    /// <summary>
+    /// Whether the innermost function of the program, apart from lambdas and comprehensions, is <c>async def</c>.
+    /// </summary>
     private static bool IsCalledByCoroutine(ref NativeCall call)
     {
         ProgramCode program = call.Machine.Program;
         call.Work(call.Machine.Depth);
-        return call.Machine.CallsOf(default).Select(frame => program.Functions[frame.Function].Code)
-            .FirstOrDefault(code => !program.Modules[code.Module].IsLibrary && !code.Name.StartsWith('<')) is { IsCoroutine: true };
+        return call
+            .Machine.CallsOf(default)
+            .Select(frame => program.Functions[frame.Function].Code)
+            .FirstOrDefault(code => !program.Modules[code.Module].IsLibrary && !code.Name.StartsWith('<'))
+            is { IsCoroutine: true };
     }
 }

@@ -57,6 +57,8 @@ internal sealed record NativeModule(string Name, MemberTable Members)
     public IReadOnlyDictionary<ClassObject, MemberTable> Types { get; init; } =
         ReadOnlyDictionary<ClassObject, MemberTable>.Empty;
 
-    /// <summary>Fuel for each call of its functions and methods, where the typical one takes as long as dozens of instructions.</summary>
+    /// <summary>
+    /// Fuel for each call of its functions and methods, where the typical one takes as long as dozens of instructions.
+    /// </summary>
     public int Price { get; init; }
 }

@@ -15,30 +15,38 @@ internal static class Comparisons
     public static void AddTo(MemberTable table, Func<Value, bool> isComparable, bool isOrdered = true)
     {
         table.Add("__eq__", "self, value, /", (ref call) => Equal(ref call, isComparable));
-        table.Add("__ne__", "self, value, /", (ref call) =>
-            Equal(ref call, isComparable, isNegated: true));
-        if (!isOrdered) return;
+        table.Add("__ne__", "self, value, /", (ref call) => Equal(ref call, isComparable, isNegated: true));
+        if (!isOrdered)
+            return;
         foreach ((string name, string symbol) in new[] { ("lt", "<"), ("le", "<="), ("gt", ">"), ("ge", ">=") })
             table.Add($"__{name}__", "self, value, /", (ref call) => Order(ref call, isComparable, symbol));
     }
 
     /// <summary>Adds a <c>__hash__</c> that hashes an immutable type's contents, ignoring subclass overrides.</summary>
-    public static void AddHash(MemberTable table) => table.Add("__hash__", "self, /", static (ref call) =>
-        PlainData.TryHash(call.Meter, PlainData.Unwrap(call[0]), call.Meter.Seed, out long hash) ? hash : call.Defer("hash_items", call[0]));
+    public static void AddHash(MemberTable table) =>
+        table.Add("__hash__", "self, /", static (ref call) =>
+            PlainData.TryHash(call.Meter, PlainData.Unwrap(call[0]), call.Meter.Seed, out long hash)
+                ? hash
+                : call.Defer("hash_items", call[0])
+        );
 
     private static Value Equal(ref NativeCall call, Func<Value, bool> isComparable, bool isNegated = false)
     {
         (Value left, Value right) = (PlainData.Unwrap(call[0]), PlainData.Unwrap(call[1]));
-        if (!isComparable(right)) return SingletonObject.NotImplemented;
+        if (!isComparable(right))
+            return SingletonObject.NotImplemented;
         return PlainData.TryEqualsContent(call.Meter, left, right, out bool equal)
-            ? equal != isNegated : call.Defer(isNegated ? "unequal_items" : "equal_items", left, right);
+            ? equal != isNegated
+            : call.Defer(isNegated ? "unequal_items" : "equal_items", left, right);
     }
 
     private static Value Order(ref NativeCall call, Func<Value, bool> isComparable, string symbol)
     {
         (Value left, Value right) = (PlainData.Unwrap(call[0]), PlainData.Unwrap(call[1]));
-        if (!isComparable(right)) return SingletonObject.NotImplemented;
+        if (!isComparable(right))
+            return SingletonObject.NotImplemented;
         return PlainData.TryOrderContent(call.Meter, left, right, symbol, out bool holds)
-            ? holds : call.Defer("compare_items", left, right, symbol);
+            ? holds
+            : call.Defer("compare_items", left, right, symbol);
     }
 }

@@ -4,13 +4,17 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library;
 
 /// <summary>A generic alias such as <c>list[int]</c>: a type and its type arguments.</summary>
-internal sealed class GenericAlias(ClassObject @class, Value origin, TupleObject arguments) : LibraryObject(@class), ICompound
+internal sealed class GenericAlias(ClassObject @class, Value origin, TupleObject arguments)
+    : LibraryObject(@class),
+        ICompound
 {
     private Value _origin = origin;
     private TupleObject? _arguments = arguments;
 
     public static ClassObject Type { get; } =
-        new("GenericAlias", "types", Classes.Object, static () => new GenericAlias(Type!, Value.None, TupleObject.Empty));
+        new("GenericAlias", "types", Classes.Object, static () =>
+            new GenericAlias(Type!, Value.None, TupleObject.Empty)
+        );
 
     /// <summary>
     /// The type of <c>*tuple[int]</c>. It is a type rather than a field because stored aliases would lack the field.
@@ -18,37 +22,90 @@ internal sealed class GenericAlias(ClassObject @class, Value origin, TupleObject
     public static ClassObject Starred { get; } =
         new("GenericAlias", "types", Type, static () => new GenericAlias(Starred!, Value.None, TupleObject.Empty));
 
-    public static MemberTable Table { get; } = new()
-    {
-        { "__new__", "cls, origin, args, /", static (ref call) => new GenericAlias(call.Object<ClassObject>(0), call[1], AsTuple(call.Meter, call[2])) },
-        { "__origin__", static (ref call) => Self(ref call)._origin },
-        { "__getattr__", "self, name, /", static (ref call) =>
-            call.String(1) is "__name__" or "__qualname__" or "__module__" or "__mro__" or "__value__" or "__type_params__"
-                or not ['_', '_', ..]
-            ? call.Call(StandardLibrary.Instance.BuiltIns["getattr"], Self(ref call)._origin, call[1])
-            : call.Machine.RaiseNoAttribute(call[0], call.String(1)) },
-        { "__unpacked__", static (ref call) => Self(ref call).Class == Starred },
-        { "__iter__", "self, /", static (ref call) => new IteratorObject(IteratorKind.Tuple, call.Meter.TakeObject(
-            new TupleObject(call.Meter.TakeObject(new GenericAlias(Starred, Self(ref call)._origin, Self(ref call)._arguments!))))) },
-        { "__args__", static (ref call) => Self(ref call)._arguments! },
-        { "__parameters__", static (ref call) => call.Defer("type_parameters", Self(ref call)._arguments!) },
-        { "__call__", "self, /, *args, **kwargs", static (ref call) =>
-            call.Machine.CallWith(Self(ref call)._origin, call.Object<DictObject>(2), call.Object<TupleObject>(1).Items) },
-        { "__getitem__", "self, key, /", static (ref call) => call.Defer("alias_with", call[0], AsTuple(call.Meter, call[1])) },
-        { "__or__", "self, value, /", static (ref call) => UnionType.Unite(ref call, call[0], call[1]) },
-        { "__ror__", "self, value, /", static (ref call) => UnionType.Unite(ref call, call[1], call[0]) },
-        { "__mro_entries__", "self, bases, /", static (ref call) => new TupleObject([Self(ref call)._origin]) },
-        { "__instancecheck__", "self, instance, /", static (ref call) =>
-            call.Raise(ErrorKind.TypeError, "isinstance() argument 2 cannot be a parameterized generic") },
-        { "__subclasscheck__", "self, cls, /", static (ref call) =>
-            call.Raise(ErrorKind.TypeError, "issubclass() argument 2 cannot be a parameterized generic") },
-    };
+    public static MemberTable Table { get; } =
+        new()
+        {
+            {
+                "__new__",
+                "cls, origin, args, /",
+                static (ref call) =>
+                    new GenericAlias(call.Object<ClassObject>(0), call[1], AsTuple(call.Meter, call[2]))
+            },
+            { "__origin__", static (ref call) => Self(ref call)._origin },
+            {
+                "__getattr__",
+                "self, name, /",
+                static (ref call) =>
+                    call.String(1)
+                        is "__name__"
+                            or "__qualname__"
+                            or "__module__"
+                            or "__mro__"
+                            or "__value__"
+                            or "__type_params__"
+                            or not ['_', '_', ..]
+                        ? call.Call(StandardLibrary.Instance.BuiltIns["getattr"], Self(ref call)._origin, call[1])
+                        : call.Machine.RaiseNoAttribute(call[0], call.String(1))
+            },
+            { "__unpacked__", static (ref call) => Self(ref call).Class == Starred },
+            {
+                "__iter__",
+                "self, /",
+                static (ref call) =>
+                    new IteratorObject(
+                        IteratorKind.Tuple,
+                        call.Meter.TakeObject(
+                            new TupleObject(
+                                call.Meter.TakeObject(
+                                    new GenericAlias(Starred, Self(ref call)._origin, Self(ref call)._arguments!)
+                                )
+                            )
+                        )
+                    )
+            },
+            { "__args__", static (ref call) => Self(ref call)._arguments! },
+            { "__parameters__", static (ref call) => call.Defer("type_parameters", Self(ref call)._arguments!) },
+            {
+                "__call__",
+                "self, /, *args, **kwargs",
+                static (ref call) =>
+                    call.Machine.CallWith(
+                        Self(ref call)._origin,
+                        call.Object<DictObject>(2),
+                        call.Object<TupleObject>(1).Items
+                    )
+            },
+            {
+                "__getitem__",
+                "self, key, /",
+                static (ref call) => call.Defer("alias_with", call[0], AsTuple(call.Meter, call[1]))
+            },
+            { "__or__", "self, value, /", static (ref call) => UnionType.Unite(ref call, call[0], call[1]) },
+            { "__ror__", "self, value, /", static (ref call) => UnionType.Unite(ref call, call[1], call[0]) },
+            { "__mro_entries__", "self, bases, /", static (ref call) => new TupleObject([Self(ref call)._origin]) },
+            {
+                "__instancecheck__",
+                "self, instance, /",
+                static (ref call) =>
+                    call.Raise(ErrorKind.TypeError, "isinstance() argument 2 cannot be a parameterized generic")
+            },
+            {
+                "__subclasscheck__",
+                "self, cls, /",
+                static (ref call) =>
+                    call.Raise(ErrorKind.TypeError, "issubclass() argument 2 cannot be a parameterized generic")
+            },
+        };
 
     /// <summary>The members for other subscriptable types.</summary>
-    public static MemberTable Subscriptable { get; } = new()
-    {
-        { "__class_getitem__", new MethodWrapper(new NativeFunction("__class_getitem__", "cls, key, /", Of), true) },
-    };
+    public static MemberTable Subscriptable { get; } =
+        new()
+        {
+            {
+                "__class_getitem__",
+                new MethodWrapper(new NativeFunction("__class_getitem__", "cls, key, /", Of), true)
+            },
+        };
 
     /// <summary><c>__class_getitem__</c> of the built-in collections.</summary>
     public static Value Of(ref NativeCall call) => new GenericAlias(Type, call[0], AsTuple(call.Meter, call[1]));
@@ -62,7 +119,8 @@ internal sealed class GenericAlias(ClassObject @class, Value origin, TupleObject
     public override bool TryHash(Meter meter, int seed, out long hash)
     {
         // If hashing the arguments needs user code, hash only the origin.
-        if (!PlainData.TryHash(meter, _arguments!, seed, out hash)) hash = 0;
+        if (!PlainData.TryHash(meter, _arguments!, seed, out hash))
+            hash = 0;
         hash = hash * 31 + (_origin.Ref is HeapObject origin ? PlainData.HashIdentity(meter, origin) : 0);
         return true;
     }
@@ -70,22 +128,27 @@ internal sealed class GenericAlias(ClassObject @class, Value origin, TupleObject
     public override bool TryEquals(Meter meter, Value other, out bool equal)
     {
         equal = false;
-        return other.Ref is not GenericAlias alias || !ReferenceEquals(alias._origin.Ref, _origin.Ref)
+        return other.Ref is not GenericAlias alias
+            || !ReferenceEquals(alias._origin.Ref, _origin.Ref)
             || alias.Class == Starred != (Class == Starred)
             || PlainData.TryEquals(meter, alias._arguments!, _arguments!, out equal);
     }
 
     public void AddParts(Parts parts)
     {
-        if (Class == Starred) parts.Add("*");
+        if (Class == Starred)
+            parts.Add("*");
         AddType(parts, _origin);
         parts.Add("[");
         parts.ChargeForItems(_arguments!.Count);
         for (int index = 0; index < _arguments.Count; index++)
         {
-            if (index > 0) parts.Add(", ");
-            if (_arguments[index].Ref is ListObject parameters) AddTypes(parts, parameters);
-            else AddType(parts, _arguments[index]);
+            if (index > 0)
+                parts.Add(", ");
+            if (_arguments[index].Ref is ListObject parameters)
+                AddTypes(parts, parameters);
+            else
+                AddType(parts, _arguments[index]);
         }
         parts.Add(_arguments.Count == 0 ? "()]" : "]");
     }
@@ -94,20 +157,26 @@ internal sealed class GenericAlias(ClassObject @class, Value origin, TupleObject
     {
         parts.Add("[");
         parts.ChargeForItems(types.Count);
-        for (int index = 0; index < types.Count; index++) AddType(index > 0 ? parts.Add(", ") : parts, types[index]);
+        for (int index = 0; index < types.Count; index++)
+            AddType(index > 0 ? parts.Add(", ") : parts, types[index]);
         parts.Add("]");
     }
 
     private static GenericAlias Self(ref NativeCall call) => call.Object<GenericAlias>(0);
 
-    private static TupleObject AsTuple(Meter meter, Value value) => value.Ref as TupleObject ?? meter.TakeObject(new TupleObject([value]));
+    private static TupleObject AsTuple(Meter meter, Value value) =>
+        value.Ref as TupleObject ?? meter.TakeObject(new TupleObject([value]));
 
     /// <summary>Adds a type argument, writing a class as just its name.</summary>
     public static void AddType(Parts parts, Value type)
     {
-        if (type.Ref is ClassObject { Module: "builtins" or "types" } plain) parts.Add(plain.QualifiedName);
-        else if (type.Ref is ClassObject known) parts.Add(known.Module).Add(".").Add(known.QualifiedName);
-        else if (type.Ref == SingletonObject.Ellipsis) parts.Add("...");
-        else parts.Add(type);
+        if (type.Ref is ClassObject { Module: "builtins" or "types" } plain)
+            parts.Add(plain.QualifiedName);
+        else if (type.Ref is ClassObject known)
+            parts.Add(known.Module).Add(".").Add(known.QualifiedName);
+        else if (type.Ref == SingletonObject.Ellipsis)
+            parts.Add("...");
+        else
+            parts.Add(type);
     }
 }

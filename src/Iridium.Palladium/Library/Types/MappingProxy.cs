@@ -18,32 +18,48 @@ internal sealed class MappingProxy(DictObject dict) : LibraryObject(Type), IComp
 
     public override void VisitFields(IFieldVisitor fields) => fields.Visit(ref _dict);
 
-    public override bool TryHash(Meter meter, int seed, out long hash) => throw ProgramErrors.Type("unhashable type: 'mappingproxy'");
+    public override bool TryHash(Meter meter, int seed, out long hash) =>
+        throw ProgramErrors.Type("unhashable type: 'mappingproxy'");
 
     public override bool TryEquals(Meter meter, Value other, out bool equal) =>
         PlainData.TryEquals(meter, _dict!, other.Ref is MappingProxy proxy ? proxy._dict! : other, out equal);
 
     public void AddParts(Parts parts) => parts.Add("mappingproxy(").Add(_dict!).Add(")");
 
-    private static Value New(ref NativeCall call) => call[1].Ref switch
-    {
-        DictObject dict => new MappingProxy(dict),
-        MappingProxy proxy => new MappingProxy(proxy.Dict),
-        _ => call.Raise(ErrorKind.TypeError, "mappingproxy() argument must be a " +
-            $"{(call.Machine.FindMember(call[1], "keys").IsBound ? "dict here" : "mapping")}, not {Classes.Of(call[1]).Name}"),
-    };
+    private static Value New(ref NativeCall call) =>
+        call[1].Ref switch
+        {
+            DictObject dict => new MappingProxy(dict),
+            MappingProxy proxy => new MappingProxy(proxy.Dict),
+            _ => call.Raise(
+                ErrorKind.TypeError,
+                "mappingproxy() argument must be a "
+                    + $"{(call.Machine.FindMember(call[1], "keys").IsBound ? "dict here" : "mapping")}, not "
+                    + $"{Classes.Of(call[1]).Name}"
+            ),
+        };
 
     private static MemberTable MakeTable()
     {
         var table = new MemberTable { { "__new__", "cls, mapping, /", New } };
         // Forward the dict's read-only methods.
-        foreach ((string name, string parameters) in new[]
-        {
-            ("__len__", "self, /"), ("__iter__", "self, /"), ("__reversed__", "self, /"), ("__getitem__", "self, key, /"),
-            ("__contains__", "self, key, /"), ("__or__", "self, value, /"), ("copy", "self, /"), ("keys", "self, /"),
-            ("__ror__", "self, value, /"), ("values", "self, /"), ("items", "self, /"),
-            ("get", "self, key, default=None, /"),
-        })
+        foreach (
+            (string name, string parameters) in new[]
+            {
+                ("__len__", "self, /"),
+                ("__iter__", "self, /"),
+                ("__reversed__", "self, /"),
+                ("__getitem__", "self, key, /"),
+                ("__contains__", "self, key, /"),
+                ("__or__", "self, value, /"),
+                ("copy", "self, /"),
+                ("keys", "self, /"),
+                ("__ror__", "self, value, /"),
+                ("values", "self, /"),
+                ("items", "self, /"),
+                ("get", "self, key, default=None, /"),
+            }
+        )
         {
             table.Add(name, parameters, (ref call) =>
             {
@@ -51,7 +67,8 @@ internal sealed class MappingProxy(DictObject dict) : LibraryObject(Type), IComp
                 Value method = call.Machine.FindMember(dict, name);
                 Value[] arguments = call.Meter.ScratchCopy<Value>(call.Arguments);
                 arguments[0] = dict;
-                // The dict of a class must never reach the program, whose changes to it would bypass the caches of attributes.
+                // The dict of a class must never reach the program, whose changes to it would bypass the caches of
+                // attributes.
                 if (name is "__or__" or "__ror__" && call[1].Ref is MappingProxy other)
                     arguments[1] = dict.Class.IsBuiltIn ? other.Dict : DictMembers.Copy(call.Meter, other.Dict);
                 return call.Call(method, arguments);

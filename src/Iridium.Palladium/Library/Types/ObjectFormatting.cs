@@ -6,22 +6,27 @@ namespace Iridium.Palladium.Library;
 /// <summary>The default formatting of objects.</summary>
 internal static class ObjectFormatting
 {
-    public static MemberTable Table { get; } = new()
-    {
-        { "__repr__", "self, /", Representation },
-        { "__str__", "self, /", Text },
-        { "__format__", "self, format_spec, /", Format },
-    };
+    public static MemberTable Table { get; } =
+        new()
+        {
+            { "__repr__", "self, /", Representation },
+            { "__str__", "self, /", Text },
+            { "__format__", "self, format_spec, /", Format },
+        };
 
     public static Value Representation(ref NativeCall call)
     {
         var buffer = new TextBuffer(call.Meter);
-        if (Formatting.Representation.TryAppend(ref buffer, call.Machine, call[0], isOwn: true)) return buffer.Finish();
+        if (Formatting.Representation.TryAppend(ref buffer, call.Machine, call[0], isOwn: true))
+            return buffer.Finish();
         buffer.Release();
-        return call.Machine.Outcome == NativeOutcome.Nothing ? OutputFunctions.DeferOwnRepr(ref call, call[0]) : default;
+        return call.Machine.Outcome == NativeOutcome.Nothing
+            ? OutputFunctions.DeferOwnRepr(ref call, call[0])
+            : default;
     }
 
     public static Value Text(ref NativeCall call) => OutputFunctions.Text(ref call, call[0], isOwn: true);
 
-    public static Value Format(ref NativeCall call) => OutputFunctions.Format(ref call, call[0], call.String(1), isOwn: true);
+    public static Value Format(ref NativeCall call) =>
+        OutputFunctions.Format(ref call, call[0], call.String(1), isOwn: true);
 }

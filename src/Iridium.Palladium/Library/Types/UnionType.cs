@@ -11,40 +11,61 @@ internal sealed class UnionType(TupleObject types) : LibraryObject(Type), ICompo
     public static ClassObject Type { get; } =
         new("UnionType", "types", Classes.Object, static () => new UnionType(TupleObject.Empty));
 
-    public static MemberTable Table { get; } = new()
-    {
-        { "__args__", static (ref call) => Self(ref call)._types! },
-        { "__parameters__", static (ref call) => call.Defer("type_parameters", Self(ref call)._types!) },
-        { "__getitem__", "self, key, /", static (ref call) => call.Defer("alias_with", call[0], call[1]) },
-        { "__or__", "self, value, /", static (ref call) => Unite(ref call, call[0], call[1]) },
-        { "__ror__", "self, value, /", static (ref call) => Unite(ref call, call[1], call[0]) },
-        { "__instancecheck__", "self, instance, /", static (ref call) =>
-            call.Call(CoreFunctions.Table.Members["isinstance"], call[1], Self(ref call)._types!) },
-        { "__subclasscheck__", "self, cls, /", static (ref call) =>
-            call.Call(CoreFunctions.Table.Members["issubclass"], call[1], Self(ref call)._types!) },
-    };
+    public static MemberTable Table { get; } =
+        new()
+        {
+            { "__args__", static (ref call) => Self(ref call)._types! },
+            { "__parameters__", static (ref call) => call.Defer("type_parameters", Self(ref call)._types!) },
+            { "__getitem__", "self, key, /", static (ref call) => call.Defer("alias_with", call[0], call[1]) },
+            { "__or__", "self, value, /", static (ref call) => Unite(ref call, call[0], call[1]) },
+            { "__ror__", "self, value, /", static (ref call) => Unite(ref call, call[1], call[0]) },
+            {
+                "__instancecheck__",
+                "self, instance, /",
+                static (ref call) =>
+                    call.Call(CoreFunctions.Table.Members["isinstance"], call[1], Self(ref call)._types!)
+            },
+            {
+                "__subclasscheck__",
+                "self, cls, /",
+                static (ref call) =>
+                    call.Call(CoreFunctions.Table.Members["issubclass"], call[1], Self(ref call)._types!)
+            },
+        };
 
     internal override TupleObject? Alternatives => _types;
 
     /// <summary><c>|</c> between types.</summary>
     public static Value Unite(ref NativeCall call, Value left, Value right)
     {
-        if (!IsPart(left) || !IsPart(right)) return SingletonObject.NotImplemented;
+        if (!IsPart(left) || !IsPart(right))
+            return SingletonObject.NotImplemented;
         Meter meter = call.Meter;
-        if (left.Ref is ClassObject && (right.IsNone ? Classes.None : right) is { Ref: ClassObject } second && second.Ref != left.Ref)
+        if (
+            left.Ref is ClassObject
+            && (right.IsNone ? Classes.None : right) is { Ref: ClassObject } second
+            && second.Ref != left.Ref
+        )
         {
             meter.Take(TupleObject.BytesFor(2));
             return new UnionType(new TupleObject(left, second));
         }
         var types = new MeteredList<Value>(meter);
         // The types of each side are distinct already.
-        if (left.Ref is UnionType known) types.AddRange(known._types!.Items);
-        else types.Add(left.IsNone ? Classes.None : left);
+        if (left.Ref is UnionType known)
+            types.AddRange(known._types!.Items);
+        else
+            types.Add(left.IsNone ? Classes.None : left);
         int count = types.Count;
-        foreach (Value type in right.Ref is UnionType union ? union._types!.Items : new[] { right.IsNone ? Classes.None : right })
+        foreach (
+            Value type in right.Ref is UnionType union
+                ? union._types!.Items
+                : new[] { right.IsNone ? Classes.None : right }
+        )
         {
             meter.Work(2 + count);
-            if (!Contains(meter, types.Items[..count], type)) types.Add(type);
+            if (!Contains(meter, types.Items[..count], type))
+                types.Add(type);
         }
         return types.Count == 1 ? types[0] : meter.TakeObject(new UnionType(new TupleObject(types.ToArray())));
     }
@@ -53,7 +74,8 @@ internal sealed class UnionType(TupleObject types) : LibraryObject(Type), ICompo
     private static bool Contains(Meter meter, ReadOnlySpan<Value> types, Value wanted)
     {
         foreach (Value type in types)
-            if (PlainData.TryEquals(meter, type, wanted, out bool equal) && equal) return true;
+            if (PlainData.TryEquals(meter, type, wanted, out bool equal) && equal)
+                return true;
         return false;
     }
 
@@ -66,7 +88,8 @@ internal sealed class UnionType(TupleObject types) : LibraryObject(Type), ICompo
         meter.Work(_types.Count / 4);
         foreach (Value type in _types.Items)
         {
-            if (!PlainData.TryHash(meter, type, seed, out hash)) return false;
+            if (!PlainData.TryHash(meter, type, seed, out hash))
+                return false;
             all.Add(hash);
         }
         hash = all.Finish();
@@ -77,14 +100,16 @@ internal sealed class UnionType(TupleObject types) : LibraryObject(Type), ICompo
     public override bool TryEquals(Meter meter, Value other, out bool equal)
     {
         equal = other.Ref is UnionType union && union._types!.Count == _types!.Count;
-        if (!equal) return true;
+        if (!equal)
+            return true;
         foreach (Value type in _types!.Items)
         {
             meter.Work(_types.Count);
             bool found = false;
             foreach (Value candidate in ((UnionType)other.Ref!)._types!.Items)
             {
-                if (!PlainData.TryEquals(meter, type, candidate, out bool same)) return false;
+                if (!PlainData.TryEquals(meter, type, candidate, out bool same))
+                    return false;
                 found |= same;
             }
             equal &= found;
@@ -97,14 +122,22 @@ internal sealed class UnionType(TupleObject types) : LibraryObject(Type), ICompo
         parts.ChargeForItems(_types!.Count);
         for (int index = 0; index < _types.Count; index++)
         {
-            if (index > 0) parts.Add(" | ");
-            if (_types[index].Ref == Classes.None) parts.Add("None");
-            else GenericAlias.AddType(parts, _types[index]);
+            if (index > 0)
+                parts.Add(" | ");
+            if (_types[index].Ref == Classes.None)
+                parts.Add("None");
+            else
+                GenericAlias.AddType(parts, _types[index]);
         }
     }
 
     private static UnionType Self(ref NativeCall call) => call.Object<UnionType>(0);
 
-    private static bool IsPart(Value value) => value.IsNone || value.Ref is ClassObject or UnionType or GenericAlias
-        or InstanceObject { Class: { Name: "TypeAliasType", Module: "typing" } };
+    private static bool IsPart(Value value) =>
+        value.IsNone
+        || value.Ref
+            is ClassObject
+                or UnionType
+                or GenericAlias
+                or InstanceObject { Class: { Name: "TypeAliasType", Module: "typing" } };
 }

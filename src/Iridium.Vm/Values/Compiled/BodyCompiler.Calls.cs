@@ -29,7 +29,8 @@ internal sealed unsafe partial class BodyCompiler
             Emit(OpCodes.Bne_Un, bind);
             Load(Argument.Arguments);
             Store(_place);
-            for (int offset = 0; offset < _body.Positional * Op.Bytes; offset += Op.Bytes) SetFromPlace(offset, offset);
+            for (int offset = 0; offset < _body.Positional * Op.Bytes; offset += Op.Bytes)
+                SetFromPlace(offset, offset);
             Load(Argument.Callee);
             Store(_object);
             Go(isBound);
@@ -37,7 +38,11 @@ internal sealed unsafe partial class BodyCompiler
         Mark(bind);
         Load(Argument.Machine);
         Pointer(0);
-        foreach (Argument argument in (ReadOnlySpan<Argument>)[Argument.Callee, Argument.Arguments, Argument.Call, Argument.Entry]) Load(argument);
+        foreach (
+            Argument argument in (ReadOnlySpan<Argument>)
+                [Argument.Callee, Argument.Arguments, Argument.Call, Argument.Entry]
+        )
+            Load(argument);
         CallMachine(nameof(ValueMachine.BindDirect));
         Store(_object, decline);
         Mark(isBound);
@@ -121,12 +126,15 @@ internal sealed unsafe partial class BodyCompiler
     private void WriteCall(int index, Op* op, Seen seen)
     {
         int first = op->A + Op.Bytes;
-        if (op->C == 0) WriteCallees(index, op, seen, first, op->B);
+        if (op->C == 0)
+            WriteCallees(index, op, seen, first, op->B);
         else
         {
             // After METHOD, the register that follows the callee holds the receiver or is unbound.
             WriteCase(seen, Seen.Receiver, otherwise => WriteVariant(OpCodes.Brfalse, first, op->B + 1, otherwise));
-            WriteCase(seen, Seen.NoReceiver, otherwise => WriteVariant(OpCodes.Brtrue, first + Op.Bytes, op->B, otherwise));
+            WriteCase(seen, Seen.NoReceiver, otherwise =>
+                WriteVariant(OpCodes.Brtrue, first + Op.Bytes, op->B, otherwise)
+            );
         }
         WriteOtherwise(index, seen);
 
@@ -147,9 +155,14 @@ internal sealed unsafe partial class BodyCompiler
             LoadCodeOfFunction(otherwise);
             CallDirectly(hasNames, storesResult: true);
         });
-        WriteCase(seen, Seen.BoundMethod, otherwise => CallThrough<BoundMethod>(nameof(FastPaths.CodeOfMethod), otherwise));
-        WriteCase(seen, Seen.Constructor, otherwise => CallThrough<ClassObject>(nameof(FastPaths.CodeOfInitializer), otherwise));
-        if (hasNames) return;
+        WriteCase(seen, Seen.BoundMethod, otherwise =>
+            CallThrough<BoundMethod>(nameof(FastPaths.CodeOfMethod), otherwise)
+        );
+        WriteCase(seen, Seen.Constructor, otherwise =>
+            CallThrough<ClassObject>(nameof(FastPaths.CodeOfInitializer), otherwise)
+        );
+        if (hasNames)
+            return;
         WriteCase(seen, Seen.Native, otherwise =>
         {
             Require<NativeFunction>(op->A, otherwise);
@@ -179,8 +192,18 @@ internal sealed unsafe partial class BodyCompiler
 
         void CallDirectly(bool needsBinding, bool storesResult)
         {
-            WriteDirectCall(index, first, DirectCall.Of(storesResult ? ReturnKind.Store : ReturnKind.Construct, count, first / Op.Bytes, needsBinding));
-            if (storesResult) SetFromValue(op->A);
+            WriteDirectCall(
+                index,
+                first,
+                DirectCall.Of(
+                    storesResult ? ReturnKind.Store : ReturnKind.Construct,
+                    count,
+                    first / Op.Bytes,
+                    needsBinding
+                )
+            );
+            if (storesResult)
+                SetFromValue(op->A);
             Arrive(index + 1);
         }
 
@@ -191,18 +214,23 @@ internal sealed unsafe partial class BodyCompiler
             Pointer(op->A);
             Pointer(first);
             Load(count);
-            if (method != nameof(ValueMachine.PerformGeneratorCall)) Load(_localCount - first / Op.Bytes);
+            if (method != nameof(ValueMachine.PerformGeneratorCall))
+                Load(_localCount - first / Op.Bytes);
             CallMachine(method);
             ContinueIfDone(index);
         }
     }
 
-    /// <summary>Emits the inline implementation of the native function in <see cref="_object"/>, if the call has had one. It falls through otherwise.</summary>
+    /// <summary>
+    /// Emits the inline implementation of the native function in <see cref="_object"/>, if the call has had one. It
+    /// falls through otherwise.
+    /// </summary>
     private void WriteBuiltIn(int index, Op* op, int first, int count)
     {
         FastPath builtIn = _feedback[index].BuiltIn;
         string? fastPath = FastPaths.NameOf(builtIn, count);
-        if (fastPath is null && (builtIn, count) != (FastPath.Next, 1)) return;
+        if (fastPath is null && (builtIn, count) != (FastPath.Next, 1))
+            return;
         Label otherwise = NewLabel();
         Load(_object, Field<NativeFunction>(nameof(NativeFunction.FastPath)));
         Load((int)builtIn);
@@ -230,29 +258,50 @@ internal sealed unsafe partial class BodyCompiler
         Mark(otherwise);
     }
 
-    /// <summary>Calls the special method of an instance for an operator, GETITEM or IN, if that is a compiled function. It falls through otherwise.</summary>
+    /// <summary>
+    /// Calls the special method of an instance for an operator, GETITEM or IN, if that is a compiled function. It falls
+    /// through otherwise.
+    /// </summary>
     private void WriteSpecialMethod(int index, Op* op, Seen seen) => WriteCase(seen, Seen.Instance, otherwise =>
-    {
-        bool isSearch = op->Plain is Opcode.In or Opcode.Notin;
-        (int self, int other, int spare) = (isSearch ? op->C : op->B, isSearch ? op->B : op->C, _body.Registers * Op.Bytes);
-        Load(Argument.Machine);
-        Load(op);
-        LoadRef(self);
-        LoadValue(other);
-        CallMachine(nameof(ValueMachine.SpecialMethodOf));
-        Store(_object, otherwise);
-        LoadCodeOfFunction(otherwise);
-        Move(spare, self);
-        Move(spare + Op.Bytes, other);
-        WriteDirectCall(index, spare, DirectCall.Of(isSearch ? ReturnKind.Truth : op->Plain == Opcode.Getitem ? ReturnKind.Store : ReturnKind.Operator, 2, _body.Registers));
-        SetRegister(op->A, () => Load(_value, ValueRef), () =>
         {
-            Load(_value, ValueBits);
-            Load(op->Plain == Opcode.Notin ? 1L : 0L);
-            Emit(OpCodes.Xor);
+            bool isSearch = op->Plain is Opcode.In or Opcode.Notin;
+            (int self, int other, int spare) = (
+                isSearch ? op->C : op->B,
+                isSearch ? op->B : op->C,
+                _body.Registers * Op.Bytes
+            );
+            Load(Argument.Machine);
+            Load(op);
+            LoadRef(self);
+            LoadValue(other);
+            CallMachine(nameof(ValueMachine.SpecialMethodOf));
+            Store(_object, otherwise);
+            LoadCodeOfFunction(otherwise);
+            Move(spare, self);
+            Move(spare + Op.Bytes, other);
+            WriteDirectCall(
+                index,
+                spare,
+                DirectCall.Of(
+                    isSearch ? ReturnKind.Truth
+                        : op->Plain == Opcode.Getitem ? ReturnKind.Store
+                        : ReturnKind.Operator,
+                    2,
+                    _body.Registers
+                )
+            );
+            SetRegister(
+                op->A,
+                () => Load(_value, ValueRef),
+                () =>
+                {
+                    Load(_value, ValueBits);
+                    Load(op->Plain == Opcode.Notin ? 1L : 0L);
+                    Emit(OpCodes.Xor);
+                }
+            );
+            Arrive(index + 1);
         });
-        Arrive(index + 1);
-    });
 
     /// <summary>Loads the compiled code of the function in <see cref="_object"/> into <see cref="_other"/>.</summary>
     private void LoadCodeOfFunction(Label ifNone)
@@ -262,7 +311,10 @@ internal sealed unsafe partial class BodyCompiler
         Store(_other, ifNone);
     }
 
-    /// <summary>Calls the code in <see cref="_other"/> for the callee in <see cref="_object"/>. Falls through with a result in <see cref="_value"/>.</summary>
+    /// <summary>
+    /// Calls the code in <see cref="_other"/> for the callee in <see cref="_object"/>. Falls through with a result in
+    /// <see cref="_value"/>.
+    /// </summary>
     /// <param name="ifExhausted">Where to continue if the callee is a generator that returns.</param>
     private void WriteDirectCall(int index, int firstArgument, int entry, Label? ifExhausted = null)
     {

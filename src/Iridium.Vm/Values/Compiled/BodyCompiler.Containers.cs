@@ -95,14 +95,18 @@ internal sealed unsafe partial class BodyCompiler
             Go(Entry(index + 1));
         });
         Op* constant = ConstantBefore(index, op->C);
-        bool isName = constant is not null && constant->B == (byte)Opcode.Const && _body.Program.Constants[constant->D].Ref is string;
+        bool isName =
+            constant is not null
+            && constant->B == (byte)Opcode.Const
+            && _body.Program.Constants[constant->D].Ref is string;
         WriteCase(seen, Seen.Dict, otherwise =>
         {
             Require<DictObject>(op->B, otherwise);
             Load(Argument.Machine);
             Load(_object);
             LoadValue(op->C);
-            if (isName) Load(op);
+            if (isName)
+                Load(op);
             CallFastPath(isName ? nameof(FastPaths.ItemByName) : nameof(FastPaths.ItemOfDict));
             SetResult(op->A, otherwise);
             Go(Entry(index + 1));
@@ -146,12 +150,15 @@ internal sealed unsafe partial class BodyCompiler
         Require<ListObject>(list, otherwise);
         RequireShape(nameof(ValueMachine.ListShape), otherwise);
         long? constant = IntegerBefore(index, key);
-        if (constant is null) RequireTag(key, Integer, otherwise);
+        if (constant is null)
+            RequireTag(key, Integer, otherwise);
         LoadLength(_object);
         Store(_y);
         // A negative index counts from the end: x += (x >> 63) & length.
-        if (constant is { } number) Load(number);
-        else LoadBits(key);
+        if (constant is { } number)
+            Load(number);
+        else
+            LoadBits(key);
         Emit(OpCodes.Dup);
         Load(63);
         Emit(OpCodes.Shr);
@@ -168,7 +175,9 @@ internal sealed unsafe partial class BodyCompiler
         Emit(OpCodes.Conv_I8);
     }
 
-    /// <summary>Points <see cref="_place"/> at item <see cref="_x"/> of a list whose length is <see cref="_y"/>.</summary>
+    /// <summary>
+    /// Points <see cref="_place"/> at item <see cref="_x"/> of a list whose length is <see cref="_y"/>.
+    /// </summary>
     private void LocateWithinLength(LocalBuilder list, Label otherwise)
     {
         Load(_x);
@@ -219,7 +228,8 @@ internal sealed unsafe partial class BodyCompiler
             CallMachine(nameof(ValueMachine.PerformNext));
             ContinueIfDone(index);
         }
-        else WriteOtherwise(index, seen.HasFlag(Seen.Iterator) ? Seen.Other : seen);
+        else
+            WriteOtherwise(index, seen.HasFlag(Seen.Iterator) ? Seen.Other : seen);
         Mark(ended);
         WriteJump(index);
     }
@@ -250,7 +260,9 @@ internal sealed unsafe partial class BodyCompiler
         Emit(OpCodes.Ble, ended);
         AddToIterator(nameof(IteratorObject.Expected), () => Load(-1L));
         SetNumber(op->A, Integer, () => Load(_object, Field<IteratorObject>(nameof(IteratorObject.Position))));
-        AddToIterator(nameof(IteratorObject.Position), () => Load(_object, Field<IteratorObject>(nameof(IteratorObject.Step))));
+        AddToIterator(nameof(IteratorObject.Position), () =>
+            Load(_object, Field<IteratorObject>(nameof(IteratorObject.Step)))
+        );
         Go(Entry(index + 1));
     }
 

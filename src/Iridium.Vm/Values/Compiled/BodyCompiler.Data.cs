@@ -19,7 +19,20 @@ internal sealed unsafe partial class BodyCompiler
                 SetFromPlace(op->A);
                 break;
             case Opcode.Const or Opcode.Int:
-                SetRegister(op->A, () => Load(op->B switch { Special.Float => Float, Special.Boolean => Boolean, Special.None => None, _ => Integer }), () => Load(*(long*)&op->D));
+                SetRegister(
+                    op->A,
+                    () =>
+                        Load(
+                            op->B switch
+                            {
+                                Special.Float => Float,
+                                Special.Boolean => Boolean,
+                                Special.None => None,
+                                _ => Integer,
+                            }
+                        ),
+                    () => Load(*(long*)&op->D)
+                );
                 break;
             case Opcode.Unbind:
                 SetObject(op->A, () => Emit(OpCodes.Ldnull));
@@ -68,7 +81,8 @@ internal sealed unsafe partial class BodyCompiler
             Locate(nameof(ValueMachine.BuiltIns), op->D);
             Mark(found);
         }
-        else JumpIfPlaceIsUnbound(_fallback);
+        else
+            JumpIfPlaceIsUnbound(_fallback);
         SetFromPlace(op->A);
     }
 
@@ -86,7 +100,10 @@ internal sealed unsafe partial class BodyCompiler
     }
 
     /// <summary>Emits the fast path of an instruction that has one for all operands.</summary>
-    /// <returns>True if the code falls through when it has succeeded; false if it falls through to let the machine execute the instruction.</returns>
+    /// <returns>
+    /// True if the code falls through when it has succeeded; false if it falls through to let the machine execute the
+    /// instruction.
+    /// </returns>
     private bool TryWriteFastPath(int index, Op* op)
     {
         switch (op->Plain)
@@ -103,7 +120,10 @@ internal sealed unsafe partial class BodyCompiler
                 Load(Argument.Machine);
                 Address(op->B);
                 Load(op->D);
-                SetCreated(op->Plain == Opcode.Tuple ? nameof(FastPaths.NewTuple) : nameof(FastPaths.NewList), _fallback);
+                SetCreated(
+                    op->Plain == Opcode.Tuple ? nameof(FastPaths.NewTuple) : nameof(FastPaths.NewList),
+                    _fallback
+                );
                 return true;
             case Opcode.Cell:
                 Load(Argument.Machine);
@@ -145,8 +165,12 @@ internal sealed unsafe partial class BodyCompiler
                     Load(Argument.Machine);
                     LoadRef(op->A);
                     Address(op->B);
-                    if (op->Plain == Opcode.Dictset) Address(op->C);
-                    Require(op->Plain == Opcode.Dictset ? nameof(FastPaths.AddToDict) : nameof(FastPaths.AddToSet), otherwise);
+                    if (op->Plain == Opcode.Dictset)
+                        Address(op->C);
+                    Require(
+                        op->Plain == Opcode.Dictset ? nameof(FastPaths.AddToDict) : nameof(FastPaths.AddToSet),
+                        otherwise
+                    );
                 });
             case Opcode.Neg:
                 return Attempt(otherwise =>
@@ -156,14 +180,17 @@ internal sealed unsafe partial class BodyCompiler
                     Require(nameof(FastPaths.Negate), otherwise);
                 });
             case Opcode.Slice when _body.Tiering!.CodeAt(index) == Special.SliceItem:
-                return Attempt(otherwise =>
-                {
-                    Load(Argument.Machine);
-                    LoadValue(op[1].B);
-                    Address(op->B);
-                    CallFastPath(nameof(FastPaths.SliceItem));
-                    SetResult(op[1].A, otherwise);
-                }, instructions: 2);
+                return Attempt(
+                    otherwise =>
+                    {
+                        Load(Argument.Machine);
+                        LoadValue(op[1].B);
+                        Address(op->B);
+                        CallFastPath(nameof(FastPaths.SliceItem));
+                        SetResult(op[1].A, otherwise);
+                    },
+                    instructions: 2
+                );
             default:
                 return false;
         }
@@ -198,7 +225,8 @@ internal sealed unsafe partial class BodyCompiler
         Load(op->D);
         CallFastPath(nameof(FastPaths.ItemsToUnpack));
         Store(_place, otherwise);
-        for (int offset = 0; offset < op->D * Op.Bytes; offset += Op.Bytes) SetFromPlace(op->A + offset, offset);
+        for (int offset = 0; offset < op->D * Op.Bytes; offset += Op.Bytes)
+            SetFromPlace(op->A + offset, offset);
     }
 
     private void WriteAppend(int list, int item, Label otherwise)

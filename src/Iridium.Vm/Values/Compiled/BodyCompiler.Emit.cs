@@ -7,19 +7,28 @@ namespace Iridium.Vm.Values;
 /// <remarks>The IL for single steps. A register is a byte offset into the locals, as in <see cref="Op"/>.</remarks>
 internal sealed unsafe partial class BodyCompiler
 {
-    private const BindingFlags Any = BindingFlags.Static | BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
+    private const BindingFlags Any =
+        BindingFlags.Static | BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
     private const int BitsOffset = 8;
 
     private static readonly ConcurrentDictionary<(Type, string), MemberInfo> Members = [];
     private static readonly FieldInfo Budget = Field<ValueMachine>(nameof(ValueMachine.Budget));
-    private static readonly FieldInfo ValueRef = Field<Value>(nameof(Value.Ref)), ValueBits = Field<Value>(nameof(Value.Bits));
+    private static readonly FieldInfo ValueRef = Field<Value>(nameof(Value.Ref)),
+        ValueBits = Field<Value>(nameof(Value.Bits));
     private static readonly FieldInfo ShapeOfObject = Field<HeapObject>(nameof(HeapObject.Shape));
-    private static readonly ConstructorInfo NewValue = typeof(Value).GetConstructor(Any, [typeof(object), typeof(long)])!;
+    private static readonly ConstructorInfo NewValue = typeof(Value).GetConstructor(
+        Any,
+        [typeof(object), typeof(long)]
+    )!;
 
     /// <summary>The tags of <see cref="Value"/>.</summary>
-    private static readonly Type Integer = (Type)Value.IntegerTag, Float = (Type)Value.FloatTag, Boolean = (Type)Value.BooleanTag, None = (Type)Value.NoneTag;
+    private static readonly Type Integer = (Type)Value.IntegerTag,
+        Float = (Type)Value.FloatTag,
+        Boolean = (Type)Value.BooleanTag,
+        None = (Type)Value.NoneTag;
 
-    private static MemberInfo Member(Type type, string name) => Members.GetOrAdd((type, name), static key => key.Item1.GetMember(key.Item2, Any).Single());
+    private static MemberInfo Member(Type type, string name) =>
+        Members.GetOrAdd((type, name), static key => key.Item1.GetMember(key.Item2, Any).Single());
 
     private static FieldInfo Field<T>(string name) => (FieldInfo)Member(typeof(T), name);
 
@@ -85,7 +94,8 @@ internal sealed unsafe partial class BodyCompiler
 
     private void AddOffset(int bytes)
     {
-        if (bytes == 0) return;
+        if (bytes == 0)
+            return;
         Load(bytes);
         Emit(OpCodes.Add);
     }
@@ -120,7 +130,10 @@ internal sealed unsafe partial class BodyCompiler
         _il.Emit(OpCodes.Ldobj, typeof(Value));
     }
 
-    /// <remarks>The halves are always stored and loaded separately, because a processor cannot forward two stores to one wider load.</remarks>
+    /// <remarks>
+    /// The halves are always stored and loaded separately, because a processor cannot forward two stores to one wider
+    /// load.
+    /// </remarks>
     private void SetRegister(int register, Action loadRef, Action loadBits, OpCode? storeBits = null)
     {
         Address(register + BitsOffset);
@@ -133,11 +146,13 @@ internal sealed unsafe partial class BodyCompiler
 
     private void Move(int to, int from) => SetRegister(to, () => LoadRef(from), () => LoadBits(from));
 
-    private void SetNumber(int register, Type tag, Action loadBits) => SetRegister(register, () => Load(tag), loadBits, tag == Float ? OpCodes.Stind_R8 : null);
+    private void SetNumber(int register, Type tag, Action loadBits) =>
+        SetRegister(register, () => Load(tag), loadBits, tag == Float ? OpCodes.Stind_R8 : null);
 
     private void SetObject(int register, Action load) => SetRegister(register, load, () => Load(0L));
 
-    private void SetFromValue(int register) => SetRegister(register, () => Load(_value, ValueRef), () => Load(_value, ValueBits));
+    private void SetFromValue(int register) =>
+        SetRegister(register, () => Load(_value, ValueRef), () => Load(_value, ValueBits));
 
     /// <summary>Copies the value at an offset from <see cref="_place"/> to a register.</summary>
     private void SetFromPlace(int register, int offset = 0)
@@ -152,7 +167,9 @@ internal sealed unsafe partial class BodyCompiler
         }
     }
 
-    /// <summary>Copies a register to an offset from <see cref="_place"/>, as <see cref="FastPaths.Copy"/> does.</summary>
+    /// <summary>
+    /// Copies a register to an offset from <see cref="_place"/>, as <see cref="FastPaths.Copy"/> does.
+    /// </summary>
     private void CopyToPlace(int register, int offset = 0)
     {
         Label isSame = NewLabel();

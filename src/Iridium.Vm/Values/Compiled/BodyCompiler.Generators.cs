@@ -4,14 +4,18 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Values;
 
 /// <remarks>
-/// Generators. Resuming one loads only its live registers into the locals, and suspending it writes back only those that have changed.
+/// Generators. Resuming one loads only its live registers into the locals, and suspending it writes back only those
+/// that have changed.
 /// </remarks>
 internal sealed unsafe partial class BodyCompiler
 {
     /// <summary>A generator with more suspension points resumes at the others through a table.</summary>
     private const int MaxResumptions = 8;
 
-    /// <summary>The most registers that all suspension points together save with inline code. The machine suspends at the others.</summary>
+    /// <summary>
+    /// The most registers that all suspension points together save with inline code. The machine suspends at the
+    /// others.
+    /// </summary>
     private const int MaxSavedRegisters = 400;
 
     private int _savedRegisters;
@@ -61,10 +65,14 @@ internal sealed unsafe partial class BodyCompiler
         Go(_dispatch);
     }
 
-    private bool IsSuspensionPoint(int index) => _feedback[index].Seen != 0 && _body.Start[index].Plain is Opcode.Yield or Opcode.Delegate;
+    private bool IsSuspensionPoint(int index) =>
+        _feedback[index].Seen != 0 && _body.Start[index].Plain is Opcode.Yield or Opcode.Delegate;
 
     private IEnumerable<int> KeptRegisters(int index) =>
-        Enumerable.Range(0, _body.Registers).Where(register => _body.IsKept(index, register)).Select(register => register * Op.Bytes);
+        Enumerable
+            .Range(0, _body.Registers)
+            .Where(register => _body.IsKept(index, register))
+            .Select(register => register * Op.Bytes);
 
     private void LocateSavedRegisters()
     {
@@ -80,7 +88,8 @@ internal sealed unsafe partial class BodyCompiler
         Load(Argument.Callee, Field<GeneratorObject>(nameof(GeneratorObject.Instruction)));
         Load(index);
         Emit(OpCodes.Bne_Un, ifElsewhere);
-        foreach (int register in KeptRegisters(index)) SetFromPlace(register, register);
+        foreach (int register in KeptRegisters(index))
+            SetFromPlace(register, register);
     }
 
     private void WriteDirectResume(int index, int register, ReturnKind kind, Label otherwise, Label? ifExhausted = null)
@@ -100,7 +109,8 @@ internal sealed unsafe partial class BodyCompiler
     private void WriteYield(int index, Op* op)
     {
         (Label suspends, Label indirect) = (NewLabel(), NewLabel());
-        if (!_body.MakesGenerator) Go(indirect);
+        if (!_body.MakesGenerator)
+            Go(indirect);
         if (_body.MayYieldInPlace)
         {
             Load(Argument.Machine);
@@ -134,7 +144,9 @@ internal sealed unsafe partial class BodyCompiler
         Go(_continue);
     }
 
-    /// <summary>If this generator was resumed directly, it resumes the inner one directly too, and passes its item on.</summary>
+    /// <summary>
+    /// If this generator was resumed directly, it resumes the inner one directly too, and passes its item on.
+    /// </summary>
     private void WriteDelegate(int index, Op* op, Seen seen)
     {
         WriteCase(TryReserveDirectYield(index) ? seen : 0, Seen.Generator, otherwise =>
@@ -150,22 +162,27 @@ internal sealed unsafe partial class BodyCompiler
         WritePerform(index);
     }
 
-    private bool TryReserveDirectYield(int index) => _body.AllowsDirectResumption && (_savedRegisters += KeptRegisters(index).Count()) <= MaxSavedRegisters;
+    private bool TryReserveDirectYield(int index) =>
+        _body.AllowsDirectResumption && (_savedRegisters += KeptRegisters(index).Count()) <= MaxSavedRegisters;
 
     private void JumpUnlessDirectYield(Label label)
     {
         JumpUnlessDirect(label);
-        if (_body.Code.Handlers.Length == 0) return;
+        if (_body.Code.Handlers.Length == 0)
+            return;
         Load(Argument.Machine);
         CallMachine(nameof(ValueMachine.IsHandling));
         Emit(OpCodes.Brtrue, label);
     }
 
-    /// <summary>Suspends the generator, and returns the item in <see cref="_value"/> to the code that has resumed it.</summary>
+    /// <summary>
+    /// Suspends the generator, and returns the item in <see cref="_value"/> to the code that has resumed it.
+    /// </summary>
     private void WriteDirectYield(int index)
     {
         LocateSavedRegisters();
-        foreach (int register in KeptRegisters(index)) CopyToPlace(register, register);
+        foreach (int register in KeptRegisters(index))
+            CopyToPlace(register, register);
         Load(Argument.Machine);
         Load(_depth);
         Load(Argument.Callee);

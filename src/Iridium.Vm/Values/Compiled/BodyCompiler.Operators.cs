@@ -22,15 +22,18 @@ internal sealed unsafe partial class BodyCompiler
                 Go(Entry(index + 1));
             });
         }
-        if (op->Plain == Opcode.Pow && constant == 2) WriteCase(seen, Seen.Integers | Seen.Mixed, otherwise =>
-        {
-            Address(op->A);
-            Address(op->B);
-            Require(nameof(FastPaths.Square), otherwise);
-            Go(Entry(index + 1));
-        });
+        if (op->Plain == Opcode.Pow && constant == 2)
+            WriteCase(seen, Seen.Integers | Seen.Mixed, otherwise =>
+            {
+                Address(op->A);
+                Address(op->B);
+                Require(nameof(FastPaths.Square), otherwise);
+                Go(Entry(index + 1));
+            });
         // x - 0 is not x + 0 for -0.0.
-        bool hasFloatCode = op->Plain is Opcode.Addv or Opcode.Subv or Opcode.Mulv or Opcode.Divv || op->Plain == Opcode.Addiv && constant != 0;
+        bool hasFloatCode =
+            op->Plain is Opcode.Addv or Opcode.Subv or Opcode.Mulv or Opcode.Divv
+            || op->Plain == Opcode.Addiv && constant != 0;
         Seen floats = Seen.Floats | Seen.Mixed | (op->Plain == Opcode.Divv ? Seen.Integers : 0);
         WriteCase(hasFloatCode ? seen : 0, floats, otherwise =>
         {
@@ -41,13 +44,17 @@ internal sealed unsafe partial class BodyCompiler
                 _il.Emit(OpCodes.Ldc_R8, 0.0);
                 Emit(OpCodes.Beq, _fallback);
             }
-            SetNumber(op->A, Float, () => Combine(_left, _right, op->Plain switch
-            {
-                Opcode.Subv => OpCodes.Sub,
-                Opcode.Mulv => OpCodes.Mul,
-                Opcode.Divv => OpCodes.Div,
-                _ => OpCodes.Add,
-            }));
+            SetNumber(op->A, Float, () => Combine(
+                    _left,
+                    _right,
+                    op->Plain switch
+                    {
+                        Opcode.Subv => OpCodes.Sub,
+                        Opcode.Mulv => OpCodes.Mul,
+                        Opcode.Divv => OpCodes.Div,
+                        _ => OpCodes.Add,
+                    }
+                ));
             Go(Entry(index + 1));
         });
         WriteCase(op->Plain == Opcode.Addv ? seen : 0, Seen.Total, otherwise =>
@@ -60,11 +67,20 @@ internal sealed unsafe partial class BodyCompiler
             Move(op->A, op->B);
             Go(Entry(index + 1));
         });
-        if (op->Plain != Opcode.Addiv) WriteSpecialMethod(index, op, seen);
-        WriteOtherwise(index, op->Plain == Opcode.Pow || seen.HasFlag(Seen.Total) || !hasFloatCode && (seen & floats) != 0 ? Seen.Other : seen);
+        if (op->Plain != Opcode.Addiv)
+            WriteSpecialMethod(index, op, seen);
+        WriteOtherwise(
+            index,
+            op->Plain == Opcode.Pow || seen.HasFlag(Seen.Total) || !hasFloatCode && (seen & floats) != 0
+                ? Seen.Other
+                : seen
+        );
     }
 
-    /// <summary>Computes with <see cref="_x"/> and <see cref="_y"/>. A result that is not a 64-bit integer is left to the machine.</summary>
+    /// <summary>
+    /// Computes with <see cref="_x"/> and <see cref="_y"/>. A result that is not a 64-bit integer is left to the
+    /// machine.
+    /// </summary>
     private void WriteIntegerOperation(Op* op)
     {
         string? check = op->Plain switch
@@ -82,23 +98,27 @@ internal sealed unsafe partial class BodyCompiler
             CallIntegers(check);
             Emit(OpCodes.Brfalse, _fallback);
         }
-        if (op->Plain is Opcode.Floordiv or Opcode.Mod) CallIntegers(op->Plain == Opcode.Mod ? nameof(Integers.Remainder) : nameof(Integers.FloorDivide));
+        if (op->Plain is Opcode.Floordiv or Opcode.Mod)
+            CallIntegers(op->Plain == Opcode.Mod ? nameof(Integers.Remainder) : nameof(Integers.FloorDivide));
         else
         {
             Load(_x);
             Load(_y);
-            if (op->Plain is Opcode.Shlv or Opcode.Shrv) Emit(OpCodes.Conv_I4);
-            Emit(op->Plain switch
-            {
-                Opcode.Subv => OpCodes.Sub,
-                Opcode.Mulv => OpCodes.Mul,
-                Opcode.Shlv => OpCodes.Shl,
-                Opcode.Shrv => OpCodes.Shr,
-                Opcode.Andv => OpCodes.And,
-                Opcode.Orv => OpCodes.Or,
-                Opcode.Xorv => OpCodes.Xor,
-                _ => OpCodes.Add,
-            });
+            if (op->Plain is Opcode.Shlv or Opcode.Shrv)
+                Emit(OpCodes.Conv_I4);
+            Emit(
+                op->Plain switch
+                {
+                    Opcode.Subv => OpCodes.Sub,
+                    Opcode.Mulv => OpCodes.Mul,
+                    Opcode.Shlv => OpCodes.Shl,
+                    Opcode.Shrv => OpCodes.Shr,
+                    Opcode.Andv => OpCodes.And,
+                    Opcode.Orv => OpCodes.Or,
+                    Opcode.Xorv => OpCodes.Xor,
+                    _ => OpCodes.Add,
+                }
+            );
         }
         Store(_x);
         SetNumber(op->A, Integer, () => Load(_x));
@@ -122,11 +142,14 @@ internal sealed unsafe partial class BodyCompiler
     private void LoadIntegers(Op* op, long? constant, Label otherwise)
     {
         RequireTag(op->B, Integer, otherwise);
-        if (constant is null) RequireTag(op->C, Integer, otherwise);
+        if (constant is null)
+            RequireTag(op->C, Integer, otherwise);
         LoadBits(op->B);
         Store(_x);
-        if (constant is { } number) Load(number);
-        else LoadBits(op->C);
+        if (constant is { } number)
+            Load(number);
+        else
+            LoadBits(op->C);
         Store(_y);
     }
 
@@ -139,7 +162,8 @@ internal sealed unsafe partial class BodyCompiler
             _il.Emit(OpCodes.Ldc_R8, (double)constant);
             Store(_right);
         }
-        else LoadFloat(op->C, _right);
+        else
+            LoadFloat(op->C, _right);
 
         void LoadFloat(int register, LocalBuilder target)
         {
@@ -148,7 +172,8 @@ internal sealed unsafe partial class BodyCompiler
             Address(register + BitsOffset);
             Emit(OpCodes.Ldind_R8);
             Store(target);
-            if (!acceptsIntegers) return;
+            if (!acceptsIntegers)
+                return;
             Go(done);
             Mark(isInteger);
             RequireTag(register, Integer, otherwise);
@@ -164,24 +189,35 @@ internal sealed unsafe partial class BodyCompiler
         }
     }
 
-    /// <summary>An instruction whose result is a boolean. If the next instruction branches on it, this one does so too.</summary>
+    /// <summary>
+    /// An instruction whose result is a boolean. If the next instruction branches on it, this one does so too.
+    /// </summary>
     private void WriteCondition(int index, Op* op, Seen seen)
     {
         (Label whenTrue, Label whenFalse) = (NewLabel(), NewLabel());
         switch (op->Plain)
         {
-            case Opcode.Notv: WriteTruth(op->B, seen, whenFalse, whenTrue); break;
-            case Opcode.Is: WriteIdentity(index, op, seen, whenTrue, whenFalse); break;
-            case Opcode.Isnot: WriteIdentity(index, op, seen, whenFalse, whenTrue); break;
+            case Opcode.Notv:
+                WriteTruth(op->B, seen, whenFalse, whenTrue);
+                break;
+            case Opcode.Is:
+                WriteIdentity(index, op, seen, whenTrue, whenFalse);
+                break;
+            case Opcode.Isnot:
+                WriteIdentity(index, op, seen, whenFalse, whenTrue);
+                break;
             case Opcode.In or Opcode.Notin:
                 Address(op->B);
                 LoadRef(op->C);
                 CallFastPath(nameof(FastPaths.Contains));
                 Decide(op->Plain == Opcode.In ? whenTrue : whenFalse, op->Plain == Opcode.In ? whenFalse : whenTrue);
                 break;
-            default: WriteComparison(index, op, seen, whenTrue, whenFalse); break;
+            default:
+                WriteComparison(index, op, seen, whenTrue, whenFalse);
+                break;
         }
-        if (op->Plain is not (Opcode.Notv or Opcode.Is or Opcode.Isnot)) WriteSpecialMethod(index, op, seen);
+        if (op->Plain is not (Opcode.Notv or Opcode.Is or Opcode.Isnot))
+            WriteSpecialMethod(index, op, seen);
         WriteOtherwise(index, op->Plain is Opcode.In or Opcode.Notin ? Seen.Other : seen);
         Op* next = op + 1;
         bool isFused = next->Plain is Opcode.Jumpf or Opcode.Jumpt && next->A == op->A;
@@ -189,10 +225,16 @@ internal sealed unsafe partial class BodyCompiler
         {
             Mark(truth ? whenTrue : whenFalse);
             bool jumps = isFused && truth == (next->Plain == Opcode.Jumpt);
-            int then = jumps ? index + 1 + next->D / Op.Bytes : isFused ? index + 2 : index + 1;
-            if (_body.IsLive(then, op->A / Op.Bytes)) SetNumber(op->A, Boolean, () => Load(truth ? 1L : 0L));
-            if (jumps) WriteJump(index + 1);
-            else Go(Entry(then));
+            int then =
+                jumps ? index + 1 + next->D / Op.Bytes
+                : isFused ? index + 2
+                : index + 1;
+            if (_body.IsLive(then, op->A / Op.Bytes))
+                SetNumber(op->A, Boolean, () => Load(truth ? 1L : 0L));
+            if (jumps)
+                WriteJump(index + 1);
+            else
+                Go(Entry(then));
         }
     }
 
@@ -229,7 +271,8 @@ internal sealed unsafe partial class BodyCompiler
             Emit(OpCodes.Brfalse, whenFalse);
             Go(whenTrue);
         });
-        if ((seen & (Seen.Other | Seen.Instance | Seen.Dict | Seen.Tuple)) == 0) return;
+        if ((seen & (Seen.Other | Seen.Instance | Seen.Dict | Seen.Tuple)) == 0)
+            return;
         Address(register);
         CallFastPath(nameof(FastPaths.TruthOfAny));
         Decide(whenTrue, whenFalse);
@@ -288,11 +331,14 @@ internal sealed unsafe partial class BodyCompiler
             LoadFloats(op, constant, seen.HasFlag(Seen.Mixed), otherwise);
             Branch(_left, _right);
         });
-        if (!seen.HasFlag(Seen.Other)) return;
+        if (!seen.HasFlag(Seen.Other))
+            return;
         Address(op->B);
         Address(op->C);
         Load(FastPaths.OutcomesOf(op->Plain));
-        CallFastPath(op->Plain is Opcode.Eqv or Opcode.Ne ? nameof(FastPaths.TestEquality) : nameof(FastPaths.TestOrder));
+        CallFastPath(
+            op->Plain is Opcode.Eqv or Opcode.Ne ? nameof(FastPaths.TestEquality) : nameof(FastPaths.TestOrder)
+        );
         Decide(whenTrue, whenFalse);
 
         void Branch(LocalBuilder left, LocalBuilder right)

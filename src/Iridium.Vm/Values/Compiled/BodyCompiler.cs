@@ -4,8 +4,9 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// Compiles a function to IL. Each instruction that has run gets inline code for the operands that it has seen, and leaves all
-/// others to the machine. No state is kept between instructions except in the registers, so each instruction is an entry point.
+/// Compiles a function to IL. Each instruction that has run gets inline code for the operands that it has seen, and
+/// leaves all others to the machine. No state is kept between instructions except in the registers, so each instruction
+/// is an entry point.
 /// </summary>
 internal sealed unsafe partial class BodyCompiler
 {
@@ -23,34 +24,76 @@ internal sealed unsafe partial class BodyCompiler
     private readonly int _localCount;
 
     /// <summary>Shared code that reads the instruction from <see cref="_at"/>.</summary>
-    private readonly Label _dispatch, _fallback, _continue, _suspend, _return, _noResult;
+    private readonly Label _dispatch,
+        _fallback,
+        _continue,
+        _suspend,
+        _return,
+        _noResult;
 
-    private readonly LocalBuilder _locals, _at, _depth;
+    private readonly LocalBuilder _locals,
+        _at,
+        _depth;
 
     /// <summary>Temporaries within one instruction.</summary>
-    private readonly LocalBuilder _object, _other, _value, _place, _number, _x, _y, _left, _right;
+    private readonly LocalBuilder _object,
+        _other,
+        _value,
+        _place,
+        _number,
+        _x,
+        _y,
+        _left,
+        _right;
 
     private BodyCompiler(FunctionBody body, Feedback[] feedback, ILGenerator il)
     {
         (_body, _feedback, _il) = (body, feedback, il);
         _isTarget = FindTargets(body);
         _entries = new Label?[body.Code.Length + 1];
-        (_dispatch, _fallback, _continue, _suspend, _return, _noResult) = (NewLabel(), NewLabel(), NewLabel(), NewLabel(), NewLabel(), NewLabel());
+        (_dispatch, _fallback, _continue, _suspend, _return, _noResult) = (
+            NewLabel(),
+            NewLabel(),
+            NewLabel(),
+            NewLabel(),
+            NewLabel(),
+            NewLabel()
+        );
         (_localCount, Type locals) = Locals.For(body);
         (_locals, _at, _depth, _number) = (il.DeclareLocal(locals), Declare<int>(), Declare<int>(), Declare<int>());
-        (_object, _other, _value, _place) = (Declare<object>(), Declare<object>(), Declare<Value>(), il.DeclareLocal(typeof(Value).MakeByRefType()));
+        (_object, _other, _value, _place) = (
+            Declare<object>(),
+            Declare<object>(),
+            Declare<Value>(),
+            il.DeclareLocal(typeof(Value).MakeByRefType())
+        );
         (_x, _y, _left, _right) = (Declare<long>(), Declare<long>(), Declare<double>(), Declare<double>());
 
         LocalBuilder Declare<T>() => il.DeclareLocal(typeof(T));
     }
 
-    /// <summary>The arguments of the method: the <see cref="CompiledBody"/>, and then those of <see cref="BodyCode"/>.</summary>
-    private enum Argument : byte { Body, Machine, Callee, Arguments, Call, Entry }
+    /// <summary>
+    /// The arguments of the method: the <see cref="CompiledBody"/>, and then those of <see cref="BodyCode"/>.
+    /// </summary>
+    private enum Argument : byte
+    {
+        Body,
+        Machine,
+        Callee,
+        Arguments,
+        Call,
+        Entry,
+    }
 
     public static BodyCode Compile(FunctionBody body, Feedback[] feedback, CompiledBody owner)
     {
-        var method = new DynamicMethod($"iridium_{body.Code.Name}", typeof(Value),
-            [typeof(CompiledBody), typeof(ValueMachine), typeof(object), typeof(Value*), typeof(Op*), typeof(int)], typeof(BodyCompiler).Module, skipVisibility: true);
+        var method = new DynamicMethod(
+            $"iridium_{body.Code.Name}",
+            typeof(Value),
+            [typeof(CompiledBody), typeof(ValueMachine), typeof(object), typeof(Value*), typeof(Op*), typeof(int)],
+            typeof(BodyCompiler).Module,
+            skipVisibility: true
+        );
         new BodyCompiler(body, feedback, method.GetILGenerator()).Write();
         BodyCode code = method.CreateDelegate<BodyCode>(owner);
         // .NET translates a dynamic method at its first call, and no program's thread must wait for that.
@@ -64,9 +107,11 @@ internal sealed unsafe partial class BodyCompiler
         for (int index = 0; index < body.Code.Length; index++)
         {
             Op* op = body.Start + index;
-            if (op->Plain is Opcode.Jump or Opcode.Jumpf or Opcode.Jumpt or Opcode.Next) targets[index + op->D / Op.Bytes] = true;
+            if (op->Plain is Opcode.Jump or Opcode.Jumpf or Opcode.Jumpt or Opcode.Next)
+                targets[index + op->D / Op.Bytes] = true;
         }
-        foreach (HandlerRange range in body.Code.Handlers) targets[range.Handler] = true;
+        foreach (HandlerRange range in body.Code.Handlers)
+            targets[range.Handler] = true;
         return targets;
     }
 
@@ -76,11 +121,14 @@ internal sealed unsafe partial class BodyCompiler
         Load(Argument.Machine);
         Emit(OpCodes.Brfalse, exit);
         JumpUnlessDirect(adopt);
-        if (_body.AllowsDirectCalls) WriteCallProlog(decline);
-        else WriteResumeProlog(decline);
+        if (_body.AllowsDirectCalls)
+            WriteCallProlog(decline);
+        else
+            WriteResumeProlog(decline);
         for (int index = 0; index < _feedback.Length; index++)
         {
-            if (_feedback[index].Seen == 0) continue;
+            if (_feedback[index].Seen == 0)
+                continue;
             Mark(Entry(index));
             SetInstruction(index);
             Write(index, _body.Start + index, _feedback[index].Seen);
@@ -89,7 +137,8 @@ internal sealed unsafe partial class BodyCompiler
         WriteAdopt(adopt);
         for (int index = 0; index < _entries.Length; index++)
         {
-            if (_entries[index] is not { } entry || index < _feedback.Length && _feedback[index].Seen != 0) continue;
+            if (_entries[index] is not { } entry || index < _feedback.Length && _feedback[index].Seen != 0)
+                continue;
             Mark(entry);
             SetInstruction(index);
             Go(_fallback);
@@ -112,7 +161,8 @@ internal sealed unsafe partial class BodyCompiler
         Store(_depth);
         // Most frames are at their first instruction, where only variables are live.
         Label resume = NewLabel();
-        for (int register = 0; register < _body.Variables * Op.Bytes; register += Op.Bytes) SetFromPlace(register, register);
+        for (int register = 0; register < _body.Variables * Op.Bytes; register += Op.Bytes)
+            SetFromPlace(register, register);
         Load(Argument.Entry);
         Store(_at);
         Load(_at);
@@ -153,7 +203,8 @@ internal sealed unsafe partial class BodyCompiler
             Load(Argument.Machine);
             Pointer(0);
             Load(_depth);
-            if (method == nameof(CompiledBody.Fallback)) Load(_at);
+            if (method == nameof(CompiledBody.Fallback))
+                Load(_at);
             Call(typeof(CompiledBody), method);
             Store(_at);
             Load(_at);
@@ -168,26 +219,52 @@ internal sealed unsafe partial class BodyCompiler
     {
         switch (op->Plain)
         {
-            case Opcode.Jump: WriteJump(index); break;
-            case Opcode.Jumpf or Opcode.Jumpt: WriteBranch(index, op, seen); break;
-            case >= Opcode.Addv and <= Opcode.Addiv: WriteArithmetic(index, op, seen); break;
-            case >= Opcode.Eqv and <= Opcode.Notin or Opcode.Notv: WriteCondition(index, op, seen); break;
-            case Opcode.Getattr: WriteGetAttribute(index, op, seen); break;
-            case Opcode.Method or Opcode.Special: WriteMethod(index, op, seen); break;
-            case Opcode.Getitem: WriteGetItem(index, op, seen); break;
-            case Opcode.Setitem: WriteSetItem(index, op, seen); break;
-            case Opcode.Next: WriteNext(index, op, seen); break;
-            case Opcode.Callv: WriteCall(index, op, seen); break;
-            case Opcode.Yield: WriteYield(index, op); break;
-            case Opcode.Delegate: WriteDelegate(index, op, seen); break;
+            case Opcode.Jump:
+                WriteJump(index);
+                break;
+            case Opcode.Jumpf or Opcode.Jumpt:
+                WriteBranch(index, op, seen);
+                break;
+            case >= Opcode.Addv and <= Opcode.Addiv:
+                WriteArithmetic(index, op, seen);
+                break;
+            case >= Opcode.Eqv and <= Opcode.Notin or Opcode.Notv:
+                WriteCondition(index, op, seen);
+                break;
+            case Opcode.Getattr:
+                WriteGetAttribute(index, op, seen);
+                break;
+            case Opcode.Method or Opcode.Special:
+                WriteMethod(index, op, seen);
+                break;
+            case Opcode.Getitem:
+                WriteGetItem(index, op, seen);
+                break;
+            case Opcode.Setitem:
+                WriteSetItem(index, op, seen);
+                break;
+            case Opcode.Next:
+                WriteNext(index, op, seen);
+                break;
+            case Opcode.Callv:
+                WriteCall(index, op, seen);
+                break;
+            case Opcode.Yield:
+                WriteYield(index, op);
+                break;
+            case Opcode.Delegate:
+                WriteDelegate(index, op, seen);
+                break;
             case Opcode.Return:
                 LoadValue(op->A);
                 Store(_value);
                 Go(_return);
                 break;
             default:
-                if (TryWriteTransfer(op) || TryWriteFastPath(index, op)) Go(Entry(index + 1));
-                else WritePerform(index);
+                if (TryWriteTransfer(op) || TryWriteFastPath(index, op))
+                    Go(Entry(index + 1));
+                else
+                    WritePerform(index);
                 break;
         }
     }
@@ -198,8 +275,13 @@ internal sealed unsafe partial class BodyCompiler
         Load(Argument.Machine);
         Load(_body.Start + index);
         bool isBinary = _body.Start[index].Plain is >= Opcode.Addv and <= Opcode.Addiv;
-        if (isBinary) Pointer(0);
-        CallMachine(isBinary ? nameof(ValueMachine.PerformBinary) : _body.Start[index].Plain == Opcode.Callv ? nameof(ValueMachine.PerformCall) : nameof(ValueMachine.Perform));
+        if (isBinary)
+            Pointer(0);
+        CallMachine(
+            isBinary ? nameof(ValueMachine.PerformBinary)
+            : _body.Start[index].Plain == Opcode.Callv ? nameof(ValueMachine.PerformCall)
+            : nameof(ValueMachine.Perform)
+        );
         ContinueIfDone(index);
     }
 
@@ -212,14 +294,19 @@ internal sealed unsafe partial class BodyCompiler
     /// <summary>Emits the last case of an instruction, for operands that have no inline code.</summary>
     private void WriteOtherwise(int index, Seen seen)
     {
-        if (seen.HasFlag(Seen.Other)) WritePerform(index);
-        else Go(_fallback);
+        if (seen.HasFlag(Seen.Other))
+            WritePerform(index);
+        else
+            Go(_fallback);
     }
 
-    /// <summary>Emits a case if the instruction has seen its operands. The case jumps to its argument if it does not apply.</summary>
+    /// <summary>
+    /// Emits a case if the instruction has seen its operands. The case jumps to its argument if it does not apply.
+    /// </summary>
     private void WriteCase(Seen seen, Seen kinds, Action<Label> write)
     {
-        if ((seen & kinds) == 0) return;
+        if ((seen & kinds) == 0)
+            return;
         Label otherwise = NewLabel();
         write(otherwise);
         Mark(otherwise);
@@ -233,7 +320,9 @@ internal sealed unsafe partial class BodyCompiler
         Arrive(index + distance / Op.Bytes);
     }
 
-    /// <summary>Continues at an instruction unless the fuel is used up. A slice can end after a jump, a call or a return.</summary>
+    /// <summary>
+    /// Continues at an instruction unless the fuel is used up. A slice can end after a jump, a call or a return.
+    /// </summary>
     private void Arrive(int index)
     {
         SetInstruction(index);
@@ -256,11 +345,16 @@ internal sealed unsafe partial class BodyCompiler
     private Op* ConstantBefore(int index, int register)
     {
         Op* previous = _body.Start + index - 1;
-        return index > 0 && !_isTarget[index] && previous->Plain is Opcode.Const or Opcode.Int && previous->A == register ? previous : null;
+        return
+            index > 0 && !_isTarget[index] && previous->Plain is Opcode.Const or Opcode.Int && previous->A == register
+            ? previous
+            : null;
     }
 
     private long? IntegerBefore(int index, int register) =>
-        ConstantBefore(index, register) is var constant && constant is not null && constant->B == Special.Integer ? *(long*)&constant->D : null;
+        ConstantBefore(index, register) is var constant && constant is not null && constant->B == Special.Integer
+            ? *(long*)&constant->D
+            : null;
 
     private Label Entry(int index) => _entries[index] ??= NewLabel();
 

@@ -5,29 +5,44 @@ namespace Iridium.Vm.Values;
 
 /// <summary>Runs a compiled function.</summary>
 /// <param name="machine">The calling machine.</param>
-/// <param name="callee">For a direct call, the function, bound method or class that is called, or the generator that is resumed.</param>
+/// <param name="callee">
+/// For a direct call, the function, bound method or class that is called, or the generator that is resumed.
+/// </param>
 /// <param name="arguments">For a direct call, the first argument, among the caller's locals.</param>
 /// <param name="call">For a direct call, the calling instruction.</param>
-/// <param name="entry">The instruction at which the machine's current frame continues, or a negative <see cref="DirectCall"/>.</param>
+/// <param name="entry">
+/// The instruction at which the machine's current frame continues, or a negative <see cref="DirectCall"/>.
+/// </param>
 /// <returns>
-/// What a direct call has returned or yielded. Otherwise the value is unbound: it is <see cref="DirectCall.Declined"/> or
-/// <see cref="DirectCall.Exhausted"/>, or the machine holds the next instruction.
+/// What a direct call has returned or yielded. Otherwise the value is unbound: it is <see cref="DirectCall.Declined"/>
+/// or <see cref="DirectCall.Exhausted"/>, or the machine holds the next instruction.
 /// </returns>
 internal unsafe delegate Value BodyCode(ValueMachine machine, object? callee, Value* arguments, Op* call, int entry);
 
-/// <summary>Encodes how compiled code calls other compiled code. The callee pushes its own frame, and pops it when it returns.</summary>
+/// <summary>
+/// Encodes how compiled code calls other compiled code. The callee pushes its own frame, and pops it when it returns.
+/// </summary>
 internal static class DirectCall
 {
-    /// <summary>The <see cref="Value.Bits"/> of an unbound result if the callee has changed nothing, and the machine must make the call.</summary>
+    /// <summary>
+    /// The <see cref="Value.Bits"/> of an unbound result if the callee has changed nothing, and the machine must make
+    /// the call.
+    /// </summary>
     public const long Declined = 1;
 
-    /// <summary>The <see cref="Value.Bits"/> of an unbound result if a generator has returned to a NEXT or DELEGATE, and has popped its frame.</summary>
+    /// <summary>
+    /// The <see cref="Value.Bits"/> of an unbound result if a generator has returned to a NEXT or DELEGATE, and has
+    /// popped its frame.
+    /// </summary>
     public const long Exhausted = 2;
 
     /// <summary>The bits of an entry that tell whether the arguments are the parameters, in order.</summary>
     public const int SignatureMask = int.MinValue | NeedsBinding | CountMask;
 
-    private const int CountMask = 0x1FF, DistanceShift = 9, KindShift = 18, NeedsBinding = 1 << 30;
+    private const int CountMask = 0x1FF,
+        DistanceShift = 9,
+        KindShift = 18,
+        NeedsBinding = 1 << 30;
 
     /// <param name="kind">How the calling instruction uses the result.</param>
     /// <param name="count">The number of arguments. A generator has none.</param>
@@ -43,15 +58,19 @@ internal static class DirectCall
     public static ReturnKind KindOf(int entry) => (ReturnKind)(entry >> KindShift);
 }
 
-/// <summary>A JIT-compiled function. It behaves like the interpreter, with the same fuel, frames and registers.</summary>
+/// <summary>
+/// A JIT-compiled function. It behaves like the interpreter, with the same fuel, frames and registers.
+/// </summary>
 /// <remarks>
 /// While the code runs, the frame's registers are in its <see cref="Locals"/>, where the machine finds them through
-/// <see cref="Frame.Locals"/>. The machine can therefore execute any instruction for it, and run any callee, without unwinding. When
-/// the slice ends, each function moves its registers to the machine's stack and returns.
+/// <see cref="Frame.Locals"/>. The machine can therefore execute any instruction for it, and run any callee, without
+/// unwinding. When the slice ends, each function moves its registers to the machine's stack and returns.
 /// </remarks>
 internal sealed unsafe class CompiledBody
 {
-    /// <summary>The part of the thread's stack that compiled calls may use. Deeper recursion unwinds them and starts again.</summary>
+    /// <summary>
+    /// The part of the thread's stack that compiled calls may use. Deeper recursion unwinds them and starts again.
+    /// </summary>
     private const int MaxStackBytes = 64 << 10;
 
     /// <summary>How often code may meet operands that it was not compiled for before it is discarded.</summary>
@@ -71,14 +90,18 @@ internal sealed unsafe class CompiledBody
 
     public BodyCode Code { get; }
 
-    /// <summary>Transfers control from the interpreter to the compiled code, until the current frame ends or the slice does.</summary>
+    /// <summary>
+    /// Transfers control from the interpreter to the compiled code, until the current frame ends or the slice does.
+    /// </summary>
     /// <returns>False if the thread's stack is too deep. Compiled callers then exit too.</returns>
     public bool TryEnter(ValueMachine machine)
     {
         int depth = machine.Depth;
-        // After an exception, an interpreter that compiled code has called can be running a frame below all compiled ones.
+        // After an exception, an interpreter that compiled code has called can be running a frame below all compiled
+        // ones.
         machine.LowestCompiled = machine.StackLimit == 0 ? depth : Math.Min(depth, machine.LowestCompiled);
-        if (machine.StackLimit != 0) return TryRun(machine);
+        if (machine.StackLimit != 0)
+            return TryRun(machine);
         machine.StackLimit = (nuint)(&depth) - MaxStackBytes;
         bool hasRun;
         try
@@ -101,7 +124,8 @@ internal sealed unsafe class CompiledBody
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool TryRun(ValueMachine machine)
     {
-        if (!HasStack(machine)) return false;
+        if (!HasStack(machine))
+            return false;
         machine.IsInFastPath = true;
         Code(machine, null, null, null, (int)(machine.Next - _start));
         return true;
@@ -111,7 +135,8 @@ internal sealed unsafe class CompiledBody
     private static bool HasStack(ValueMachine machine)
     {
         byte marker;
-        if ((nuint)(&marker) > machine.StackLimit) return true;
+        if ((nuint)(&marker) > machine.StackLimit)
+            return true;
         machine.StackLimit = nuint.MaxValue;
         return false;
     }
@@ -122,20 +147,28 @@ internal sealed unsafe class CompiledBody
     internal int Fallback(ValueMachine machine, Value* locals, int depth, int at)
     {
         Op* op = _start + at;
-        if (_misses < MaxMisses && _tiering.Record(machine, op) != _assumed[at].Seen && Interlocked.Increment(ref _misses) == MaxMisses)
+        if (
+            _misses < MaxMisses
+            && _tiering.Record(machine, op) != _assumed[at].Seen
+            && Interlocked.Increment(ref _misses) == MaxMisses
+        )
             _tiering.Discard();
         return machine.Perform(op) ? at + 1 : Continue(machine, locals, depth);
     }
 
     /// <summary>Runs the machine, and any calls that it has begun, until this function can resume.</summary>
-    /// <returns>The instruction to resume at, or -1 if the frame has ended or has moved to the machine's stack.</returns>
+    /// <returns>
+    /// The instruction to resume at, or -1 if the frame has ended or has moved to the machine's stack.
+    /// </returns>
     [MethodImpl(MethodImplOptions.NoInlining)]
     internal int Continue(ValueMachine machine, Value* locals, int depth)
     {
         while (machine.Depth >= depth && machine.Frames[depth].Locals == locals)
         {
-            if (machine.Settle() <= (long)machine.Next || machine.Stopped != Stop.OutOfFuel) return Exit(machine, depth);
-            if (machine.HasPending) machine.RunPending();
+            if (machine.Settle() <= (long)machine.Next || machine.Stopped != Stop.OutOfFuel)
+                return Exit(machine, depth);
+            if (machine.HasPending)
+                machine.RunPending();
             else if (machine.Depth == depth)
             {
                 machine.Frames[depth].FirstMoved = 0;
@@ -144,16 +177,19 @@ internal sealed unsafe class CompiledBody
             }
             else if (machine.Program.FunctionAt(machine.Next).Compiled is { } callee)
             {
-                if (!callee.TryRun(machine)) return Exit(machine, depth);
+                if (!callee.TryRun(machine))
+                    return Exit(machine, depth);
             }
-            else if (!TryInterpret(machine)) return Exit(machine, depth);
+            else if (!TryInterpret(machine))
+                return Exit(machine, depth);
         }
         return -1;
     }
 
     private static bool TryInterpret(ValueMachine machine)
     {
-        if (!HasStack(machine)) return false;
+        if (!HasStack(machine))
+            return false;
         machine.Missed = machine.Next;
         ValueInterpreter.Loop(machine);
         return true;

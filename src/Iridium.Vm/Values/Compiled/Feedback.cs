@@ -2,7 +2,9 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
 
-/// <summary>The kinds of operands that an instruction has been executed with. The JIT emits inline code only for these.</summary>
+/// <summary>
+/// The kinds of operands that an instruction has been executed with. The JIT emits inline code only for these.
+/// </summary>
 [Flags]
 internal enum Seen
 {
@@ -51,7 +53,9 @@ internal enum Seen
     Everything = (1 << 25) - 1,
 }
 
-/// <summary>The type feedback of one instruction. It is only a hint, so machines on several threads update it without a lock.</summary>
+/// <summary>
+/// The type feedback of one instruction. It is only a hint, so machines on several threads update it without a lock.
+/// </summary>
 internal unsafe struct Feedback
 {
     public Seen Seen;
@@ -62,78 +66,124 @@ internal unsafe struct Feedback
     /// <summary>How many more executions the interpreter records.</summary>
     public byte Remaining;
 
-    /// <summary>Records the operands of an instruction that is about to be executed in the machine's current frame.</summary>
+    /// <summary>
+    /// Records the operands of an instruction that is about to be executed in the machine's current frame.
+    /// </summary>
     public void Record(ValueMachine machine, Op* op)
     {
-        Seen |= Seen.Executed | op->Plain switch
-        {
-            Opcode.Addiv => OfNumbers(machine.Register(op->B), 0),
-            >= Opcode.Addv and <= Opcode.Xorv or >= Opcode.Eqv and <= Opcode.Ge => OfNumbers(machine.Register(op->B), machine.Register(op->C)),
-            Opcode.Jumpf or Opcode.Jumpt or Opcode.Setitem => Of(machine.Register(op->A)),
-            Opcode.Notv or Opcode.Is or Opcode.Isnot or Opcode.Getitem or Opcode.Neg => Of(machine.Register(op->B)),
-            Opcode.In or Opcode.Notin => OfSpecialMethods(machine.Register(op->C)),
-            Opcode.Next or Opcode.Delegate => OfIterator(machine.Register(op->B)),
-            Opcode.Getattr or Opcode.Method or Opcode.Special => OfMember(machine, op),
-            Opcode.Callv => OfCall(machine, op),
-            _ => 0,
-        };
+        Seen |=
+            Seen.Executed
+            | op->Plain switch
+            {
+                Opcode.Addiv => OfNumbers(machine.Register(op->B), 0),
+                >= Opcode.Addv and <= Opcode.Xorv or >= Opcode.Eqv and <= Opcode.Ge => OfNumbers(
+                    machine.Register(op->B),
+                    machine.Register(op->C)
+                ),
+                Opcode.Jumpf or Opcode.Jumpt or Opcode.Setitem => Of(machine.Register(op->A)),
+                Opcode.Notv or Opcode.Is or Opcode.Isnot or Opcode.Getitem or Opcode.Neg => Of(machine.Register(op->B)),
+                Opcode.In or Opcode.Notin => OfSpecialMethods(machine.Register(op->C)),
+                Opcode.Next or Opcode.Delegate => OfIterator(machine.Register(op->B)),
+                Opcode.Getattr or Opcode.Method or Opcode.Special => OfMember(machine, op),
+                Opcode.Callv => OfCall(machine, op),
+                _ => 0,
+            };
     }
 
     private static Seen OfNumbers(Value left, Value right) =>
-        left.IsInteger ? right.IsInteger ? Seen.Integers : right.IsFloat ? Seen.Mixed : Seen.Other
-        : left.IsFloat ? right.IsFloat ? Seen.Floats : right.IsInteger ? Seen.Mixed : Seen.Other
-        : left.Ref is RunningTotal ? Seen.Total : Seen.Other | OfSpecialMethods(left);
+        left.IsInteger
+            ? right.IsInteger
+                ? Seen.Integers
+                : right.IsFloat
+                    ? Seen.Mixed
+                    : Seen.Other
+            : left.IsFloat
+                ? right.IsFloat
+                    ? Seen.Floats
+                    : right.IsInteger
+                        ? Seen.Mixed
+                        : Seen.Other
+                : left.Ref is RunningTotal
+                    ? Seen.Total
+                    : Seen.Other | OfSpecialMethods(left);
 
-    /// <summary>An instance of an enum or of a built-in type's subclass rarely has methods that compiled code can call directly.</summary>
+    /// <summary>
+    /// An instance of an enum or of a built-in type's subclass rarely has methods that compiled code can call directly.
+    /// </summary>
     private static Seen OfSpecialMethods(Value value) =>
-        value.Ref is InstanceObject { Payload.IsBound: false } item && !item.Class.Has(ClassTraits.HashByName) ? Seen.Instance : 0;
+        value.Ref is InstanceObject { Payload.IsBound: false } item && !item.Class.Has(ClassTraits.HashByName)
+            ? Seen.Instance
+            : 0;
 
-    private static Seen Of(Value value) => value.Ref switch
-    {
-        ListObject => Seen.List,
-        DictObject => Seen.Dict,
-        TupleObject => Seen.Tuple,
-        InstanceObject => Seen.Instance,
-        _ => value.IsBoolean ? Seen.Boolean : value.IsInteger ? Seen.Integers : value.IsNone ? Seen.None : Seen.Other,
-    };
+    private static Seen Of(Value value) =>
+        value.Ref switch
+        {
+            ListObject => Seen.List,
+            DictObject => Seen.Dict,
+            TupleObject => Seen.Tuple,
+            InstanceObject => Seen.Instance,
+            _ => value.IsBoolean ? Seen.Boolean
+            : value.IsInteger ? Seen.Integers
+            : value.IsNone ? Seen.None
+            : Seen.Other,
+        };
 
-    private static Seen OfIterator(Value value) => value.Ref switch
-    {
-        IteratorObject { Kind: IteratorKind.List } => Seen.List,
-        IteratorObject { Kind: IteratorKind.Range } => Seen.Range,
-        IteratorObject => Seen.Iterator,
-        GeneratorObject { Body.Code.IsCoroutine: false } => Seen.Generator,
-        _ => Seen.Other,
-    };
+    private static Seen OfIterator(Value value) =>
+        value.Ref switch
+        {
+            IteratorObject { Kind: IteratorKind.List } => Seen.List,
+            IteratorObject { Kind: IteratorKind.Range } => Seen.Range,
+            IteratorObject => Seen.Iterator,
+            GeneratorObject { Body.Code.IsCoroutine: false } => Seen.Generator,
+            _ => Seen.Other,
+        };
 
     private static Seen OfMember(ValueMachine machine, Op* op)
     {
         Value target = machine.Register(op->B);
-        if (FastPaths.ShapeOf(machine, target) is not { } shape) return Seen.Other;
+        if (FastPaths.ShapeOf(machine, target) is not { } shape)
+            return Seen.Other;
         // The first execution creates the cache.
         InlineCache first = FastPaths.CacheOf(machine, op->E);
-        if (first.For(shape) is not { } cache) return 0;
-        return (cache == first ? 0 : Seen.Polymorphic) | (op->Plain == Opcode.Getattr
-            ? cache.Place == MemberPlace.Slot ? Seen.Instance : cache.Getter is null ? Seen.Other : Seen.Property
-            : cache.MethodShape is null ? Seen.Other : target.Ref is string ? Seen.String : Seen.Receiver);
+        if (first.For(shape) is not { } cache)
+            return 0;
+        return (cache == first ? 0 : Seen.Polymorphic)
+            | (
+                op->Plain == Opcode.Getattr
+                    ? cache.Place == MemberPlace.Slot
+                        ? Seen.Instance
+                        : cache.Getter is null
+                            ? Seen.Other
+                            : Seen.Property
+                    : cache.MethodShape is null
+                        ? Seen.Other
+                        : target.Ref is string
+                            ? Seen.String
+                            : Seen.Receiver
+            );
     }
 
     private Seen OfCall(ValueMachine machine, Op* op)
     {
         object? callee = machine.Register(op->A).Ref;
         bool hasNames = op->D >= 0;
-        if (callee is NativeFunction native) BuiltIn = native.FastPath;
-        return (op->C != 0 && machine.Register((ushort)(op->A + Op.Bytes)).IsBound ? Seen.Receiver : Seen.NoReceiver) | callee switch
-        {
-            FunctionObject { Body.MakesGenerator: true } => hasNames ? Seen.Other : Seen.Generator,
-            FunctionObject function when IsDirect(function) => Seen.Function,
-            NativeFunction when !hasNames => Seen.Native,
-            BoundMethod { Function.Ref: FunctionObject function } when IsDirect(function) => Seen.BoundMethod,
-            ClassObject { IsBuiltIn: true } when !hasNames => Seen.BuiltInClass,
-            ClassObject { DirectInitializer.Body: { AllowsDirectCalls: true, BindsFreely: true } } => Seen.Constructor,
-            _ => Seen.Other,
-        };
+        if (callee is NativeFunction native)
+            BuiltIn = native.FastPath;
+        return (op->C != 0 && machine.Register((ushort)(op->A + Op.Bytes)).IsBound ? Seen.Receiver : Seen.NoReceiver)
+            | callee switch
+            {
+                FunctionObject { Body.MakesGenerator: true } => hasNames ? Seen.Other : Seen.Generator,
+                FunctionObject function when IsDirect(function) => Seen.Function,
+                NativeFunction when !hasNames => Seen.Native,
+                BoundMethod { Function.Ref: FunctionObject function } when IsDirect(function) => Seen.BoundMethod,
+                ClassObject { IsBuiltIn: true } when !hasNames => Seen.BuiltInClass,
+                ClassObject { DirectInitializer.Body: { AllowsDirectCalls: true, BindsFreely: true } } =>
+                    Seen.Constructor,
+                _ => Seen.Other,
+            };
 
-        bool IsDirect(FunctionObject function) => function.Body.AllowsDirectCalls && (function.Body.BindsFreely || !hasNames && machine.ShortcutOf(function) is null);
+        bool IsDirect(FunctionObject function) =>
+            function.Body.AllowsDirectCalls
+            && (function.Body.BindsFreely || !hasNames && machine.ShortcutOf(function) is null);
     }
 }

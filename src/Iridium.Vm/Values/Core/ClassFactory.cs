@@ -14,7 +14,9 @@ internal sealed class ClassFactory(ValueMachine machine)
     /// <summary>Hundreds of error messages include a class name and are built before they are charged for.</summary>
     public const int MaxNameLength = 1000;
 
-    /// <summary>It includes the shapes and caches that the first instances fill, on which no charge may depend.</summary>
+    /// <summary>
+    /// It includes the shapes and caches that the first instances fill, on which no charge may depend.
+    /// </summary>
     private const int FuelPerClass = 400;
 
     /// <exception cref="ProgramError">The arguments do not form a valid class.</exception>
@@ -24,24 +26,37 @@ internal sealed class ClassFactory(ValueMachine machine)
         Meter meter = machine.Meter;
         meter.Work(FuelPerClass);
         CheckName(name);
-        if (bases.Count > MaxBases) throw Invalid($"a class can have at most {MaxBases} bases");
-        if (IsNestedTooDeeply(metaclass)) throw new ProgramError(ErrorKind.RecursionError, "metaclasses are nested too deeply");
+        if (bases.Count > MaxBases)
+            throw Invalid($"a class can have at most {MaxBases} bases");
+        if (IsNestedTooDeeply(metaclass))
+            throw new ProgramError(ErrorKind.RecursionError, "metaclasses are nested too deeply");
         var parents = new ClassObject[Math.Max(1, bases.Count)];
         parents[0] = Classes.Object;
         for (int index = 0; index < bases.Count; index++)
-            parents[index] = bases[index].Ref as ClassObject ?? throw Invalid(
-                machine.FindMember(bases[index], "__mro_entries__").IsBound
-                    ? "type() doesn't support MRO entry resolution; use types.new_class()" : "bases must be types");
+            parents[index] =
+                bases[index].Ref as ClassObject
+                ?? throw Invalid(
+                    machine.FindMember(bases[index], "__mro_entries__").IsBound
+                        ? "type() doesn't support MRO entry resolution; use types.new_class()"
+                        : "bases must be types"
+                );
         foreach (ClassObject parent in parents)
         {
-            if (IsFinal(parent)) throw Invalid($"type '{parent.FullName}' is not an acceptable base type");
-            if (!metaclass.IsSubclassOf(parent.Class) && parent.Class.IsSubclassOf(metaclass)) metaclass = parent.Class;
+            if (IsFinal(parent))
+                throw Invalid($"type '{parent.FullName}' is not an acceptable base type");
+            if (!metaclass.IsSubclassOf(parent.Class) && parent.Class.IsSubclassOf(metaclass))
+                metaclass = parent.Class;
         }
         if (!Array.TrueForAll(parents, parent => metaclass.IsSubclassOf(parent.Class)))
-            throw Invalid("metaclass conflict: the metaclass of a derived class must be a (non-strict) subclass of the " +
-                "metaclasses of all its bases");
+            throw Invalid(
+                "metaclass conflict: the metaclass of a derived class must be a (non-strict) subclass of the "
+                    + "metaclasses of all its bases"
+            );
         if (metaclass.FindUserMember("mro").IsBound)
-            throw new ProgramError(ErrorKind.NotImplementedError, "a metaclass cannot define mro() in Iridium: reorder the bases");
+            throw new ProgramError(
+                ErrorKind.NotImplementedError,
+                "a metaclass cannot define mro() in Iridium: reorder the bases"
+            );
         long inherited = parents.Sum(parent => parent.Mro.Length);
         meter.Work(body.End + (parents.Length == 1 ? inherited : inherited * inherited * (1 + parents.Length / 32)));
         if (parents.Length > 1)
@@ -55,15 +70,19 @@ internal sealed class ClassFactory(ValueMachine machine)
         members.Reserve(meter, body.Count + 1);
         for (int index = 0; index < body.End; index++)
         {
-            if (!body.IsAt(index) || body.KeyAt(index).String is not { } key || key == "__classcell__") continue;
+            if (!body.IsAt(index) || body.KeyAt(index).String is not { } key || key == "__classcell__")
+                continue;
             members.Set(meter, key, Wrap(key, body.ItemAt(index)));
         }
-        if (!members.Contains("__doc__")) members.Set(meter, "__doc__", Value.None);
-        if (members.Contains("__eq__") && !members.Contains("__hash__")) members.Set(meter, "__hash__", Value.None);
+        if (!members.Contains("__doc__"))
+            members.Set(meter, "__doc__", Value.None);
+        if (members.Contains("__eq__") && !members.Contains("__hash__"))
+            members.Set(meter, "__hash__", Value.None);
         if (members.Get("__qualname__") is { IsBound: true } given && PlainData.Unwrap(given).String is null)
             throw Invalid($"type __qualname__ must be a str, not {Classes.Of(given).FullName}");
         ClassObject[] order = Linearize(name, parents);
-        if (order.Length > MaxAncestors) throw Invalid($"a class can have at most {MaxAncestors} ancestors");
+        if (order.Length > MaxAncestors)
+            throw Invalid($"a class can have at most {MaxAncestors} ancestors");
         var made = new ClassObject(metaclass, name, parents, order, members)
         {
             Slots = FindSlots(name, order, members),
@@ -76,18 +95,23 @@ internal sealed class ClassFactory(ValueMachine machine)
         // A class statement sets the module itself. For type("Name", (), {}), use the caller's module.
         ModuleCode caller = machine.Program.Modules[machine.Function.Code.Module];
         made.Module = members.Get("__module__").String ?? (caller.IsLibrary ? machine.CallerModule : caller.Name);
-        if (!members.Contains("__module__")) members.Set(meter, "__module__", made.Module);
-        if (body.Get("__classcell__").Ref is CellObject cell) cell.Content = made;
+        if (!members.Contains("__module__"))
+            members.Set(meter, "__module__", made.Module);
+        if (body.Get("__classcell__").Ref is CellObject cell)
+            cell.Content = made;
         return made;
     }
 
-    public static string CheckName(string name) => name.Length <= MaxNameLength ? name
-        : throw new ProgramError(ErrorKind.ValueError, $"a class name can have at most {MaxNameLength} characters");
+    public static string CheckName(string name) =>
+        name.Length <= MaxNameLength
+            ? name
+            : throw new ProgramError(ErrorKind.ValueError, $"a class name can have at most {MaxNameLength} characters");
 
     [Bounded("It stops after MaxMetaclasses.")]
     public static bool IsNestedTooDeeply(ClassObject metaclass)
     {
-        for (int level = 0; level < MaxMetaclasses && !metaclass.IsBuiltIn; level++) metaclass = metaclass.Class;
+        for (int level = 0; level < MaxMetaclasses && !metaclass.IsBuiltIn; level++)
+            metaclass = metaclass.Class;
         return !metaclass.IsBuiltIn;
     }
 
@@ -95,25 +119,34 @@ internal sealed class ClassFactory(ValueMachine machine)
     [ChargedByCaller("The number of members, as Make does.")]
     public static bool HasCreationHooks(ValueMachine machine, ClassObject made)
     {
-        if (made.Mro.Skip(1).Any(parent => parent.Attributes?.Contains("__init_subclass__") == true)) return true;
+        if (made.Mro.Skip(1).Any(parent => parent.Attributes?.Contains("__init_subclass__") == true))
+            return true;
         DictObject members = made.Attributes!;
         for (int index = 0; index < members.End; index++)
         {
-            if (members.IsAt(index)
+            if (
+                members.IsAt(index)
                 && members.ItemAt(index).Ref is LibraryObject or HeapObject { Class.IsBuiltIn: false }
-                && machine.FindMember(members.ItemAt(index), "__set_name__").IsBound)
+                && machine.FindMember(members.ItemAt(index), "__set_name__").IsBound
+            )
                 return true;
         }
         return false;
     }
 
-    private bool IsFinal(ClassObject type) => type.IsBuiltIn && (type.Module, type.Name) switch
-    {
-        ("types", not ("module" or "GenericAlias")) or ("builtins", "bool" or "range" or "slice" or "memoryview") or ("re", "Pattern" or "Match") => true,
-        ("builtins", "object") or ("datetime", "tzinfo") => false,
-        // A subclass would create plain instances, on which the native methods cannot work.
-        _ => machine.FindMember(type, "__new__").Ref == machine.FindMember(Classes.Object, "__new__").Ref,
-    };
+    private bool IsFinal(ClassObject type) =>
+        type.IsBuiltIn
+        && (type.Module, type.Name) switch
+        {
+
+            ("types", not ("module" or "GenericAlias"))
+            or
+            ("builtins", "bool" or "range" or "slice" or "memoryview")
+            or ("re", "Pattern" or "Match") => true,
+            ("builtins", "object") or ("datetime", "tzinfo") => false,
+            // A subclass would create plain instances, on which the native methods cannot work.
+            _ => machine.FindMember(type, "__new__").Ref == machine.FindMember(Classes.Object, "__new__").Ref,
+        };
 
     /// <summary>An object can have only one built-in layout, and slots from only one inheritance chain.</summary>
     [ChargedByCaller("The slots of all ancestors.")]
@@ -130,40 +163,52 @@ internal sealed class ClassFactory(ValueMachine machine)
         }
 
         static ClassObject MoreDerived(ClassObject first, ClassObject second) =>
-            second.IsSubclassOf(first) ? second : first.IsSubclassOf(second) ? first : throw Invalid("multiple bases have instance lay-out conflict");
+            second.IsSubclassOf(first) ? second
+            : first.IsSubclassOf(second) ? first
+            : throw Invalid("multiple bases have instance lay-out conflict");
     }
 
     [ChargedByCaller("The number of slots.")]
-    private static bool AddsSlots(ClassObject type) => type.Slots is { } slots
+    private static bool AddsSlots(ClassObject type) =>
+        type.Slots is { } slots
         && slots.Any(name => name != "__weakref__" && type.Attributes!.Get(name).Ref is MemberObject);
 
     /// <summary>Wraps the methods that are implicitly class or static methods.</summary>
-    private static Value Wrap(string name, Value member) => member.Ref is not FunctionObject ? member : name switch
-    {
-        "__new__" => new MethodWrapper(member, bindsClass: false),
-        "__init_subclass__" or "__class_getitem__" => new MethodWrapper(member, bindsClass: true),
-        _ => member,
-    };
+    private static Value Wrap(string name, Value member) =>
+        member.Ref is not FunctionObject
+            ? member
+            : name switch
+            {
+                "__new__" => new MethodWrapper(member, bindsClass: false),
+                "__init_subclass__" or "__class_getitem__" => new MethodWrapper(member, bindsClass: true),
+                _ => member,
+            };
 
     /// <summary>Computes the method resolution order by C3 linearization.</summary>
     [ChargedByCaller("The square of the number of inherited classes.")]
     private static ClassObject[] Linearize(string name, ClassObject[] parents)
     {
-        if (parents is [var only]) return only.Mro;
+        if (parents is [var only])
+            return only.Mro;
         List<List<ClassObject>> orders = [.. parents.Select(parent => parent.Mro.ToList()), [.. parents]];
         var merged = new List<ClassObject>();
         while (true)
         {
             orders.RemoveAll(order => order.Count == 0);
-            if (orders.Count == 0) return [.. merged];
-            ClassObject? next = orders.Select(order => order[0])
+            if (orders.Count == 0)
+                return [.. merged];
+            ClassObject? next = orders
+                .Select(order => order[0])
                 .FirstOrDefault(first => !orders.Exists(order => order.IndexOf(first, 1) > 0));
             if (next is null)
-                throw Invalid($"Cannot create a consistent method resolution order (MRO) for bases {string.Join(", ",
-                    parents.Select(parent => parent.Name))}");
+                throw Invalid(
+                    $"Cannot create a consistent method resolution order (MRO) for bases {string.Join(", ",
+                    parents.Select(parent => parent.Name))}"
+                );
             merged.Add(next);
             foreach (List<ClassObject> order in orders)
-                if (order[0] == next) order.RemoveAt(0);
+                if (order[0] == next)
+                    order.RemoveAt(0);
         }
     }
 
@@ -172,16 +217,22 @@ internal sealed class ClassFactory(ValueMachine machine)
     private HashSet<string>? FindSlots(string type, ClassObject[] order, DictObject members)
     {
         Value slots = members.Get("__slots__");
-        if (!slots.IsBound) return null;
+        if (!slots.IsBound)
+            return null;
         machine.Meter.Loop(order.Length);
         bool hasFixedLayout = Array.Find(order, one => one.IsBuiltIn) is { Name: "int" or "tuple" or "bytes" };
         var names = new HashSet<string>();
-        foreach (string name in order.SelectMany(parent => parent.Slots ?? [])) AddSlot(names, name);
-        Value[] given = slots.Ref is string ? [slots] : machine.TryCollect(slots)
-            ?? throw Invalid($"__slots__ must be a tuple or list of names, not '{Classes.Of(slots).FullName}'");
+        foreach (string name in order.SelectMany(parent => parent.Slots ?? []))
+            AddSlot(names, name);
+        Value[] given =
+            slots.Ref is string
+                ? [slots]
+                : machine.TryCollect(slots)
+                    ?? throw Invalid($"__slots__ must be a tuple or list of names, not '{Classes.Of(slots).FullName}'");
         foreach (Value slot in given)
         {
-            string name = slot.String ?? throw Invalid($"__slots__ items must be strings, not '{Classes.Of(slot).FullName}'");
+            string name = slot.String
+                ?? throw Invalid($"__slots__ items must be strings, not '{Classes.Of(slot).FullName}'");
             CheckSlotLength(name);
             if (name is "" or [>= '0' and <= '9', ..] || name.AsSpan().ContainsAny(" ,.-\0"))
                 throw Invalid("__slots__ must be identifiers");
@@ -196,7 +247,8 @@ internal sealed class ClassFactory(ValueMachine machine)
                 CheckSlotLength(name);
             }
             AddSlot(names, name);
-            if (name != "__dict__") members.Set(machine.Meter, name, machine.Meter.TakeObject(new MemberObject(name)));
+            if (name != "__dict__")
+                members.Set(machine.Meter, name, machine.Meter.TakeObject(new MemberObject(name)));
         }
         bool isOpen = names.Contains("__dict__") || order.Any(parent => !parent.IsBuiltIn && parent.Slots is null);
         return isOpen ? null : names;
@@ -204,14 +256,16 @@ internal sealed class ClassFactory(ValueMachine machine)
 
     private static void CheckSlotLength(string name)
     {
-        if (name.Length > MemberObject.MaxNameLength) throw Invalid($"a name in __slots__ can have at most {MemberObject.MaxNameLength} characters");
+        if (name.Length > MemberObject.MaxNameLength)
+            throw Invalid($"a name in __slots__ can have at most {MemberObject.MaxNameLength} characters");
     }
 
     [Prepaid("It charges for the hash, and for the entry if there is a new one.")]
     private void AddSlot(HashSet<string> names, string name)
     {
         machine.Meter.Work(1 + name.Length / 16);
-        if (names.Add(name)) machine.Meter.Take(HashTable.EntryBytes);
+        if (names.Add(name))
+            machine.Meter.Take(HashTable.EntryBytes);
     }
 
     private static ProgramError Invalid(ErrorText message) => new(ErrorKind.TypeError, message);

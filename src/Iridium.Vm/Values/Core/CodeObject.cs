@@ -10,23 +10,31 @@ internal sealed class CodeObject : LibraryObject
 
     public static ClassObject Type { get; } = new("code", "types", Classes.Object, () => new CodeObject(null!));
 
-    public static MemberTable Members { get; } = new()
-    {
-        { "co_name", static (ref call) => Of(ref call).Name },
-        { "co_qualname", static (ref call) => Of(ref call).QualifiedName },
-        { "co_argcount", static (ref call) => (long)Of(ref call).Positional },
-        { "co_posonlyargcount", static (ref call) => (long)Of(ref call).PositionalOnly },
-        { "co_kwonlyargcount", static (ref call) => CountKeywordOnly(Of(ref call)) },
-        { "co_nlocals", static (ref call) => Names(call.Meter, Of(ref call), isFree: false).Count },
-        { "co_flags", static (ref call) => Flags(Of(ref call)) },
-        { "co_varnames", static (ref call) => Names(call.Meter, Of(ref call), isFree: false) },
-        { "co_freevars", static (ref call) => Names(call.Meter, Of(ref call), isFree: true) },
-        { "__repr__", "self, /", static (ref call) => call.Meter.Interpolate(
-            $"<code object {Of(ref call).Name} at 0x{call.Machine.IdentityOf(call[0]):x}, " +
-            $"file \"{call.Machine.Program.Modules[Of(ref call).Module].File}\", line {FirstLine(ref call).Bits}>") },
-        { "co_firstlineno", FirstLine },
-        { "co_filename", static (ref call) => call.Machine.Program.Modules[Of(ref call).Module].File },
-    };
+    public static MemberTable Members { get; } =
+        new()
+        {
+            { "co_name", static (ref call) => Of(ref call).Name },
+            { "co_qualname", static (ref call) => Of(ref call).QualifiedName },
+            { "co_argcount", static (ref call) => (long)Of(ref call).Positional },
+            { "co_posonlyargcount", static (ref call) => (long)Of(ref call).PositionalOnly },
+            { "co_kwonlyargcount", static (ref call) => CountKeywordOnly(Of(ref call)) },
+            { "co_nlocals", static (ref call) => Names(call.Meter, Of(ref call), isFree: false).Count },
+            { "co_flags", static (ref call) => Flags(Of(ref call)) },
+            { "co_varnames", static (ref call) => Names(call.Meter, Of(ref call), isFree: false) },
+            { "co_freevars", static (ref call) => Names(call.Meter, Of(ref call), isFree: true) },
+            {
+                "__repr__",
+                "self, /",
+                static (ref call) =>
+                    call.Meter.Interpolate(
+                        $"<code object {Of(ref call).Name} at 0x{call.Machine.IdentityOf(call[0]):x}, "
+                            + $"file \"{call.Machine.Program.Modules[Of(ref call).Module].File}\", line "
+                            + $"{FirstLine(ref call).Bits}>"
+                    )
+            },
+            { "co_firstlineno", FirstLine },
+            { "co_filename", static (ref call) => call.Machine.Program.Modules[Of(ref call).Module].File },
+        };
 
     public override void VisitFields(IFieldVisitor fields) => ((ObjectVisitor)fields).Visit(ref _body);
 
@@ -51,10 +59,13 @@ internal sealed class CodeObject : LibraryObject
         FunctionCode code = Of(ref call);
         ModuleCode module = call.Machine.Program.SourceOf(code);
         call.Work((module.Source?.Length ?? 0) / 32);
-        int first = code.Positions.FirstOrDefault(position => position.Line > 0).Line, line = first;
+        int first = code.Positions.FirstOrDefault(position => position.Line > 0).Line,
+            line = first;
         string header = $"def {code.Name}";
-        while (line > 0 && !module.LineOf(line).Contains(header, StringComparison.Ordinal)) line--;
-        while (module.LineOf(line - 1).AsSpan().TrimStart().StartsWith('@')) line--;
+        while (line > 0 && !module.LineOf(line).Contains(header, StringComparison.Ordinal))
+            line--;
+        while (module.LineOf(line - 1).AsSpan().TrimStart().StartsWith('@'))
+            line--;
         return line > 0 ? line : first;
     }
 
@@ -62,9 +73,18 @@ internal sealed class CodeObject : LibraryObject
         code.Parameters.Length - code.Positional - (code.TakesRest ? 1 : 0) - (code.TakesKeywords ? 1 : 0);
 
     /// <summary>The <c>CO_…</c> flags of <c>inspect</c>.</summary>
-    private static int Flags(FunctionCode code) => 3 | (code.TakesRest ? 4 : 0) | (code.TakesKeywords ? 8 : 0)
+    private static int Flags(FunctionCode code) =>
+        3
+        | (code.TakesRest ? 4 : 0)
+        | (code.TakesKeywords ? 8 : 0)
         | (code.QualifiedName.Contains("<locals>", StringComparison.Ordinal) ? 16 : 0)
-        | (code.IsGenerator, code.IsCoroutine) switch { (true, true) => 512, (true, _) => 32, (_, true) => 128, _ => 0 };
+        | (code.IsGenerator, code.IsCoroutine) switch
+        {
+            (true, true) => 512,
+            (true, _) => 32,
+            (_, true) => 128,
+            _ => 0,
+        };
 
     private static FunctionCode Of(ref NativeCall call) => call.Object<CodeObject>(0)._body.Code;
 
@@ -77,7 +97,13 @@ internal sealed class CodeObject : LibraryObject
         int behind = code.Parameters.Length - (code.TakesKeywords ? 1 : 0);
         int first = code.Parameters.Length;
         int end = first + code.Captures.Length;
-        return meter.TakeObject(new TupleObject([.. code.Variables.Where(variable => isFree == (variable.Register >= first && variable.Register < end))
-            .OrderBy(variable => variable.Register == rest ? behind - 0.5 : variable.Register).Select(variable => (Value)variable.Name)]));
+        return meter.TakeObject(
+            new TupleObject([
+                .. code
+                    .Variables.Where(variable => isFree == (variable.Register >= first && variable.Register < end))
+                    .OrderBy(variable => variable.Register == rest ? behind - 0.5 : variable.Register)
+                    .Select(variable => (Value)variable.Name),
+            ])
+        );
     }
 }

@@ -6,29 +6,44 @@ internal static class ExceptionMembers
     private const int NoArgument = int.MaxValue;
 
     /// <summary>The fields in the second argument of a SyntaxError.</summary>
-    private static readonly string[] LocationFields = ["filename", "lineno", "offset", "text", "end_lineno", "end_offset"];
+    private static readonly string[] LocationFields =
+    [
+        "filename",
+        "lineno",
+        "offset",
+        "text",
+        "end_lineno",
+        "end_offset",
+    ];
 
-    public static MemberTable Table { get; } = new()
-    {
-        { "__new__", "cls, *args, **kwargs", New },
-        { "__init__", "self, *args, **kwargs", Initialize },
-        { "args", static (ref call) => Self(ref call).Arguments, SetArguments },
-        { "__cause__", static (ref call) => OrNone(Self(ref call).Cause), SetCause },
-        { "__context__", static (ref call) => OrNone(Self(ref call).Context), SetContext },
+    public static MemberTable Table { get; } =
+        new()
         {
-            "__suppress_context__", static (ref call) => Self(ref call).SuppressContext,
-            static (ref call) => { Self(ref call).SuppressContext = call.Truth(1); return Value.None; }
-        },
-        {
-            "__traceback__", static (ref call) => Self(ref call) is { Traceback.Count: > 0 } raised
-                ? new TracebackObject(raised) : Value.None,
-            SetTraceback
-        },
-        { "with_traceback", "self, traceback, /", SetTraceback },
-        { "add_note", "self, note, /", AddNote },
-        { "__str__", "self, /", ToText },
-        { "__repr__", "self, /", static (ref call) => call.Defer("represent_exception", call[0]) },
-    };
+            { "__new__", "cls, *args, **kwargs", New },
+            { "__init__", "self, *args, **kwargs", Initialize },
+            { "args", static (ref call) => Self(ref call).Arguments, SetArguments },
+            { "__cause__", static (ref call) => OrNone(Self(ref call).Cause), SetCause },
+            { "__context__", static (ref call) => OrNone(Self(ref call).Context), SetContext },
+            {
+                "__suppress_context__",
+                static (ref call) => Self(ref call).SuppressContext,
+                static (ref call) =>
+                {
+                    Self(ref call).SuppressContext = call.Truth(1);
+                    return Value.None;
+                }
+            },
+            {
+                "__traceback__",
+                static (ref call) =>
+                    Self(ref call) is { Traceback.Count: > 0 } raised ? new TracebackObject(raised) : Value.None,
+                SetTraceback
+            },
+            { "with_traceback", "self, traceback, /", SetTraceback },
+            { "add_note", "self, note, /", AddNote },
+            { "__str__", "self, /", ToText },
+            { "__repr__", "self, /", static (ref call) => call.Defer("represent_exception", call[0]) },
+        };
 
     public static MemberTable NameTable { get; } = Details(("name", NoArgument));
 
@@ -49,12 +64,19 @@ internal static class ExceptionMembers
     public static MemberTable TranslateErrorTable { get; } =
         Details(("encoding", NoArgument), ("object", 0), ("start", 1), ("end", 2), ("reason", 3));
 
-    public static MemberTable KeyErrorTable { get; } = new()
-    {
-        // Show the key's repr, because an empty string would be invisible.
-        { "__str__", "self, /", static (ref call) => Self(ref call).Arguments is { Count: 1 } arguments
-            ? call.Call(call.Machine.BuiltIn("repr"), arguments[0]) : ToText(ref call) },
-    };
+    public static MemberTable KeyErrorTable { get; } =
+        new()
+        {
+            // Show the key's repr, because an empty string would be invisible.
+            {
+                "__str__",
+                "self, /",
+                static (ref call) =>
+                    Self(ref call).Arguments is { Count: 1 } arguments
+                        ? call.Call(call.Machine.BuiltIn("repr"), arguments[0])
+                        : ToText(ref call)
+            },
+        };
 
     public static MemberTable StopIterationTable { get; } = Details(("value", 0));
 
@@ -68,20 +90,25 @@ internal static class ExceptionMembers
     {
         var table = new MemberTable();
         foreach ((string name, int argument) in details)
-            table.Add(name, (ref call) => Detail(Self(ref call), name, argument),
-                (ref call) => call.Machine.With(Self(ref call), name, call[1]));
+            table.Add(
+                name,
+                (ref call) => Detail(Self(ref call), name, argument),
+                (ref call) => call.Machine.With(Self(ref call), name, call[1])
+            );
         return table;
     }
 
     private static Value Detail(ExceptionObject exception, string name, int argument) =>
-        exception.Detail(name) is { IsBound: true } set ? set : (name, exception.Arguments.Count) switch
-        {
-            // The arguments are errno and strerror only when there are two.
-            ("errno", 1) => Value.None,
-            ("msg", > 1) when exception.Class.IsSubclassOf(Classes.Of(ErrorKind.ImportError)) => Value.None,
-            ("code", > 1) => exception.Arguments,
-            (_, var count) => argument < count ? exception.Arguments[argument] : Value.None,
-        };
+        exception.Detail(name) is { IsBound: true } set
+            ? set
+            : (name, exception.Arguments.Count) switch
+            {
+                // The arguments are errno and strerror only when there are two.
+                ("errno", 1) => Value.None,
+                ("msg", > 1) when exception.Class.IsSubclassOf(Classes.Of(ErrorKind.ImportError)) => Value.None,
+                ("code", > 1) => exception.Arguments,
+                (_, var count) => argument < count ? exception.Arguments[argument] : Value.None,
+            };
 
     private static Value New(ref NativeCall call)
     {
@@ -90,29 +117,31 @@ internal static class ExceptionMembers
         if (type == Classes.Of(ErrorKind.OSError) && arguments is [{ IsInteger: true } number, _, ..])
             type = Classes.Of(KindOf(number.Bits));
         var exception = new ExceptionObject(type) { Arguments = call.Object<TupleObject>(1) };
-        if (type.IsBuiltIn) Fill(ref call, exception);
+        if (type.IsBuiltIn)
+            Fill(ref call, exception);
         return exception;
     }
 
     /// <summary>Uses Linux error numbers.</summary>
-    private static ErrorKind KindOf(long errno) => errno switch
-    {
-        1 or 13 => ErrorKind.PermissionError,
-        2 => ErrorKind.FileNotFoundError,
-        3 => ErrorKind.ProcessLookupError,
-        4 => ErrorKind.InterruptedError,
-        10 => ErrorKind.ChildProcessError,
-        11 or 114 or 115 => ErrorKind.BlockingIOError,
-        17 => ErrorKind.FileExistsError,
-        20 => ErrorKind.NotADirectoryError,
-        21 => ErrorKind.IsADirectoryError,
-        32 or 108 => ErrorKind.BrokenPipeError,
-        103 => ErrorKind.ConnectionAbortedError,
-        104 => ErrorKind.ConnectionResetError,
-        110 => ErrorKind.TimeoutError,
-        111 => ErrorKind.ConnectionRefusedError,
-        _ => ErrorKind.OSError,
-    };
+    private static ErrorKind KindOf(long errno) =>
+        errno switch
+        {
+            1 or 13 => ErrorKind.PermissionError,
+            2 => ErrorKind.FileNotFoundError,
+            3 => ErrorKind.ProcessLookupError,
+            4 => ErrorKind.InterruptedError,
+            10 => ErrorKind.ChildProcessError,
+            11 or 114 or 115 => ErrorKind.BlockingIOError,
+            17 => ErrorKind.FileExistsError,
+            20 => ErrorKind.NotADirectoryError,
+            21 => ErrorKind.IsADirectoryError,
+            32 or 108 => ErrorKind.BrokenPipeError,
+            103 => ErrorKind.ConnectionAbortedError,
+            104 => ErrorKind.ConnectionResetError,
+            110 => ErrorKind.TimeoutError,
+            111 => ErrorKind.ConnectionRefusedError,
+            _ => ErrorKind.OSError,
+        };
 
     [Bounded("A location has at most six items, and the fourth keyword is rejected.")]
     private static void Fill(ref NativeCall call, ExceptionObject exception)
@@ -122,24 +151,33 @@ internal static class ExceptionMembers
         if (arguments is [_, _, { IsNone: false } file, ..] && type.IsSubclassOf(Classes.Of(ErrorKind.OSError)))
         {
             call.Machine.With(exception, "filename", file).Arguments = new TupleObject(arguments[0], arguments[1]);
-            if (arguments.Length == 5) call.Machine.With(exception, "filename2", arguments[4]);
+            if (arguments.Length == 5)
+                call.Machine.With(exception, "filename2", arguments[4]);
         }
         if (arguments is [_, { Ref: TupleObject place }] && type.IsSubclassOf(Classes.Of(ErrorKind.SyntaxError)))
         {
-            if (place.Count is not (4 or 6)) throw InvalidArgumentCount(place.Count < 4 ? "at least 4" : "4 or 6", place.Count);
-            for (int index = 0; index < place.Count; index++) call.Machine.With(exception, LocationFields[index], place[index]);
+            if (place.Count is not (4 or 6))
+                throw InvalidArgumentCount(place.Count < 4 ? "at least 4" : "4 or 6", place.Count);
+            for (int index = 0; index < place.Count; index++)
+                call.Machine.With(exception, LocationFields[index], place[index]);
         }
         if (!arguments.IsEmpty && type.IsBuiltIn && type.Bases[0] == Classes.Of(ErrorKind.UnicodeError))
             CheckUnicodeError(type, arguments);
-        if (exception.Details is not null && type.IsSubclassOf(Classes.Of(ErrorKind.ImportError))) exception.Details = null;
+        if (exception.Details is not null && type.IsSubclassOf(Classes.Of(ErrorKind.ImportError)))
+            exception.Details = null;
         var named = call.Object<DictObject>(2);
         for (int index = 0; index < named.End; index++)
         {
             string name = named.KeyAt(index).String!;
-            if (name is not ("name" or "obj" or "path")
-                || call.Machine.FindMember(type, name).Ref is not PropertyObject)
+            if (
+                name is not ("name" or "obj" or "path")
+                || call.Machine.FindMember(type, name).Ref is not PropertyObject
+            )
                 throw call.Machine.FindMember(type, "name").Ref is PropertyObject
-                    ? new ProgramError(ErrorKind.TypeError, $"{type.Name}() got an unexpected keyword argument '{name}'")
+                    ? new ProgramError(
+                        ErrorKind.TypeError,
+                        $"{type.Name}() got an unexpected keyword argument '{name}'"
+                    )
                     : new ProgramError(ErrorKind.TypeError, $"{type.Name}() takes no keyword arguments");
             call.Machine.With(exception, name, named.ItemAt(index));
         }
@@ -150,14 +188,18 @@ internal static class ExceptionMembers
     {
         ClassObject subject = type == Classes.Of(ErrorKind.UnicodeDecodeError) ? Classes.Bytes : Classes.Str;
         ReadOnlySpan<ClassObject> wanted = [Classes.Str, subject, Classes.Int, Classes.Int, Classes.Str];
-        if (type == Classes.Of(ErrorKind.UnicodeTranslateError)) wanted = wanted[1..];
-        if (arguments.Length != wanted.Length) throw InvalidArgumentCount($"exactly {wanted.Length}", arguments.Length);
+        if (type == Classes.Of(ErrorKind.UnicodeTranslateError))
+            wanted = wanted[1..];
+        if (arguments.Length != wanted.Length)
+            throw InvalidArgumentCount($"exactly {wanted.Length}", arguments.Length);
         for (int index = 0; index < wanted.Length; index++)
         {
             ClassObject given = arguments[index].Ref is ByteArrayObject ? Classes.Bytes : Classes.Of(arguments[index]);
             if (!given.IsSubclassOf(wanted[index]))
-                throw new ProgramError(ErrorKind.TypeError,
-                    $"argument {index + 1} must be {wanted[index].Name}, not {given.Name}");
+                throw new ProgramError(
+                    ErrorKind.TypeError,
+                    $"argument {index + 1} must be {wanted[index].Name}, not {given.Name}"
+                );
         }
     }
 
@@ -192,7 +234,8 @@ internal static class ExceptionMembers
     private static Value SetArguments(ref NativeCall call)
     {
         Value[]? items = call.Machine.TryCollect(call[1]);
-        if (items is null) return call.Raise(ErrorKind.TypeError, "args must be a tuple");
+        if (items is null)
+            return call.Raise(ErrorKind.TypeError, "args must be a tuple");
         call.Meter.Take(TupleObject.BytesFor(items.Length));
         Self(ref call).Arguments = new TupleObject(items);
         return Value.None;
@@ -217,7 +260,8 @@ internal static class ExceptionMembers
 
     private static Value AddNote(ref NativeCall call)
     {
-        if (call[1].String is null) return call.Raise(ErrorKind.TypeError, $"note must be a str, not '{Classes.Of(call[1]).FullName}'");
+        if (call[1].String is null)
+            return call.Raise(ErrorKind.TypeError, $"note must be a str, not '{Classes.Of(call[1]).FullName}'");
         DictObject attributes = call.Machine.AttributesOf(Self(ref call));
         if (attributes.Get("__notes__").Ref is not (null or ListObject))
             return call.Raise(ErrorKind.TypeError, "Cannot add note: __notes__ is not a list");

@@ -3,108 +3,193 @@ namespace Iridium.Vm.Values;
 /// <summary>The attributes of functions and methods.</summary>
 internal static class FunctionMembers
 {
-    public static MemberTable Table { get; } = new()
-    {
-        { "__name__", static (ref call) => Self(ref call).Name, static (ref call) => Done(Self(ref call).Name = call.String(1)) },
+    public static MemberTable Table { get; } =
+        new()
         {
-            "__qualname__", static (ref call) => Self(ref call).QualifiedName,
-            static (ref call) => Done(Self(ref call).QualifiedName = call.String(1))
-        },
-        { "__module__", ModuleOf, static (ref call) => Keep(ref call, "__module__") },
-        { "__doc__", Documentation, static (ref call) => Keep(ref call, "__doc__") },
-        {
-            "__defaults__", static (ref call) => Self(ref call).Defaults is { Count: > 0 } defaults ? defaults : Value.None,
-            static (ref call) =>
             {
-                if (!call[1].IsNone && call[1].Ref is not TupleObject)
-                    return call.Raise(ErrorKind.TypeError, "__defaults__ must be set to a tuple object");
-                Self(ref call).Defaults = call[1].Ref as TupleObject ?? TupleObject.Empty;
-                return Value.None;
-            }
-        },
-        {
-            "__kwdefaults__", static (ref call) => Self(ref call).KeywordDefaults is { } defaults ? defaults : Value.None,
-            static (ref call) => { Self(ref call).KeywordDefaults = call[1].Ref as DictObject; return Value.None; }
-        },
-        // The cells of the library's functions hold objects that the VM caches and trusts.
-        { "__closure__", static (ref call) => Self(ref call) is { Cells.Length: > 0, Code: var code }
-            && (!call.Machine.Program.Modules[code.Module].IsLibrary || call.Machine.Program.Modules[code.Module].Name == "types")
-            ? call.Meter.TakeObject(new TupleObject([.. Self(ref call).Cells.Select(cell => (Value)cell)])) : Value.None },
-        { "__code__", static (ref call) => new CodeObject(Self(ref call).Body) },
-        {
-            "__annotations__", Annotations,
-            static (ref call) => { Self(ref call).Annotate = call[1]; return Value.None; }
-        },
-        {
-            "__annotate__", static (ref call) => Self(ref call).Annotate is { IsBound: true } annotate ? annotate : Value.None,
-            static (ref call) => { Self(ref call).Annotate = call[1]; return Value.None; }
-        },
-        {
-            "__type_params__", static (ref call) => Self(ref call).Details?.Get("__type_params__") is { IsBound: true } set
-                ? set : TupleObject.Empty,
-            static (ref call) => call[1].Ref is TupleObject
-                ? Keep(ref call, "__type_params__") : call.Raise(ErrorKind.TypeError, "__type_params__ must be set to a tuple")
-        },
-        { "__parameters__", Parameters },
-        { "__get__", "self, instance, owner=None, /", Get },
-        { "__call__", "self, /, *args, **kwargs", Call },
-        { "__repr__", "self, /", static (ref call) => call.Meter.Interpolate(
-            $"<function {Self(ref call).QualifiedName} at 0x{call.Machine.IdentityOf(call[0]):x}>") },
-    };
+                "__name__",
+                static (ref call) => Self(ref call).Name,
+                static (ref call) => Done(Self(ref call).Name = call.String(1))
+            },
+            {
+                "__qualname__",
+                static (ref call) => Self(ref call).QualifiedName,
+                static (ref call) => Done(Self(ref call).QualifiedName = call.String(1))
+            },
+            { "__module__", ModuleOf, static (ref call) => Keep(ref call, "__module__") },
+            { "__doc__", Documentation, static (ref call) => Keep(ref call, "__doc__") },
+            {
+                "__defaults__",
+                static (ref call) => Self(ref call).Defaults is { Count: > 0 } defaults ? defaults : Value.None,
+                static (ref call) =>
+                {
+                    if (!call[1].IsNone && call[1].Ref is not TupleObject)
+                        return call.Raise(ErrorKind.TypeError, "__defaults__ must be set to a tuple object");
+                    Self(ref call).Defaults = call[1].Ref as TupleObject ?? TupleObject.Empty;
+                    return Value.None;
+                }
+            },
+            {
+                "__kwdefaults__",
+                static (ref call) => Self(ref call).KeywordDefaults is { } defaults ? defaults : Value.None,
+                static (ref call) =>
+                {
+                    Self(ref call).KeywordDefaults = call[1].Ref as DictObject;
+                    return Value.None;
+                }
+            },
+            // The cells of the library's functions hold objects that the VM caches and trusts.
+            {
+                "__closure__",
+                static (ref call) =>
+                    Self(ref call) is { Cells.Length: > 0, Code: var code }
+                    && (
+                        !call.Machine.Program.Modules[code.Module].IsLibrary
+                        || call.Machine.Program.Modules[code.Module].Name == "types"
+                    )
+                        ? call.Meter.TakeObject(new TupleObject([.. Self(ref call).Cells.Select(cell => (Value)cell)]))
+                        : Value.None
+            },
+            { "__code__", static (ref call) => new CodeObject(Self(ref call).Body) },
+            {
+                "__annotations__",
+                Annotations,
+                static (ref call) =>
+                {
+                    Self(ref call).Annotate = call[1];
+                    return Value.None;
+                }
+            },
+            {
+                "__annotate__",
+                static (ref call) => Self(ref call).Annotate is { IsBound: true } annotate ? annotate : Value.None,
+                static (ref call) =>
+                {
+                    Self(ref call).Annotate = call[1];
+                    return Value.None;
+                }
+            },
+            {
+                "__type_params__",
+                static (ref call) =>
+                    Self(ref call).Details?.Get("__type_params__") is { IsBound: true } set ? set : TupleObject.Empty,
+                static (ref call) =>
+                    call[1].Ref is TupleObject
+                        ? Keep(ref call, "__type_params__")
+                        : call.Raise(ErrorKind.TypeError, "__type_params__ must be set to a tuple")
+            },
+            { "__parameters__", Parameters },
+            { "__get__", "self, instance, owner=None, /", Get },
+            { "__call__", "self, /, *args, **kwargs", Call },
+            {
+                "__repr__",
+                "self, /",
+                static (ref call) =>
+                    call.Meter.Interpolate(
+                        $"<function {Self(ref call).QualifiedName} at 0x{call.Machine.IdentityOf(call[0]):x}>"
+                    )
+            },
+        };
 
-    public static MemberTable CellTable { get; } = new()
-    {
-        { "__new__", "cls, contents=, /", static (ref call) => new CellObject(call[1]) },
-        { "cell_contents", static (ref call) => call.Object<CellObject>(0).Content is { IsBound: true } content
-            ? content : call.Raise(ErrorKind.ValueError, "Cell is empty"),
-            static (ref call) => call.Object<CellObject>(0).Content = call[1] },
-    };
+    public static MemberTable CellTable { get; } =
+        new()
+        {
+            { "__new__", "cls, contents=, /", static (ref call) => new CellObject(call[1]) },
+            {
+                "cell_contents",
+                static (ref call) =>
+                    call.Object<CellObject>(0).Content is { IsBound: true } content
+                        ? content
+                        : call.Raise(ErrorKind.ValueError, "Cell is empty"),
+                static (ref call) => call.Object<CellObject>(0).Content = call[1]
+            },
+        };
 
-    public static MemberTable MethodTable { get; } = new()
-    {
-        { "__new__", "cls, function, instance, /", static (ref call) => call.Machine.IsCallable(call[1])
-            ? new BoundMethod(call[1], call[2]) : call.Raise(ErrorKind.TypeError, "first argument must be callable") },
-        { "__call__", "self, /, *args, **kwargs", Call },
-        { "__func__", static (ref call) => call.Object<BoundMethod>(0).Function },
-        { "__self__", static (ref call) => call.Object<BoundMethod>(0).Self },
-        { "__get__", "self, instance, owner=None, /", static (ref call) => call[0] },
-        // A method forwards unknown attributes to its function.
-        { "__getattr__", "self, name, /", static (ref call) =>
-            call.Machine.GetAttribute(call.Object<BoundMethod>(0).Function, call.Name(1)) },
-        { "__repr__", "self, /", RepresentMethod },
-    };
+    public static MemberTable MethodTable { get; } =
+        new()
+        {
+            {
+                "__new__",
+                "cls, function, instance, /",
+                static (ref call) =>
+                    call.Machine.IsCallable(call[1])
+                        ? new BoundMethod(call[1], call[2])
+                        : call.Raise(ErrorKind.TypeError, "first argument must be callable")
+            },
+            { "__call__", "self, /, *args, **kwargs", Call },
+            { "__func__", static (ref call) => call.Object<BoundMethod>(0).Function },
+            { "__self__", static (ref call) => call.Object<BoundMethod>(0).Self },
+            { "__get__", "self, instance, owner=None, /", static (ref call) => call[0] },
+            // A method forwards unknown attributes to its function.
+            {
+                "__getattr__",
+                "self, name, /",
+                static (ref call) => call.Machine.GetAttribute(call.Object<BoundMethod>(0).Function, call.Name(1))
+            },
+            { "__repr__", "self, /", RepresentMethod },
+        };
 
-    public static MemberTable NativeTable { get; } = new()
-    {
-        { "__call__", "self, /, *args, **kwargs", Call },
-        { "__name__", static (ref call) => call.Object<NativeFunction>(0).Name },
-        { "__qualname__", static (ref call) => call.Object<NativeFunction>(0) is var method
-            && (method.IsMethod || Classes.ByName.ContainsKey(method.Owner)) ? $"{method.Owner}.{method.Name}" : method.Name },
-        { "__module__", static (ref call) => call.Object<NativeFunction>(0).Owner is var owner
-            && call.Machine.Library.Modules.ContainsKey(owner) ? owner : "builtins" },
-        { "__objclass__", static (ref call) => call.Object<NativeFunction>(0) is { IsMethod: true } method
-            ? method.Receiver ?? Classes.Object : call.Machine.RaiseNoAttribute(call[0], "__objclass__") },
-        { "__doc__", static (ref call) => Value.None },
-        { "__repr__", "self, /", static (ref call) => call.NewString(call[0].ToString()) },
-    };
+    public static MemberTable NativeTable { get; } =
+        new()
+        {
+            { "__call__", "self, /, *args, **kwargs", Call },
+            { "__name__", static (ref call) => call.Object<NativeFunction>(0).Name },
+            {
+                "__qualname__",
+                static (ref call) =>
+                    call.Object<NativeFunction>(0) is var method
+                    && (method.IsMethod || Classes.ByName.ContainsKey(method.Owner))
+                        ? $"{method.Owner}.{method.Name}"
+                        : method.Name
+            },
+            {
+                "__module__",
+                static (ref call) =>
+                    call.Object<NativeFunction>(0).Owner is var owner && call.Machine.Library.Modules.ContainsKey(owner)
+                        ? owner
+                        : "builtins"
+            },
+            {
+                "__objclass__",
+                static (ref call) =>
+                    call.Object<NativeFunction>(0) is { IsMethod: true } method
+                        ? method.Receiver ?? Classes.Object
+                        : call.Machine.RaiseNoAttribute(call[0], "__objclass__")
+            },
+            { "__doc__", static (ref call) => Value.None },
+            { "__repr__", "self, /", static (ref call) => call.NewString(call[0].ToString()) },
+        };
 
     public static MemberTable StaticMethodTable { get; } = WrapperTable(bindsClass: false);
 
     public static MemberTable ClassMethodTable { get; } = WrapperTable(bindsClass: true);
 
-    private static MemberTable WrapperTable(bool bindsClass) => new()
-    {
-        { "__new__", "cls, function, /", (ref call) =>
-            new MethodWrapper(call[1], bindsClass, call.Object<ClassObject>(0)) },
-        { "__func__", static (ref call) => call.Object<MethodWrapper>(0).Function },
-        { "__wrapped__", static (ref call) => call.Object<MethodWrapper>(0).Function },
-        { "__get__", "self, instance, owner=None, /", GetWrapped },
-        { "__getattr__", "self, name, /", static (ref call) =>
-            call.String(1) is "__name__" or "__qualname__" or "__doc__" or "__module__" or "__annotations__"
-                or "__isabstractmethod__"
-                ? call.Machine.GetAttribute(call.Object<MethodWrapper>(0).Function, call.String(1))
-                : call.Machine.RaiseNoAttribute(call[0], call.String(1)) },
-    };
+    private static MemberTable WrapperTable(bool bindsClass) =>
+        new()
+        {
+            {
+                "__new__",
+                "cls, function, /",
+                (ref call) => new MethodWrapper(call[1], bindsClass, call.Object<ClassObject>(0))
+            },
+            { "__func__", static (ref call) => call.Object<MethodWrapper>(0).Function },
+            { "__wrapped__", static (ref call) => call.Object<MethodWrapper>(0).Function },
+            { "__get__", "self, instance, owner=None, /", GetWrapped },
+            {
+                "__getattr__",
+                "self, name, /",
+                static (ref call) =>
+                    call.String(1)
+                        is "__name__"
+                            or "__qualname__"
+                            or "__doc__"
+                            or "__module__"
+                            or "__annotations__"
+                            or "__isabstractmethod__"
+                        ? call.Machine.GetAttribute(call.Object<MethodWrapper>(0).Function, call.String(1))
+                        : call.Machine.RaiseNoAttribute(call[0], call.String(1))
+            },
+        };
 
     private static FunctionObject Self(ref NativeCall call) => call.Object<FunctionObject>(0);
 
@@ -123,22 +208,28 @@ internal static class FunctionMembers
     {
         FunctionObject function = Self(ref call);
         return function.Details?.Get("__module__") is { IsBound: true } set
-            ? set : function.Body.Program.Modules[function.Code.Module].Name;
+            ? set
+            : function.Body.Program.Modules[function.Code.Module].Name;
     }
 
     private static Value Documentation(ref NativeCall call)
     {
         FunctionObject function = Self(ref call);
-        if (function.Details?.Get("__doc__") is { IsBound: true } set) return set;
-        return function.Code.Documentation >= 0 ? function.Body.Program.Constants[function.Code.Documentation] : Value.None;
+        if (function.Details?.Get("__doc__") is { IsBound: true } set)
+            return set;
+        return function.Code.Documentation >= 0
+            ? function.Body.Program.Constants[function.Code.Documentation]
+            : Value.None;
     }
 
     /// <summary>Computes the annotations dict on first access.</summary>
     private static Value Annotations(ref NativeCall call)
     {
         FunctionObject function = Self(ref call);
-        if (function.Annotate.Ref is DictObject known) return known;
-        if (function.Annotate.IsBound && !function.Annotate.IsNone) return call.Defer("function_annotations", function);
+        if (function.Annotate.Ref is DictObject known)
+            return known;
+        if (function.Annotate.IsBound && !function.Annotate.IsNone)
+            return call.Defer("function_annotations", function);
         var none = new DictObject(call.Meter);
         function.Annotate = none;
         return none;
@@ -157,12 +248,27 @@ internal static class FunctionMembers
         for (int place = 0; place < code.Parameters.Length; place++)
         {
             bool isLast = place == code.Parameters.Length - 1;
-            int kind = place < code.PositionalOnly ? 0 : place < code.Positional ? 1
-                : code.TakesRest && place == code.Positional ? 2 : code.TakesKeywords && isLast ? 4 : 3;
-            Value @default = kind < 2 && place >= firstDefault ? function.Defaults[place - firstDefault]
-                : kind == 3 ? function.KeywordDefaults?.Get(code.Parameters[place]) ?? default : default;
-            parameters.Add(call.Meter, call.Meter.TakeObject(new TupleObject(
-                code.Parameters[place], (long)kind, @default.IsBound, @default.IsBound ? @default : Value.None)));
+            int kind =
+                place < code.PositionalOnly ? 0
+                : place < code.Positional ? 1
+                : code.TakesRest && place == code.Positional ? 2
+                : code.TakesKeywords && isLast ? 4
+                : 3;
+            Value @default =
+                kind < 2 && place >= firstDefault ? function.Defaults[place - firstDefault]
+                : kind == 3 ? function.KeywordDefaults?.Get(code.Parameters[place]) ?? default
+                : default;
+            parameters.Add(
+                call.Meter,
+                call.Meter.TakeObject(
+                    new TupleObject(
+                        code.Parameters[place],
+                        (long)kind,
+                        @default.IsBound,
+                        @default.IsBound ? @default : Value.None
+                    )
+                )
+            );
         }
         return parameters;
     }
@@ -179,8 +285,10 @@ internal static class FunctionMembers
     {
         var method = call.Object<BoundMethod>(0);
         if (method.Function.Ref is NativeFunction native)
-            return call.NewString($"<built-in method {native.Name} of {Classes.Of(method.Self).FullName} object at " +
-                $"0x{call.Machine.IdentityOf(method.Self):x}>");
+            return call.NewString(
+                $"<built-in method {native.Name} of {Classes.Of(method.Self).FullName} object at "
+                    + $"0x{call.Machine.IdentityOf(method.Self):x}>"
+            );
         string name = method.Function.Ref is FunctionObject function ? function.QualifiedName : "?";
         return call.Defer("represent_method", name, method.Self);
     }

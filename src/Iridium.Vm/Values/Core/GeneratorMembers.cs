@@ -3,67 +3,85 @@ namespace Iridium.Vm.Values;
 /// <summary>The methods of generators and coroutines.</summary>
 internal static class GeneratorMembers
 {
-    public static MemberTable Table { get; } = new()
-    {
-        { "__iter__", "self, /", static (ref call) => call[0] },
-        { "__next__", "self, /", static (ref call) => Resume(ref call, Value.None) },
-        { "send", "self, value, /", static (ref call) => Resume(ref call, call[1]) },
-        { "throw", "self, type, value=None, traceback=None, /", Throw },
-        { "close", "self, /", Close },
-        { "__name__", static (ref call) => call.Object<GeneratorObject>(0).Body.Code.Name },
-        { "__qualname__", static (ref call) => call.Object<GeneratorObject>(0).Body.Code.QualifiedName },
-        { "gi_suspended", IsSuspended },
-        { "gi_code", Code },
-        { "gi_yieldfrom", Awaited },
-        { "gi_running", static (ref call) => call.Object<GeneratorObject>(0).IsRunning },
-        { "__repr__", "self, /", Represent },
-    };
+    public static MemberTable Table { get; } =
+        new()
+        {
+            { "__iter__", "self, /", static (ref call) => call[0] },
+            { "__next__", "self, /", static (ref call) => Resume(ref call, Value.None) },
+            { "send", "self, value, /", static (ref call) => Resume(ref call, call[1]) },
+            { "throw", "self, type, value=None, traceback=None, /", Throw },
+            { "close", "self, /", Close },
+            { "__name__", static (ref call) => call.Object<GeneratorObject>(0).Body.Code.Name },
+            { "__qualname__", static (ref call) => call.Object<GeneratorObject>(0).Body.Code.QualifiedName },
+            { "gi_suspended", IsSuspended },
+            { "gi_code", Code },
+            { "gi_yieldfrom", Awaited },
+            { "gi_running", static (ref call) => call.Object<GeneratorObject>(0).IsRunning },
+            { "__repr__", "self, /", Represent },
+        };
 
-    public static MemberTable CoroutineTable { get; } = new()
-    {
-        { "__await__", "self, /", static (ref call) => Step(ref call, default) },
-        { "cr_code", Code },
-        { "cr_suspended", IsSuspended },
-        { "cr_await", Awaited },
-        { "cr_running", static (ref call) => call.Object<GeneratorObject>(0).IsRunning },
-        { "send", "self, value, /", static (ref call) => Resume(ref call, call[1]) },
-        { "throw", "self, type, value=None, traceback=None, /", Throw },
-        { "close", "self, /", Close },
-        { "__name__", static (ref call) => call.Object<GeneratorObject>(0).Body.Code.Name },
-        { "__qualname__", static (ref call) => call.Object<GeneratorObject>(0).Body.Code.QualifiedName },
-        { "__repr__", "self, /", Represent },
-    };
+    public static MemberTable CoroutineTable { get; } =
+        new()
+        {
+            { "__await__", "self, /", static (ref call) => Step(ref call, default) },
+            { "cr_code", Code },
+            { "cr_suspended", IsSuspended },
+            { "cr_await", Awaited },
+            { "cr_running", static (ref call) => call.Object<GeneratorObject>(0).IsRunning },
+            { "send", "self, value, /", static (ref call) => Resume(ref call, call[1]) },
+            { "throw", "self, type, value=None, traceback=None, /", Throw },
+            { "close", "self, /", Close },
+            { "__name__", static (ref call) => call.Object<GeneratorObject>(0).Body.Code.Name },
+            { "__qualname__", static (ref call) => call.Object<GeneratorObject>(0).Body.Code.QualifiedName },
+            { "__repr__", "self, /", Represent },
+        };
 
-    public static MemberTable AsyncTable { get; } = new()
-    {
-        { "__aiter__", "self, /", static (ref call) => call[0] },
-        { "__anext__", "self, /", static (ref call) => Step(ref call, Value.None) },
-        { "ag_code", Code },
-        { "ag_await", Awaited },
-        { "ag_suspended", IsSuspended },
-        { "ag_running", static (ref call) => call.Object<GeneratorObject>(0).IsRunning || !Awaited(ref call).IsNone },
-        { "asend", "self, value, /", static (ref call) => Step(ref call, call[1]) },
-        { "athrow", "self, type, value=None, traceback=None, /", static (ref call) => Step(ref call, Value.None, ToRaise(ref call)) },
-        { "aclose", "self, /", static (ref call) => call.Defer("close_async_generator", call[0]) },
-        { "__name__", static (ref call) => call.Object<GeneratorObject>(0).Body.Code.Name },
-        { "__qualname__", static (ref call) => call.Object<GeneratorObject>(0).Body.Code.QualifiedName },
-        { "__repr__", "self, /", Represent },
-    };
+    public static MemberTable AsyncTable { get; } =
+        new()
+        {
+            { "__aiter__", "self, /", static (ref call) => call[0] },
+            { "__anext__", "self, /", static (ref call) => Step(ref call, Value.None) },
+            { "ag_code", Code },
+            { "ag_await", Awaited },
+            { "ag_suspended", IsSuspended },
+            {
+                "ag_running",
+                static (ref call) => call.Object<GeneratorObject>(0).IsRunning || !Awaited(ref call).IsNone
+            },
+            { "asend", "self, value, /", static (ref call) => Step(ref call, call[1]) },
+            {
+                "athrow",
+                "self, type, value=None, traceback=None, /",
+                static (ref call) => Step(ref call, Value.None, ToRaise(ref call))
+            },
+            { "aclose", "self, /", static (ref call) => call.Defer("close_async_generator", call[0]) },
+            { "__name__", static (ref call) => call.Object<GeneratorObject>(0).Body.Code.Name },
+            { "__qualname__", static (ref call) => call.Object<GeneratorObject>(0).Body.Code.QualifiedName },
+            { "__repr__", "self, /", Represent },
+        };
 
-    public static MemberTable IteratorTable { get; } = new()
-    {
-        { "__iter__", "self, /", static (ref call) => call[0] },
-        { "__length_hint__", "self, /", static (ref call) => call.Object<IteratorObject>(0).CountRest(call.Meter) },
-        { "__next__", "self, /", static (ref call) => call.Object<IteratorObject>(0).TryNext(call.Meter, out Value item)
-            ? item : call.Raise(new ExceptionObject(Classes.Of(ErrorKind.StopIteration))) },
-    };
+    public static MemberTable IteratorTable { get; } =
+        new()
+        {
+            { "__iter__", "self, /", static (ref call) => call[0] },
+            { "__length_hint__", "self, /", static (ref call) => call.Object<IteratorObject>(0).CountRest(call.Meter) },
+            {
+                "__next__",
+                "self, /",
+                static (ref call) =>
+                    call.Object<IteratorObject>(0).TryNext(call.Meter, out Value item)
+                        ? item
+                        : call.Raise(new ExceptionObject(Classes.Of(ErrorKind.StopIteration)))
+            },
+        };
 
     /// <summary>The members of <see cref="NativeIterator"/> types, and of generators that act as those types.</summary>
-    public static MemberTable NativeIteratorTable { get; } = new()
-    {
-        { "__iter__", "self, /", static (ref call) => call[0] },
-        { "__next__", "self, /", static (ref call) => call.Call(call.Machine.BuiltIn("next"), call[0]) },
-    };
+    public static MemberTable NativeIteratorTable { get; } =
+        new()
+        {
+            { "__iter__", "self, /", static (ref call) => call[0] },
+            { "__next__", "self, /", static (ref call) => call.Call(call.Machine.BuiltIn("next"), call[0]) },
+        };
 
     private static Value Resume(ref NativeCall call, Value sent) =>
         call.Machine.ResumeWith(call.Object<GeneratorObject>(0), sent);
@@ -96,23 +114,31 @@ internal static class GeneratorMembers
         if (what.Ref is ClassObject type && type.IsSubclassOf(Classes.Of(ErrorKind.BaseException)))
         {
             call.Meter.Take(ExceptionObject.Bytes + TupleObject.BytesFor(ArgumentsOf(call[2]).Count));
-            what = Classes.Of(call[2]).IsSubclassOf(type) ? call[2] : new ExceptionObject(type, ArgumentsOf(call[2]).Items);
+            what = Classes.Of(call[2]).IsSubclassOf(type)
+                ? call[2]
+                : new ExceptionObject(type, ArgumentsOf(call[2]).Items);
         }
-        return what.Ref as ExceptionObject ?? throw new ProgramError(ErrorKind.TypeError,
-            $"exceptions must be classes or instances deriving from BaseException, not {Classes.Of(what).FullName}");
+        return what.Ref as ExceptionObject
+            ?? throw new ProgramError(
+                ErrorKind.TypeError,
+                $"exceptions must be classes or instances deriving from BaseException, not {Classes.Of(what).FullName}"
+            );
     }
 
     private static Value Close(ref NativeCall call)
     {
         var generator = call.Object<GeneratorObject>(0);
-        if (generator.IsCompleted) return Value.None;
+        if (generator.IsCompleted)
+            return Value.None;
         return call.Machine.ResumeWith(generator, default, new ExceptionObject(Classes.Of(ErrorKind.GeneratorExit)));
     }
 
     private static Value Represent(ref NativeCall call)
     {
         var generator = call.Object<GeneratorObject>(0);
-        return call.NewString($"<{generator.Noun} object {generator.Body.Code.QualifiedName} at " +
-            $"0x{call.Machine.IdentityOf(generator):x}>");
+        return call.NewString(
+            $"<{generator.Noun} object {generator.Body.Code.QualifiedName} at "
+                + $"0x{call.Machine.IdentityOf(generator):x}>"
+        );
     }
 }

@@ -3,26 +3,35 @@ namespace Iridium.Vm.Values;
 /// <summary>The natives behind imports by name: see <see cref="ValueMachine.ImportModule"/>.</summary>
 internal static class ImportMembers
 {
-    public static MemberTable Functions { get; } = new()
-    {
-        { "__import__", "name, globals=None, locals=None, fromlist=None, level=0", static (ref call) =>
-            call.Defer("import_by_name", call[0], call[1], call[2], call[3], call[4]) },
-    };
+    public static MemberTable Functions { get; } =
+        new()
+        {
+            {
+                "__import__",
+                "name, globals=None, locals=None, fromlist=None, level=0",
+                static (ref call) => call.Defer("import_by_name", call[0], call[1], call[2], call[3], call[4])
+            },
+        };
 
     public static Value CanImport(ref NativeCall call) =>
         call.Machine.HasModule(call.Name(0)) && (call.Truth(1) || !call.Machine.IsInternal(call.Name(0)));
 
-    public static Value IsPackage(ref NativeCall call) => NumberOf(ref call) is { } number && call.Machine.Program.Modules[number].IsPackage;
+    public static Value IsPackage(ref NativeCall call) =>
+        NumberOf(ref call) is { } number && call.Machine.Program.Modules[number].IsPackage;
 
     /// <summary>Returns the top-level code of a module, or None if there is nothing to run.</summary>
     public static Value Begin(ref NativeCall call) =>
-        NumberOf(ref call) is { } number && call.Machine.Program.HasTopLevelCode(number) && (call.Truth(1) || call.Machine.Modules[number] is null)
-            ? call.Machine.BeginImport(number) : Value.None;
+        NumberOf(ref call) is { } number
+        && call.Machine.Program.HasTopLevelCode(number)
+        && (call.Truth(1) || call.Machine.Modules[number] is null)
+            ? call.Machine.BeginImport(number)
+            : Value.None;
 
     /// <summary>Removes a module whose top-level code has failed, so that the import can be retried.</summary>
     public static Value Cancel(ref NativeCall call)
     {
-        if (NumberOf(ref call) is { } number) call.Machine.Modules[number] = null;
+        if (NumberOf(ref call) is { } number)
+            call.Machine.Modules[number] = null;
         return Value.None;
     }
 

@@ -6,44 +6,104 @@ namespace Iridium.Vm.Values;
 /// </summary>
 internal static class Intrinsics
 {
-    public static MemberTable Functions { get; } = new()
-    {
-        // Lookup of dict and set keys by hash. The prelude compares keys that have user-defined equality.
-        { "_as_hash", "value, /", static (ref call) =>
-            HashOf(call.Meter, call[0]) is var hash && hash == -1 ? -2 : hash },
-        { "_combine_hashes", "hashes, is_ordered, /", CombineHashes },
-        { "_cache_hash", "items, hash, /", static (ref call) =>
-            { (call[0].Ref as SetObject)?.CacheHash(call.Meter.Seed, call.Integer(1)); return call[1]; } },
-        { "_find_key", "table, key, hash, after, /", FindKey },
-        { "_key_at", "table, index, /", static (ref call) => Table(ref call).KeyAt(EntryAt(ref call)) },
-        { "_item_at", "table, index, /", static (ref call) => call.Object<DictObject>(0).ItemAt(EntryAt(ref call)) },
-        { "_set_item_at", "table, index, item, /", static (ref call) => call.Object<DictObject>(0).ItemAt(EntryAt(ref call)) = call[2] },
-        { "_remove_at", "table, index, /", static (ref call) =>
-            { OwnTable(ref call).RemoveAt(call.Meter, EntryAt(ref call)); return Value.None; } },
-        { "_add_hashed", "table, key, hash, item, /", AddHashed },
-        { "_finish_strings", "", static (ref call) => { call.Machine.FinishStrings(); return Value.None; } },
-        { "_dict_of", "view, /", static (ref call) => call.Object<DictViewObject>(0).Dict },
-        { "_with_type", "generator, type, /", WithType },
-        { "_module", "name, /", static (ref call) => call.Machine.ModuleOf(call.Name(0)) ?? Value.None },
-        { "_special", "value, name, /", static (ref call) =>
-            call.Machine.Bind(call.Machine.FindMember(Classes.Of(call[0]), call.String(1)), call[0], Classes.Of(call[0])) },
-        { "_dropped", "value, /", static (ref call) => call.Machine.CloseIfDropped(ref call.Arguments[0]) },
-        { "_keep_result", "value, /", static (ref call) => { call.Machine.SetVariable("_", call[0]); return Value.None; } },
-        { "_exception", "", static (ref call) => call.Machine.Handled is { } exception ? exception : Value.None },
-        { "_reraise", "", static (ref call) => call.Machine.Handled is { } exception
-            ? call.Raise(exception) : call.Raise(ErrorKind.RuntimeError, "No active exception to reraise") },
-    };
+    public static MemberTable Functions { get; } =
+        new()
+        {
+            // Lookup of dict and set keys by hash. The prelude compares keys that have user-defined equality.
+            {
+                "_as_hash",
+                "value, /",
+                static (ref call) => HashOf(call.Meter, call[0]) is var hash && hash == -1 ? -2 : hash
+            },
+            { "_combine_hashes", "hashes, is_ordered, /", CombineHashes },
+            {
+                "_cache_hash",
+                "items, hash, /",
+                static (ref call) =>
+                {
+                    (call[0].Ref as SetObject)?.CacheHash(call.Meter.Seed, call.Integer(1));
+                    return call[1];
+                }
+            },
+            { "_find_key", "table, key, hash, after, /", FindKey },
+            { "_key_at", "table, index, /", static (ref call) => Table(ref call).KeyAt(EntryAt(ref call)) },
+            {
+                "_item_at",
+                "table, index, /",
+                static (ref call) => call.Object<DictObject>(0).ItemAt(EntryAt(ref call))
+            },
+            {
+                "_set_item_at",
+                "table, index, item, /",
+                static (ref call) => call.Object<DictObject>(0).ItemAt(EntryAt(ref call)) = call[2]
+            },
+            {
+                "_remove_at",
+                "table, index, /",
+                static (ref call) =>
+                {
+                    OwnTable(ref call).RemoveAt(call.Meter, EntryAt(ref call));
+                    return Value.None;
+                }
+            },
+            { "_add_hashed", "table, key, hash, item, /", AddHashed },
+            {
+                "_finish_strings",
+                "",
+                static (ref call) =>
+                {
+                    call.Machine.FinishStrings();
+                    return Value.None;
+                }
+            },
+            { "_dict_of", "view, /", static (ref call) => call.Object<DictViewObject>(0).Dict },
+            { "_with_type", "generator, type, /", WithType },
+            { "_module", "name, /", static (ref call) => call.Machine.ModuleOf(call.Name(0)) ?? Value.None },
+            {
+                "_special",
+                "value, name, /",
+                static (ref call) =>
+                    call.Machine.Bind(
+                        call.Machine.FindMember(Classes.Of(call[0]), call.String(1)),
+                        call[0],
+                        Classes.Of(call[0])
+                    )
+            },
+            { "_dropped", "value, /", static (ref call) => call.Machine.CloseIfDropped(ref call.Arguments[0]) },
+            {
+                "_keep_result",
+                "value, /",
+                static (ref call) =>
+                {
+                    call.Machine.SetVariable("_", call[0]);
+                    return Value.None;
+                }
+            },
+            { "_exception", "", static (ref call) => call.Machine.Handled is { } exception ? exception : Value.None },
+            {
+                "_reraise",
+                "",
+                static (ref call) =>
+                    call.Machine.Handled is { } exception
+                        ? call.Raise(exception)
+                        : call.Raise(ErrorKind.RuntimeError, "No active exception to reraise")
+            },
+        };
 
     internal static bool IsHidden(string name) => name is ['_', not '_', ..];
 
     private static HashTable Table(ref NativeCall call) => call.Object<HashTable>(0);
 
-    private static HashTable OwnTable(ref NativeCall call) => Table(ref call) is { Mark: not HeapObject.Shared } table
-        ? table : throw new ProgramError(ErrorKind.TypeError, "a constant cannot be changed");
+    private static HashTable OwnTable(ref NativeCall call) =>
+        Table(ref call) is { Mark: not HeapObject.Shared } table
+            ? table
+            : throw new ProgramError(ErrorKind.TypeError, "a constant cannot be changed");
 
     /// <summary>The comparison might have removed the key that was found.</summary>
-    private static int EntryAt(ref NativeCall call) => (int)call.Integer(1) is var index && Table(ref call).IsAt(index)
-        ? index : throw new ProgramError(ErrorKind.RuntimeError, "dictionary changed size during iteration");
+    private static int EntryAt(ref NativeCall call) =>
+        (int)call.Integer(1) is var index && Table(ref call).IsAt(index)
+            ? index
+            : throw new ProgramError(ErrorKind.RuntimeError, "dictionary changed size during iteration");
 
     private static Value AddHashed(ref NativeCall call)
     {
@@ -60,29 +120,37 @@ internal static class Intrinsics
         HashTable table = Table(ref call);
         long hash = HashOf(call.Meter, call[2]);
         // As in CPython, the search starts again if the previous comparison has removed its key.
-        for (int index = table.IsAt((int)call.Integer(3)) ? (int)call.Integer(3) : -1; (index = table.FindHash(call.Meter, hash, index)) >= 0;)
+        for (
+            int index = table.IsAt((int)call.Integer(3)) ? (int)call.Integer(3) : -1;
+            (index = table.FindHash(call.Meter, hash, index)) >= 0;
+
+        )
         {
             call.Work(1);
-            if (!PlainData.TryEquals(call.Meter, table.KeyAt(index), call[1], out bool equal)) return -2L - index;
-            if (equal) return (long)index;
+            if (!PlainData.TryEquals(call.Meter, table.KeyAt(index), call[1], out bool equal))
+                return -2L - index;
+            if (equal)
+                return (long)index;
         }
         return -1L;
     }
 
     /// <summary>Converts the result of <c>__hash__</c> to a hash.</summary>
-    private static long HashOf(Meter meter, Value value) => PlainData.Unwrap(value) switch
-    {
-        { IsIntegral: true } small => small.Bits,
-        { Ref: BigIntegerObject } big when PlainData.TryHash(meter, big, meter.Seed, out long hash) => hash,
-        _ => throw new ProgramError(ErrorKind.TypeError, "__hash__ method should return an integer"),
-    };
+    private static long HashOf(Meter meter, Value value) =>
+        PlainData.Unwrap(value) switch
+        {
+            { IsIntegral: true } small => small.Bits,
+            { Ref: BigIntegerObject } big when PlainData.TryHash(meter, big, meter.Seed, out long hash) => hash,
+            _ => throw new ProgramError(ErrorKind.TypeError, "__hash__ method should return an integer"),
+        };
 
     private static Value CombineHashes(ref NativeCall call)
     {
         ReadOnlySpan<Value> hashes = call.Object<ListObject>(0).Items;
         call.Work(hashes.Length);
         var all = new CompoundHash(hashes.Length, isOrdered: call[1].Bits != 0);
-        foreach (Value one in hashes) all.Add(one.Bits);
+        foreach (Value one in hashes)
+            all.Add(one.Bits);
         return all.Finish();
     }
 

@@ -3,47 +3,70 @@ namespace Iridium.Vm.Values;
 /// <summary>The members of <c>object</c>, including default attribute access.</summary>
 internal static class ObjectMembers
 {
-    public static MemberTable Table { get; } = new()
-    {
-        { "__new__", "cls, *args, **kwargs", New },
-        { "__init__", "self, *args, **kwargs", Initialize },
-        { "__getattribute__", "self, name, /", GetAttribute },
-        { "__setattr__", "self, name, value, /", SetAttribute },
-        { "__delattr__", "self, name, /", DeleteAttribute },
-        { "__eq__", "self, other, /", AreEqual },
-        { "__ne__", "self, other, /", AreUnequal },
-        { "__lt__", "self, other, /", static (ref call) => Order(ref call, "<") },
-        { "__le__", "self, other, /", static (ref call) => Order(ref call, "<=") },
-        { "__gt__", "self, other, /", static (ref call) => Order(ref call, ">") },
-        { "__ge__", "self, other, /", static (ref call) => Order(ref call, ">=") },
-        { "__hash__", "self, /", Hash },
-        { "__repr__", "self, /", Represent },
-        { "__str__", "self, /", ToText },
-        { "__format__", "self, format_spec, /", Format },
-        { "__dir__", "self, /", static (ref call) => call.Machine.ListNames(call[0]) },
-        { "__init_subclass__", new MethodWrapper(new NativeFunction("__init_subclass__", "cls, **kwargs", Subclass), true) },
-        { "__subclasshook__", new MethodWrapper(
-            new NativeFunction("__subclasshook__", "cls, other, /", static (ref call) => SingletonObject.NotImplemented), true) },
-    };
+    public static MemberTable Table { get; } =
+        new()
+        {
+            { "__new__", "cls, *args, **kwargs", New },
+            { "__init__", "self, *args, **kwargs", Initialize },
+            { "__getattribute__", "self, name, /", GetAttribute },
+            { "__setattr__", "self, name, value, /", SetAttribute },
+            { "__delattr__", "self, name, /", DeleteAttribute },
+            { "__eq__", "self, other, /", AreEqual },
+            { "__ne__", "self, other, /", AreUnequal },
+            { "__lt__", "self, other, /", static (ref call) => Order(ref call, "<") },
+            { "__le__", "self, other, /", static (ref call) => Order(ref call, "<=") },
+            { "__gt__", "self, other, /", static (ref call) => Order(ref call, ">") },
+            { "__ge__", "self, other, /", static (ref call) => Order(ref call, ">=") },
+            { "__hash__", "self, /", Hash },
+            { "__repr__", "self, /", Represent },
+            { "__str__", "self, /", ToText },
+            { "__format__", "self, format_spec, /", Format },
+            { "__dir__", "self, /", static (ref call) => call.Machine.ListNames(call[0]) },
+            {
+                "__init_subclass__",
+                new MethodWrapper(new NativeFunction("__init_subclass__", "cls, **kwargs", Subclass), true)
+            },
+            {
+                "__subclasshook__",
+                new MethodWrapper(
+                    new NativeFunction("__subclasshook__", "cls, other, /", static (ref call) =>
+                        SingletonObject.NotImplemented
+                    ),
+                    true
+                )
+            },
+        };
 
     private static Value New(ref NativeCall call)
     {
         if (call[0].Ref is not ClassObject type)
-            return call.Raise(ErrorKind.TypeError, $"object.__new__(X): X is not a type object ({Classes.Of(call[0]).FullName})");
+            return call.Raise(
+                ErrorKind.TypeError,
+                $"object.__new__(X): X is not a type object ({Classes.Of(call[0]).FullName})"
+            );
         bool hasArguments = call.Object<TupleObject>(1).Count + call.Object<DictObject>(2).Count > 0;
         if (hasArguments && (type == Classes.None || type == Classes.Ellipsis || type == Classes.NotImplemented))
             return call.Raise(ErrorKind.TypeError, $"{type.Name} takes no arguments");
-        if (type == Classes.None) return Value.None;
-        if (type == Classes.Ellipsis) return SingletonObject.Ellipsis;
-        if (type == Classes.NotImplemented) return SingletonObject.NotImplemented;
+        if (type == Classes.None)
+            return Value.None;
+        if (type == Classes.Ellipsis)
+            return SingletonObject.Ellipsis;
+        if (type == Classes.NotImplemented)
+            return SingletonObject.NotImplemented;
         if (type.Layout != Classes.Object && call.Machine.FindMember(type.Layout, "__new__").Ref != call.Function)
-            return call.Raise(ErrorKind.TypeError, $"object.__new__({type.Name}) is not safe, use {type.Name}.__new__()");
+            return call.Raise(
+                ErrorKind.TypeError,
+                $"object.__new__({type.Name}) is not safe, use {type.Name}.__new__()"
+            );
         if (type.IsBuiltIn && type != Classes.Object)
             return call.Raise(ErrorKind.TypeError, $"cannot create '{type.FullName}' instances");
-        if (!type.IsConcrete && call.Machine.FindAbstract(type) is { } missing) return call.Raise(ErrorKind.TypeError, missing);
+        if (!type.IsConcrete && call.Machine.FindAbstract(type) is { } missing)
+            return call.Raise(ErrorKind.TypeError, missing);
         if (hasArguments && call.Machine.FindOverride(type, "__new__").IsBound)
             return call.Raise(
-                ErrorKind.TypeError, "object.__new__() takes exactly one argument (the type to instantiate)");
+                ErrorKind.TypeError,
+                "object.__new__() takes exactly one argument (the type to instantiate)"
+            );
         if (hasArguments && call.Machine.FindMember(type, "__init__").Ref is NativeFunction)
             return call.Raise(ErrorKind.TypeError, $"{type.Name}() takes no arguments");
         call.Meter.Take(InstanceObject.BytesFor(type));
@@ -54,9 +77,16 @@ internal static class ObjectMembers
     {
         bool hasArguments = call.Object<TupleObject>(1).Count + call.Object<DictObject>(2).Count > 0;
         ClassObject type = Classes.Of(call[0]);
-        return hasArguments && (call.Machine.FindMember(type, "__new__").Ref is NativeFunction { Owner: "object" }
-            || call[0].Ref is InstanceObject or TupleObject && call.Machine.FindOverride(type, "__init__").IsBound)
-            ? call.Raise(ErrorKind.TypeError, "object.__init__() takes exactly one argument (the instance to initialize)")
+        return
+            hasArguments
+            && (
+                call.Machine.FindMember(type, "__new__").Ref is NativeFunction { Owner: "object" }
+                || call[0].Ref is InstanceObject or TupleObject && call.Machine.FindOverride(type, "__init__").IsBound
+            )
+            ? call.Raise(
+                ErrorKind.TypeError,
+                "object.__init__() takes exactly one argument (the instance to initialize)"
+            )
             : Value.None;
     }
 
@@ -64,9 +94,11 @@ internal static class ObjectMembers
     {
         string name = CoreFunctions.NameAt(ref call);
         Value found = call[0].Ref is ClassObject type
-            ? call.Machine.FindInClass(type, name) : call.Machine.FindInObject(call[0], Classes.Of(call[0]), name);
+            ? call.Machine.FindInClass(type, name)
+            : call.Machine.FindInObject(call[0], Classes.Of(call[0]), name);
         return found.IsBound || call.Machine.Outcome != NativeOutcome.Nothing
-            ? found : call.Machine.RaiseNoAttribute(call[0], name);
+            ? found
+            : call.Machine.RaiseNoAttribute(call[0], name);
     }
 
     private static Value SetAttribute(ref NativeCall call) =>
@@ -78,29 +110,43 @@ internal static class ObjectMembers
     private static Value AreEqual(ref NativeCall call)
     {
         PlainData.ChargeForComparison(call.Meter, call[0], call[1]);
-        if (ValueMachine.AreSame(call[0], call[1])) return true;
+        if (ValueMachine.AreSame(call[0], call[1]))
+            return true;
         // Library objects of one type, and numbers, can be definitely unequal.
-        return call[0].Ref is LibraryObject item && item.TryEquals(call.Meter, call[1], out bool equal)
-            && (equal || item.GetType() == call[1].Ref?.GetType()
-                || PlainData.IsNumber(call[1]) && call.Machine.FindMember(item, "__float__").IsBound)
-            ? equal : SingletonObject.NotImplemented;
+        return
+            call[0].Ref is LibraryObject item
+            && item.TryEquals(call.Meter, call[1], out bool equal)
+            && (
+                equal
+                || item.GetType() == call[1].Ref?.GetType()
+                || PlainData.IsNumber(call[1]) && call.Machine.FindMember(item, "__float__").IsBound
+            )
+            ? equal
+            : SingletonObject.NotImplemented;
     }
 
     private static Value AreUnequal(ref NativeCall call) =>
         Classes.Of(call[0]).HasUserEquality ? call.Defer("unequal_by_method", call[0], call[1])
-        : AreEqual(ref call) is { IsBoolean: true } equal ? equal.Bits == 0 : SingletonObject.NotImplemented;
+        : AreEqual(ref call) is { IsBoolean: true } equal ? equal.Bits == 0
+        : SingletonObject.NotImplemented;
 
     /// <summary>Library objects define their own ordering. Other objects have none.</summary>
     private static Value Order(ref NativeCall call, string symbol) =>
         call[0].Ref is LibraryObject item && item.TryCompare(call.Meter, PlainData.Unwrap(call[1]), out int order)
-            ? PlainData.Holds(order, symbol) : SingletonObject.NotImplemented;
+            ? PlainData.Holds(order, symbol)
+            : SingletonObject.NotImplemented;
 
     private static Value Hash(ref NativeCall call)
     {
-        if (call[0].Object is { Class.Hashing: not (Hashing.UserDefined or Hashing.ByName) } item && item is not InstanceObject)
-            return PlainData.TryHash(call.Meter, call[0], call.Meter.Seed, out long hash) ? hash
+        if (
+            call[0].Object is { Class.Hashing: not (Hashing.UserDefined or Hashing.ByName) } item
+            && item is not InstanceObject
+        )
+            return PlainData.TryHash(call.Meter, call[0], call.Meter.Seed, out long hash)
+                ? hash
                 : call.Raise(ErrorKind.TypeError, $"unhashable type: '{item.Class.FullName}'");
-        if (call[0].Ref is LibraryObject own && own.TryHash(call.Meter, call.Meter.Seed, out long content)) return content;
+        if (call[0].Ref is LibraryObject own && own.TryHash(call.Meter, call.Meter.Seed, out long content))
+            return content;
         return call[0].Ref is HeapObject one ? PlainData.HashIdentity(call.Meter, one) : 0;
     }
 
@@ -115,11 +161,19 @@ internal static class ObjectMembers
     private static Value ToText(ref NativeCall call) =>
         call.Call(call.Machine.FindMember(call[0], "__repr__"), call[0]);
 
-    private static Value Format(ref NativeCall call) => call.String(1).Length == 0
-        ? call.Call(Classes.Str, call[0])
-        : call.Raise(ErrorKind.TypeError, $"unsupported format string passed to {Classes.Of(call[0]).FullName}.__format__");
+    private static Value Format(ref NativeCall call) =>
+        call.String(1).Length == 0
+            ? call.Call(Classes.Str, call[0])
+            : call.Raise(
+                ErrorKind.TypeError,
+                $"unsupported format string passed to {Classes.Of(call[0]).FullName}.__format__"
+            );
 
-    private static Value Subclass(ref NativeCall call) => call.Object<DictObject>(1).Count == 0
-        ? Value.None
-        : call.Raise(ErrorKind.TypeError, $"{call.Object<ClassObject>(0).Name}.__init_subclass__() takes no keyword arguments");
+    private static Value Subclass(ref NativeCall call) =>
+        call.Object<DictObject>(1).Count == 0
+            ? Value.None
+            : call.Raise(
+                ErrorKind.TypeError,
+                $"{call.Object<ClassObject>(0).Name}.__init_subclass__() takes no keyword arguments"
+            );
 }

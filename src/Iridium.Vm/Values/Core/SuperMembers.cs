@@ -3,26 +3,35 @@ namespace Iridium.Vm.Values;
 /// <summary><c>super(type, object)</c>. The compiler supplies the arguments of the zero-argument form.</summary>
 internal static class SuperMembers
 {
-    public static MemberTable Table { get; } = new()
-    {
-        { "__new__", "cls, type=, object=, /", New },
-        { "__thisclass__", static (ref call) => call.Object<SuperObject>(0).After },
-        { "__self_class__", static (ref call) => call.Object<SuperObject>(0).Start },
-        { "__self__", static (ref call) => call.Object<SuperObject>(0).Self },
-    };
+    public static MemberTable Table { get; } =
+        new()
+        {
+            { "__new__", "cls, type=, object=, /", New },
+            { "__thisclass__", static (ref call) => call.Object<SuperObject>(0).After },
+            { "__self_class__", static (ref call) => call.Object<SuperObject>(0).Start },
+            { "__self__", static (ref call) => call.Object<SuperObject>(0).Self },
+        };
 
     private static Value New(ref NativeCall call)
     {
-        if (!call.Has(1)) return call.Raise(ErrorKind.RuntimeError, "super(): no arguments");
-        if (!call.Has(2)) return call.Raise(ErrorKind.TypeError, "super expected 2 arguments, got 1");
+        if (!call.Has(1))
+            return call.Raise(ErrorKind.RuntimeError, "super(): no arguments");
+        if (!call.Has(2))
+            return call.Raise(ErrorKind.TypeError, "super expected 2 arguments, got 1");
         if (call[1].Ref is not ClassObject after)
-            return call.Raise(ErrorKind.TypeError, $"super() argument 1 must be a type, not {Classes.Of(call[1]).FullName}");
+            return call.Raise(
+                ErrorKind.TypeError,
+                $"super() argument 1 must be a type, not {Classes.Of(call[1]).FullName}"
+            );
         Value self = call[2];
-        if (self.Ref is ClassObject type && type.IsSubclassOf(after)) return new SuperObject(after, self, type);
+        if (self.Ref is ClassObject type && type.IsSubclassOf(after))
+            return new SuperObject(after, self, type);
         return Classes.Of(self).IsSubclassOf(after)
             ? new SuperObject(after, self, Classes.Of(self))
-            : call.Raise(ErrorKind.TypeError, $"super(type, obj): obj ({Describe(self)}) " +
-                $"is not an instance or subtype of type ({after.Name}).");
+            : call.Raise(
+                ErrorKind.TypeError,
+                $"super(type, obj): obj ({Describe(self)}) " + $"is not an instance or subtype of type ({after.Name})."
+            );
     }
 
     private static string Describe(Value self) =>

@@ -5,48 +5,75 @@ namespace Iridium.Vm.Values;
 /// <summary>The <c>_sys</c> module: VM support for the library's <c>sys</c> and <c>traceback</c>.</summary>
 internal static class SysMembers
 {
-    public static MemberTable Table { get; } = new()
-    {
-        { "write", "text, /", static (ref call) => Write(ref call, isError: false) },
-        { "write_error", "text, /", static (ref call) => Write(ref call, isError: true) },
-        { "log", "level, logger, message, /", Log },
-        { "read_line", "with_end=False", static (ref call) => call.RequestFromHost(HostRequestKind.Line, (int)call.Integer(0)) },
-        // Argument 0 is the program's name. Returns None past the last argument.
-        { "argument", "index, /", static (ref call) => call.RequestFromHost(HostRequestKind.Argument, (int)call.Integer(0)) },
-        { "exception", "", static (ref call) => call.Machine.Handled is { } exception ? exception : Value.None },
-        { "trace", "exception, /", static (ref call) => Lines(ref call, call.Machine.TraceOf(ChargeForTraceback(ref call))) },
-        { "stack", "", Stack },
-        { "module", "name, /", static (ref call) => call.Machine.ModuleOf(call.Name(0)) is { } module ? module : Value.None },
-        { "modules", "", Modules },
-        { "can_import", "name, even_internal=False, /", ImportMembers.CanImport },
-        { "is_package", "name, /", ImportMembers.IsPackage },
-        { "begin_import", "name, again, /", ImportMembers.Begin },
-        { "cancel_import", "name, /", ImportMembers.Cancel },
-        { "variables", "module, /", Variables },
-        { "calls", "source=None, /", Calls },
-        { "special", "value, name, /", Special },
-        { "copy_iterator", "value, /", static (ref call) =>
-            call[0].Ref is IteratorObject iterator ? iterator.Copy() : Value.None },
-        { "suggestion", "name, owner, /", Suggest },
-        { "arithmetic_context", "replacement=, /", ArithmeticContext },
-        { "caller", "", static (ref call) => call.Machine.CallerModule },
-        { "recursion_limit", "", static (ref call) => (long)call.Machine.RecursionLimit },
-        { "set_recursion_limit", "limit, /", SetRecursionLimit },
-    };
+    public static MemberTable Table { get; } =
+        new()
+        {
+            { "write", "text, /", static (ref call) => Write(ref call, isError: false) },
+            { "write_error", "text, /", static (ref call) => Write(ref call, isError: true) },
+            { "log", "level, logger, message, /", Log },
+            {
+                "read_line",
+                "with_end=False",
+                static (ref call) => call.RequestFromHost(HostRequestKind.Line, (int)call.Integer(0))
+            },
+            // Argument 0 is the program's name. Returns None past the last argument.
+            {
+                "argument",
+                "index, /",
+                static (ref call) => call.RequestFromHost(HostRequestKind.Argument, (int)call.Integer(0))
+            },
+            { "exception", "", static (ref call) => call.Machine.Handled is { } exception ? exception : Value.None },
+            {
+                "trace",
+                "exception, /",
+                static (ref call) => Lines(ref call, call.Machine.TraceOf(ChargeForTraceback(ref call)))
+            },
+            { "stack", "", Stack },
+            {
+                "module",
+                "name, /",
+                static (ref call) => call.Machine.ModuleOf(call.Name(0)) is { } module ? module : Value.None
+            },
+            { "modules", "", Modules },
+            { "can_import", "name, even_internal=False, /", ImportMembers.CanImport },
+            { "is_package", "name, /", ImportMembers.IsPackage },
+            { "begin_import", "name, again, /", ImportMembers.Begin },
+            { "cancel_import", "name, /", ImportMembers.Cancel },
+            { "variables", "module, /", Variables },
+            { "calls", "source=None, /", Calls },
+            { "special", "value, name, /", Special },
+            {
+                "copy_iterator",
+                "value, /",
+                static (ref call) => call[0].Ref is IteratorObject iterator ? iterator.Copy() : Value.None
+            },
+            { "suggestion", "name, owner, /", Suggest },
+            { "arithmetic_context", "replacement=, /", ArithmeticContext },
+            { "caller", "", static (ref call) => call.Machine.CallerModule },
+            { "recursion_limit", "", static (ref call) => (long)call.Machine.RecursionLimit },
+            { "set_recursion_limit", "limit, /", SetRecursionLimit },
+        };
 
-    /// <summary>Returns the decimal context or None, and replaces it if there is an argument. Each task has its own.</summary>
+    /// <summary>
+    /// Returns the decimal context or None, and replaces it if there is an argument. Each task has its own.
+    /// </summary>
     private static Value ArithmeticContext(ref NativeCall call)
     {
         HeapObject? current = call.Meter.ArithmeticContext;
-        if (call.Has(0)) call.Meter.ArithmeticContext = call[0].Ref as LibraryObject;
+        if (call.Has(0))
+            call.Meter.ArithmeticContext = call[0].Ref as LibraryObject;
         return current ?? Value.None;
     }
 
-    /// <summary>Finds a special method. The machine's own prelude functions are in no snapshot, so the program gets a copy of one.</summary>
+    /// <summary>
+    /// Finds a special method. The machine's own prelude functions are in no snapshot, so the program gets a copy of
+    /// one.
+    /// </summary>
     private static Value Special(ref NativeCall call)
     {
         Value member = call.Machine.FindMember(call[0], call.Name(1));
-        if (member.Ref is not BoundMethod { Function.Ref: FunctionObject function } method) return member.IsBound ? member : Value.None;
+        if (member.Ref is not BoundMethod { Function.Ref: FunctionObject function } method)
+            return member.IsBound ? member : Value.None;
         return new BoundMethod(call.Meter.TakeObject(new FunctionObject(function.Body, function.Cells)), method.Self);
     }
 
@@ -54,7 +81,8 @@ internal static class SysMembers
     {
         call.Meter.Loop(call.Machine.Program.Modules.Length);
         var modules = new ListObject(call.Meter);
-        foreach (ModuleObject module in call.Machine.ImportedModules) modules.Add(call.Meter, module);
+        foreach (ModuleObject module in call.Machine.ImportedModules)
+            modules.Add(call.Meter, module);
         return modules;
     }
 
@@ -74,9 +102,13 @@ internal static class SysMembers
     [Bounded("It copies at most MaxLoggerLength and MaxMessageLength characters.")]
     private static Value Log(ref NativeCall call)
     {
-        const int MaxLoggerLength = 200, MaxMessageLength = 8192;
+        const int MaxLoggerLength = 200,
+            MaxMessageLength = 8192;
         (string logger, string message) = (call.String(1), call.String(2));
-        (logger, message) = (logger[..Math.Min(logger.Length, MaxLoggerLength)], message[..Math.Min(message.Length, MaxMessageLength)]);
+        (logger, message) = (
+            logger[..Math.Min(logger.Length, MaxLoggerLength)],
+            message[..Math.Min(message.Length, MaxMessageLength)]
+        );
         call.Work(16 + logger.Length + message.Length);
         call.Machine.Log(new VmEffect.Log((int)Math.Clamp(call.Integer(0), 0, 100), logger, message));
         return Value.None;
@@ -95,15 +127,26 @@ internal static class SysMembers
             call.Meter.Take(TupleObject.BytesFor(6) + ValueMachine.StringBytes(line.Function.Length));
             CodePosition position = line.Position;
             long end = position.EndLine == position.Line ? position.EndColumn - 1 : line.Source.Length;
-            lines.Add(call.Meter, new TupleObject(
-                line.File, (long)position.Line, line.Function[(line.Function.LastIndexOf('.') + 1)..], line.Source, position.Column - 1L, end));
+            lines.Add(
+                call.Meter,
+                new TupleObject(
+                    line.File,
+                    (long)position.Line,
+                    line.Function[(line.Function.LastIndexOf('.') + 1)..],
+                    line.Source,
+                    position.Column - 1L,
+                    end
+                )
+            );
         }
         return lines;
     }
 
     private static ExceptionObject ChargeForTraceback(ref NativeCall call)
     {
-        ExceptionObject exception = call[0].Ref is TracebackObject traceback ? traceback.Exception : call.Object<ExceptionObject>(0);
+        ExceptionObject exception = call[0].Ref is TracebackObject traceback
+            ? traceback.Exception
+            : call.Object<ExceptionObject>(0);
         call.Meter.Loop(exception.Traceback.Count);
         return exception;
     }
@@ -118,14 +161,16 @@ internal static class SysMembers
     /// <summary>Returns (code, line, source line) for each frame of user code, innermost first.</summary>
     private static Value Calls(ref NativeCall call)
     {
-        if (call[0].Ref is not (TracebackObject or GeneratorObject)) call.Meter.Loop(call.Machine.Depth);
+        if (call[0].Ref is not (TracebackObject or GeneratorObject))
+            call.Meter.Loop(call.Machine.Depth);
         var calls = new ListObject(call.Meter);
         foreach ((int function, int instruction) in call.Machine.CallsOf(call[0]))
         {
             call.Work(4);
             FunctionBody body = call.Machine.Program.Functions[function];
             ModuleCode module = call.Machine.Program.SourceOf(body.Code);
-            if (module.IsLibrary) continue;
+            if (module.IsLibrary)
+                continue;
             int line = body.PositionOf(instruction).Line;
             call.Meter.Take(TupleObject.BytesFor(3) + ValueMachine.IteratorBytes);
             calls.Add(call.Meter, new TupleObject(new CodeObject(body), line, call.NewString(module.LineOf(line))));
@@ -137,13 +182,16 @@ internal static class SysMembers
     {
         ListObject names = call.Machine.ListNames(call[1]);
         call.Work(Suggestion.WorkFor(call.String(0), names.Count));
-        return Suggestion.For(call.String(0), names.Array.Take(names.Count).Select(name => name.String!)) is { } near ? near : Value.None;
+        return Suggestion.For(call.String(0), names.Array.Take(names.Count).Select(name => name.String!)) is { } near
+            ? near
+            : Value.None;
     }
 
     private static Value SetRecursionLimit(ref NativeCall call)
     {
         long limit = call.Integer(0);
-        if (limit < 1) return call.Raise(ErrorKind.ValueError, "recursion limit must be greater or equal than 1");
+        if (limit < 1)
+            return call.Raise(ErrorKind.ValueError, "recursion limit must be greater or equal than 1");
         call.Work(call.Machine.Depth / 4);
         call.Machine.LimitRecursion((int)Math.Min(limit, ValueMachine.MaxRecursion));
         return Value.None;

@@ -3,50 +3,60 @@ using System.Runtime.CompilerServices;
 namespace Iridium.Vm.Values;
 
 /// <remarks>
-/// The most frequent built-in functions and methods, for arguments that make them cost no more than the call. Each takes the machine,
-/// the first argument and the number of arguments, whether it needs them or not, so that the JIT calls them all alike.
+/// The most frequent built-in functions and methods, for arguments that make them cost no more than the call. Each
+/// takes the machine, the first argument and the number of arguments, whether it needs them or not, so that the JIT
+/// calls them all alike.
 /// </remarks>
 internal static unsafe partial class FastPaths
 {
-    /// <summary>The most arguments of <c>min</c> and <c>max</c>, and classes of <c>isinstance</c>, that are free.</summary>
+    /// <summary>
+    /// The most arguments of <c>min</c> and <c>max</c>, and classes of <c>isinstance</c>, that are free.
+    /// </summary>
     private const int FreeArguments = 6;
 
     /// <summary>Returns the method that implements a built-in for a number of arguments, or null.</summary>
-    public static string? NameOf(FastPath function, int count) => !Accepts(function, count) ? null : function switch
-    {
-        FastPath.Append => nameof(ListAppend),
-        FastPath.Length => nameof(Length),
-        FastPath.IsInstance => nameof(IsInstance),
-        FastPath.DictGet => nameof(DictGet),
-        FastPath.SetAdd => nameof(SetAdd),
-        FastPath.ListPop => nameof(ListPop),
-        FastPath.Absolute => nameof(Absolute),
-        FastPath.Minimum => nameof(Minimum),
-        _ => nameof(Maximum),
-    };
+    public static string? NameOf(FastPath function, int count) =>
+        !Accepts(function, count)
+            ? null
+            : function switch
+            {
+                FastPath.Append => nameof(ListAppend),
+                FastPath.Length => nameof(Length),
+                FastPath.IsInstance => nameof(IsInstance),
+                FastPath.DictGet => nameof(DictGet),
+                FastPath.SetAdd => nameof(SetAdd),
+                FastPath.ListPop => nameof(ListPop),
+                FastPath.Absolute => nameof(Absolute),
+                FastPath.Minimum => nameof(Minimum),
+                _ => nameof(Maximum),
+            };
 
-    public static Value CallBuiltIn(ValueMachine machine, FastPath function, ref Value first, int count) => !Accepts(function, count) ? default : function switch
-    {
-        FastPath.Append => ListAppend(machine, ref first, count),
-        FastPath.Length => Length(machine, ref first, count),
-        FastPath.IsInstance => IsInstance(machine, ref first, count),
-        FastPath.DictGet => DictGet(machine, ref first, count),
-        FastPath.SetAdd => SetAdd(machine, ref first, count),
-        FastPath.ListPop => ListPop(machine, ref first, count),
-        FastPath.Absolute => Absolute(machine, ref first, count),
-        FastPath.Minimum => Minimum(machine, ref first, count),
-        _ => Maximum(machine, ref first, count),
-    };
+    public static Value CallBuiltIn(ValueMachine machine, FastPath function, ref Value first, int count) =>
+        !Accepts(function, count)
+            ? default
+            : function switch
+            {
+                FastPath.Append => ListAppend(machine, ref first, count),
+                FastPath.Length => Length(machine, ref first, count),
+                FastPath.IsInstance => IsInstance(machine, ref first, count),
+                FastPath.DictGet => DictGet(machine, ref first, count),
+                FastPath.SetAdd => SetAdd(machine, ref first, count),
+                FastPath.ListPop => ListPop(machine, ref first, count),
+                FastPath.Absolute => Absolute(machine, ref first, count),
+                FastPath.Minimum => Minimum(machine, ref first, count),
+                _ => Maximum(machine, ref first, count),
+            };
 
     [MethodImpl(Inlined)]
-    private static bool Accepts(FastPath function, int count) => function switch
-    {
-        FastPath.Length or FastPath.ListPop or FastPath.Absolute => count == 1,
-        FastPath.Append or FastPath.IsInstance or FastPath.SetAdd => count == 2,
-        FastPath.DictGet => count is 2 or 3,
-        FastPath.Minimum or FastPath.Maximum => count is >= 2 and <= FreeArguments,
-        _ => false,
-    };
+    private static bool Accepts(FastPath function, int count) =>
+        function switch
+        {
+            FastPath.Length or FastPath.ListPop or FastPath.Absolute => count == 1,
+            FastPath.Append or FastPath.IsInstance or FastPath.SetAdd => count == 2,
+            FastPath.DictGet => count is 2 or 3,
+            FastPath.Minimum or FastPath.Maximum => count is >= 2 and <= FreeArguments,
+            _ => false,
+        };
 
     private static Value ListAppend(ValueMachine machine, ref Value self, int _) =>
         self.Ref is ListObject list && TryAppend(machine, list, ref Unsafe.Add(ref self, 1)) ? Value.None : default;
@@ -55,7 +65,8 @@ internal static unsafe partial class FastPaths
     [MethodImpl(Inlined)]
     public static bool TryAppend(ValueMachine machine, ListObject list, ref Value item)
     {
-        if (list.Length == list.Array.Length && !list.TryGrowFreely(machine.Meter)) return false;
+        if (list.Length == list.Array.Length && !list.TryGrowFreely(machine.Meter))
+            return false;
         Initialize(ref list.Array[list.Length++], item);
         return true;
     }
@@ -63,44 +74,67 @@ internal static unsafe partial class FastPaths
     [MethodImpl(Inlined)]
     private static Value Length(ValueMachine machine, ref Value source, int _)
     {
-        long length = source.Ref is ListObject list && list.Shape == machine.ListShape ? list.Length : LengthOfOther(machine, source);
+        long length =
+            source.Ref is ListObject list && list.Shape == machine.ListShape
+                ? list.Length
+                : LengthOfOther(machine, source);
         return length >= 0 ? new Value(Value.IntegerTag, length) : default;
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static int LengthOfOther(ValueMachine machine, Value source) => source.Ref is string text ? machine.Meter.CodePoints.IsSimple(text) ? text.Length : -1
-        : source.Object is { } item && !item.Class.Has(ClassTraits.Length) ? item.PlainLength : -1;
+    private static int LengthOfOther(ValueMachine machine, Value source) =>
+        source.Ref is string text
+            ? machine.Meter.CodePoints.IsSimple(text)
+                ? text.Length
+                : -1
+            : source.Object is { } item && !item.Class.Has(ClassTraits.Length)
+                ? item.PlainLength
+                : -1;
 
     [Bounded("It tests at most FreeArguments classes.")]
     private static Value IsInstance(ValueMachine _, ref Value value, int __)
     {
         ClassObject own = Classes.Of(value);
         ref Value wanted = ref Unsafe.Add(ref value, 1);
-        if (own.OverridesClass || own == Classes.Method || own.WorkToFind("") > 0) return default;
-        if (wanted.Ref == own) return true;
-        ReadOnlySpan<Value> classes = wanted.Ref is TupleObject { Count: <= FreeArguments } several ? several.Items : new(ref wanted);
+        if (own.OverridesClass || own == Classes.Method || own.WorkToFind("") > 0)
+            return default;
+        if (wanted.Ref == own)
+            return true;
+        ReadOnlySpan<Value> classes = wanted.Ref is TupleObject { Count: <= FreeArguments } several
+            ? several.Items
+            : new(ref wanted);
         foreach (Value one in classes)
         {
             // A metaclass can have its own test, but it is not asked about the exact class.
-            if (one.Ref is not ClassObject type || type != own && type.Class != Classes.Type) return default;
-            if (own.IsSubclassOf(type)) return true;
+            if (one.Ref is not ClassObject type || type != own && type.Class != Classes.Type)
+                return default;
+            if (own.IsSubclassOf(type))
+                return true;
         }
         return false;
     }
 
     private static Value DictGet(ValueMachine _, ref Value self, int count)
     {
-        if (self.Ref is not DictObject dict) return default;
+        if (self.Ref is not DictObject dict)
+            return default;
         int index = dict.FindFast(ref Unsafe.Add(ref self, 1));
-        return index >= 0 ? dict.ItemAt(index) : index != -1 ? default : count == 3 ? Unsafe.Add(ref self, 2) : Value.None;
+        return index >= 0 ? dict.ItemAt(index)
+            : index != -1 ? default
+            : count == 3 ? Unsafe.Add(ref self, 2)
+            : Value.None;
     }
 
     private static Value SetAdd(ValueMachine machine, ref Value self, int _) =>
-        self.Ref is SetObject { IsFrozen: false } set && set.TryPutFast(machine.Meter, ref Unsafe.Add(ref self, 1), default) ? Value.None : default;
+        self.Ref is SetObject { IsFrozen: false } set
+        && set.TryPutFast(machine.Meter, ref Unsafe.Add(ref self, 1), default)
+            ? Value.None
+            : default;
 
     private static Value ListPop(ValueMachine _, ref Value self, int __)
     {
-        if (self.Ref is not ListObject { Length: > 0 } list) return default;
+        if (self.Ref is not ListObject { Length: > 0 } list)
+            return default;
         ref Value last = ref list.Array[--list.Length];
         Value result = last;
         last = default;
@@ -108,7 +142,9 @@ internal static unsafe partial class FastPaths
     }
 
     private static Value Absolute(ValueMachine _, ref Value number, int __) =>
-        number.IsInteger && number.Bits != long.MinValue ? (Value)Math.Abs(number.Bits) : number.IsFloat ? (Value)Math.Abs(number.Float) : default;
+        number.IsInteger && number.Bits != long.MinValue ? (Value)Math.Abs(number.Bits)
+        : number.IsFloat ? (Value)Math.Abs(number.Float)
+        : default;
 
     private static Value Minimum(ValueMachine _, ref Value first, int count) => Choose(ref first, count, Less);
 
@@ -123,8 +159,10 @@ internal static unsafe partial class FastPaths
         for (int index = 1; index < count; index++)
         {
             int relation = Relate(ref Unsafe.Add(ref first, index), ref best, isEquality: false);
-            if (relation == Unknown) return default;
-            if (relation == better) best = ref Unsafe.Add(ref first, index);
+            if (relation == Unknown)
+                return default;
+            if (relation == better)
+                best = ref Unsafe.Add(ref first, index);
         }
         return best;
     }

@@ -2,7 +2,9 @@ using System.Runtime.CompilerServices;
 
 namespace Iridium.Vm.Values;
 
-/// <summary>Python's operations on 64-bit integers, and the tests of whether their results fit. Both engines inline them.</summary>
+/// <summary>
+/// Python's operations on 64-bit integers, and the tests of whether their results fit. Both engines inline them.
+/// </summary>
 internal static class Integers
 {
     private const MethodImplOptions Inlined = MethodImplOptions.AggressiveInlining;
@@ -14,7 +16,8 @@ internal static class Integers
     public static bool CanSubtract(long x, long y) => ((x ^ y) & (x ^ (x - y))) >= 0;
 
     [MethodImpl(Inlined)]
-    public static bool CanMultiply(long x, long y) => (ulong)((x - int.MinValue) | (y - int.MinValue)) <= uint.MaxValue || ProductFits(x, y);
+    public static bool CanMultiply(long x, long y) =>
+        (ulong)((x - int.MinValue) | (y - int.MinValue)) <= uint.MaxValue || ProductFits(x, y);
 
     /// <summary>Whether <see cref="FloorDivide"/> and <see cref="Remainder"/> apply.</summary>
     [MethodImpl(Inlined)]

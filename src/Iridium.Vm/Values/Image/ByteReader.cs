@@ -22,7 +22,8 @@ internal class ByteReader(ReadOnlyMemory<byte> bytes)
         {
             byte part = Byte();
             number |= (ulong)(part & 0x7F) << shift;
-            if (part < 0x80) return (long)number;
+            if (part < 0x80)
+                return (long)number;
         }
         throw Invalid("an unterminated number");
     }
@@ -31,7 +32,9 @@ internal class ByteReader(ReadOnlyMemory<byte> bytes)
     public int Number(int maximum, string what)
     {
         long number = Number();
-        return number >= 0 && number <= maximum ? (int)number : throw Invalid($"{what} {number}; the largest is {maximum}");
+        return number >= 0 && number <= maximum
+            ? (int)number
+            : throw Invalid($"{what} {number}; the largest is {maximum}");
     }
 
     /// <summary>Reads the count of the following items, each of which takes at least one byte.</summary>
@@ -50,7 +53,8 @@ internal class ByteReader(ReadOnlyMemory<byte> bytes)
     public string Text()
     {
         long marked = Number();
-        if ((marked & 1) == 0) return Encoding.UTF8.GetString(Take(marked >> 1));
+        if ((marked & 1) == 0)
+            return Encoding.UTF8.GetString(Take(marked >> 1));
         ReadOnlySpan<byte> units = Take(marked >> 2 << 1);
         return string.Create(units.Length / 2, units, static (text, from) =>
         {
@@ -63,7 +67,8 @@ internal class ByteReader(ReadOnlyMemory<byte> bytes)
 
     private ReadOnlySpan<byte> Take(long count)
     {
-        if (count < 0 || count > Left) throw Invalid("fewer bytes than it declares");
+        if (count < 0 || count > Left)
+            throw Invalid("fewer bytes than it declares");
         _at += (int)count;
         return bytes.Span.Slice(_at - (int)count, (int)count);
     }

@@ -30,8 +30,10 @@ internal class ByteWriter(int capacity = 256, int maxBuffered = int.MaxValue)
 
     public void Byte(byte value)
     {
-        if (Length < _bytes.Length) _bytes[Length++] = value;
-        else Take(1)[0] = value;
+        if (Length < _bytes.Length)
+            _bytes[Length++] = value;
+        else
+            Take(1)[0] = value;
     }
 
     /// <summary>Writes bytes without a length prefix.</summary>
@@ -40,7 +42,8 @@ internal class ByteWriter(int capacity = 256, int maxBuffered = int.MaxValue)
     public void Number(long number)
     {
         ulong rest = (ulong)number;
-        for (; rest >= 0x80; rest >>= 7) Byte((byte)(rest | 0x80));
+        for (; rest >= 0x80; rest >>= 7)
+            Byte((byte)(rest | 0x80));
         Byte((byte)rest);
     }
 
@@ -52,7 +55,8 @@ internal class ByteWriter(int capacity = 256, int maxBuffered = int.MaxValue)
     public void Bytes(ReadOnlySpan<byte> bytes)
     {
         Number(bytes.Length);
-        if (!Drops(bytes.Length)) bytes.CopyTo(Take(bytes.Length));
+        if (!Drops(bytes.Length))
+            bytes.CopyTo(Take(bytes.Length));
     }
 
     public void Text(string text)
@@ -60,33 +64,40 @@ internal class ByteWriter(int capacity = 256, int maxBuffered = int.MaxValue)
         if (Ascii.IsValid(text))
         {
             Number((long)text.Length << 1);
-            if (!Drops(text.Length)) Ascii.FromUtf16(text, Take(text.Length), out _);
+            if (!Drops(text.Length))
+                Ascii.FromUtf16(text, Take(text.Length), out _);
             return;
         }
         if (IsWellFormed(text))
         {
             int length = Encoding.UTF8.GetByteCount(text);
             Number((long)length << 1);
-            if (!Drops(length)) Encoding.UTF8.GetBytes(text, Take(length));
+            if (!Drops(length))
+                Encoding.UTF8.GetBytes(text, Take(length));
             return;
         }
         Number(((long)text.Length << 2) | 1);
-        if (Drops(2L * text.Length)) return;
+        if (Drops(2L * text.Length))
+            return;
         Span<byte> to = Take(2 * text.Length);
-        for (int index = 0; index < text.Length; index++) BinaryPrimitives.WriteUInt16LittleEndian(to[(2 * index)..], text[index]);
+        for (int index = 0; index < text.Length; index++)
+            BinaryPrimitives.WriteUInt16LittleEndian(to[(2 * index)..], text[index]);
     }
 
     private bool Drops(long count)
     {
-        if (count <= maxBuffered) return false;
+        if (count <= maxBuffered)
+            return false;
         _dropped += count;
         return true;
     }
 
     private Span<byte> Take(int count)
     {
-        if (Length + (long)count > maxBuffered) (_dropped, Length) = (TotalLength, 0);
-        if (Length + count > _bytes.Length) Array.Resize(ref _bytes, Math.Max(2 * _bytes.Length, Length + count));
+        if (Length + (long)count > maxBuffered)
+            (_dropped, Length) = (TotalLength, 0);
+        if (Length + count > _bytes.Length)
+            Array.Resize(ref _bytes, Math.Max(2 * _bytes.Length, Length + count));
         Length += count;
         return _bytes.AsSpan(Length - count, count);
     }
@@ -95,8 +106,10 @@ internal class ByteWriter(int capacity = 256, int maxBuffered = int.MaxValue)
     {
         for (int index = text.AsSpan().IndexOfAnyInRange('\uD800', '\uDFFF'); (uint)index < (uint)text.Length; index++)
         {
-            if (!char.IsSurrogate(text[index])) continue;
-            if (!CodePoints.IsPair(text, index)) return false;
+            if (!char.IsSurrogate(text[index]))
+                continue;
+            if (!CodePoints.IsPair(text, index))
+                return false;
             index++;
         }
         return true;

@@ -13,7 +13,8 @@ internal static class CodeDecoder
         for (int index = 0; index < ops.Length; index++)
         {
             ops[index] = Decode(code.Slice(index * InstructionBytes, InstructionBytes), index);
-            if (HasCache(ops[index].Plain)) ops[index].E = firstCache++;
+            if (HasCache(ops[index].Plain))
+                ops[index].E = firstCache++;
         }
     }
 

@@ -6,7 +6,9 @@ namespace Iridium.Vm.Values;
 /// <summary>The run-time data that the interpreter needs to call a function.</summary>
 internal sealed unsafe class FunctionBody(int number, FunctionCode code)
 {
-    /// <summary>From this number of registers on, resuming a generator takes longer than its instructions pay for.</summary>
+    /// <summary>
+    /// From this number of registers on, resuming a generator takes longer than its instructions pay for.
+    /// </summary>
     private const int WideFrame = 48;
 
     /// <summary>
@@ -26,10 +28,15 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     /// <summary>The fuel for copying the captured cells into a frame. It is 0 for an ordinary closure.</summary>
     public readonly int CellsFuel = code.Captures.Length / 32 * 2;
 
-    /// <summary>The fuel for copying a generator's registers into compiled code and back. It is 0 for an ordinary generator.</summary>
+    /// <summary>
+    /// The fuel for copying a generator's registers into compiled code and back. It is 0 for an ordinary generator.
+    /// </summary>
     public readonly int ResumeFuel = code.Registers / WideFrame * 8;
 
-    /// <summary>Whether a call can cost more than its instruction. Fast paths charge nothing, so they must leave it to the machine.</summary>
+    /// <summary>
+    /// Whether a call can cost more than its instruction. Fast paths charge nothing, so they must leave it to the
+    /// machine.
+    /// </summary>
     public bool HasCallPrice => (KeywordFuel | CellsFuel) != 0;
 
     public Op* Start;
@@ -43,7 +50,9 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     /// <summary>The type of the object that a call creates, if this is a generator or coroutine.</summary>
     public ClassObject GeneratorType = null!;
 
-    /// <summary>The number of instructions with which a class body binds a name. It is known once the code is decoded.</summary>
+    /// <summary>
+    /// The number of instructions with which a class body binds a name. It is known once the code is decoded.
+    /// </summary>
     public int NameAssignments { get; private set; }
 
     /// <summary>Null until the function is warm.</summary>
@@ -52,12 +61,20 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     /// <summary>The JIT-compiled code, once the function is hot.</summary>
     public CompiledBody? Compiled;
 
-    /// <summary>The compiled code if other compiled code can call it, or resume its generators, directly; otherwise null.</summary>
-    public BodyCode? CallCode, ResumeCode;
+    /// <summary>
+    /// The compiled code if other compiled code can call it, or resume its generators, directly; otherwise null.
+    /// </summary>
+    public BodyCode? CallCode,
+        ResumeCode;
 
-    /// <summary>Whether a call can bind its arguments and push a frame at no extra price. Stars that collect must end the signature.</summary>
+    /// <summary>
+    /// Whether a call can bind its arguments and push a frame at no extra price. Stars that collect must end the
+    /// signature.
+    /// </summary>
     public bool AllowsDirectCalls =>
-        !MakesGenerator && !HasCallPrice && (BindsFreely || Code.TakesRest && FirstCell == Positional + (Code.TakesKeywords ? 2 : 1));
+        !MakesGenerator
+        && !HasCallPrice
+        && (BindsFreely || Code.TakesRest && FirstCell == Positional + (Code.TakesKeywords ? 2 : 1));
 
     /// <summary>Whether this is a generator that can be resumed and suspended at no extra price.</summary>
     public bool AllowsDirectResumption => Code.IsGenerator && !Code.IsCoroutine && ResumeFuel == 0;
@@ -85,7 +102,9 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     /// <summary>The number of parameters that can be passed by position.</summary>
     public readonly int Positional = code.Positional;
 
-    /// <summary>Whether binding arguments is free and allocates nothing: the signature is short and has no stars that collect.</summary>
+    /// <summary>
+    /// Whether binding arguments is free and allocates nothing: the signature is short and has no stars that collect.
+    /// </summary>
     public bool BindsFreely => KeywordFuel == 0 && !_collects;
 
     public readonly bool MakesGenerator = code.IsGenerator || code.IsCoroutine;
@@ -93,7 +112,9 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     /// <summary>Whether the function has a name with the <see cref="ValueMachine.ResumablePrefix"/>.</summary>
     public readonly bool MayRewind = code.Name.StartsWith(ValueMachine.ResumablePrefix, StringComparison.Ordinal);
 
-    /// <summary>Whether this is a generator whose saved registers matter only once it is suspended. See <see cref="LoopBody"/>.</summary>
+    /// <summary>
+    /// Whether this is a generator whose saved registers matter only once it is suspended. See <see cref="LoopBody"/>.
+    /// </summary>
     public bool MayYieldInPlace => AllowsDirectResumption && !MayRewind;
 
     /// <summary>The index of the function's first inline cache.</summary>
@@ -110,25 +131,30 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Prepare()
     {
-        if (!_isReady) Decode();
+        if (!_isReady)
+            Decode();
     }
 
     private void Decode()
     {
         lock (this)
         {
-            if (_isReady) return;
+            if (_isReady)
+                return;
             var ops = new Span<Op>(Start, Code.Length);
             CodeDecoder.Decode(Program.BytesOf(Code), ops, FirstCache);
-            foreach (ref Op op in ops) NameAssignments += op.Plain == Opcode.Setname ? 1 : 0;
+            foreach (ref Op op in ops)
+                NameAssignments += op.Plain == Opcode.Setname ? 1 : 0;
             _live = Liveness.Of(this);
-            if (MakesGenerator && _live is not null) _kept = CountKept(_live);
+            if (MakesGenerator && _live is not null)
+                _kept = CountKept(_live);
             Specializer.Specialize(ops, Program.Constants, _live, MayRewind);
             _isReady = true;
             bool isPlain = Code.Parameters.Length == Code.Positional && CellsFuel == 0 && !MakesGenerator;
             // Only now can a call take the fast path.
             Volatile.Write(ref PlainArguments, isPlain ? Code.Positional : -1);
-            if (CompilesAll) Compile();
+            if (CompilesAll)
+                Compile();
         }
     }
 
@@ -136,16 +162,19 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     internal void Compile()
     {
         Prepare();
-        if (Code.Length <= BodyCompiler.MaxInstructions) (Tiering ??= new Tiering(this)).Compile(isFinal: true, isWhole: true);
+        if (Code.Length <= BodyCompiler.MaxInstructions)
+            (Tiering ??= new Tiering(this)).Compile(isFinal: true, isWhole: true);
     }
 
     /// <summary>Begins to collect type feedback, unless the function cannot be compiled.</summary>
     public void StartTiering()
     {
-        if (!_isReady || Code.Length > BodyCompiler.MaxLength) return;
+        if (!_isReady || Code.Length > BodyCompiler.MaxLength)
+            return;
         lock (this)
         {
-            if (Tiering is not null) return;
+            if (Tiering is not null)
+                return;
             var tiering = new Tiering(this);
             Tiering = tiering;
             // Other threads might be running the function. One that sees a changed instruction must also see this.
@@ -170,14 +199,24 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     {
         Op* op = Start + instruction;
         // After an uncaught exception has been described, the instruction that raised it is the current one again.
-        if (op->A != register * Op.Bytes || waits is ReturnKind.Report or ReturnKind.Exit) return IsLive(instruction, register);
+        if (op->A != register * Op.Bytes || waits is ReturnKind.Report or ReturnKind.Exit)
+            return IsLive(instruction, register);
         // During __init__, the callee's register holds the new object. Otherwise the callee is dead.
         return waits == ReturnKind.Construct || op->Plain != Opcode.Callv && IsLive(instruction, register);
     }
 
-    /// <summary>Whether a generator that is suspended at an instruction needs a register. The item that it has yielded is usually dead.</summary>
-    public bool IsKept(int instruction, int register) => register < Variables || IsLive(instruction, register)
-        && (Start[instruction].Plain != Opcode.Yield || Code.Handlers.Length > 0 || IsLive(instruction + 1, register) && Start[instruction].A != register * Op.Bytes);
+    /// <summary>
+    /// Whether a generator that is suspended at an instruction needs a register. The item that it has yielded is
+    /// usually dead.
+    /// </summary>
+    public bool IsKept(int instruction, int register) =>
+        register < Variables
+        || IsLive(instruction, register)
+            && (
+                Start[instruction].Plain != Opcode.Yield
+                || Code.Handlers.Length > 0
+                || IsLive(instruction + 1, register) && Start[instruction].A != register * Op.Bytes
+            );
 
     /// <summary>
     /// Returns the number of leading registers that a generator suspended at an instruction must keep.
@@ -188,7 +227,8 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     public void ClearDead(Value[] registers, int instruction)
     {
         for (int register = Variables; register < registers.Length; register++)
-            if (!IsKept(instruction, register)) registers[register] = default;
+            if (!IsKept(instruction, register))
+                registers[register] = default;
     }
 
     /// <summary>Returns the source position of an instruction.</summary>
@@ -198,8 +238,10 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
         while (low < high)
         {
             int middle = (low + high) / 2;
-            if (Code.Positions[middle].Instruction > instruction) high = middle;
-            else low = middle + 1;
+            if (Code.Positions[middle].Instruction > instruction)
+                high = middle;
+            else
+                low = middle + 1;
         }
         return low == 0 ? default : Code.Positions[low - 1];
     }
@@ -210,7 +252,8 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
         for (int instruction = 0; instruction < kept.Length; instruction++)
         {
             int count = Math.Clamp(live[instruction].End, Variables, Registers);
-            while (count > Variables && !IsKept(instruction, count - 1)) count--;
+            while (count > Variables && !IsKept(instruction, count - 1))
+                count--;
             kept[instruction] = (byte)count;
         }
         return kept;
@@ -219,7 +262,8 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     private static int CountVariables(FunctionCode code)
     {
         int count = code.Parameters.Length + code.Captures.Length;
-        foreach ((_, byte register) in code.Variables) count = Math.Max(count, register + 1);
+        foreach ((_, byte register) in code.Variables)
+            count = Math.Max(count, register + 1);
         return Math.Max(count, (code.Kind & FunctionKind.ClassBody) != 0 ? 1 : 0);
     }
 }

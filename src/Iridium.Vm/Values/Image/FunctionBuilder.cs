@@ -73,7 +73,8 @@ internal sealed class FunctionBuilder
     /// <summary>Sets the source position of the following instructions.</summary>
     public void At(int line, int column, int endLine, int endColumn)
     {
-        if (_positions.Count > 0 && _positions[^1].Instruction == Length) _positions.RemoveAt(_positions.Count - 1);
+        if (_positions.Count > 0 && _positions[^1].Instruction == Length)
+            _positions.RemoveAt(_positions.Count - 1);
         _positions.Add(new CodePosition(Length, line, column, endLine, endColumn));
     }
 
@@ -96,7 +97,8 @@ internal sealed class FunctionBuilder
         foreach (var handler in _handlers)
         {
             (int first, int end) = (AddressOf(handler.First), AddressOf(handler.End));
-            if (first < end) handlers.Add(new HandlerRange(first, end, AddressOf(handler.Handler), handler.Register));
+            if (first < end)
+                handlers.Add(new HandlerRange(first, end, AddressOf(handler.Handler), handler.Register));
         }
         _code = code with { Length = Length, Positions = [.. _positions], Handlers = [.. handlers] };
     }
@@ -108,7 +110,8 @@ internal sealed class FunctionBuilder
         _code = code;
     }
 
-    private int AddressOf(CodeLabel label) => _labels[label.Number] is >= 0 and var place
-        ? place
-        : throw new InvalidOperationException($"Label {label.Number} of function {Number} stands nowhere.");
+    private int AddressOf(CodeLabel label) =>
+        _labels[label.Number] is >= 0 and var place
+            ? place
+            : throw new InvalidOperationException($"Label {label.Number} of function {Number} stands nowhere.");
 }

@@ -17,25 +17,36 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
     {
         FunctionCode head = function.Code;
         int named = head.Parameters.Length;
-        if (named + head.Captures.Length > head.Registers || head.PositionalOnly > head.Positional
+        if (
+            named + head.Captures.Length > head.Registers
+            || head.PositionalOnly > head.Positional
             || head.Positional + (head.TakesRest ? 1 : 0) + (head.TakesKeywords ? 1 : 0) > named
             || (uint)(head.Documentation + 1) > (uint)constants.Length
             || (uint)(head.Defaults + 1) > (uint)constants.Length
-            || head.Defaults >= 0 && constants[head.Defaults].Ref is not TupleObject)
+            || head.Defaults >= 0 && constants[head.Defaults].Ref is not TupleObject
+        )
             throw Invalid(ImageErrorKind.Data, head, 0, "has inconsistent parameters");
-        foreach ((_, byte register) in head.Variables) CheckRegister(head, 0, register);
+        foreach ((_, byte register) in head.Variables)
+            CheckRegister(head, 0, register);
         foreach (HandlerRange range in head.Handlers)
         {
-            if (range.First < 0 || range.First > range.End || range.End > head.Length || (uint)range.Handler >= (uint)head.Length)
+            if (
+                range.First < 0
+                || range.First > range.End
+                || range.End > head.Length
+                || (uint)range.Handler >= (uint)head.Length
+            )
                 throw Invalid(ImageErrorKind.Target, head, 0, "has a handler outside of its code");
             CheckRegister(head, range.Handler, range.Register);
         }
-        if (head.Length == 0) throw Invalid(ImageErrorKind.CodeLength, head, 0, "has no code");
+        if (head.Length == 0)
+            throw Invalid(ImageErrorKind.CodeLength, head, 0, "has no code");
         int caches = 0;
         for (int index = 0; index < head.Length; index++)
         {
             Verify(head, index, code.Slice(index * InstructionBytes, InstructionBytes));
-            if (CodeDecoder.HasCache((Opcode)code[index * InstructionBytes])) caches++;
+            if (CodeDecoder.HasCache((Opcode)code[index * InstructionBytes]))
+                caches++;
         }
         if ((Opcode)code[^InstructionBytes] is not (Opcode.Return or Opcode.Jump or Opcode.Raise or Opcode.Reraise))
             throw Invalid(ImageErrorKind.Target, head, head.Length - 1, "runs past the end of the function");
@@ -45,7 +56,12 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
     private void Verify(FunctionCode head, int index, ReadOnlySpan<byte> bytes)
     {
         if (InstructionSet.Find(bytes[0], version: 2) is not { } row)
-            throw Invalid(ImageErrorKind.UnknownInstruction, head, index, $"has opcode {bytes[0]}, which version 2 does not have");
+            throw Invalid(
+                ImageErrorKind.UnknownInstruction,
+                head,
+                index,
+                $"has opcode {bytes[0]}, which version 2 does not have"
+            );
         foreach (Operand operand in row.Form.Operands)
         {
             long value = operand.Read(bytes);
@@ -55,11 +71,18 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
                     CheckRegister(head, index, (int)value);
                     break;
                 case OperandKind.Constant when row.Opcode == Opcode.Callv:
-                    if (value != -1) CheckNames(head, index, value, count: bytes[2]);
+                    if (value != -1)
+                        CheckNames(head, index, value, count: bytes[2]);
                     break;
-                case OperandKind.Constant when (ulong)value >= (ulong)constants.Length
-                    || row.Opcode != Opcode.Const && constants[value].String is null:
-                    throw Invalid(ImageErrorKind.Data, head, index, $"names constant {value}, which is missing or not a string");
+                case OperandKind.Constant
+                    when (ulong)value >= (ulong)constants.Length
+                        || row.Opcode != Opcode.Const && constants[value].String is null:
+                    throw Invalid(
+                        ImageErrorKind.Data,
+                        head,
+                        index,
+                        $"names constant {value}, which is missing or not a string"
+                    );
                 case OperandKind.Global when (ulong)value >= (ulong)globals:
                     throw Invalid(ImageErrorKind.Data, head, index, $"names global {value} of {globals}");
                 case OperandKind.Function:
@@ -69,24 +92,36 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
                     throw Invalid(ImageErrorKind.Target, head, index, $"goes to {value} of {head.Length} instructions");
             }
         }
-        (int first, long count) = Span(row.Opcode, bytes[1], bytes[2], bytes[3], row.Form.Operands.Count > 2 ? ReadD(bytes) : 0);
+        (int first, long count) = Span(
+            row.Opcode,
+            bytes[1],
+            bytes[2],
+            bytes[3],
+            row.Form.Operands.Count > 2 ? ReadD(bytes) : 0
+        );
         if (count < 0 || first + count > head.Registers)
-            throw Invalid(ImageErrorKind.Register, head, index, $"needs {count} registers from {first} on, of {head.Registers}");
+            throw Invalid(
+                ImageErrorKind.Register,
+                head,
+                index,
+                $"needs {count} registers from {first} on, of {head.Registers}"
+            );
     }
 
     /// <summary>Returns the register range that an instruction uses implicitly.</summary>
-    private static (int First, long Count) Span(Opcode opcode, int a, int b, int c, int d) => opcode switch
-    {
-        Opcode.Callv => (a, 1 + b + (c != 0 ? 1 : 0)),
-        Opcode.Callx => (a, 3),
-        Opcode.Method or Opcode.Special => (a, 2),
-        Opcode.List or Opcode.Tuple or Opcode.Set or Opcode.Join => (b, d),
-        Opcode.Dict => (b, 2L * d),
-        Opcode.Slice => (b, 3),
-        Opcode.Unpack => (a, d),
-        Opcode.Unpackx => (a, (d & 0xFFFF) + ((long)d >> 16) + 1),
-        _ => (0, 0),
-    };
+    private static (int First, long Count) Span(Opcode opcode, int a, int b, int c, int d) =>
+        opcode switch
+        {
+            Opcode.Callv => (a, 1 + b + (c != 0 ? 1 : 0)),
+            Opcode.Callx => (a, 3),
+            Opcode.Method or Opcode.Special => (a, 2),
+            Opcode.List or Opcode.Tuple or Opcode.Set or Opcode.Join => (b, d),
+            Opcode.Dict => (b, 2L * d),
+            Opcode.Slice => (b, 3),
+            Opcode.Unpack => (a, d),
+            Opcode.Unpackx => (a, (d & 0xFFFF) + ((long)d >> 16) + 1),
+            _ => (0, 0),
+        };
 
     private static int ReadD(ReadOnlySpan<byte> bytes) =>
         System.Buffers.Binary.BinaryPrimitives.ReadInt32BigEndian(bytes[4..]);
@@ -99,19 +134,32 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
 
     private void CheckNames(FunctionCode head, int index, long constant, int count)
     {
-        if ((ulong)constant >= (ulong)constants.Length || constants[constant].Ref is not TupleObject names
-            || names.Count > count || names.Items.ToArray().Any(name => name.String is null))
-            throw Invalid(ImageErrorKind.Data, head, index, $"names its arguments by constant {constant}, which is invalid");
+        if (
+            (ulong)constant >= (ulong)constants.Length
+            || constants[constant].Ref is not TupleObject names
+            || names.Count > count
+            || names.Items.ToArray().Any(name => name.String is null)
+        )
+            throw Invalid(
+                ImageErrorKind.Data,
+                head,
+                index,
+                $"names its arguments by constant {constant}, which is invalid"
+            );
     }
 
     private void CheckFunction(FunctionCode head, int index, long number)
     {
         if ((ulong)number >= (ulong)functions.Length)
             throw Invalid(ImageErrorKind.Data, head, index, $"names function {number} of {functions.Length}");
-        foreach (byte register in functions[number].Code.Captures) CheckRegister(head, index, register);
+        foreach (byte register in functions[number].Code.Captures)
+            CheckRegister(head, index, register);
     }
 
     private static ImageException Invalid(ImageErrorKind reason, FunctionCode head, int index, string what) =>
-        new(reason, (head.Start + index) * InstructionBytes,
-            $"Instruction {index} of function {head.QualifiedName} {what}.");
+        new(
+            reason,
+            (head.Start + index) * InstructionBytes,
+            $"Instruction {index} of function {head.QualifiedName} {what}."
+        );
 }

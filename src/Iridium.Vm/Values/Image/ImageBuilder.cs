@@ -18,9 +18,7 @@ internal sealed class ImageBuilder
 
     private OwnCounts? _own;
 
-    public ImageBuilder()
-    {
-    }
+    public ImageBuilder() { }
 
     /// <summary>
     /// Creates a builder that starts with the contents of another, such as the prelude, and keeps their numbers.
@@ -44,9 +42,12 @@ internal sealed class ImageBuilder
         var image = new ImageBuilder { _own = retains ? program.Own : null };
         image._constants.AddRange(program.Constants);
         image._modules.AddRange(program.Modules);
-        foreach (GlobalCode global in program.Globals) image.Global(global.Module, global.Name);
-        foreach (FunctionBody function in program.Functions) image.NewFunction().CopyFrom(function.Code, program.BytesOf(function.Code));
-        foreach ((string name, FunctionBody function) in program.Prelude) image.AddPrelude(name, function.Number);
+        foreach (GlobalCode global in program.Globals)
+            image.Global(global.Module, global.Name);
+        foreach (FunctionBody function in program.Functions)
+            image.NewFunction().CopyFrom(function.Code, program.BytesOf(function.Code));
+        foreach ((string name, FunctionBody function) in program.Prelude)
+            image.AddPrelude(name, function.Number);
         return image;
     }
 
@@ -54,10 +55,13 @@ internal sealed class ImageBuilder
     /// <param name="value">None, a number, a string, bytes, <c>...</c>, or a tuple or frozenset of those.</param>
     public int Constant(Value value)
     {
-        if (value.Ref is HeapObject) return Add(value);
-        // A long hashes as the xor of its halves, which a script can make collide. A tuple mixes its parts with a random seed.
+        if (value.Ref is HeapObject)
+            return Add(value);
+        // A long hashes as the xor of its halves, which a script can make collide. A tuple mixes its parts with a
+        // random seed.
         (object, int, int) key = (value.Ref!, (int)value.Bits, (int)(value.Bits >> 32));
-        if (!_known.TryGetValue(key, out int number)) _known[key] = number = Add(value);
+        if (!_known.TryGetValue(key, out int number))
+            _known[key] = number = Add(value);
         return number;
     }
 
@@ -98,7 +102,8 @@ internal sealed class ImageBuilder
     {
         var to = new ImageWriter();
         to.Number(_constants.Count);
-        foreach (Value constant in _constants) to.Constant(constant);
+        foreach (Value constant in _constants)
+            to.Constant(constant);
         to.Number(_globals.Count);
         foreach ((string name, int module) in _globals)
         {
@@ -106,7 +111,8 @@ internal sealed class ImageBuilder
             to.Number(module);
         }
         to.Number(_modules.Count);
-        foreach (ModuleCode module in _modules) to.Module(module);
+        foreach (ModuleCode module in _modules)
+            to.Module(module);
         int start = 0;
         to.Number(_functions.Count);
         foreach (FunctionBuilder function in _functions)
@@ -120,9 +126,11 @@ internal sealed class ImageBuilder
             to.Text(name);
             to.Number(_prelude[name]);
         }
-        if (_own is { } own) to.Retained(own, _functions.Skip(own.Functions).Select(function => function.Code.Retained!));
+        if (_own is { } own)
+            to.Retained(own, _functions.Skip(own.Functions).Select(function => function.Code.Retained!));
         var code = new List<byte>();
-        foreach (FunctionBuilder function in _functions) code.AddRange(function.Bytes);
+        foreach (FunctionBuilder function in _functions)
+            code.AddRange(function.Bytes);
         return ImageFormat.Compose(version: 2, to.ToBytes(), [.. code]);
     }
 

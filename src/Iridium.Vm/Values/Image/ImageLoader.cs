@@ -21,17 +21,24 @@ internal static class ImageLoader
         {
             Value constant = from.Constant();
             // Intern equal strings, because names are compared by reference first.
-            if (constant.Ref is string text && !strings.TryAdd(text, text)) constant = strings[text];
+            if (constant.Ref is string text && !strings.TryAdd(text, text))
+                constant = strings[text];
             constants[index] = constant;
         }
         var globals = new GlobalCode[from.Count()];
-        foreach (ref GlobalCode global in globals.AsSpan()) global = new GlobalCode(from.Text(), (int)from.Number());
+        foreach (ref GlobalCode global in globals.AsSpan())
+            global = new GlobalCode(from.Text(), (int)from.Number());
         var modules = new ModuleCode[from.Count()];
         foreach (GlobalCode global in globals)
-            if ((uint)global.Module >= (uint)modules.Length) throw from.Invalid($"a global of module {global.Module}");
-        ILookup<int, (string, int)> slots = globals.Index().ToLookup(global => global.Item.Module, global => (global.Item.Name, global.Index));
-        for (int number = 0; number < modules.Length; number++) modules[number] = from.Module(slots[number]);
-        if (modules.Length == 0) throw from.Invalid("no module");
+            if ((uint)global.Module >= (uint)modules.Length)
+                throw from.Invalid($"a global of module {global.Module}");
+        ILookup<int, (string, int)> slots = globals
+            .Index()
+            .ToLookup(global => global.Item.Module, global => (global.Item.Name, global.Index));
+        for (int number = 0; number < modules.Length; number++)
+            modules[number] = from.Module(slots[number]);
+        if (modules.Length == 0)
+            throw from.Invalid("no module");
         var functions = new FunctionBody[from.Count()];
         int length = 0;
         for (int number = 0; number < functions.Length; number++)
@@ -41,36 +48,64 @@ internal static class ImageLoader
             length += function.Length;
         }
         var numbers = new Dictionary<string, int>();
-        for (int left = from.Count(); left > 0; left--) numbers[from.Text()] = from.Number(functions.Length - 1, "function");
+        for (int left = from.Count(); left > 0; left--)
+            numbers[from.Text()] = from.Number(functions.Length - 1, "function");
         var own = new OwnCounts(functions.Length, globals.Length, modules.Length);
-        if (!from.IsAtEnd) own = ReadRetained(from, own, functions);
-        Dictionary<string, FunctionBody> prelude = numbers.ToDictionary(entry => entry.Key, entry => functions[entry.Value]);
-        if (!from.IsAtEnd) throw from.Invalid("trailing bytes");
+        if (!from.IsAtEnd)
+            own = ReadRetained(from, own, functions);
+        Dictionary<string, FunctionBody> prelude = numbers.ToDictionary(
+            entry => entry.Key,
+            entry => functions[entry.Value]
+        );
+        if (!from.IsAtEnd)
+            throw from.Invalid("trailing bytes");
         if ((long)length * InstructionBytes != code.Length)
-            throw new ImageException(ImageErrorKind.CodeLength, 0,
-                $"The functions have {length} instructions together, and the code has {code.Length} bytes.");
+            throw new ImageException(
+                ImageErrorKind.CodeLength,
+                0,
+                $"The functions have {length} instructions together, and the code has {code.Length} bytes."
+            );
         foreach (ModuleCode module in modules)
-            if ((uint)module.Main >= (uint)functions.Length) throw from.Invalid($"a module that begins with function {module.Main}");
+            if ((uint)module.Main >= (uint)functions.Length)
+                throw from.Invalid($"a module that begins with function {module.Main}");
 
         var verifier = new FunctionVerifier(constants, globals.Length, functions);
         int caches = 0;
         foreach (FunctionBody function in functions)
         {
             function.FirstCache = caches;
-            caches += verifier.Verify(function,
-                code.Slice(function.Code.Start * InstructionBytes, function.Code.Length * InstructionBytes));
+            caches += verifier.Verify(
+                function,
+                code.Slice(function.Code.Start * InstructionBytes, function.Code.Length * InstructionBytes)
+            );
         }
-        var program = new ProgramCode(library, constants, globals, modules, functions, prelude, code.ToArray(), caches) { Own = own };
+        var program = new ProgramCode(library, constants, globals, modules, functions, prelude, code.ToArray(), caches)
+        {
+            Own = own,
+        };
         return program.HasDistinctNames ? program : throw from.Invalid("two globals or modules with the same name");
     }
 
     private static OwnCounts ReadRetained(ImageReader from, OwnCounts all, FunctionBody[] functions)
     {
-        var own = new OwnCounts(from.Number(all.Functions, "function"), from.Number(all.Globals, "global"), from.Number(all.Modules, "module"));
+        var own = new OwnCounts(
+            from.Number(all.Functions, "function"),
+            from.Number(all.Globals, "global"),
+            from.Number(all.Modules, "module")
+        );
         for (int number = own.Functions; number < functions.Length; number++)
         {
-            (int version, int firstLine) = (from.Number(int.MaxValue, "a version"), from.Number(int.MaxValue, "a line"));
-            functions[number] = new FunctionBody(number, functions[number].Code with { Retained = new RetainedSource(version, from.Module([]) with { FirstLine = firstLine }) });
+            (int version, int firstLine) = (
+                from.Number(int.MaxValue, "a version"),
+                from.Number(int.MaxValue, "a line")
+            );
+            functions[number] = new FunctionBody(
+                number,
+                functions[number].Code with
+                {
+                    Retained = new RetainedSource(version, from.Module([]) with { FirstLine = firstLine }),
+                }
+            );
         }
         return own;
     }

@@ -18,44 +18,60 @@ internal sealed class ImageReader(ReadOnlyMemory<byte> bytes) : ByteReader(bytes
     public Value Constant(int depth = 0)
     {
         Value constant = ReadConstant(depth);
-        if (constant.Ref is HeapObject item) item.Mark = HeapObject.Shared;
+        if (constant.Ref is HeapObject item)
+            item.Mark = HeapObject.Shared;
         return constant;
     }
 
     private Value ReadConstant(int depth)
     {
-        if (depth > MaxDepth) throw Invalid("tuples that are nested too deeply");
+        if (depth > MaxDepth)
+            throw Invalid("tuples that are nested too deeply");
         var kind = (ConstantKind)Byte();
         switch (kind)
         {
-            case ConstantKind.None: return Value.None;
-            case ConstantKind.False: return false;
-            case ConstantKind.True: return true;
-            case ConstantKind.Ellipsis: return SingletonObject.Ellipsis;
-            case ConstantKind.Integer: return Signed();
-            case ConstantKind.BigInteger: return Value.Of(new BigInteger(Bytes()));
-            case ConstantKind.Float: return Float();
-            case ConstantKind.Complex: return new ComplexObject(new Complex(Float(), Float()));
-            case ConstantKind.String: return Text();
-            case ConstantKind.Bytes: return new BytesObject(Bytes().ToArray());
-            case ConstantKind.Tuple: return new TupleObject(Constants(depth));
+            case ConstantKind.None:
+                return Value.None;
+            case ConstantKind.False:
+                return false;
+            case ConstantKind.True:
+                return true;
+            case ConstantKind.Ellipsis:
+                return SingletonObject.Ellipsis;
+            case ConstantKind.Integer:
+                return Signed();
+            case ConstantKind.BigInteger:
+                return Value.Of(new BigInteger(Bytes()));
+            case ConstantKind.Float:
+                return Float();
+            case ConstantKind.Complex:
+                return new ComplexObject(new Complex(Float(), Float()));
+            case ConstantKind.String:
+                return Text();
+            case ConstantKind.Bytes:
+                return new BytesObject(Bytes().ToArray());
+            case ConstantKind.Tuple:
+                return new TupleObject(Constants(depth));
             case ConstantKind.FrozenSet:
                 var set = new SetObject(_meter, isFrozen: true);
                 foreach (Value item in Constants(depth))
-                    if (item.Ref is SetObject || !TryAdd(set, item)) throw Invalid("a member that cannot be hashed");
+                    if (item.Ref is SetObject || !TryAdd(set, item))
+                        throw Invalid("a member that cannot be hashed");
                 return set;
-            default: throw Invalid($"a constant of unknown kind {(byte)kind}");
+            default:
+                throw Invalid($"a constant of unknown kind {(byte)kind}");
         }
     }
 
     /// <param name="globals">The names and slots of this module's variables.</param>
-    public ModuleCode Module(IEnumerable<(string Name, int Slot)> globals) => new(Text(), Text(), (int)Number(), null)
-    {
-        IsPackage = Number(1, "the flag") == 1,
-        IsLibrary = Number(1, "the flag") == 1,
-        Source = Number(1, "the flag") == 1 ? Text() : null,
-        Globals = [.. globals],
-    };
+    public ModuleCode Module(IEnumerable<(string Name, int Slot)> globals) =>
+        new(Text(), Text(), (int)Number(), null)
+        {
+            IsPackage = Number(1, "the flag") == 1,
+            IsLibrary = Number(1, "the flag") == 1,
+            Source = Number(1, "the flag") == 1 ? Text() : null,
+            Globals = [.. globals],
+        };
 
     /// <param name="start">The function's first instruction.</param>
     /// <param name="modules">The number of modules.</param>
@@ -80,9 +96,14 @@ internal sealed class ImageReader(ReadOnlyMemory<byte> bytes) : ByteReader(bytes
             Captures = [.. Bytes()],
             Variables = Many(from => (from.Text(), (byte)from.Number(254, "register"))),
             Handlers = Many(from => new HandlerRange(
-                (int)from.Number(), (int)from.Number(), (int)from.Number(), (byte)from.Number(254, "register"))),
+                (int)from.Number(),
+                (int)from.Number(),
+                (int)from.Number(),
+                (byte)from.Number(254, "register")
+            )),
         };
-        if (function.Captures.Length > 255) throw Invalid("a function with more cells than registers");
+        if (function.Captures.Length > 255)
+            throw Invalid("a function with more cells than registers");
         return function with { Positions = Positions() };
     }
 
@@ -93,8 +114,13 @@ internal sealed class ImageReader(ReadOnlyMemory<byte> bytes) : ByteReader(bytes
         while (positions.Count < positions.Capacity)
         {
             int line = last.Line;
-            last = new CodePosition(last.Instruction + (int)Number(), line += (int)Signed(), (int)Number(),
-                line + (int)Signed(), (int)Number());
+            last = new CodePosition(
+                last.Instruction + (int)Number(),
+                line += (int)Signed(),
+                (int)Number(),
+                line + (int)Signed(),
+                (int)Number()
+            );
             positions.Add(last);
         }
         return positions.MoveToImmutable();
@@ -103,7 +129,8 @@ internal sealed class ImageReader(ReadOnlyMemory<byte> bytes) : ByteReader(bytes
     private ImmutableArray<T> Many<T>(Func<ImageReader, T> read)
     {
         var items = ImmutableArray.CreateBuilder<T>(Count());
-        while (items.Count < items.Capacity) items.Add(read(this));
+        while (items.Count < items.Capacity)
+            items.Add(read(this));
         return items.MoveToImmutable();
     }
 
@@ -123,9 +150,11 @@ internal sealed class ImageReader(ReadOnlyMemory<byte> bytes) : ByteReader(bytes
     {
         // Nested tuples could each claim all remaining bytes.
         int count = Count();
-        if ((_itemsLeft -= count) < 0) throw Invalid("more items than bytes");
+        if ((_itemsLeft -= count) < 0)
+            throw Invalid("more items than bytes");
         var items = new Value[count];
-        foreach (ref Value item in items.AsSpan()) item = Constant(depth + 1);
+        foreach (ref Value item in items.AsSpan())
+            item = Constant(depth + 1);
         return items;
     }
 }

@@ -34,13 +34,15 @@ internal sealed class ImageWriter : ByteWriter
             case ConstantKind.Tuple:
                 ReadOnlySpan<Value> items = ((TupleObject)value.Ref!).Items;
                 Number(items.Length);
-                foreach (Value item in items) Constant(item);
+                foreach (Value item in items)
+                    Constant(item);
                 break;
             case ConstantKind.FrozenSet:
                 var set = (SetObject)value.Ref!;
                 Number(set.Count);
                 for (int index = 0; index < set.End; index++)
-                    if (set.IsAt(index)) Constant(set.KeyAt(index));
+                    if (set.IsAt(index))
+                        Constant(set.KeyAt(index));
                 break;
         }
     }
@@ -53,7 +55,8 @@ internal sealed class ImageWriter : ByteWriter
         Number(module.IsPackage ? 1 : 0);
         Number(module.IsLibrary ? 1 : 0);
         Number(module.Source is null ? 0 : 1);
-        if (module.Source is not null) Text(module.Source);
+        if (module.Source is not null)
+            Text(module.Source);
     }
 
     public void Function(FunctionCode function)
@@ -71,7 +74,8 @@ internal sealed class ImageWriter : ByteWriter
         Signed(function.Defaults);
         Number(function.Length);
         Number(function.Parameters.Length);
-        foreach (string name in function.Parameters) Text(name);
+        foreach (string name in function.Parameters)
+            Text(name);
         Bytes(function.Captures.AsSpan());
         Number(function.Variables.Length);
         foreach ((string name, byte register) in function.Variables)
@@ -114,25 +118,37 @@ internal sealed class ImageWriter : ByteWriter
         }
     }
 
-    private static ConstantKind KindOf(Value value) => value.Ref switch
-    {
-        string => ConstantKind.String,
-        BigIntegerObject => ConstantKind.BigInteger,
-        ComplexObject => ConstantKind.Complex,
-        BytesObject => ConstantKind.Bytes,
-        TupleObject => ConstantKind.Tuple,
-        SetObject { IsFrozen: true } => ConstantKind.FrozenSet,
-        SingletonObject => ConstantKind.Ellipsis,
-        HeapObject or null => throw new ArgumentException($"{value} cannot be a constant.", nameof(value)),
-        _ when value.IsInteger => ConstantKind.Integer,
-        _ when value.IsFloat => ConstantKind.Float,
-        _ when value.IsBoolean => value.Bits != 0 ? ConstantKind.True : ConstantKind.False,
-        _ => ConstantKind.None,
-    };
+    private static ConstantKind KindOf(Value value) =>
+        value.Ref switch
+        {
+            string => ConstantKind.String,
+            BigIntegerObject => ConstantKind.BigInteger,
+            ComplexObject => ConstantKind.Complex,
+            BytesObject => ConstantKind.Bytes,
+            TupleObject => ConstantKind.Tuple,
+            SetObject { IsFrozen: true } => ConstantKind.FrozenSet,
+            SingletonObject => ConstantKind.Ellipsis,
+            HeapObject or null => throw new ArgumentException($"{value} cannot be a constant.", nameof(value)),
+            _ when value.IsInteger => ConstantKind.Integer,
+            _ when value.IsFloat => ConstantKind.Float,
+            _ when value.IsBoolean => value.Bits != 0 ? ConstantKind.True : ConstantKind.False,
+            _ => ConstantKind.None,
+        };
 }
 
 /// <summary>The first byte of a constant in an image.</summary>
 internal enum ConstantKind : byte
 {
-    None, False, True, Ellipsis, Integer, BigInteger, Float, Complex, String, Bytes, Tuple, FrozenSet,
+    None,
+    False,
+    True,
+    Ellipsis,
+    Integer,
+    BigInteger,
+    Float,
+    Complex,
+    String,
+    Bytes,
+    Tuple,
+    FrozenSet,
 }

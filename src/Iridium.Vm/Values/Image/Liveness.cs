@@ -10,8 +10,8 @@ namespace Iridium.Vm.Values;
 internal static unsafe class Liveness
 {
     /// <summary>
-    /// The analysis needs two passes, plus one per level of loop nesting, and the compiler cannot nest more loops than it has registers.
-    /// No fuel pays for the analysis, so it gives up on an image that was crafted to need more.
+    /// The analysis needs two passes, plus one per level of loop nesting, and the compiler cannot nest more loops than
+    /// it has registers. No fuel pays for the analysis, so it gives up on an image that was crafted to need more.
     /// </summary>
     private const int MaxPasses = 300;
 
@@ -25,7 +25,8 @@ internal static unsafe class Liveness
         var live = new RegisterSet[ops.Length + 1];
         // What each instruction reads, and what it leaves unchanged.
         var effects = new (RegisterSet Read, RegisterSet Kept)[ops.Length];
-        RegisterSet variables = Variables(function.Code), all = default;
+        RegisterSet variables = Variables(function.Code),
+            all = default;
         AddRange(ref all, 0, function.Registers);
         for (int index = 0; index < ops.Length; index++)
         {
@@ -38,12 +39,14 @@ internal static unsafe class Liveness
         bool changes = true;
         for (int pass = 0; changes; pass++)
         {
-            if (pass == MaxPasses) return null;
+            if (pass == MaxPasses)
+                return null;
             changes = false;
             for (int index = ops.Length - 1; index >= 0; index--)
             {
                 RegisterSet before = FallsThrough(ops[index].Plain) ? live[index + 1] : default;
-                if (IsJump(ops[index].Plain)) before.Add(live[index + ops[index].D / Op.Bytes]);
+                if (IsJump(ops[index].Plain))
+                    before.Add(live[index + ops[index].D / Op.Bytes]);
                 before.Keep(effects[index].Kept);
                 before.Add(effects[index].Read);
                 if (handlers[index] >= 0)
@@ -53,7 +56,8 @@ internal static unsafe class Liveness
                     handler.Remove(range.Register);
                     before.Add(handler);
                 }
-                if (before.Equals(live[index])) continue;
+                if (before.Equals(live[index]))
+                    continue;
                 live[index] = before;
                 changes = true;
             }
@@ -61,19 +65,26 @@ internal static unsafe class Liveness
         return live;
     }
 
-    /// <summary>Returns the first handler that covers each instruction, or -1. An exception reaches the others only through that one's code.</summary>
+    /// <summary>
+    /// Returns the first handler that covers each instruction, or -1. An exception reaches the others only through that
+    /// one's code.
+    /// </summary>
     private static int[] FindHandlers(FunctionCode code)
     {
         int[] handlers = new int[code.Length];
         Array.Fill(handlers, -1);
-        if (code.Handlers.IsEmpty) return handlers;
+        if (code.Handlers.IsEmpty)
+            return handlers;
         var covering = new PriorityQueue<int, int>();
         int[] byStart = [.. Enumerable.Range(0, code.Handlers.Length).OrderBy(number => code.Handlers[number].First)];
         for (int index = 0, started = 0; index < handlers.Length; index++)
         {
-            for (; started < byStart.Length && code.Handlers[byStart[started]].First <= index; started++) covering.Enqueue(byStart[started], byStart[started]);
-            while (covering.Count > 0 && code.Handlers[covering.Peek()].End <= index) covering.Dequeue();
-            if (covering.Count > 0) handlers[index] = covering.Peek();
+            for (; started < byStart.Length && code.Handlers[byStart[started]].First <= index; started++)
+                covering.Enqueue(byStart[started], byStart[started]);
+            while (covering.Count > 0 && code.Handlers[covering.Peek()].End <= index)
+                covering.Dequeue();
+            if (covering.Count > 0)
+                handlers[index] = covering.Peek();
         }
         return handlers;
     }
@@ -81,14 +92,16 @@ internal static unsafe class Liveness
     private static RegisterSet Variables(FunctionCode code)
     {
         var variables = default(RegisterSet);
-        for (int register = 0; register < code.Parameters.Length + code.Captures.Length; register++) variables.Add(register);
-        foreach ((_, byte register) in code.Variables) variables.Add(register);
-        if ((code.Kind & FunctionKind.ClassBody) != 0) variables.Add(0);
+        for (int register = 0; register < code.Parameters.Length + code.Captures.Length; register++)
+            variables.Add(register);
+        foreach ((_, byte register) in code.Variables)
+            variables.Add(register);
+        if ((code.Kind & FunctionKind.ClassBody) != 0)
+            variables.Add(0);
         return variables;
     }
 
-    private static bool FallsThrough(Opcode opcode) =>
-        opcode is not (Opcode.Jump or Opcode.Return or Opcode.Raise);
+    private static bool FallsThrough(Opcode opcode) => opcode is not (Opcode.Jump or Opcode.Return or Opcode.Raise);
 
     private static bool IsJump(Opcode opcode) => opcode is Opcode.Jump or Opcode.Jumpf or Opcode.Jumpt or Opcode.Next;
 
@@ -114,16 +127,24 @@ internal static unsafe class Liveness
                 return;
             case Opcode.List or Opcode.Tuple or Opcode.Set or Opcode.Join or Opcode.Dict or Opcode.Slice:
                 live.Remove(a);
-                AddRange(ref live, b, op.Plain == Opcode.Dict ? 2 * op.D : op.Plain == Opcode.Slice ? 3 : op.D);
+                AddRange(
+                    ref live,
+                    b,
+                    op.Plain == Opcode.Dict ? 2 * op.D
+                        : op.Plain == Opcode.Slice ? 3
+                        : op.D
+                );
                 return;
             case Opcode.Unpack or Opcode.Unpackx:
                 int count = op.Plain == Opcode.Unpack ? op.D : (op.D & 0xFFFF) + (op.D >> 16) + 1;
-                for (int register = a; register < a + count; register++) live.Remove(register);
+                for (int register = a; register < a + count; register++)
+                    live.Remove(register);
                 live.Add(b);
                 return;
             case Opcode.Function:
                 live.Remove(a);
-                foreach (byte register in function.Program.Functions[op.D].Code.Captures) live.Add(register);
+                foreach (byte register in function.Program.Functions[op.D].Code.Captures)
+                    live.Add(register);
                 break;
             case Opcode.Handle:
                 live.Remove(b);
@@ -131,29 +152,56 @@ internal static unsafe class Liveness
                 return;
         }
         Instruction row = InstructionSet.Get(op.Plain);
-        if (Writes(op.Plain) && row.Form.Operands is [{ Kind: OperandKind.Register, Offset: 1 }, ..]) live.Remove(a);
+        if (Writes(op.Plain) && row.Form.Operands is [{ Kind: OperandKind.Register, Offset: 1 }, ..])
+            live.Remove(a);
         foreach (Operand operand in row.Form.Operands)
         {
-            if (operand.Kind != OperandKind.Register) continue;
-            ushort distance = operand.Offset == 1 ? op.A : operand.Offset == 2 ? op.B : op.C;
-            if (distance != Op.NoRegister && (operand.Offset > 1 || Reads(op.Plain))) live.Add(distance / Op.Bytes);
+            if (operand.Kind != OperandKind.Register)
+                continue;
+            ushort distance =
+                operand.Offset == 1 ? op.A
+                : operand.Offset == 2 ? op.B
+                : op.C;
+            if (distance != Op.NoRegister && (operand.Offset > 1 || Reads(op.Plain)))
+                live.Add(distance / Op.Bytes);
         }
     }
 
     private static void AddRange(ref RegisterSet live, int first, int count)
     {
-        for (int register = first; register < first + count; register++) live.Add(register);
+        for (int register = first; register < first + count; register++)
+            live.Add(register);
     }
 
     /// <summary>Whether an instruction reads register a.</summary>
-    private static bool Reads(Opcode opcode) => opcode switch
-    {
-        Opcode.Setglobal or Opcode.Cell or Opcode.Setcell or Opcode.Delcell or Opcode.Check or Opcode.Setname
-            or Opcode.Jumpf or Opcode.Jumpt or Opcode.Setattr or Opcode.Delattr or Opcode.Setitem or Opcode.Delitem
-            or Opcode.Return or Opcode.Delegate or Opcode.Append or Opcode.Setadd or Opcode.Dictset or Opcode.Extend
-            or Opcode.Merge or Opcode.Raise or Opcode.Reraise or Opcode.Handled or Opcode.Release => true,
-        _ => false,
-    };
+    private static bool Reads(Opcode opcode) =>
+        opcode switch
+        {
+            Opcode.Setglobal
+            or Opcode.Cell
+            or Opcode.Setcell
+            or Opcode.Delcell
+            or Opcode.Check
+            or Opcode.Setname
+            or Opcode.Jumpf
+            or Opcode.Jumpt
+            or Opcode.Setattr
+            or Opcode.Delattr
+            or Opcode.Setitem
+            or Opcode.Delitem
+            or Opcode.Return
+            or Opcode.Delegate
+            or Opcode.Append
+            or Opcode.Setadd
+            or Opcode.Dictset
+            or Opcode.Extend
+            or Opcode.Merge
+            or Opcode.Raise
+            or Opcode.Reraise
+            or Opcode.Handled
+            or Opcode.Release => true,
+            _ => false,
+        };
 
     /// <summary>Whether an instruction always writes register a. NEXT does not at the end of iteration.</summary>
     private static bool Writes(Opcode opcode) => opcode == Opcode.Unbind || !Reads(opcode) && opcode != Opcode.Next;

@@ -3,10 +3,13 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// Loop bodies of one instruction, as in <c>list</c>, <c>sum</c>, <c>any</c> and <c>all</c>. A generator that feeds such a loop does
-/// the loop's work at its YIELD and keeps running, so its frame stays in place. Fuel and state are as if it had been suspended and resumed.
+/// Loop bodies of one instruction, as in <c>list</c>, <c>sum</c>, <c>any</c> and <c>all</c>. A generator that feeds
+/// such a loop does the loop's work at its YIELD and keeps running, so its frame stays in place. Fuel and state are as
+/// if it had been suspended and resumed.
 /// </summary>
-/// <remarks>The NEXT of such a loop has the kind in <see cref="Op.C"/> and the fuel for one iteration in <see cref="Op.E"/>.</remarks>
+/// <remarks>
+/// The NEXT of such a loop has the kind in <see cref="Op.C"/> and the fuel for one iteration in <see cref="Op.E"/>.
+/// </remarks>
 internal enum LoopBody : ushort
 {
     Other,
@@ -29,7 +32,8 @@ internal static class LoopBodies
     {
         ref Op loop = ref ops[next];
         loop.C = (ushort)LoopBody.Other;
-        if (next + 2 >= ops.Length) return;
+        if (next + 2 >= ops.Length)
+            return;
         Op body = ops[next + 1];
         (LoopBody kind, int then) = body.Plain switch
         {
@@ -40,7 +44,9 @@ internal static class LoopBodies
             _ => (LoopBody.Other, next),
         };
         int jumps = 0;
-        for (; jumps < MaxJumps && ops[then].Plain == Opcode.Jump; jumps++) then += ops[then].D / Op.Bytes;
-        if (then == next && loop.A != loop.B) (loop.C, loop.E) = ((ushort)kind, (2 + jumps) * Op.Bytes);
+        for (; jumps < MaxJumps && ops[then].Plain == Opcode.Jump; jumps++)
+            then += ops[then].D / Op.Bytes;
+        if (then == next && loop.A != loop.B)
+            (loop.C, loop.E) = ((ushort)kind, (2 + jumps) * Op.Bytes);
     }
 }

@@ -33,8 +33,8 @@ internal struct Op
     public int D;
 
     /// <summary>
-    /// For a member lookup or a DICT, the index of its inline cache. For an ITER, 1 if only a loop sees its result. For a LIST that a loop fills with
-    /// one item in each iteration, the number of instructions to that loop's NEXT.
+    /// For a member lookup or a DICT, the index of its inline cache. For an ITER, 1 if only a loop sees its result. For
+    /// a LIST that a loop fills with one item in each iteration, the number of instructions to that loop's NEXT.
     /// </summary>
     public int E;
 }

@@ -31,18 +31,30 @@ internal sealed unsafe class ProgramCode
     private readonly Dictionary<string, int>[] _slots;
 
     public ProgramCode(
-        ILibrary library, Value[] constants, GlobalCode[] globals, ModuleCode[] modules, FunctionBody[] functions,
-        Dictionary<string, FunctionBody> prelude, byte[] code, int caches)
+        ILibrary library,
+        Value[] constants,
+        GlobalCode[] globals,
+        ModuleCode[] modules,
+        FunctionBody[] functions,
+        Dictionary<string, FunctionBody> prelude,
+        byte[] code,
+        int caches
+    )
     {
         Library = library;
         Constants = constants;
         Globals = globals;
-        BuiltIns = Array.ConvertAll(globals, global => Intrinsics.IsHidden(global.Name) && !modules[global.Module].IsLibrary
-            ? default : library.BuiltIns.GetValueOrDefault(global.Name));
+        BuiltIns = Array.ConvertAll(globals, global =>
+            Intrinsics.IsHidden(global.Name) && !modules[global.Module].IsLibrary
+                ? default
+                : library.BuiltIns.GetValueOrDefault(global.Name)
+        );
         Modules = modules;
         _slots = Array.ConvertAll(modules, _ => new Dictionary<string, int>());
-        for (int number = 0; number < modules.Length; number++) ModulesByName[modules[number].Name] = number;
-        for (int slot = 0; slot < globals.Length; slot++) _slots[globals[slot].Module][globals[slot].Name] = slot;
+        for (int number = 0; number < modules.Length; number++)
+            ModulesByName[modules[number].Name] = number;
+        for (int slot = 0; slot < globals.Length; slot++)
+            _slots[globals[slot].Module][globals[slot].Name] = slot;
         Functions = functions;
         Prelude = prelude;
         Caches = caches;
@@ -58,7 +70,8 @@ internal sealed unsafe class ProgramCode
             _functionOf.AsSpan(functions[number].Code.Start, functions[number].Code.Length).Fill(number);
         }
         _preludeNames = new NameMap(prelude.Count + 1);
-        foreach (string name in prelude.Keys) _preludeNames.TryAdd(name, default);
+        foreach (string name in prelude.Keys)
+            _preludeNames.TryAdd(name, default);
     }
 
     public ILibrary Library { get; }
@@ -66,8 +79,12 @@ internal sealed unsafe class ProgramCode
     /// <summary>The part of the image that is the version as it was compiled.</summary>
     public OwnCounts Own { get; set; }
 
-    /// <summary>An upgrade retains a module that has been imported without its top-level code. Its <c>Main</c> is then another module's function.</summary>
-    public bool HasTopLevelCode(int module) => module < Own.Modules || Functions[Modules[module].Main].Code.Module == module;
+    /// <summary>
+    /// An upgrade retains a module that has been imported without its top-level code. Its <c>Main</c> is then another
+    /// module's function.
+    /// </summary>
+    public bool HasTopLevelCode(int module) =>
+        module < Own.Modules || Functions[Modules[module].Main].Code.Module == module;
 
     /// <summary>Returns the module that has a function's source lines.</summary>
     public ModuleCode SourceOf(FunctionCode function) => function.Retained?.Lines ?? Modules[function.Module];
@@ -81,7 +98,8 @@ internal sealed unsafe class ProgramCode
 
     public ModuleCode[] Modules { get; }
 
-    public bool HasDistinctNames => ModulesByName.Count == Modules.Length && _slots.Sum(slots => slots.Count) == Globals.Length;
+    public bool HasDistinctNames =>
+        ModulesByName.Count == Modules.Length && _slots.Sum(slots => slots.Count) == Globals.Length;
 
     public Dictionary<string, int> ModulesByName { get; } = [];
 
@@ -89,20 +107,29 @@ internal sealed unsafe class ProgramCode
 
     public Dictionary<string, FunctionBody> Prelude { get; }
 
-    /// <summary>What <see cref="NumberOf(string)"/> returns for a string of the image that is not itself a constant, such as a name.</summary>
+    /// <summary>
+    /// What <see cref="NumberOf(string)"/> returns for a string of the image that is not itself a constant, such as a
+    /// name.
+    /// </summary>
     public const int Unnumbered = -2;
 
     private HashSet<string>? _unnumbered;
 
-    /// <summary>Returns the image's <see cref="Unnumbered"/> string with the same content, or the argument if there is none.</summary>
-    public string OwnString(string text) => (_unnumbered ??= [.. UnnumberedStrings()]).TryGetValue(text, out string? own) ? own : text;
+    /// <summary>
+    /// Returns the image's <see cref="Unnumbered"/> string with the same content, or the argument if there is none.
+    /// </summary>
+    public string OwnString(string text) =>
+        (_unnumbered ??= [.. UnnumberedStrings()]).TryGetValue(text, out string? own) ? own : text;
 
     private HashSet<string>? _allStrings;
 
     /// <summary>Returns a string of the image that has the same content, or null.</summary>
-    public string? FindString(string text) => (_allStrings ??= [.. CollectStrings().Keys]).TryGetValue(text, out string? own) ? own : null;
+    public string? FindString(string text) =>
+        (_allStrings ??= [.. CollectStrings().Keys]).TryGetValue(text, out string? own) ? own : null;
 
-    /// <summary>Returns the index of a string if that very object is a constant; otherwise <see cref="Unnumbered"/> or -1.</summary>
+    /// <summary>
+    /// Returns the index of a string if that very object is a constant; otherwise <see cref="Unnumbered"/> or -1.
+    /// </summary>
     public int NumberOf(string text) => (_strings ??= new ImageStrings(CollectStrings())).NumberOf(text);
 
     /// <summary>The constants that are heap objects, such as tuples and bytes, including nested ones.</summary>
@@ -112,7 +139,8 @@ internal sealed unsafe class ProgramCode
     public int NumberOf(HeapObject item) => (_objects ??= CollectObjects()).Numbers.GetValueOrDefault(item, -1);
 
     /// <summary>Returns the slot of a module variable, or -1 if the module's code never mentions the name.</summary>
-    public int SlotOf(int module, string name) => (uint)module < (uint)_slots.Length ? _slots[module].GetValueOrDefault(name, -1) : -1;
+    public int SlotOf(int module, string name) =>
+        (uint)module < (uint)_slots.Length ? _slots[module].GetValueOrDefault(name, -1) : -1;
 
     /// <summary>The number of inline caches.</summary>
     public int Caches { get; }
@@ -134,7 +162,8 @@ internal sealed unsafe class ProgramCode
         return Functions[index < (nuint)_functionOf.Length ? _functionOf[index] : _functionOf[0]];
     }
 
-    public bool HasPrelude(string name) => _preludeNames.TryGet(name, out _) || _preludeNames.IsIncomplete && Prelude.ContainsKey(name);
+    public bool HasPrelude(string name) =>
+        _preludeNames.TryGet(name, out _) || _preludeNames.IsIncomplete && Prelude.ContainsKey(name);
 
     /// <summary>Enforces the limit on the total number of instructions compiled for a program.</summary>
     public bool MayCompile(int instructions) => Interlocked.Add(ref _instructionsCompiled, instructions) <= MaxCompiled;
@@ -146,10 +175,12 @@ internal sealed unsafe class ProgramCode
         var waiting = new Stack<Value>(Constants.Reverse());
         while (waiting.TryPop(out Value constant))
         {
-            if (constant.Ref is not HeapObject { Mark: HeapObject.Shared } item || !numbers.TryAdd(item, objects.Count)) continue;
+            if (constant.Ref is not HeapObject { Mark: HeapObject.Shared } item || !numbers.TryAdd(item, objects.Count))
+                continue;
             objects.Add(item);
             if (item is TupleObject tuple)
-                foreach (Value one in tuple.Items) waiting.Push(one);
+                foreach (Value one in tuple.Items)
+                    waiting.Push(one);
         }
         return (objects, numbers);
     }
@@ -158,8 +189,10 @@ internal sealed unsafe class ProgramCode
     {
         var strings = new Dictionary<string, int>(ReferenceEqualityComparer.Instance);
         for (int number = 0; number < Constants.Length; number++)
-            if (Constants[number].String is { } text) strings.TryAdd(text, number);
-        foreach (string text in UnnumberedStrings()) strings.TryAdd(text, Unnumbered);
+            if (Constants[number].String is { } text)
+                strings.TryAdd(text, number);
+        foreach (string text in UnnumberedStrings())
+            strings.TryAdd(text, Unnumbered);
         return strings;
     }
 
@@ -168,11 +201,14 @@ internal sealed unsafe class ProgramCode
         foreach (HeapObject constant in ConstantObjects)
         {
             for (int index = 0; constant is TupleObject tuple && index < tuple.Count; index++)
-                if (tuple[index].String is { } item) yield return item;
+                if (tuple[index].String is { } item)
+                    yield return item;
             for (int index = 0; constant is SetObject set && index < set.End; index++)
-                if (set.KeyAt(index).String is { } member) yield return member;
+                if (set.KeyAt(index).String is { } member)
+                    yield return member;
         }
-        foreach (GlobalCode global in Globals) yield return global.Name;
+        foreach (GlobalCode global in Globals)
+            yield return global.Name;
         foreach (ModuleCode module in Modules)
         {
             yield return module.Name;
@@ -182,8 +218,10 @@ internal sealed unsafe class ProgramCode
         {
             yield return function.Code.Name;
             yield return function.Code.QualifiedName;
-            foreach (string parameter in function.Code.Parameters) yield return parameter;
-            foreach ((string variable, _) in function.Code.Variables) yield return variable;
+            foreach (string parameter in function.Code.Parameters)
+                yield return parameter;
+            foreach ((string variable, _) in function.Code.Variables)
+                yield return variable;
         }
     }
 }

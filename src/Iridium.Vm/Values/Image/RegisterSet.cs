@@ -5,7 +5,10 @@ namespace Iridium.Vm.Values;
 /// <summary>A set of registers in a frame.</summary>
 internal struct RegisterSet
 {
-    private ulong _0, _1, _2, _3;
+    private ulong _0,
+        _1,
+        _2,
+        _3;
 
     /// <summary>The highest register plus one, or 0 for an empty set.</summary>
     public readonly int End =>
@@ -20,10 +23,18 @@ internal struct RegisterSet
     {
         switch (register >> 6)
         {
-            case 0: _0 |= 1UL << register; break;
-            case 1: _1 |= 1UL << register; break;
-            case 2: _2 |= 1UL << register; break;
-            default: _3 |= 1UL << register; break;
+            case 0:
+                _0 |= 1UL << register;
+                break;
+            case 1:
+                _1 |= 1UL << register;
+                break;
+            case 2:
+                _2 |= 1UL << register;
+                break;
+            default:
+                _3 |= 1UL << register;
+                break;
         }
     }
 
@@ -31,10 +42,18 @@ internal struct RegisterSet
     {
         switch (register >> 6)
         {
-            case 0: _0 &= ~(1UL << register); break;
-            case 1: _1 &= ~(1UL << register); break;
-            case 2: _2 &= ~(1UL << register); break;
-            default: _3 &= ~(1UL << register); break;
+            case 0:
+                _0 &= ~(1UL << register);
+                break;
+            case 1:
+                _1 &= ~(1UL << register);
+                break;
+            case 2:
+                _2 &= ~(1UL << register);
+                break;
+            default:
+                _3 &= ~(1UL << register);
+                break;
         }
     }
 
@@ -58,5 +77,12 @@ internal struct RegisterSet
     public readonly bool Equals(RegisterSet other) =>
         _0 == other._0 && _1 == other._1 && _2 == other._2 && _3 == other._3;
 
-    private readonly ulong Word(int register) => (register >> 6) switch { 0 => _0, 1 => _1, 2 => _2, _ => _3 };
+    private readonly ulong Word(int register) =>
+        (register >> 6) switch
+        {
+            0 => _0,
+            1 => _1,
+            2 => _2,
+            _ => _3,
+        };
 }

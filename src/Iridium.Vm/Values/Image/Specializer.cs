@@ -9,7 +9,10 @@ namespace Iridium.Vm.Values;
 internal static class Special
 {
     /// <summary>CONST of a number or of None: D and E hold the bits.</summary>
-    public const byte Integer = 187, Float = 188, None = 189, Boolean = 190;
+    public const byte Integer = 187,
+        Float = 188,
+        None = 189,
+        Boolean = 190;
 
     /// <summary>EQV … GE and JUMPF, in the order of the instruction table.</summary>
     public const byte CompareJump = 191;
@@ -18,7 +21,9 @@ internal static class Special
     public const byte CompareConstantJump = 197;
 
     /// <summary>An integer constant, then MULV, FLOORDIV or MOD with it on the right.</summary>
-    public const byte MultiplyConstant = 203, DivideConstant = 204, RemainderConstant = 205;
+    public const byte MultiplyConstant = 203,
+        DivideConstant = 204,
+        RemainderConstant = 205;
 
     /// <summary>CONST None and RETURN.</summary>
     public const byte ReturnNone = 206;
@@ -38,13 +43,18 @@ internal static class Special
     /// <summary>SLICE followed by GETITEM with it as the key.</summary>
     public const byte SliceItem = 211;
 
-    /// <summary>CONST followed by GETITEM with it as the key. <see cref="Op.E"/> of the GETITEM is a hint for the search.</summary>
+    /// <summary>
+    /// CONST followed by GETITEM with it as the key. <see cref="Op.E"/> of the GETITEM is a hint for the search.
+    /// </summary>
     public const byte ConstantItem = 212;
 
     /// <summary>An integer constant followed by GETITEM with it as the index.</summary>
     public const byte IntegerItem = 213;
 
-    /// <summary>Any instruction while its operands are recorded for the JIT. <see cref="Op.Plain"/> holds the original instruction.</summary>
+    /// <summary>
+    /// Any instruction while its operands are recorded for the JIT. <see cref="Op.Plain"/> holds the original
+    /// instruction.
+    /// </summary>
     public const byte Observed = 214;
 }
 
@@ -56,7 +66,9 @@ internal static class Specializer
     /// <param name="live">
     /// The live registers before each instruction, or null if unknown. Dead registers need not be written.
     /// </param>
-    /// <param name="mayRewind">Whether an exception can rewind the function to a YIELD, and so into a loop that has ended.</param>
+    /// <param name="mayRewind">
+    /// Whether an exception can rewind the function to a YIELD, and so into a loop that has ended.
+    /// </param>
     public static void Specialize(Span<Op> ops, Value[] constants, RegisterSet[]? live, bool mayRewind)
     {
         // Go backwards, so that a pair can see how its second instruction was specialized.
@@ -81,15 +93,21 @@ internal static class Specializer
                     LoopBodies.Classify(ops, index);
                     break;
                 case Opcode.Callv:
-                    if (op.D != -1) op.Code = Special.CallNamed;
-                    else if (op.C != 0) op.Code = Special.CallMethod;
+                    if (op.D != -1)
+                        op.Code = Special.CallNamed;
+                    else if (op.C != 0)
+                        op.Code = Special.CallMethod;
                     break;
             }
-            if (live is not null) op.Code = Fuse(ops[index..], live.AsSpan(index)) ?? op.Code;
+            if (live is not null)
+                op.Code = Fuse(ops[index..], live.AsSpan(index)) ?? op.Code;
         }
     }
 
-    /// <summary>Whether the result of an ITER goes to a loop that follows, and is dead when that ends. A comprehension first creates its collection.</summary>
+    /// <summary>
+    /// Whether the result of an ITER goes to a loop that follows, and is dead when that ends. A comprehension first
+    /// creates its collection.
+    /// </summary>
     private static bool FeedsLoop(ReadOnlySpan<Op> ops, int index, RegisterSet[] live)
     {
         const int MaxDistance = 8;
@@ -97,37 +115,55 @@ internal static class Specializer
         for (int next = index + 1; next < ops.Length && next <= index + MaxDistance; next++)
         {
             Op op = ops[next];
-            if (op.Plain == Opcode.Next) return op.B == iterator && !IsLiveAt(live, next + op.D / Op.Bytes, iterator);
-            if (op.Plain != Opcode.Unbind && op is not { Plain: Opcode.List or Opcode.Set or Opcode.Dict, D: 0 }) break;
+            if (op.Plain == Opcode.Next)
+                return op.B == iterator && !IsLiveAt(live, next + op.D / Op.Bytes, iterator);
+            if (op.Plain != Opcode.Unbind && op is not { Plain: Opcode.List or Opcode.Set or Opcode.Dict, D: 0 })
+                break;
         }
         return false;
     }
 
-    /// <summary>Finds the NEXT of the list comprehension that an empty LIST begins, if it has no condition. Otherwise returns 0.</summary>
+    /// <summary>
+    /// Finds the NEXT of the list comprehension that an empty LIST begins, if it has no condition. Otherwise returns 0.
+    /// </summary>
     private static int DistanceToFillingLoop(ReadOnlySpan<Op> ops)
     {
-        const int MaxDistance = 8, MaxBody = 200;
+        const int MaxDistance = 8,
+            MaxBody = 200;
         int next = 1;
-        while (next < ops.Length && next < MaxDistance && ops[next].Plain == Opcode.Unbind) next++;
-        if (next == ops.Length || ops[next].Plain != Opcode.Next) return 0;
+        while (next < ops.Length && next < MaxDistance && ops[next].Plain == Opcode.Unbind)
+            next++;
+        if (next == ops.Length || ops[next].Plain != Opcode.Next)
+            return 0;
         int last = next + ops[next].D / Op.Bytes - 1;
-        if (last - next is < 2 or > MaxBody || ops[last - 1].Plain != Opcode.Append || ops[last - 1].A != ops[0].A) return 0;
+        if (last - next is < 2 or > MaxBody || ops[last - 1].Plain != Opcode.Append || ops[last - 1].A != ops[0].A)
+            return 0;
         for (int index = 0; index < next; index++)
-            if (ops[index].A == ops[next].B) return 0;
+            if (ops[index].A == ops[next].B)
+                return 0;
         for (int index = next + 1; index < last; index++)
-            if (ops[index].Plain is Opcode.Jump or Opcode.Jumpf or Opcode.Jumpt && index + ops[index].D / Op.Bytes == next) return 0;
+            if (
+                ops[index].Plain is Opcode.Jump or Opcode.Jumpf or Opcode.Jumpt
+                && index + ops[index].D / Op.Bytes == next
+            )
+                return 0;
         return next;
     }
 
     private static void Load(ref Op op, Value constant)
     {
-        if (constant.IsInteger) op.Code = Special.Integer;
-        else if (constant.IsFloat) op.Code = Special.Float;
-        else if (constant.IsNone) op.Code = Special.None;
-        else if (constant.IsBoolean) op.Code = Special.Boolean;
+        if (constant.IsInteger)
+            op.Code = Special.Integer;
+        else if (constant.IsFloat)
+            op.Code = Special.Float;
+        else if (constant.IsNone)
+            op.Code = Special.None;
+        else if (constant.IsBoolean)
+            op.Code = Special.Boolean;
         // Preserve the specialization in case the instruction is later fused or compiled.
         op.B = op.Code;
-        if (op.Code != (byte)Opcode.Const) Unsafe.As<int, long>(ref op.D) = constant.Bits;
+        if (op.Code != (byte)Opcode.Const)
+            Unsafe.As<int, long>(ref op.D) = constant.Bits;
     }
 
     /// <summary>
@@ -135,13 +171,23 @@ internal static class Specializer
     /// </summary>
     private static byte? Fuse(ReadOnlySpan<Op> ops, ReadOnlySpan<RegisterSet> live)
     {
-        if (ops.Length < 2) return null;
+        if (ops.Length < 2)
+            return null;
         if (IsComparison(ops[0].Plain) && IsLast(ops[1], ops[0].A, live))
             return (byte)(Special.CompareJump + (ops[0].Plain - Opcode.Eqv));
-        if (ops[0].Plain == Opcode.Next && ops[1] is { Plain: Opcode.Unpack, D: 2 } && ops[1].B == ops[0].A
-            && (ops[1].A == ops[0].A || !IsLiveAt(live, 2, ops[0].A)))
+        if (
+            ops[0].Plain == Opcode.Next
+            && ops[1] is { Plain: Opcode.Unpack, D: 2 }
+            && ops[1].B == ops[0].A
+            && (ops[1].A == ops[0].A || !IsLiveAt(live, 2, ops[0].A))
+        )
             return Special.NextPair;
-        if (ops[1].Plain == Opcode.Getitem && ops[1].C == ops[0].A && ops[1].B != ops[0].A && (ops[1].A == ops[0].A || !IsLiveAt(live, 2, ops[0].A)))
+        if (
+            ops[1].Plain == Opcode.Getitem
+            && ops[1].C == ops[0].A
+            && ops[1].B != ops[0].A
+            && (ops[1].A == ops[0].A || !IsLiveAt(live, 2, ops[0].A))
+        )
         {
             return ops[0].Code switch
             {
@@ -151,19 +197,28 @@ internal static class Specializer
                 _ => null,
             };
         }
-        if (ops[0].Code == Special.None && ops[1].Plain == Opcode.Return && ops[1].A == ops[0].A) return Special.ReturnNone;
-        if (ops[0].Code != Special.Integer || ops[1].C != ops[0].A || ops[1].B == ops[0].A) return null;
+        if (ops[0].Code == Special.None && ops[1].Plain == Opcode.Return && ops[1].A == ops[0].A)
+            return Special.ReturnNone;
+        if (ops[0].Code != Special.Integer || ops[1].C != ops[0].A || ops[1].B == ops[0].A)
+            return null;
         bool isSeen = ops[1].A != ops[0].A && live[2].Contains(ops[0].A / Op.Bytes);
-        if (IsComparison(ops[1].Plain) && ops.Length > 2 && !isSeen && IsLast(ops[2], ops[1].A, live[1..])
-            && !IsLiveAt(live, 2 + ops[2].D / Op.Bytes, ops[0].A))
+        if (
+            IsComparison(ops[1].Plain)
+            && ops.Length > 2
+            && !isSeen
+            && IsLast(ops[2], ops[1].A, live[1..])
+            && !IsLiveAt(live, 2 + ops[2].D / Op.Bytes, ops[0].A)
+        )
             return (byte)(Special.CompareConstantJump + (ops[1].Plain - Opcode.Eqv));
-        return isSeen ? null : ops[1].Plain switch
-        {
-            Opcode.Mulv => Special.MultiplyConstant,
-            Opcode.Floordiv => Special.DivideConstant,
-            Opcode.Mod => Special.RemainderConstant,
-            _ => null,
-        };
+        return isSeen
+            ? null
+            : ops[1].Plain switch
+            {
+                Opcode.Mulv => Special.MultiplyConstant,
+                Opcode.Floordiv => Special.DivideConstant,
+                Opcode.Mod => Special.RemainderConstant,
+                _ => null,
+            };
     }
 
     private static bool IsComparison(Opcode opcode) => opcode is >= Opcode.Eqv and <= Opcode.Ge;
@@ -173,7 +228,9 @@ internal static class Specializer
     /// <param name="truth">The register that the previous instruction writes.</param>
     /// <param name="live">The live sets, starting at the previous instruction.</param>
     private static bool IsLast(Op jump, ushort truth, ReadOnlySpan<RegisterSet> live) =>
-        jump.Plain == Opcode.Jumpf && jump.A == truth && !live[2].Contains(truth / Op.Bytes)
+        jump.Plain == Opcode.Jumpf
+        && jump.A == truth
+        && !live[2].Contains(truth / Op.Bytes)
         && !IsLiveAt(live, 1 + jump.D / Op.Bytes, truth);
 
     private static bool IsLiveAt(ReadOnlySpan<RegisterSet> live, int index, ushort distance) =>

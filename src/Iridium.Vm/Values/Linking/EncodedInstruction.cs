@@ -8,9 +8,18 @@ internal readonly record struct EncodedInstruction(Opcode Opcode, byte A, byte B
 {
     private const int Bytes = 2 * InstructionSet.WordBytes;
 
-    private static readonly OperandKind?[] Kinds = [.. Enumerable.Range(0, 256).Select(opcode =>
-        InstructionSet.Find((byte)opcode, InstructionSet.ValueVersion)?.Form.Operands.Where(operand => operand.Offset == InstructionSet.WordBytes)
-            .Select(operand => (OperandKind?)operand.Kind).FirstOrDefault())];
+    private static readonly OperandKind?[] Kinds =
+    [
+        .. Enumerable
+            .Range(0, 256)
+            .Select(opcode =>
+                InstructionSet
+                    .Find((byte)opcode, InstructionSet.ValueVersion)
+                    ?.Form.Operands.Where(operand => operand.Offset == InstructionSet.WordBytes)
+                    .Select(operand => (OperandKind?)operand.Kind)
+                    .FirstOrDefault()
+            ),
+    ];
 
     /// <summary>What operand D refers to; null if the instruction has none.</summary>
     public OperandKind? KindOfD => Opcode == Opcode.Callv && D == -1 ? null : Kinds[(byte)Opcode];
@@ -18,7 +27,13 @@ internal readonly record struct EncodedInstruction(Opcode Opcode, byte A, byte B
     public static EncodedInstruction At(ProgramCode program, FunctionCode function, int index)
     {
         ReadOnlySpan<byte> bytes = program.BytesOf(function).Slice(index * Bytes, Bytes);
-        return new EncodedInstruction((Opcode)bytes[0], bytes[1], bytes[2], bytes[3], BinaryPrimitives.ReadInt32BigEndian(bytes[InstructionSet.WordBytes..]));
+        return new EncodedInstruction(
+            (Opcode)bytes[0],
+            bytes[1],
+            bytes[2],
+            bytes[3],
+            BinaryPrimitives.ReadInt32BigEndian(bytes[InstructionSet.WordBytes..])
+        );
     }
 
     public static EncodedInstruction[] AllOf(FunctionBody function) =>

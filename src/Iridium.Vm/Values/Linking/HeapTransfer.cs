@@ -5,12 +5,13 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// Copies a heap into a machine of another image, replacing objects as it copies. The copy goes through a snapshot, so no inline cache
-/// or compiled code survives it, and the source is left as it was.
+/// Copies a heap into a machine of another image, replacing objects as it copies. The copy goes through a snapshot, so
+/// no inline cache or compiled code survives it, and the source is left as it was.
 /// </summary>
 /// <param name="source">The machine whose objects belong to the relocation's source image.</param>
 /// <param name="roots">
-/// A machine of the target image that is never run. The caller fills its variables with its own objects and with the source's.
+/// A machine of the target image that is never run. The caller fills its variables with its own objects and with the
+/// source's.
 /// </param>
 /// <param name="relocation">It must have every function that the copied objects refer to.</param>
 internal sealed class HeapTransfer(ValueMachine source, ValueMachine roots, Relocation relocation)
@@ -18,7 +19,9 @@ internal sealed class HeapTransfer(ValueMachine source, ValueMachine roots, Relo
     private readonly Dictionary<HeapObject, HeapObject> _replacements = new(ReferenceEqualityComparer.Instance);
     private int _firstMark;
 
-    /// <summary>Returns the replacement of an object, or null to copy the object itself. It is asked once for each object.</summary>
+    /// <summary>
+    /// Returns the replacement of an object, or null to copy the object itself. It is asked once for each object.
+    /// </summary>
     public Func<HeapObject, HeapObject?>? FindReplacement { get; set; }
 
     /// <summary>The exceptions whose tracebacks already refer to the target image.</summary>
@@ -48,52 +51,75 @@ internal sealed class HeapTransfer(ValueMachine source, ValueMachine roots, Relo
         return machine;
     }
 
-    /// <summary>Returns the new machine's counterpart of an object, or null if it was not reachable. Use it before the source runs again.</summary>
+    /// <summary>
+    /// Returns the new machine's counterpart of an object, or null if it was not reachable. Use it before the source
+    /// runs again.
+    /// </summary>
     public HeapObject? CopyOf(HeapObject item) =>
-        _replacements.GetValueOrDefault(item, item).Mark is var mark && mark > _firstMark ? Copies[mark - _firstMark - 1] : null;
+        _replacements.GetValueOrDefault(item, item).Mark is var mark && mark > _firstMark
+            ? Copies[mark - _firstMark - 1]
+            : null;
 
     public HeapObject Replace(HeapObject item)
     {
-        if (_replacements.TryGetValue(item, out HeapObject? known)) return known;
-        HeapObject? replacement = item.Mark == HeapObject.Shared ? ReplaceConstant(item) : FindReplacement?.Invoke(item);
-        return replacement is null || replacement == item ? item : _replacements[item] = replacement.Mark == HeapObject.Shared ? ReplaceConstant(replacement) ?? replacement : replacement;
+        if (_replacements.TryGetValue(item, out HeapObject? known))
+            return known;
+        HeapObject? replacement =
+            item.Mark == HeapObject.Shared ? ReplaceConstant(item) : FindReplacement?.Invoke(item);
+        return replacement is null || replacement == item
+            ? item
+            : _replacements[item] =
+                replacement.Mark == HeapObject.Shared ? ReplaceConstant(replacement) ?? replacement : replacement;
     }
 
     /// <summary>
-    /// Checks an object that is copied, after its class. The copy keeps its representation, so it must not get a class with another one,
-    /// whatever made <see cref="FindReplacement"/> choose that class.
+    /// Checks an object that is copied, after its class. The copy keeps its representation, so it must not get a class
+    /// with another one, whatever made <see cref="FindReplacement"/> choose that class.
     /// </summary>
     /// <exception cref="ImageException">The layouts differ.</exception>
     public void CheckLayout(HeapObject item)
     {
-        if (!item.Class.IsBuiltIn && _replacements.GetValueOrDefault(item.Class) is { } replacement && (replacement as ClassObject)?.Layout != item.Class.Layout)
-            throw new ImageException(ImageErrorKind.Data, 0, $"it holds an object of the class {item.Class.QualifiedName}, whose built-in base type has changed.");
+        if (
+            !item.Class.IsBuiltIn
+            && _replacements.GetValueOrDefault(item.Class) is { } replacement
+            && (replacement as ClassObject)?.Layout != item.Class.Layout
+        )
+            throw new ImageException(
+                ImageErrorKind.Data,
+                0,
+                $"it holds an object of the class {item.Class.QualifiedName}, whose built-in base type has changed."
+            );
     }
 
     public string Replace(string text) => relocation.Relocate(text);
 
-    public int NumberOf(FunctionBody function) => function.Program == relocation.To ? function.Number : relocation.Functions[function.Number];
+    public int NumberOf(FunctionBody function) =>
+        function.Program == relocation.To ? function.Number : relocation.Functions[function.Number];
 
-    public int NumberInTraceback(HeapObject exception, int function) => RelocatedExceptions.Contains(exception) ? function : relocation.Functions[function];
+    public int NumberInTraceback(HeapObject exception, int function) =>
+        RelocatedExceptions.Contains(exception) ? function : relocation.Functions[function];
 
     /// <summary>A constant that the target image lacks becomes an ordinary object.</summary>
     private HeapObject? ReplaceConstant(HeapObject item)
     {
-        if (relocation.From == relocation.To || item is SingletonObject || relocation.From.NumberOf(item) < 0) return null;
-        return relocation.FindConstant(item) ?? item switch
-        {
-            TupleObject tuple => new TupleObject(tuple.Items),
-            BytesObject bytes => new BytesObject([.. bytes.Bytes]),
-            BigIntegerObject big => new BigIntegerObject(big.Number),
-            ComplexObject complex => new ComplexObject(complex.Number),
-            _ => CopyOf((SetObject)item),
-        };
+        if (relocation.From == relocation.To || item is SingletonObject || relocation.From.NumberOf(item) < 0)
+            return null;
+        return relocation.FindConstant(item)
+            ?? item switch
+            {
+                TupleObject tuple => new TupleObject(tuple.Items),
+                BytesObject bytes => new BytesObject([.. bytes.Bytes]),
+                BigIntegerObject big => new BigIntegerObject(big.Number),
+                ComplexObject complex => new ComplexObject(complex.Number),
+                _ => CopyOf((SetObject)item),
+            };
 
         static HeapObject CopyOf(SetObject set)
         {
             var meter = Meter.Unlimited();
             var copy = new SetObject(meter, isFrozen: true);
-            for (int index = 0; index < set.End; index++) copy.AddFrom(meter, set, index);
+            for (int index = 0; index < set.End; index++)
+                copy.AddFrom(meter, set, index);
             return copy;
         }
     }

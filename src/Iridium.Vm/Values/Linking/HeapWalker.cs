@@ -3,8 +3,8 @@ using System.Diagnostics.CodeAnalysis;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// Finds the objects that a snapshot would contain, from roots that are added one at a time. It goes breadth first and remembers
-/// how it got to each object. The machine must not run while a walker is in use.
+/// Finds the objects that a snapshot would contain, from roots that are added one at a time. It goes breadth first and
+/// remembers how it got to each object. The machine must not run while a walker is in use.
 /// </summary>
 internal sealed class HeapWalker : ObjectVisitor
 {
@@ -40,7 +40,8 @@ internal sealed class HeapWalker : ObjectVisitor
         while (_visited < _objects.Count)
         {
             HeapObject item = _objects[_visited++];
-            if (StopsAt?.Invoke(item) != true) Enter(item);
+            if (StopsAt?.Invoke(item) != true)
+                Enter(item);
         }
     }
 
@@ -48,8 +49,10 @@ internal sealed class HeapWalker : ObjectVisitor
     {
         _current = IndexOf(item);
         item.Visit(this);
-        if (!item.Class.IsBuiltIn) Add(item.Class);
-        if (item is not InstanceObject && item.Attributes is { } attributes) Add(attributes);
+        if (!item.Class.IsBuiltIn)
+            Add(item.Class);
+        if (item is not InstanceObject && item.Attributes is { } attributes)
+            Add(attributes);
         _current = -1;
     }
 
@@ -60,14 +63,16 @@ internal sealed class HeapWalker : ObjectVisitor
     public List<HeapObject> PathTo(HeapObject item)
     {
         var path = new List<HeapObject>();
-        for (int index = IndexOf(item); index >= 0; index = _parents[index]) path.Add(_objects[index]);
+        for (int index = IndexOf(item); index >= 0; index = _parents[index])
+            path.Add(_objects[index]);
         path.Reverse();
         return path;
     }
 
     public override void Visit(ref Value field)
     {
-        if (field.Ref is not HeapObject item || item.Mark == HeapObject.Shared || item.Mark > _firstMark) return;
+        if (field.Ref is not HeapObject item || item.Mark == HeapObject.Shared || item.Mark > _firstMark)
+            return;
         item.Mark = Machine.NewMark();
         _objects.Add(item);
         _parents.Add(_current);
@@ -76,13 +81,16 @@ internal sealed class HeapWalker : ObjectVisitor
     public override void Visit(ref FunctionBody field) =>
         OnFunction?.Invoke(field, _objects[_current] is FunctionObject or GeneratorObject { IsCompleted: false });
 
-    public override void VisitTracedFunction(ref int number) => OnFunction?.Invoke(Machine.Program.Functions[number], false);
+    public override void VisitTracedFunction(ref int number) =>
+        OnFunction?.Invoke(Machine.Program.Functions[number], false);
 
-    public override void Visit([NotNullIfNotNull(nameof(field))] ref Value[]? field) => Visit(ref field!, field?.Length ?? 0);
+    public override void Visit([NotNullIfNotNull(nameof(field))] ref Value[]? field) =>
+        Visit(ref field!, field?.Length ?? 0);
 
     public override void Visit(ref Value[] field, int used)
     {
-        for (int index = 0; index < used; index++) Visit(ref field[index]);
+        for (int index = 0; index < used; index++)
+            Visit(ref field[index]);
     }
 
     public override int ValidateLength(int length, int used) => length;

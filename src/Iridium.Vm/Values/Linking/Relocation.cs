@@ -2,7 +2,9 @@ using Iridium.Vm.Image;
 
 namespace Iridium.Vm.Values;
 
-/// <summary>Where the functions, globals and modules of one image are in another. An entry is -1 if the other image lacks it.</summary>
+/// <summary>
+/// Where the functions, globals and modules of one image are in another. An entry is -1 if the other image lacks it.
+/// </summary>
 internal sealed class Relocation(ProgramCode from, VerifiedImage image, int[] functions, int[] globals, int[] modules)
 {
     private Dictionary<string, string>? _strings;
@@ -20,12 +22,23 @@ internal sealed class Relocation(ProgramCode from, VerifiedImage image, int[] fu
 
     public int[] Modules => modules;
 
-    /// <summary>Returns the target's constant that equals a constant string of the source, or else the argument.</summary>
-    public string Relocate(string text) => from.NumberOf(text) == -1 ? text
-        : (_strings ??= To.Constants.Select(constant => constant.String).OfType<string>().Distinct().ToDictionary(one => one)).GetValueOrDefault(text, text);
+    /// <summary>
+    /// Returns the target's constant that equals a constant string of the source, or else the argument.
+    /// </summary>
+    public string Relocate(string text) =>
+        from.NumberOf(text) == -1
+            ? text
+            : (
+                _strings ??= To
+                    .Constants.Select(constant => constant.String)
+                    .OfType<string>()
+                    .Distinct()
+                    .ToDictionary(one => one)
+            ).GetValueOrDefault(text, text);
 
     /// <summary>Returns the target's constant that equals a constant object of the source, or null.</summary>
-    public HeapObject? FindConstant(HeapObject item) => (_objects ??= To.ConstantObjects.DistinctBy(KeyOf).ToDictionary(KeyOf)).GetValueOrDefault(KeyOf(item));
+    public HeapObject? FindConstant(HeapObject item) =>
+        (_objects ??= To.ConstantObjects.DistinctBy(KeyOf).ToDictionary(KeyOf)).GetValueOrDefault(KeyOf(item));
 
     private static string KeyOf(HeapObject constant)
     {

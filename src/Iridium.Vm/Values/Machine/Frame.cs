@@ -31,18 +31,23 @@ internal unsafe struct Frame
     public GeneratorObject? Generator;
 
     /// <summary>
-    /// The generator's own registers, which the interpreter uses in place. It is null if they were copied to the machine's stack or to
-    /// <see cref="Locals"/>, as in a frame that was restored from a snapshot.
+    /// The generator's own registers, which the interpreter uses in place. It is null if they were copied to the
+    /// machine's stack or to <see cref="Locals"/>, as in a frame that was restored from a snapshot.
     /// </summary>
     public Value[]? InPlace;
 
     /// <summary>The registers while compiled code runs the frame; otherwise null. It is null between slices.</summary>
     public Value* Locals;
 
-    /// <summary>If not 0, the registers from this one on are the arguments of a call, and have moved to the machine's stack.</summary>
+    /// <summary>
+    /// If not 0, the registers from this one on are the arguments of a call, and have moved to the machine's stack.
+    /// </summary>
     public ushort FirstMoved;
 
-    /// <summary>Whether the registers are on the machine's stack. Otherwise the frame's part of it only receives the arguments of calls.</summary>
+    /// <summary>
+    /// Whether the registers are on the machine's stack. Otherwise the frame's part of it only receives the arguments
+    /// of calls.
+    /// </summary>
     public readonly bool UsesStack => Locals is null && InPlace is null;
 
     public readonly bool IsOffStack(int register) => !UsesStack && (FirstMoved == 0 || register < FirstMoved);

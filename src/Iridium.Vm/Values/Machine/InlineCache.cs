@@ -14,7 +14,9 @@ internal enum MemberPlace : byte
     /// <summary>Among the object's own attributes, if at all.</summary>
     Own,
 
-    /// <summary>In an entry of a class's dict. The value is read each time, because replacing plain data invalidates nothing.</summary>
+    /// <summary>
+    /// In an entry of a class's dict. The value is read each time, because replacing plain data invalidates nothing.
+    /// </summary>
     ClassEntry,
 
     /// <summary>In the cache itself.</summary>
@@ -37,12 +39,12 @@ internal enum MemberPlace : byte
 }
 
 /// <summary>
-/// The result of an instruction's member lookup for receivers of one shape. An instruction has a chain of these, one for each shape
-/// that it has seen. Changing a class's members drops the caches of all instructions.
+/// The result of an instruction's member lookup for receivers of one shape. An instruction has a chain of these, one
+/// for each shape that it has seen. Changing a class's members drops the caches of all instructions.
 /// </summary>
 /// <remarks>
-/// An instruction that misses creates the cache and then uses it like any other, and creating one is free. That is why fuel and
-/// memory do not depend on which caches exist.
+/// An instruction that misses creates the cache and then uses it like any other, and creating one is free. That is why
+/// fuel and memory do not depend on which caches exist.
 /// </remarks>
 internal sealed class InlineCache
 {
@@ -51,7 +53,9 @@ internal sealed class InlineCache
     /// <summary>The number of shapes that one instruction remembers.</summary>
     public const int MaxShapes = 8;
 
-    /// <summary>The number of caches, beyond the first of each instruction, that a machine keeps. Caches are not metered.</summary>
+    /// <summary>
+    /// The number of caches, beyond the first of each instruction, that a machine keeps. Caches are not metered.
+    /// </summary>
     public const int MaxSuccessors = 32_768;
 
     /// <summary>The cache that matches no shape.</summary>
@@ -62,7 +66,9 @@ internal sealed class InlineCache
 
     public Shape? Shape;
 
-    /// <summary>Equals <see cref="Shape"/> if the member is in a slot, so that the most common case takes one comparison.</summary>
+    /// <summary>
+    /// Equals <see cref="Shape"/> if the member is in a slot, so that the most common case takes one comparison.
+    /// </summary>
     public Shape? SlotShape;
 
     /// <summary>Equals <see cref="Shape"/> if the member is a method that no attribute can hide.</summary>
@@ -76,7 +82,9 @@ internal sealed class InlineCache
     /// <summary>The class whose dict holds the entry, or to which a class method binds.</summary>
     public ClassObject? Owner;
 
-    /// <summary>The member's name if the shape does not tell whether the object has such an attribute itself; otherwise null.</summary>
+    /// <summary>
+    /// The member's name if the shape does not tell whether the object has such an attribute itself; otherwise null.
+    /// </summary>
     public string? OwnName;
 
     /// <summary>For a DICT, the keys of its first execution.</summary>
@@ -93,25 +101,40 @@ internal sealed class InlineCache
     public byte Successors;
 
     /// <summary>Removes the result of the lookup, and keeps the cache in its chain.</summary>
-    public void Clear() => (SlotShape, MethodShape, After, Member, Owner, OwnName, Slot, Place) = (null, null, null, default, null, null, 0, MemberPlace.Unknown);
+    public void Clear() =>
+        (SlotShape, MethodShape, After, Member, Owner, OwnName, Slot, Place) = (
+            null,
+            null,
+            null,
+            default,
+            null,
+            null,
+            0,
+            MemberPlace.Unknown
+        );
 
     /// <summary>The Python function behind a property, or null.</summary>
-    public FunctionObject? Getter => Place == MemberPlace.Property ? ((PropertyObject)Member.Ref!).Getter.Ref as FunctionObject : null;
+    public FunctionObject? Getter =>
+        Place == MemberPlace.Property ? ((PropertyObject)Member.Ref!).Getter.Ref as FunctionObject : null;
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     [Bounded("A chain has at most MaxShapes caches.")]
     public InlineCache? For(Shape shape)
     {
         InlineCache? cache = this;
-        while (cache is not null && cache.Shape != shape) cache = cache.Next;
+        while (cache is not null && cache.Shape != shape)
+            cache = cache.Next;
         return cache;
     }
 
-    /// <summary>Returns the attribute, or an unbound value if getting it needs a call, an allocation or the general lookup.</summary>
+    /// <summary>
+    /// Returns the attribute, or an unbound value if getting it needs a call, an allocation or the general lookup.
+    /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public Value Read(ValueMachine machine, HeapObject target)
     {
-        if (OwnName is not null && OwnAttribute(machine, target) is { IsBound: true } own) return own;
+        if (OwnName is not null && OwnAttribute(machine, target) is { IsBound: true } own)
+            return own;
         switch (Place)
         {
             case MemberPlace.Slot:
@@ -129,24 +152,32 @@ internal sealed class InlineCache
         }
     }
 
-    /// <summary>Does what METHOD does, or returns false with no change if <see cref="Read"/> would not succeed.</summary>
+    /// <summary>
+    /// Does what METHOD does, or returns false with no change if <see cref="Read"/> would not succeed.
+    /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool TryLoadCallee(ValueMachine machine, Value target, ref Value callee)
     {
         HeapObject? item = target.Object;
-        if (Place is MemberPlace.Method or MemberPlace.ClassMethod && (OwnName is null || item is null || !OwnAttribute(machine, item).IsBound))
+        if (
+            Place is MemberPlace.Method or MemberPlace.ClassMethod
+            && (OwnName is null || item is null || !OwnAttribute(machine, item).IsBound)
+        )
         {
             FastPaths.Put(ref Unsafe.Add(ref callee, 1), Place == MemberPlace.Method ? target : Owner!);
             FastPaths.Put(ref callee, Member);
             return true;
         }
-        if (item is null || Read(machine, item) is not { IsBound: true } found) return false;
+        if (item is null || Read(machine, item) is not { IsBound: true } found)
+            return false;
         Unsafe.Add(ref callee, 1) = default;
         FastPaths.Put(ref callee, found);
         return true;
     }
 
     private Value OwnAttribute(ValueMachine machine, HeapObject target) =>
-        target is InstanceObject instance ? instance.GetAttribute(OwnName!)
-        : (target.Shape == machine.RecordShape ? target as DictObject : target.Attributes)?.Get(OwnName!) ?? default;
+        target is InstanceObject instance
+            ? instance.GetAttribute(OwnName!)
+            : (target.Shape == machine.RecordShape ? target as DictObject : target.Attributes)?.Get(OwnName!)
+                ?? default;
 }

@@ -18,14 +18,30 @@ internal sealed record OperatorNames(string Symbol, string Method, string Reflec
     {
         // Interned names are the same objects as those in the library's tables, which makes comparing them quick.
         var table = new OperatorNames?[256];
-        foreach ((Opcode opcode, string symbol, string name) in new[]
-        {
-            (Opcode.Addv, "+", "add"), (Opcode.Subv, "-", "sub"), (Opcode.Mulv, "*", "mul"), (Opcode.Divv, "/", "truediv"),
-            (Opcode.Floordiv, "//", "floordiv"), (Opcode.Mod, "%", "mod"), (Opcode.Pow, "** or pow()", "pow"),
-            (Opcode.Matmul, "@", "matmul"), (Opcode.Shlv, "<<", "lshift"), (Opcode.Shrv, ">>", "rshift"),
-            (Opcode.Andv, "&", "and"), (Opcode.Orv, "|", "or"), (Opcode.Xorv, "^", "xor"),
-        })
-            table[(int)opcode] = new(symbol, string.Intern($"__{name}__"), string.Intern($"__r{name}__"), string.Intern($"__i{name}__"));
+        foreach (
+            (Opcode opcode, string symbol, string name) in new[]
+            {
+                (Opcode.Addv, "+", "add"),
+                (Opcode.Subv, "-", "sub"),
+                (Opcode.Mulv, "*", "mul"),
+                (Opcode.Divv, "/", "truediv"),
+                (Opcode.Floordiv, "//", "floordiv"),
+                (Opcode.Mod, "%", "mod"),
+                (Opcode.Pow, "** or pow()", "pow"),
+                (Opcode.Matmul, "@", "matmul"),
+                (Opcode.Shlv, "<<", "lshift"),
+                (Opcode.Shrv, ">>", "rshift"),
+                (Opcode.Andv, "&", "and"),
+                (Opcode.Orv, "|", "or"),
+                (Opcode.Xorv, "^", "xor"),
+            }
+        )
+            table[(int)opcode] = new(
+                symbol,
+                string.Intern($"__{name}__"),
+                string.Intern($"__r{name}__"),
+                string.Intern($"__i{name}__")
+            );
         table[(int)Opcode.Addiv] = table[(int)Opcode.Addv];
         table[(int)Opcode.Eqv] = new("==", "__eq__", "__eq__");
         table[(int)Opcode.Ne] = new("!=", "__ne__", "__ne__");

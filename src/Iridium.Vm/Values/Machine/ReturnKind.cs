@@ -86,14 +86,23 @@ internal static unsafe class ReturnKinds
     /// </summary>
     public static bool MayFollow(this ReturnKind kind, Op* call)
     {
-        if (kind is ReturnKind.End or ReturnKind.Report or ReturnKind.Exit) return call is not null;
+        if (kind is ReturnKind.End or ReturnKind.Report or ReturnKind.Exit)
+            return call is not null;
         Opcode opcode = call is null ? default : call->Plain;
         return kind switch
         {
             ReturnKind.Store or ReturnKind.Construct or ReturnKind.Discard or ReturnKind.Close => opcode != default,
-            ReturnKind.Truth or ReturnKind.Bool or ReturnKind.Length =>
-                opcode is Opcode.Jumpf or Opcode.Jumpt or Opcode.Notv or >= Opcode.Eqv and <= Opcode.Notin,
-            >= ReturnKind.InPlace and <= ReturnKind.OperatorLast => opcode is >= Opcode.Addv and <= Opcode.Addiv or >= Opcode.Eqv and <= Opcode.Ge,
+            ReturnKind.Truth or ReturnKind.Bool or ReturnKind.Length => opcode
+                is Opcode.Jumpf
+                    or Opcode.Jumpt
+                    or Opcode.Notv
+                    or >= Opcode.Eqv
+                    and <= Opcode.Notin,
+            >= ReturnKind.InPlace and <= ReturnKind.OperatorLast => opcode
+                is >= Opcode.Addv
+                    and <= Opcode.Addiv
+                    or >= Opcode.Eqv
+                    and <= Opcode.Ge,
             ReturnKind.Next => opcode == Opcode.Next,
             ReturnKind.Iterator => opcode == Opcode.Iter,
             ReturnKind.String => opcode == Opcode.Format,

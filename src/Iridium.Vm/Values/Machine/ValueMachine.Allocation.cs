@@ -6,7 +6,8 @@ namespace Iridium.Vm.Values;
 public sealed unsafe partial class ValueMachine
 {
     /// <summary>Sizes of objects that do not report their own, calibrated against the garbage collector.</summary>
-    internal const long IteratorBytes = 72, FunctionBytes = 120;
+    internal const long IteratorBytes = 72,
+        FunctionBytes = 120;
 
     /// <summary>The maximum length of a string in UTF-16 code units.</summary>
     internal const int MaxStringLength = (1 << 30) - 64;
@@ -15,7 +16,10 @@ public sealed unsafe partial class ValueMachine
 
     private bool MakeList(Op* op)
     {
-        Register(op->A) = op->E == 0 ? new ListObject(Meter, Registers(op->B, op->D)) : new ListObject(Meter, ListObject.CapacityFor(Register(op[op->E].B)));
+        Register(op->A) =
+            op->E == 0
+                ? new ListObject(Meter, Registers(op->B, op->D))
+                : new ListObject(Meter, ListObject.CapacityFor(Register(op[op->E].B)));
         return true;
     }
 
@@ -46,13 +50,15 @@ public sealed unsafe partial class ValueMachine
         var dict = new DictObject(Meter);
         dict.Reserve(Meter, op->D);
         ReadOnlySpan<Value> pairs = Registers(op->B, 2 * op->D);
-        if (pairs.IsEmpty || FastPaths.CacheOf(this, op->E).Layout?.TryFill(dict, pairs) == true) return Finish(ReturnKind.Store, dict);
+        if (pairs.IsEmpty || FastPaths.CacheOf(this, op->E).Layout?.TryFill(dict, pairs) == true)
+            return Finish(ReturnKind.Store, dict);
         for (int index = 0; index < pairs.Length; index += 2)
         {
             if (!dict.TrySet(Meter, pairs[index], pairs[index + 1]))
                 return Invoke(ReturnKind.Store, PreludeFunction("make_dict"), pairs.ToArray());
         }
-        if (FastPaths.CacheOf(this, op->E) == InlineCache.Empty) NewCache(op, null).Layout = HashTable.Layout.Of(dict);
+        if (FastPaths.CacheOf(this, op->E) == InlineCache.Empty)
+            NewCache(op, null).Layout = HashTable.Layout.Of(dict);
         return Finish(ReturnKind.Store, dict);
     }
 
@@ -71,14 +77,17 @@ public sealed unsafe partial class ValueMachine
         }
         var function = new FunctionObject(body, cells);
         // Constant defaults were copied just now.
-        if (function.Defaults.Count > 2) Meter.Take(function.Defaults.Size);
+        if (function.Defaults.Count > 2)
+            Meter.Take(function.Defaults.Size);
         if (function.KeywordDefaults is { } constants)
         {
             Meter.Take(constants.Size);
             Meter.Work(2 * constants.Count);
         }
-        if (op->B != Op.NoRegister && Register(op->B).Ref is TupleObject defaults) function.Defaults = defaults;
-        if (op->C != Op.NoRegister) function.KeywordDefaults = Register(op->C).Ref as DictObject;
+        if (op->B != Op.NoRegister && Register(op->B).Ref is TupleObject defaults)
+            function.Defaults = defaults;
+        if (op->C != Op.NoRegister)
+            function.KeywordDefaults = Register(op->C).Ref as DictObject;
         Register(op->A) = function;
         return true;
     }
@@ -86,7 +95,8 @@ public sealed unsafe partial class ValueMachine
     /// <summary>FORMAT: one part of an f-string.</summary>
     private bool Format(Op* op)
     {
-        if (op->D != 0 || op->C != Op.NoRegister || StringOf(Register(op->B)) is not { } text) return FormatByCall(op);
+        if (op->D != 0 || op->C != Op.NoRegister || StringOf(Register(op->B)) is not { } text)
+            return FormatByCall(op);
         Register(op->A) = text;
         return true;
     }
@@ -95,8 +105,16 @@ public sealed unsafe partial class ValueMachine
     {
         Value value = Register(op->B);
         Value specification = op->C == Op.NoRegister ? "" : Register(op->C);
-        if (op->D == 0) return Invoke(ReturnKind.String, BuiltIn("format"), [value, specification]);
-        Value convert = BuiltIn(op->D switch { 'r' => "repr", 's' => "str", _ => "ascii" });
+        if (op->D == 0)
+            return Invoke(ReturnKind.String, BuiltIn("format"), [value, specification]);
+        Value convert = BuiltIn(
+            op->D switch
+            {
+                'r' => "repr",
+                's' => "str",
+                _ => "ascii",
+            }
+        );
         return specification.String is ""
             ? Invoke(ReturnKind.String, convert, [value])
             : Invoke(ReturnKind.String, PreludeFunction("format_converted"), [convert, value, specification]);
@@ -117,8 +135,10 @@ public sealed unsafe partial class ValueMachine
     {
         ReadOnlySpan<Value> parts = Registers(op->B, op->D);
         long length = LengthOfParts(parts);
-        if (length < 0) return Throw(ErrorKind.SystemError, "JOIN of a value that is not a string");
-        if (length > MaxStringLength || !Meter.TryTake(StringBytes(length))) return ThrowMemory();
+        if (length < 0)
+            return Throw(ErrorKind.SystemError, "JOIN of a value that is not a string");
+        if (length > MaxStringLength || !Meter.TryTake(StringBytes(length)))
+            return ThrowMemory();
         Register(op->A) = string.Create((int)length, parts, static (to, parts) => CopyParts(parts, to));
         return true;
     }
@@ -130,7 +150,8 @@ public sealed unsafe partial class ValueMachine
         long length = 0;
         foreach (Value part in parts)
         {
-            if (part.Ref is not string text) return -1;
+            if (part.Ref is not string text)
+                return -1;
             length += text.Length;
         }
         return length;
@@ -147,7 +168,9 @@ public sealed unsafe partial class ValueMachine
         }
     }
 
-    internal Value BuiltIn(string name) => _index.FindBuiltIn(name) is { IsBound: true } value ? value : throw NoBuiltIn(name);
+    internal Value BuiltIn(string name) =>
+        _index.FindBuiltIn(name) is { IsBound: true } value ? value : throw NoBuiltIn(name);
 
-    private static ProgramError NoBuiltIn(string name) => new(ErrorKind.SystemError, $"the library has no built-in '{name}'");
+    private static ProgramError NoBuiltIn(string name) =>
+        new(ErrorKind.SystemError, $"the library has no built-in '{name}'");
 }

@@ -14,14 +14,21 @@ public sealed unsafe partial class ValueMachine
     {
         FunctionCode code = function.Body.Code;
         // No instruction has paid for the parameters that take their defaults.
-        if (function.Body.KeywordFuel > 0) Meter.Work(code.Parameters.Length / 16);
+        if (function.Body.KeywordFuel > 0)
+            Meter.Work(code.Parameters.Length / 16);
         if (names.Count == 0 && count <= code.Positional && code.Parameters.Length == code.Positional)
             return FillDefaults(function, window, count);
 
-        if (names.Count == 0 && count >= code.Positional && code.TakesRest && code.Parameters.Length == code.Positional + (code.TakesKeywords ? 2 : 1))
+        if (
+            names.Count == 0
+            && count >= code.Positional
+            && code.TakesRest
+            && code.Parameters.Length == code.Positional + (code.TakesKeywords ? 2 : 1)
+        )
             return CollectRest(code, window, count);
         // A keyword-only default is found by hashing its name.
-        if (function.Body.KeywordFuel is > 0 and var fuel) Meter.Work(fuel * (names.Count + (function.KeywordDefaults is null ? 0L : 16)));
+        if (function.Body.KeywordFuel is > 0 and var fuel)
+            Meter.Work(fuel * (names.Count + (function.KeywordDefaults is null ? 0L : 16)));
         Span<Value> given = CopyArguments(window, count, code.Parameters.Length);
         Span<Value> parameters = Stack.AsSpan(window, code.Parameters.Length);
         parameters.Clear();
@@ -34,33 +41,40 @@ public sealed unsafe partial class ValueMachine
             parameters[code.Positional] = rest.IsEmpty ? TupleObject.Empty : new TupleObject(rest);
         }
         DictObject? keywords = null;
-        if (code.TakesKeywords) parameters[^1] = keywords = new DictObject(Meter);
+        if (code.TakesKeywords)
+            parameters[^1] = keywords = new DictObject(Meter);
         for (int index = 0; index < names.Count; index++)
         {
             string name = names[index].String!;
             int place = IndexOfParameter(code, name);
             if (place < 0)
             {
-                if (keywords is null) return Unexpected(function, name, names);
+                if (keywords is null)
+                    return Unexpected(function, name, names);
                 keywords.Set(Meter, name, given[positional + index]);
                 continue;
             }
-            if (parameters[place].IsBound) return Duplicate(function, name);
+            if (parameters[place].IsBound)
+                return Duplicate(function, name);
             parameters[place] = given[positional + index];
         }
         ReleaseArguments();
-        if (positional > code.Positional && !code.TakesRest) return TooMany(function, positional, names.Count);
+        if (positional > code.Positional && !code.TakesRest)
+            return TooMany(function, positional, names.Count);
         return FillDefaults(function, window, code.Positional) && FillKeywordDefaults(function, parameters);
     }
 
-    /// <summary>Binds positional arguments to a signature that ends with <c>*args</c> or <c>*args, **kwargs</c>.</summary>
+    /// <summary>
+    /// Binds positional arguments to a signature that ends with <c>*args</c> or <c>*args, **kwargs</c>.
+    /// </summary>
     private bool CollectRest(FunctionCode code, int window, int count)
     {
         HoldArguments(window, Math.Max(count, code.Parameters.Length));
         ReadOnlySpan<Value> rest = Stack.AsSpan(window + code.Positional, count - code.Positional);
         Meter.Take(TupleObject.BytesFor(rest.Length));
         Stack[window + code.Positional] = rest.IsEmpty ? TupleObject.Empty : new TupleObject(rest);
-        if (code.TakesKeywords) Stack[window + code.Positional + 1] = new DictObject(Meter);
+        if (code.TakesKeywords)
+            Stack[window + code.Positional + 1] = new DictObject(Meter);
         return true;
     }
 
@@ -74,14 +88,17 @@ public sealed unsafe partial class ValueMachine
     internal Span<Value> CopyArguments(int window, int count, int parameters)
     {
         HoldArguments(window, parameters);
-        if (_given.Length < count && count <= Margin) _given = new Value[Margin];
+        if (_given.Length < count && count <= Margin)
+            _given = new Value[Margin];
         Span<Value> given = count > Margin ? Meter.Scratch<Value>(count) : _given.AsSpan(0, count);
         _givenCount = count > Margin ? 0 : count;
         FastPaths.CopyAll(Stack.AsSpan(window, count), given);
         return given;
     }
 
-    /// <summary>Clears what <see cref="CopyArguments"/> has copied, however the binding has ended. No recount sees the copies.</summary>
+    /// <summary>
+    /// Clears what <see cref="CopyArguments"/> has copied, however the binding has ended. No recount sees the copies.
+    /// </summary>
     [Bounded("There are at most Margin copies.")]
     internal void ReleaseArguments()
     {
@@ -94,11 +111,13 @@ public sealed unsafe partial class ValueMachine
     private static int IndexOfParameter(FunctionCode code, string name)
     {
         for (int place = code.PositionalOnly; place < code.Parameters.Length; place++)
-            if (!Collects(code, place) && code.Parameters[place] == name) return place;
+            if (!Collects(code, place) && code.Parameters[place] == name)
+                return place;
         return -1;
     }
 
-    private static bool Collects(FunctionCode code, int place) => code.TakesRest && place == code.Positional || code.TakesKeywords && place == code.Parameters.Length - 1;
+    private static bool Collects(FunctionCode code, int place) =>
+        code.TakesRest && place == code.Positional || code.TakesKeywords && place == code.Parameters.Length - 1;
 
     /// <param name="function">The function that supplies the defaults.</param>
     /// <param name="window">The location of the parameters.</param>
@@ -114,7 +133,8 @@ public sealed unsafe partial class ValueMachine
         for (int place = 0; place < code.Positional; place++)
         {
             ref Value parameter = ref Stack[window + place];
-            if (place < given && parameter.IsBound) continue;
+            if (place < given && parameter.IsBound)
+                continue;
             parameter = place >= first ? function.Defaults[place - first] : default;
             isWhole &= place >= first;
         }
@@ -130,14 +150,17 @@ public sealed unsafe partial class ValueMachine
         bool isWhole = true;
         for (int place = first; place < end; place++)
         {
-            if (parameters[place].IsBound) continue;
+            if (parameters[place].IsBound)
+                continue;
             parameters[place] = function.KeywordDefaults?.Get(code.Parameters[place]) ?? default;
             isWhole &= parameters[place].IsBound;
         }
-        if (isWhole) return true;
+        if (isWhole)
+            return true;
         var names = new List<string>();
         for (int place = first; place < end; place++)
-            if (!parameters[place].IsBound) names.Add(code.Parameters[place]);
+            if (!parameters[place].IsBound)
+                names.Add(code.Parameters[place]);
         return Missing(function, "keyword-only", names);
     }
 
@@ -146,16 +169,23 @@ public sealed unsafe partial class ValueMachine
     {
         var names = new List<string>();
         for (int place = first; place < end; place++)
-            if (!Stack[window + place].IsBound) names.Add(function.Body.Code.Parameters[place]);
+            if (!Stack[window + place].IsBound)
+                names.Add(function.Body.Code.Parameters[place]);
         return Missing(function, kind, names);
     }
 
     private bool Missing(FunctionObject function, string kind, List<string> names)
     {
-        ErrorText list = names.Count == 1 ? (ErrorText)$"'{names[0]}'"
-            : (ErrorText)$"{Quote(CollectionsMarshal.AsSpan(names)[..^1])}{(names.Count > 2 ? "," : "")} and '{names[^1]}'";
-        return Throw(ErrorKind.TypeError, $"{function.QualifiedName}() missing {names.Count} required {kind} " +
-            $"argument{(names.Count == 1 ? "" : "s")}: {list}");
+        ErrorText list =
+            names.Count == 1
+                ? (ErrorText)$"'{names[0]}'"
+                : (ErrorText)
+                    $"{Quote(CollectionsMarshal.AsSpan(names)[..^1])}{(names.Count > 2 ? "," : "")} and '{names[^1]}'";
+        return Throw(
+            ErrorKind.TypeError,
+            $"{function.QualifiedName}() missing {names.Count} required {kind} "
+                + $"argument{(names.Count == 1 ? "" : "s")}: {list}"
+        );
     }
 
     /// <summary>Lists names for an error message.</summary>
@@ -166,7 +196,8 @@ public sealed unsafe partial class ValueMachine
         var list = new StringBuilder();
         foreach (string name in names)
         {
-            if (list.Length >= MaxLength) break;
+            if (list.Length >= MaxLength)
+                break;
             list.Append(list.Length == 0 ? "'" : ", '").Append(name, 0, Math.Min(name.Length, MaxLength)).Append('\'');
         }
         return list.ToString();
@@ -182,10 +213,15 @@ public sealed unsafe partial class ValueMachine
         string takes = function.Defaults.Count > 0 ? $"from {least} to {code.Positional}" : $"{code.Positional}";
         string plural = code.Positional == 1 && function.Defaults.Count == 0 ? "" : "s";
         int keywordOnly = code.Parameters.Length - code.Positional - (code.TakesKeywords ? 1 : 0);
-        string were = named > 0 && keywordOnly > 0
-            ? $"{given} positional argument{(given == 1 ? "" : "s")} (and {named} keyword-only argument{(named == 1 ? "" : "s")}) were given"
-            : $"{given} {(given == 1 ? "was" : "were")} given";
-        return Throw(ErrorKind.TypeError, $"{function.QualifiedName}() takes {takes} positional argument{plural} but {were}");
+        string were =
+            named > 0 && keywordOnly > 0
+                ? $"{given} positional argument{(given == 1 ? "" : "s")} (and {named} keyword-only "
+                    + $"argument{(named == 1 ? "" : "s")}) were given"
+                : $"{given} {(given == 1 ? "was" : "were")} given";
+        return Throw(
+            ErrorKind.TypeError,
+            $"{function.QualifiedName}() takes {takes} positional argument{plural} but {were}"
+        );
     }
 
     [Prepaid("It charges for the signature, and Bind has charged for comparing each keyword with it.")]
@@ -196,17 +232,27 @@ public sealed unsafe partial class ValueMachine
         Meter.Work(Suggestion.WorkFor(name, code.Parameters.Length) + 16 * function.Body.KeywordFuel);
         string misplaced = string.Join(", ", code.Parameters.Take(code.PositionalOnly).Where(IsGiven));
         if (misplaced.Length > 0)
-            return Throw(ErrorKind.TypeError,
-                $"{function.QualifiedName}() got some positional-only arguments passed as keyword arguments: '{misplaced}'");
-        string hint = Suggestion.Sentence(name, code.Parameters.Where((_, place) => place >= code.PositionalOnly && !Collects(code, place)));
+            return Throw(
+                ErrorKind.TypeError,
+                $"{function.QualifiedName}() got some positional-only arguments passed as keyword arguments: "
+                    + $"'{misplaced}'"
+            );
+        string hint = Suggestion.Sentence(
+            name,
+            code.Parameters.Where((_, place) => place >= code.PositionalOnly && !Collects(code, place))
+        );
         hint = Library.NoteOnKeyword(function.QualifiedName, name) ?? hint;
-        return Throw(ErrorKind.TypeError, $"{function.QualifiedName}() got an unexpected keyword argument '{name}'{hint}");
+        return Throw(
+            ErrorKind.TypeError,
+            $"{function.QualifiedName}() got an unexpected keyword argument '{name}'{hint}"
+        );
 
         // A keyword can be very long, so it is compared and not hashed.
         bool IsGiven(string parameter)
         {
             foreach (Value given in names.Items)
-                if (given.String == parameter) return true;
+                if (given.String == parameter)
+                    return true;
             return false;
         }
     }

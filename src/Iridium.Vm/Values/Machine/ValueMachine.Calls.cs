@@ -19,10 +19,13 @@ public sealed unsafe partial class ValueMachine
     internal bool CallRegisters(Op* op)
     {
         Value callee = Register(op->A);
-        if (callee.Ref is ClassObject { IsBuiltIn: false } type && TryCreateRecord(op, type) is { } isDone) return isDone;
-        if (Frames[Depth].UsesStack) return CallOnStack(op, callee);
+        if (callee.Ref is ClassObject { IsBuiltIn: false } type && TryCreateRecord(op, type) is { } isDone)
+            return isDone;
+        if (Frames[Depth].UsesStack)
+            return CallOnStack(op, callee);
         MoveArguments(ref Frames[Depth], op);
-        if (!CallOnStack(op, callee)) return false;
+        if (!CallOnStack(op, callee))
+            return false;
         Frames[Depth].FirstMoved = 0;
         return true;
     }
@@ -33,8 +36,10 @@ public sealed unsafe partial class ValueMachine
         // After METHOD, the first slot holds the receiver or is unbound.
         if (op->C != 0)
         {
-            if (Stack[window].IsBound) count++;
-            else window++;
+            if (Stack[window].IsBound)
+                count++;
+            else
+                window++;
         }
         TupleObject names = op->D < 0 ? TupleObject.Empty : (TupleObject)Constants[op->D].Ref!;
         return callee.Ref switch
@@ -47,7 +52,9 @@ public sealed unsafe partial class ValueMachine
         };
     }
 
-    /// <summary>CALLX: positional arguments are in a list or tuple, and keyword arguments in a dict. Neither is kept or changed.</summary>
+    /// <summary>
+    /// CALLX: positional arguments are in a list or tuple, and keyword arguments in a dict. Neither is kept or changed.
+    /// </summary>
     private bool CallSpread(Op* op)
     {
         ReadOnlySpan<Value> operands = Registers(op->A, 3);
@@ -64,30 +71,41 @@ public sealed unsafe partial class ValueMachine
     private bool Invoke(ReturnKind kind, Value callee, ReadOnlySpan<Value> arguments)
     {
         (int window, int count) = (Frames[Depth].Top, arguments.Length);
-        if (callee.Ref is NativeFunction { TakesClass: false } small && small.NeedsOnlyDefaults(count, FewArguments.Count))
+        if (
+            callee.Ref is NativeFunction { TakesClass: false } small
+            && small.NeedsOnlyDefaults(count, FewArguments.Count)
+        )
             return RunWithFewArguments(kind, small, arguments);
         EnsureStack(window + count);
         PlaceArguments(arguments, window);
-        if (count < FreeArguments && callee.Ref is FunctionObject function) return Enter(kind, function, window, count, TupleObject.Empty);
-        if (count < FreeArguments && callee.Ref is NativeFunction native) return Run(kind, native, window, count, TupleObject.Empty);
+        if (count < FreeArguments && callee.Ref is FunctionObject function)
+            return Enter(kind, function, window, count, TupleObject.Empty);
+        if (count < FreeArguments && callee.Ref is NativeFunction native)
+            return Run(kind, native, window, count, TupleObject.Empty);
         return Invoke(kind, callee, window, count, TupleObject.Empty);
     }
 
     [Prepaid("It charges for each name, and the callee does not keep their array.")]
     private bool Invoke(ReturnKind kind, Value callee, ReadOnlySpan<Value> arguments, DictObject? keywords)
     {
-        if (keywords is not { Count: > 0 and var named }) return Invoke(kind, callee, arguments);
+        if (keywords is not { Count: > 0 and var named })
+            return Invoke(kind, callee, arguments);
         int window = Frames[Depth].Top;
         EnsureStack(window + arguments.Length + named);
         // Each name is hashed, or compared with the parameters.
-        Meter.Work(named * (1L + (callee.Ref is FunctionObject { Code.Parameters.Length: var parameters } ? parameters / 16 : 4)));
+        Meter.Work(
+            named
+                * (1L + (callee.Ref is FunctionObject { Code.Parameters.Length: var parameters } ? parameters / 16 : 4))
+        );
         var names = new Value[named];
         keywords.ChargeForDeletedEntries(Meter);
         for (int index = 0, at = 0; index < keywords.End; index++)
         {
-            if (!keywords.IsAt(index)) continue;
+            if (!keywords.IsAt(index))
+                continue;
             names[at] = PlainData.Unwrap(keywords.KeyAt(index));
-            if (names[at].String is null) return Throw(ErrorKind.TypeError, "keywords must be strings");
+            if (names[at].String is null)
+                return Throw(ErrorKind.TypeError, "keywords must be strings");
             Stack[window + arguments.Length + at++] = keywords.ItemAt(index);
         }
         PlaceArguments(arguments, window);
@@ -96,7 +114,8 @@ public sealed unsafe partial class ValueMachine
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     [Amortized("From FreeArguments on, the Invoke that follows at once charges for them.")]
-    private void PlaceArguments(ReadOnlySpan<Value> arguments, int window) => FastPaths.CopyAll(arguments, Stack.AsSpan(window));
+    private void PlaceArguments(ReadOnlySpan<Value> arguments, int window) =>
+        FastPaths.CopyAll(arguments, Stack.AsSpan(window));
 
     /// <param name="kind">How the instruction at <see cref="Next"/> consumes the result.</param>
     /// <param name="callee">Any value.</param>
@@ -107,7 +126,8 @@ public sealed unsafe partial class ValueMachine
     {
         for (int step = 0; ; step++)
         {
-            if (step > Meter.MaxNesting) return Throw(ErrorKind.RecursionError, "maximum recursion depth exceeded");
+            if (step > Meter.MaxNesting)
+                return Throw(ErrorKind.RecursionError, "maximum recursion depth exceeded");
             Meter.Work((step + count) / FreeArguments);
             switch (callee.Ref)
             {
@@ -126,9 +146,12 @@ public sealed unsafe partial class ValueMachine
                     continue;
             }
             Value member = FindMember(callee, "__call__");
-            if (!member.IsBound) return ThrowNotCallable(callee);
-            if (member.Ref is MethodWrapper) member = BindBuiltIn(member, callee, Classes.Of(callee));
-            else PutFirst(callee, window, count++);
+            if (!member.IsBound)
+                return ThrowNotCallable(callee);
+            if (member.Ref is MethodWrapper)
+                member = BindBuiltIn(member, callee, Classes.Of(callee));
+            else
+                PutFirst(callee, window, count++);
             callee = member;
         }
     }
@@ -141,15 +164,18 @@ public sealed unsafe partial class ValueMachine
     /// </summary>
     [Bounded("A module's name is short; see ModuleMembers.Describe.")]
     private string SuggestCall(Value callee) =>
-        callee.Ref is ModuleObject module && FindInModule(module, module.Name).Ref is FunctionObject or NativeFunction or ClassObject
-            ? $". Did you mean: '{module.Name}.{module.Name}(...)'?" : "";
+        callee.Ref is ModuleObject module
+        && FindInModule(module, module.Name).Ref is FunctionObject or NativeFunction or ClassObject
+            ? $". Did you mean: '{module.Name}.{module.Name}(...)'?"
+            : "";
 
     /// <summary>Inserts an argument before the others.</summary>
     [Amortized("From FreeArguments on, Invoke has charged for each step that moves the arguments.")]
     private void PutFirst(Value value, int window, int count)
     {
         EnsureStack(window + count + 1);
-        for (int place = window + count; place > window; place--) FastPaths.Copy(ref Stack[place], ref Stack[place - 1]);
+        for (int place = window + count; place > window; place--)
+            FastPaths.Copy(ref Stack[place], ref Stack[place - 1]);
         Stack[window] = value;
     }
 
@@ -161,12 +187,17 @@ public sealed unsafe partial class ValueMachine
         EnsureStack(window + Math.Max(body.Registers, count));
         if (!FastPaths.TryBind(Stack.AsSpan(window), function, count, names))
         {
-            if (ShortcutOf(function) is { } shortcut && TryShortcut(shortcut, kind, window, count, names) is { } isDone) return isDone;
-            if (!Bind(function, window, count, names)) return false;
+            if (ShortcutOf(function) is { } shortcut && TryShortcut(shortcut, kind, window, count, names) is { } isDone)
+                return isDone;
+            if (!Bind(function, window, count, names))
+                return false;
         }
-        if (body.CellsFuel != 0) Meter.Work(body.CellsFuel);
+        if (body.CellsFuel != 0)
+            Meter.Work(body.CellsFuel);
         FastPaths.FillFrame(Stack.AsSpan(window), function);
-        return body.MakesGenerator ? MakeGenerator(kind, body, window) : Push(kind, window, body.Registers) && Begin(body);
+        return body.MakesGenerator
+            ? MakeGenerator(kind, body, window)
+            : Push(kind, window, body.Registers) && Begin(body);
     }
 
     [Bounded("A frame has at most 255 registers, and NewGenerator charges for them.")]
@@ -181,23 +212,31 @@ public sealed unsafe partial class ValueMachine
     {
         var generator = new GeneratorObject(body, registers);
         Meter.Take(generator.Size);
-        if ((IsConsumedByLoop(kind) || body.Code.Handlers.Length > 0 && IsConsumedByBuiltIn(kind))
-            && !Program.Modules[body.Code.Module].IsLibrary)
+        if (
+            (IsConsumedByLoop(kind) || body.Code.Handlers.Length > 0 && IsConsumedByBuiltIn(kind))
+            && !Program.Modules[body.Code.Module].IsLibrary
+        )
             generator.Identity = GeneratorObject.Anonymous;
         return generator;
     }
 
     /// <summary>Whether the result of the current call goes only to ITER.</summary>
-    private bool IsConsumedByLoop(ReturnKind kind) => kind == ReturnKind.Iterator
-        || kind == ReturnKind.Store && Next[1] is { Plain: Opcode.Iter, C: 0 } && Next[1].B == Next->A
-        && Next->A / Op.Bytes >= Function.Variables;
+    private bool IsConsumedByLoop(ReturnKind kind) =>
+        kind == ReturnKind.Iterator
+        || kind == ReturnKind.Store
+            && Next[1] is { Plain: Opcode.Iter, C: 0 }
+            && Next[1].B == Next->A
+            && Next->A / Op.Bytes >= Function.Variables;
 
     /// <summary>
     /// Whether the result is the only argument of a built-in that discards it, possibly before exhausting it.
     /// </summary>
     private bool IsConsumedByBuiltIn(ReturnKind kind) =>
-        kind == ReturnKind.Store && Next[1] is { Plain: Opcode.Callv, B: 1, C: 0 } && Next[1].A == Next->A - Op.Bytes
-        && Register(Next[1].A).Ref is NativeFunction { Name: "next" or "any" or "all" } && HasPrelude("next_and_close");
+        kind == ReturnKind.Store
+        && Next[1] is { Plain: Opcode.Callv, B: 1, C: 0 }
+        && Next[1].A == Next->A - Op.Bytes
+        && Register(Next[1].A).Ref is NativeFunction { Name: "next" or "any" or "all" }
+        && HasPrelude("next_and_close");
 
     /// <summary>Pushes a frame whose registers begin at <paramref name="window"/>.</summary>
     /// <returns>False if there are too many frames, after raising a RecursionError.</returns>
@@ -224,15 +263,21 @@ public sealed unsafe partial class ValueMachine
         // Always allow the first frame, because an error needs a frame to be raised in.
         if (Depth > 0 && Depth + 1 >= RecursionLimit)
         {
-            if (Depth < RecursionLimit) CountLibraryFrames();
+            if (Depth < RecursionLimit)
+                CountLibraryFrames();
             library = Frames[Depth].LibraryFrames;
-            if (Depth + 1 >= RecursionLimit + Math.Min(library, Math.Min(MaxLibraryFrames * RecursionLimit, MaxRecursion)))
+            if (
+                Depth + 1
+                >= RecursionLimit + Math.Min(library, Math.Min(MaxLibraryFrames * RecursionLimit, MaxRecursion))
+            )
             {
                 Meter.Debt += Depth;
                 return false;
             }
-            if (Depth < RecursionLimit) Meter.Debt += Depth / 8;
-            if (IsLibrary(Next)) library++;
+            if (Depth < RecursionLimit)
+                Meter.Debt += Depth / 8;
+            if (IsLibrary(Next))
+                library++;
         }
         if (Depth + 1 == Frames.Length)
             Array.Resize(ref Frames, Math.Min(2 * Frames.Length, (1 + MaxLibraryFrames) * RecursionLimit));
@@ -245,7 +290,8 @@ public sealed unsafe partial class ValueMachine
     {
         RecursionLimit = limit;
         PlainFrames = Math.Clamp(limit, 0, Frames.Length);
-        if (Depth >= limit) CountLibraryFrames();
+        if (Depth >= limit)
+            CountLibraryFrames();
     }
 
     [Bounded("The depth is at most twice MaxRecursion, and a program's own calls charge for it.")]
@@ -272,7 +318,8 @@ public sealed unsafe partial class ValueMachine
         Budget += (byte*)frame.Call - (byte*)Next;
         Next = frame.Call;
         ReturnKind kind = frame.Kind;
-        if (frame.Handled is not null) _handling--;
+        if (frame.Handled is not null)
+            _handling--;
         frame = default;
         return kind;
     }
@@ -286,7 +333,8 @@ public sealed unsafe partial class ValueMachine
         {
             bool isAsynchronous = generator.IsAsynchronous;
             generator.End();
-            if (isAsynchronous) return ThrowEnd();
+            if (isAsynchronous)
+                return ThrowEnd();
             return Continue(FinishGenerator(kind, result));
         }
         return Continue(Finish(kind, result));
@@ -295,8 +343,10 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Continues after the calling instruction rather than after the RETURN.</summary>
     private bool Continue(bool done)
     {
-        if (!done) return false;
-        if (Depth == 0) ThrowFrameChanged();
+        if (!done)
+            return false;
+        if (Depth == 0)
+            ThrowFrameChanged();
         Frames[Depth].FirstMoved = 0;
         Next++;
         return false;
@@ -308,7 +358,8 @@ public sealed unsafe partial class ValueMachine
     /// </remarks>
     internal void EnsureStack(int top)
     {
-        if (top + Margin > Stack.Length) GrowStack(top);
+        if (top + Margin > Stack.Length)
+            GrowStack(top);
     }
 
     [Bounded("The array doubles, up to half the memory limit.")]
@@ -316,7 +367,8 @@ public sealed unsafe partial class ValueMachine
     {
         // Registers are not counted with the heap, so they get half as much again.
         long max = Math.Min(MaxStack, Meter.Limit / 2 / Unsafe.SizeOf<Value>());
-        if (top > max) throw new MemoryLimitException();
+        if (top > max)
+            throw new MemoryLimitException();
         int length = (int)Math.Clamp(Math.Max(8 * InitialStack, 2L * (Stack.Length - Margin)), top, max) + Margin;
         LargeGarbage.Expect((long)length * Unsafe.SizeOf<Value>());
         Array.Resize(ref Stack, length);

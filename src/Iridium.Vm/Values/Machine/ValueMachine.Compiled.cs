@@ -5,17 +5,22 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Values;
 
 /// <remarks>
-/// What compiled code calls. Each method has the effect and the price of <see cref="Execute"/>. One that executes a whole instruction
-/// returns true if the code continues with the next one, and false if it must call <see cref="CompiledBody.Continue"/>.
+/// What compiled code calls. Each method has the effect and the price of <see cref="Execute"/>. One that executes a
+/// whole instruction returns true if the code continues with the next one, and false if it must call
+/// <see cref="CompiledBody.Continue"/>.
 /// </remarks>
 public sealed unsafe partial class ValueMachine
 {
-    /// <summary>The fuel of calls that have ended since <see cref="HotBodies"/> took a sample. Only the choice of engine depends on it.</summary>
+    /// <summary>
+    /// The fuel of calls that have ended since <see cref="HotBodies"/> took a sample. Only the choice of engine depends
+    /// on it.
+    /// </summary>
     internal long UnsampledFuel;
 
     /// <summary>
-    /// Whether an engine is running its own code. It then enters and leaves functions without updating <see cref="Next"/>, so an exception
-    /// could not be matched with a handler, or with the registers of the current frame. No fast path may throw.
+    /// Whether an engine is running its own code. It then enters and leaves functions without updating
+    /// <see cref="Next"/>, so an exception could not be matched with a handler, or with the registers of the current
+    /// frame. No fast path may throw.
     /// </summary>
     internal bool IsInFastPath;
 
@@ -61,22 +66,37 @@ public sealed unsafe partial class ValueMachine
     internal bool PerformNative(Op* op, Value* callee, Value* first, int count, int room)
     {
         var native = (NativeFunction)callee->Ref!;
-        if (native.FastPath != FastPath.None && FastPaths.CallBuiltIn(this, native.FastPath, ref *first, count) is { IsBound: true } result)
+        if (
+            native.FastPath != FastPath.None
+            && FastPaths.CallBuiltIn(this, native.FastPath, ref *first, count) is { IsBound: true } result
+        )
         {
             Locals.Store(callee, result);
             return true;
         }
-        return native.NeedsOnlyDefaults(count, room) && !(native.FastPath == FastPath.Next && first->Ref is GeneratorObject)
-            ? RunInLocals(op, native, callee, first, count) : PerformWithRest(op, native, callee, first, count, room);
+        return
+            native.NeedsOnlyDefaults(count, room)
+            && !(native.FastPath == FastPath.Next && first->Ref is GeneratorObject)
+            ? RunInLocals(op, native, callee, first, count)
+            : PerformWithRest(op, native, callee, first, count, room);
     }
 
-    /// <summary>Continues <see cref="PerformNative"/> for a function such as <c>max</c> or <c>str.format</c>, if collecting its arguments is free.</summary>
+    /// <summary>
+    /// Continues <see cref="PerformNative"/> for a function such as <c>max</c> or <c>str.format</c>, if collecting its
+    /// arguments is free.
+    /// </summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     private bool PerformWithRest(Op* op, NativeFunction native, Value* callee, Value* first, int count, int room)
     {
         int named = native.Parameters.Positional;
-        if (!native.Parameters.CollectsOnlyRest || native.TakesClass || count < named || count >= FreeArguments || native.ParameterCount > room
-            || !Meter.HasRoom(TupleObject.BytesFor(count - named)))
+        if (
+            !native.Parameters.CollectsOnlyRest
+            || native.TakesClass
+            || count < named
+            || count >= FreeArguments
+            || native.ParameterCount > room
+            || !Meter.HasRoom(TupleObject.BytesFor(count - named))
+        )
             return PerformCall(op);
         BeginInstruction(op);
         Meter.Take(TupleObject.BytesFor(count - named));
@@ -89,7 +109,8 @@ public sealed unsafe partial class ValueMachine
     internal bool PerformClass(Op* op, Value* callee, Value* first, int count, int room)
     {
         var type = (ClassObject)callee->Ref!;
-        if (MakerOf(type, count) is not { } maker) return PerformCall(op);
+        if (MakerOf(type, count) is not { } maker)
+            return PerformCall(op);
         if (maker.FastPath != FastPath.None)
         {
             BeginInstruction(op);
@@ -99,7 +120,8 @@ public sealed unsafe partial class ValueMachine
                 return SettleAfter(op);
             }
         }
-        if (!maker.NeedsOnlyDefaults(count + 1, room + 1)) return PerformCall(op);
+        if (!maker.NeedsOnlyDefaults(count + 1, room + 1))
+            return PerformCall(op);
         Locals.Store(first - 1, type);
         return RunInLocals(op, maker, callee, first - 1, count + 1);
     }
@@ -115,10 +137,12 @@ public sealed unsafe partial class ValueMachine
     [Bounded("The library declares the parameters.")]
     private bool CompleteInLocals(Op* op, NativeFunction native, Value* result, Value* first, int count)
     {
-        for (; count < native.ParameterCount; count++) Locals.Store(first + count, native.Parameters.Defaults[count]);
+        for (; count < native.ParameterCount; count++)
+            Locals.Store(first + count, native.Parameters.Defaults[count]);
         _argumentsEnd = first + count;
         Value value = RunBound(native, Locals.Range(first, count));
-        if (!value.IsBound) return CompleteWithOutcome(ReturnKind.Store) && SettleAfter(op);
+        if (!value.IsBound)
+            return CompleteWithOutcome(ReturnKind.Store) && SettleAfter(op);
         Locals.Store(result, value);
         return SettleAfter(op);
     }
@@ -130,13 +154,16 @@ public sealed unsafe partial class ValueMachine
     {
         var function = (FunctionObject)callee->Ref!;
         FunctionBody body = function.Body;
-        if (!body.MakesGenerator || count != body.FirstCell || count != body.Positional || body.CellsFuel != 0) return PerformCall(op);
+        if (!body.MakesGenerator || count != body.FirstCell || count != body.Positional || body.CellsFuel != 0)
+            return PerformCall(op);
         body.Prepare();
         BeginInstruction(op);
         EnsureStack(Base + op->A / Op.Bytes + (int)(first - callee) + body.Registers);
         var registers = new Value[body.Registers];
-        for (int index = 0; index < count; index++) FastPaths.Initialize(ref registers[index], first[index]);
-        foreach (CellObject cell in function.Cells) registers[count++] = cell;
+        for (int index = 0; index < count; index++)
+            FastPaths.Initialize(ref registers[index], first[index]);
+        foreach (CellObject cell in function.Cells)
+            registers[count++] = cell;
         Locals.Store(callee, NewGenerator(ReturnKind.Store, body, registers));
         return SettleAfter(op);
     }
@@ -146,10 +173,12 @@ public sealed unsafe partial class ValueMachine
     internal bool PerformNext(Op* op, Value* locals)
     {
         ref Value source = ref locals[op->B / Op.Bytes];
-        if (source.Ref is not NativeIterator iterator) return Perform(op);
+        if (source.Ref is not NativeIterator iterator)
+            return Perform(op);
         BeginInstruction(op);
         Value item = NextOf(iterator, source);
-        if (!item.IsBound) return EndOrComplete(op) && SettleAfter(op);
+        if (!item.IsBound)
+            return EndOrComplete(op) && SettleAfter(op);
         Locals.Store(locals + op->A / Op.Bytes, item);
         return SettleAfter(op);
     }
@@ -157,14 +186,20 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Whether a direct call can push a frame without any of the checks that can fail.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal bool HasRoomForCall(Value* locals, int entry, int registers) =>
-        (nuint)locals > StackLimit && Depth + 1 < PlainFrames && Base + DirectCall.DistanceOf(entry) + registers + Margin <= Stack.Length;
+        (nuint)locals > StackLimit
+        && Depth + 1 < PlainFrames
+        && Base + DirectCall.DistanceOf(entry) + registers + Margin <= Stack.Length;
 
-    /// <summary>Pushes the frame of a direct call. The callee must then add the address of its first instruction to <see cref="Budget"/>.</summary>
+    /// <summary>
+    /// Pushes the frame of a direct call. The callee must then add the address of its first instruction to
+    /// <see cref="Budget"/>.
+    /// </summary>
     /// <returns>The frame's depth.</returns>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal int PushDirect(Value* locals, int entry, int registers, Op* call)
     {
-        int depth = Depth + 1, window = Base + DirectCall.DistanceOf(entry);
+        int depth = Depth + 1,
+            window = Base + DirectCall.DistanceOf(entry);
         ref Frame frame = ref Frames[depth];
         frame.Call = call;
         frame.CallerBase = Base;
@@ -177,12 +212,15 @@ public sealed unsafe partial class ValueMachine
         return depth;
     }
 
-    /// <summary>Pops the frame of a direct call at a RETURN, unless the frame or the result needs the machine.</summary>
+    /// <summary>
+    /// Pops the frame of a direct call at a RETURN, unless the frame or the result needs the machine.
+    /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal bool TryPopDirect(int depth, Op* op, object? result)
     {
         ref Frame frame = ref Frames[depth];
-        if (frame.IsSpecial || result is null || frame.Kind != ReturnKind.Store && !IsUsual(frame.Kind, result)) return false;
+        if (frame.IsSpecial || result is null || frame.Kind != ReturnKind.Store && !IsUsual(frame.Kind, result))
+            return false;
         PopDirect(ref frame, op);
         return true;
     }
@@ -190,7 +228,9 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Whether the compiled caller of a special method can use its result as it is.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool IsUsual(ReturnKind kind, object result) =>
-        kind == ReturnKind.Operator ? result != SingletonObject.NotImplemented : result == (kind == ReturnKind.Truth ? Value.BooleanTag : Value.NoneTag);
+        kind == ReturnKind.Operator
+            ? result != SingletonObject.NotImplemented
+            : result == (kind == ReturnKind.Truth ? Value.BooleanTag : Value.NoneTag);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void PopDirect(ref Frame frame, Op* op)
@@ -202,18 +242,29 @@ public sealed unsafe partial class ValueMachine
         Budget += (byte*)frame.Call - (byte*)op;
     }
 
-    /// <summary>Returns the Python function that an operator, GETITEM or IN would call first on an instance, if finding it is free; otherwise null.</summary>
+    /// <summary>
+    /// Returns the Python function that an operator, GETITEM or IN would call first on an instance, if finding it is
+    /// free; otherwise null.
+    /// </summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     internal FunctionObject? SpecialMethodOf(Op* op, object? self, Value other)
     {
-        if (self is not InstanceObject { Class: var type } || type.WorkToFind("") != 0) return null;
-        if (op->Plain is Opcode.Getitem or Opcode.In or Opcode.Notin) return FindMember(type, op->Plain == Opcode.Getitem ? "__getitem__" : "__contains__").Ref as FunctionObject;
+        if (self is not InstanceObject { Class: var type } || type.WorkToFind("") != 0)
+            return null;
+        if (op->Plain is Opcode.Getitem or Opcode.In or Opcode.Notin)
+            return FindMember(type, op->Plain == Opcode.Getitem ? "__getitem__" : "__contains__").Ref as FunctionObject;
         OperatorNames names = NamesOf(op);
         bool applies = IsComparison(op->Plain)
-            ? type.Has(op->Plain == Opcode.Eqv ? ClassTraits.Equality : op->Plain == Opcode.Ne ? ClassTraits.Inequality : ClassTraits.Ordering)
+            ? type.Has(
+                op->Plain == Opcode.Eqv ? ClassTraits.Equality
+                : op->Plain == Opcode.Ne ? ClassTraits.Inequality
+                : ClassTraits.Ordering
+            )
             : !IsInPlace(op) || !FindMember(type, names.InPlace).IsBound;
         ClassObject otherType = Classes.Of(other);
-        return applies && (otherType == type || !otherType.IsSubclassOf(type)) ? FindMember(type, names.Method).Ref as FunctionObject : null;
+        return applies && (otherType == type || !otherType.IsSubclassOf(type))
+            ? FindMember(type, names.Method).Ref as FunctionObject
+            : null;
     }
 
     /// <summary>RETURN to a caller that waits in <see cref="CompiledBody.Continue"/> or in the interpreter.</summary>
@@ -224,35 +275,59 @@ public sealed unsafe partial class ValueMachine
         Return(result);
     }
 
-    /// <summary>Binds a direct call that has defaults or keyword arguments, or whose callee is a bound method or a class.</summary>
-    /// <returns>The function whose parameters are now in the locals, or null if the machine must make the call.</returns>
+    /// <summary>
+    /// Binds a direct call that has defaults or keyword arguments, or whose callee is a bound method or a class.
+    /// </summary>
+    /// <returns>
+    /// The function whose parameters are now in the locals, or null if the machine must make the call.
+    /// </returns>
     [MethodImpl(MethodImplOptions.NoInlining)]
     internal FunctionObject? BindDirect(Value* locals, object callee, Value* arguments, Op* call, int entry)
     {
-        ReadOnlySpan<Value> names = call->Plain == Opcode.Callv && call->D >= 0 ? ((TupleObject)Constants[call->D].Ref!).Items : default;
+        ReadOnlySpan<Value> names =
+            call->Plain == Opcode.Callv && call->D >= 0 ? ((TupleObject)Constants[call->D].Ref!).Items : default;
         var function = callee as FunctionObject;
         (int count, int self) = (DirectCall.CountOf(entry), function is null ? 1 : 0);
-        function ??= callee is BoundMethod method ? (FunctionObject)method.Function.Ref! : ((ClassObject)callee).Initializer!;
+        function ??= callee is BoundMethod method
+            ? (FunctionObject)method.Function.Ref!
+            : ((ClassObject)callee).Initializer!;
         int positional = count - names.Length;
         FunctionBody body = function.Body;
         // Invoke counts the receiver, and the step from a bound method to its function, as arguments.
-        if (self > 0 && count + (callee is BoundMethod ? 2 : 0) >= FreeArguments) return null;
+        if (self > 0 && count + (callee is BoundMethod ? 2 : 0) >= FreeArguments)
+            return null;
         if (function.Code.TakesRest)
         {
-            if (!names.IsEmpty || callee is ClassObject || !TryCollectRest(locals, function, self, Locals.Range(arguments, count))) return null;
+            if (
+                !names.IsEmpty
+                || callee is ClassObject
+                || !TryCollectRest(locals, function, self, Locals.Range(arguments, count))
+            )
+                return null;
         }
         else
         {
-            if (self + positional > body.Positional || self + count > body.FirstCell) return null;
+            if (self + positional > body.Positional || self + count > body.FirstCell)
+                return null;
             Locals.Load(locals + self, ref *arguments, positional);
-            if (self + positional < body.FirstCell && !FastPaths.TryFindParameters(
-                Locals.Range(locals, body.Registers), function, self + positional, Locals.Range(arguments + positional, names.Length), names))
+            if (
+                self + positional < body.FirstCell
+                && !FastPaths.TryFindParameters(
+                    Locals.Range(locals, body.Registers),
+                    function,
+                    self + positional,
+                    Locals.Range(arguments + positional, names.Length),
+                    names
+                )
+            )
                 return null;
         }
-        if (callee is BoundMethod bound) Locals.Store(locals, bound.Self);
+        if (callee is BoundMethod bound)
+            Locals.Store(locals, bound.Self);
         else if (callee is ClassObject type)
         {
-            if (!Meter.TryTakeFreely(InstanceObject.BytesFor(type))) return null;
+            if (!Meter.TryTakeFreely(InstanceObject.BytesFor(type)))
+                return null;
             Value instance = new InstanceObject(type);
             Locals.Store(locals, instance);
             SetRegister(call->A, instance);
@@ -264,23 +339,41 @@ public sealed unsafe partial class ValueMachine
     private bool TryCollectRest(Value* locals, FunctionObject function, int self, ReadOnlySpan<Value> arguments)
     {
         (int named, bool takesKeywords) = (function.Body.Positional - self, function.Code.TakesKeywords);
-        if (named < 0 || arguments.Length < named || arguments.Length >= FreeArguments || ShortcutOf(function) is not null) return false;
+        if (
+            named < 0
+            || arguments.Length < named
+            || arguments.Length >= FreeArguments
+            || ShortcutOf(function) is not null
+        )
+            return false;
         long bytes = TupleObject.BytesFor(arguments.Length - named);
-        if (!Meter.HasRoom(bytes + HashTable.EmptyBytes)) return false;
+        if (!Meter.HasRoom(bytes + HashTable.EmptyBytes))
+            return false;
         Meter.TakeFromRoom(bytes);
         Meter.BeginStep();
         Locals.Load(locals + self, ref MemoryMarshal.GetReference(arguments), named);
-        Locals.Store(locals + self + named, arguments.Length == named ? TupleObject.Empty : new TupleObject(arguments[named..]));
-        if (takesKeywords) Locals.Store(locals + self + named + 1, new DictObject(Meter));
+        Locals.Store(
+            locals + self + named,
+            arguments.Length == named ? TupleObject.Empty : new TupleObject(arguments[named..])
+        );
+        if (takesKeywords)
+            Locals.Store(locals + self + named + 1, new DictObject(Meter));
         return true;
     }
 
-    /// <summary>Does what <see cref="PushDirect"/> does, for a generator that is suspended and is not handling an exception.</summary>
+    /// <summary>
+    /// Does what <see cref="PushDirect"/> does, for a generator that is suspended and is not handling an exception.
+    /// </summary>
     /// <returns>The frame's depth, or 0 if the machine must resume the generator.</returns>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal int TryPushGenerator(Value* locals, int entry, int registers, Op* call, GeneratorObject generator)
     {
-        if (generator.IsRunning | generator.IsCompleted || generator.Handled is not null || !HasRoomForCall(locals, entry, registers)) return 0;
+        if (
+            generator.IsRunning | generator.IsCompleted
+            || generator.Handled is not null
+            || !HasRoomForCall(locals, entry, registers)
+        )
+            return 0;
         int depth = PushDirect(locals, entry, registers, call);
         ref Frame frame = ref Frames[depth];
         frame.IsSpecial = generator.IsRunning = true;
@@ -288,7 +381,9 @@ public sealed unsafe partial class ValueMachine
         return depth;
     }
 
-    /// <summary>Loads the registers of a generator that has been pushed, if its code has no resumption for its instruction.</summary>
+    /// <summary>
+    /// Loads the registers of a generator that has been pushed, if its code has no resumption for its instruction.
+    /// </summary>
     /// <returns>The instruction to continue at.</returns>
     [MethodImpl(MethodImplOptions.NoInlining)]
     internal int LoadGenerator(GeneratorObject generator)
@@ -299,7 +394,9 @@ public sealed unsafe partial class ValueMachine
         return (int)(Next - generator.Body.Start);
     }
 
-    /// <summary>Pops the frame of a generator whose code has saved its registers, and is not handling an exception.</summary>
+    /// <summary>
+    /// Pops the frame of a generator whose code has saved its registers, and is not handling an exception.
+    /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal void PopGenerator(int depth, GeneratorObject generator, Op* op, int instruction)
     {
@@ -310,17 +407,21 @@ public sealed unsafe partial class ValueMachine
         PopDirect(ref frame, op);
     }
 
-    /// <summary>RETURN from a generator that a NEXT or DELEGATE has resumed directly, unless it is handling an exception.</summary>
+    /// <summary>
+    /// RETURN from a generator that a NEXT or DELEGATE has resumed directly, unless it is handling an exception.
+    /// </summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     internal bool TryEndGenerator(int depth, Op* op, Value result)
     {
         ref Frame frame = ref Frames[depth];
-        if (frame.Kind == ReturnKind.Store || frame.Handled is not null) return false;
+        if (frame.Kind == ReturnKind.Store || frame.Handled is not null)
+            return false;
         bool isDelegated = frame.Kind == ReturnKind.Delegate;
         frame.Generator!.End();
         (frame.IsSpecial, frame.Generator) = (false, null);
         PopDirect(ref frame, op);
-        if (isDelegated) SetRegister(frame.Call->A, result);
+        if (isDelegated)
+            SetRegister(frame.Call->A, result);
         return true;
     }
 
@@ -331,6 +432,7 @@ public sealed unsafe partial class ValueMachine
     [MethodImpl(MethodImplOptions.NoInlining)]
     internal void PerformYield(Op* op)
     {
-        if (!TryYield(op, Budget)) Perform(op);
+        if (!TryYield(op, Budget))
+            Perform(op);
     }
 }

@@ -7,8 +7,13 @@ public sealed unsafe partial class ValueMachine
     private bool CallClass(ClassObject type, int window, int count)
     {
         if (MakerOf(type, count) is not { } maker)
-            return count < FreeArguments ? Construct(ReturnKind.Store, type, window, count, TupleObject.Empty) : Invoke(ReturnKind.Store, type, window, count, TupleObject.Empty);
-        if (maker.FastPath != FastPath.None && CreateInline(maker.FastPath, type, Stack.AsSpan(window, count)) is { IsBound: true } made)
+            return count < FreeArguments
+                ? Construct(ReturnKind.Store, type, window, count, TupleObject.Empty)
+                : Invoke(ReturnKind.Store, type, window, count, TupleObject.Empty);
+        if (
+            maker.FastPath != FastPath.None
+            && CreateInline(maker.FastPath, type, Stack.AsSpan(window, count)) is { IsBound: true } made
+        )
             return Finish(ReturnKind.Store, made);
         if (!maker.NeedsOnlyDefaults(count + 1, Margin))
         {
@@ -22,8 +27,11 @@ public sealed unsafe partial class ValueMachine
         return Complete(ReturnKind.Store, RunOnStack(maker, window, count));
     }
 
-    /// <summary>Returns the native <c>__new__</c> of a built-in type, if a call with so many arguments can go straight to it.</summary>
-    private NativeFunction? MakerOf(ClassObject type, int count) => type.IsBuiltIn && count < FreeArguments ? _index.MembersOf(type).Maker : null;
+    /// <summary>
+    /// Returns the native <c>__new__</c> of a built-in type, if a call with so many arguments can go straight to it.
+    /// </summary>
+    private NativeFunction? MakerOf(ClassObject type, int count) =>
+        type.IsBuiltIn && count < FreeArguments ? _index.MembersOf(type).Maker : null;
 
     /// <summary>The most frequent calls of built-in types. Returns an unbound value for any other.</summary>
     private Value CreateInline(FastPath maker, ClassObject type, ReadOnlySpan<Value> arguments)
@@ -36,32 +44,57 @@ public sealed unsafe partial class ValueMachine
             case FastPath.NewString when arguments is [var value] && StringOf(value) is { } text:
                 return text;
             case FastPath.NewInteger when type == Classes.Int && arguments is [var value]:
-                return value.IsIntegral ? (Value)value.Bits : value.IsFloat && Math.Abs(value.Float) < 1e18 ? (Value)(long)value.Float : default;
-            case FastPath.NewRange when type == Classes.Range && arguments is [{ IsInteger: true, Bits: < long.MaxValue }] or [{ IsInteger: true, Bits: > 0 }, { IsInteger: true }]:
+                return value.IsIntegral ? (Value)value.Bits
+                    : value.IsFloat && Math.Abs(value.Float) < 1e18 ? (Value)(long)value.Float
+                    : default;
+            case FastPath.NewRange
+                when type == Classes.Range
+                    && arguments
+                        is [{ IsInteger: true, Bits: < long.MaxValue }]
+                            or [{ IsInteger: true, Bits: > 0 }, { IsInteger: true }]:
                 Meter.Take(IteratorBytes);
                 return new RangeObject(arguments.Length == 1 ? 0 : arguments[0].Bits, arguments[^1].Bits, 1);
-            case FastPath.NewSuper when arguments is [{ Ref: ClassObject after }, { Ref: InstanceObject self }] && self.Class.IsSubclassOf(after):
+            case FastPath.NewSuper
+                when arguments is [{ Ref: ClassObject after }, { Ref: InstanceObject self }]
+                    && self.Class.IsSubclassOf(after):
                 Meter.Take(IteratorBytes);
                 return new SuperObject(after, self, self.Class);
-            case FastPath.TypeOf when type == Classes.Type && arguments is [var value] && value.Object is null or ListObject or TupleObject or DictObject or InstanceObject:
+            case FastPath.TypeOf
+                when type == Classes.Type
+                    && arguments is [var value]
+                    && value.Object is null or ListObject or TupleObject or DictObject or InstanceObject:
                 return Classes.Of(value);
             default:
                 return default;
         }
     }
 
-    /// <summary>Determines whether a class can be instantiated without the prelude. A class whose lookups have a price cannot.</summary>
+    /// <summary>
+    /// Determines whether a class can be instantiated without the prelude. A class whose lookups have a price cannot.
+    /// </summary>
     private Instantiation FindInstantiation(ClassObject type)
     {
-        if (type.WorkToFind("") > 0) return Instantiation.General;
-        object? maker = FindMember(type, "__new__").Ref, initializer = FindOverride(type, "__init__").Ref;
+        if (type.WorkToFind("") > 0)
+            return Instantiation.General;
+        object? maker = FindMember(type, "__new__").Ref,
+            initializer = FindOverride(type, "__init__").Ref;
         type.Initializer = initializer as FunctionObject;
         bool isObject = maker == _index.Find(Classes.Object, "__new__").Ref && initializer is null or FunctionObject;
-        type.Shortcut = initializer is null ? maker as CallShortcut : isObject && type.Initializer is { Code.TakesRest: true } ? ShortcutOf(type.Initializer) : null;
-        if (isObject) return Instantiation.Object;
-        if (maker == _index.Find(Classes.Dict, "__new__").Ref && initializer is FunctionObject) return Instantiation.Dict;
-        bool isPlainException = maker is NativeFunction { FastPath: FastPath.NewException } && !type.IsSubclassOf(Classes.Of(ErrorKind.UnicodeError))
-            && (initializer is FunctionObject || initializer == _index.Find(Classes.Of(ErrorKind.BaseException), "__init__").Ref);
+        type.Shortcut =
+            initializer is null ? maker as CallShortcut
+            : isObject && type.Initializer is { Code.TakesRest: true } ? ShortcutOf(type.Initializer)
+            : null;
+        if (isObject)
+            return Instantiation.Object;
+        if (maker == _index.Find(Classes.Dict, "__new__").Ref && initializer is FunctionObject)
+            return Instantiation.Dict;
+        bool isPlainException =
+            maker is NativeFunction { FastPath: FastPath.NewException }
+            && !type.IsSubclassOf(Classes.Of(ErrorKind.UnicodeError))
+            && (
+                initializer is FunctionObject
+                || initializer == _index.Find(Classes.Of(ErrorKind.BaseException), "__init__").Ref
+            );
         return isPlainException ? Instantiation.Exception : Instantiation.General;
     }
 
@@ -71,7 +104,8 @@ public sealed unsafe partial class ValueMachine
         Value methods = type.Attributes?.Get("__abstractmethods__") ?? default;
         // A restored machine repeats the check, so only a result that is free and cannot change is remembered.
         type.IsConcrete = methods.Ref is null or TupleObject { Count: 0 } or SetObject { IsFrozen: true, Count: 0 };
-        if (type.IsConcrete || IteratorObject.Over(methods) is not { } items) return null;
+        if (type.IsConcrete || IteratorObject.Over(methods) is not { } items)
+            return null;
         var names = new MeteredList<string>(Meter);
         while (items.TryNext(Meter, out Value name))
         {
@@ -79,10 +113,12 @@ public sealed unsafe partial class ValueMachine
             Meter.Work(16 + (name.String?.Length ?? 0) / 8);
             names.Add(name.String ?? "");
         }
-        if (names.Count == 0) return null;
+        if (names.Count == 0)
+            return null;
         names.Items.Sort(StringComparer.Ordinal);
-        ErrorText message = $"Can't instantiate abstract class {type.Name} without an implementation for abstract method" +
-            $"{(names.Count == 1 ? "" : "s")} {Quote(names.Items)}";
+        ErrorText message =
+            $"Can't instantiate abstract class {type.Name} without an implementation for abstract method"
+            + $"{(names.Count == 1 ? "" : "s")} {Quote(names.Items)}";
         return message.ToString();
     }
 
@@ -97,20 +133,26 @@ public sealed unsafe partial class ValueMachine
         }
         if (type.IsBuiltIn)
         {
-            if (FindMember(type, "__new__") is not { IsBound: true } maker) return ThrowAbout("cannot create '", type, "' instances");
+            if (FindMember(type, "__new__") is not { IsBound: true } maker)
+                return ThrowAbout("cannot create '", type, "' instances");
             PutFirst(type, window, count);
             return Invoke(kind, maker, window, count + 1, names);
         }
-        if (type.Instantiation == Instantiation.Unknown) type.Instantiation = FindInstantiation(type);
+        if (type.Instantiation == Instantiation.Unknown)
+            type.Instantiation = FindInstantiation(type);
         FunctionObject? initializer = type.Initializer;
         HeapObject instance;
-        // The instance is stored before __init__ runs. Only a call's target is a temporary, which may hold it if that fails.
-        bool isDirect = kind == ReturnKind.Store && (initializer is null || Next->Plain is Isa.Opcode.Callv or Isa.Opcode.Callx);
+        // The instance is stored before __init__ runs. Only a call's target is a temporary, which may hold it if that
+        // fails.
+        bool isDirect =
+            kind == ReturnKind.Store && (initializer is null || Next->Plain is Isa.Opcode.Callv or Isa.Opcode.Callx);
         switch (isDirect ? type.Instantiation : Instantiation.General)
         {
             case Instantiation.Object:
-                if (!type.IsConcrete && FindAbstract(type) is { } missing) return Throw(ErrorKind.TypeError, missing);
-                if (initializer is null && count > 0) return ThrowAbout("", type, "() takes no arguments");
+                if (!type.IsConcrete && FindAbstract(type) is { } missing)
+                    return Throw(ErrorKind.TypeError, missing);
+                if (initializer is null && count > 0)
+                    return ThrowAbout("", type, "() takes no arguments");
                 Meter.Take(InstanceObject.BytesFor(type));
                 instance = new InstanceObject(type);
                 break;
@@ -124,16 +166,21 @@ public sealed unsafe partial class ValueMachine
             default:
                 // __new__ and __init__ get the same arguments.
                 PutFirst(type, window, count);
-                if (FindMember(type, "__new__").Ref is CallShortcut shortcut && !FindOverride(type, "__init__").IsBound
-                    && TryShortcut(shortcut, kind, window, count + 1, names) is { } isDone)
+                if (
+                    FindMember(type, "__new__").Ref is CallShortcut shortcut
+                    && !FindOverride(type, "__init__").IsBound
+                    && TryShortcut(shortcut, kind, window, count + 1, names) is { } isDone
+                )
                     return isDone;
                 return Invoke(kind, PreludeFunction("construct"), window, count + 1, names);
         }
-        if (initializer is null) return Finish(kind, instance);
+        if (initializer is null)
+            return Finish(kind, instance);
         PutFirst(instance, window, count);
         Register(Next->A) = instance;
         return Enter(ReturnKind.Construct, initializer, window, count + 1, names);
     }
 
-    private bool ThrowAbout(string before, ClassObject type, string after) => Throw(ErrorKind.TypeError, $"{before}{type.Name}{after}");
+    private bool ThrowAbout(string before, ClassObject type, string after) =>
+        Throw(ErrorKind.TypeError, $"{before}{type.Name}{after}");
 }

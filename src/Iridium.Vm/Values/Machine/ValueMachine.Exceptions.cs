@@ -35,18 +35,22 @@ public sealed unsafe partial class ValueMachine
     /// <returns>Always false: the machine continues at a handler or stops.</returns>
     internal bool Throw(ExceptionObject exception)
     {
-        if (exception.Traceback.Count == 0) LastRaised = exception.Class.Name;
+        if (exception.Traceback.Count == 0)
+            LastRaised = exception.Class.Name;
         if (Handled is { } handled && handled != exception)
         {
             // If the exception is already in the context chain, cut the chain there to avoid a cycle. A half-speed
             // pointer detects cycles that the program created itself.
-            ExceptionObject one = handled, slow = handled;
+            ExceptionObject one = handled,
+                slow = handled;
             for (int step = 0; one.Context is { } next && next != slow && next != exception; one = next, step++)
             {
                 Meter.Work(1);
-                if (step % 2 == 1) slow = slow.Context!;
+                if (step % 2 == 1)
+                    slow = slow.Context!;
             }
-            if (one.Context == exception) one.Context = null;
+            if (one.Context == exception)
+                one.Context = null;
             exception.Context = handled;
         }
         return Unwind(exception);
@@ -61,7 +65,9 @@ public sealed unsafe partial class ValueMachine
     /// <summary>
     /// Whether the program's own <c>sys.excepthook</c> has already reported the exception that ended it.
     /// </summary>
-    public bool WasReportedByExceptHook => Report.IsBound && ModuleOf("sys") is { } sys
+    public bool WasReportedByExceptHook =>
+        Report.IsBound
+        && ModuleOf("sys") is { } sys
         && FindInModule(sys, "excepthook") is { IsBound: true, IsNone: false } hook
         && !(hook.Ref is FunctionObject function && Program.Modules[function.Code.Module].IsLibrary);
 
@@ -76,10 +82,12 @@ public sealed unsafe partial class ValueMachine
     {
         get
         {
-            if (_handling == 0) return null;
+            if (_handling == 0)
+                return null;
             int depth = Depth;
             while (Frames[depth].Handled is null)
-                if ((Depth - --depth) % 16 == 0) Meter.Work(1);
+                if ((Depth - --depth) % 16 == 0)
+                    Meter.Work(1);
             return Frames[depth].Handled;
         }
     }
@@ -88,14 +96,17 @@ public sealed unsafe partial class ValueMachine
     /// <param name="isAgain">Whether this is a re-raise, so the traceback already contains the current frame.</param>
     private bool Unwind(ExceptionObject exception, bool isAgain = false)
     {
-        if (_givenCount != 0) ReleaseArguments();
-        if (!MayBeCaught(exception)) return EndWithUncaught(exception, isAgain);
+        if (_givenCount != 0)
+            ReleaseArguments();
+        if (!MayBeCaught(exception))
+            return EndWithUncaught(exception, isAgain);
         while (Depth > 0)
         {
             Meter.Work(1);
             FunctionBody body = Function;
             int instruction = (int)(Next - body.Start);
-            if (!isAgain) Trace(exception, body, instruction);
+            if (!isAgain)
+                Trace(exception, body, instruction);
             isAgain = false;
             if (HandlerAt(body, instruction) is { } range)
             {
@@ -109,26 +120,36 @@ public sealed unsafe partial class ValueMachine
             else if (Frames[Depth].Generator is { } generator)
             {
                 generator.End();
-                ErrorKind end = generator.IsAsynchronous && exception.Class.IsSubclassOf(Classes.Of(ErrorKind.StopAsyncIteration))
-                    ? ErrorKind.StopAsyncIteration : ErrorKind.StopIteration;
+                ErrorKind end =
+                    generator.IsAsynchronous && exception.Class.IsSubclassOf(Classes.Of(ErrorKind.StopAsyncIteration))
+                        ? ErrorKind.StopAsyncIteration
+                        : ErrorKind.StopIteration;
                 if (exception.Class.IsSubclassOf(Classes.Of(end)))
                 {
                     ErrorText message = $"{generator.Noun} raised {end}";
                     exception = new ExceptionObject(Classes.Of(ErrorKind.RuntimeError), message.ToString())
                     {
-                        Cause = exception, Context = exception, SuppressContext = true,
+                        Cause = exception,
+                        Context = exception,
+                        SuppressContext = true,
                     };
                 }
             }
-            if (IsEnding(Depth)) return EndWithUncaught(exception, isAgain: true);
+            if (IsEnding(Depth))
+                return EndWithUncaught(exception, isAgain: true);
             // A failed import can be retried.
-            if (Frames[Depth].Kind == ReturnKind.Module && Program.Modules[body.Code.Module].Main == body.Number) Modules[body.Code.Module] = null;
-            if (IsExpected(Pop(), exception, out bool done)) return Continue(done);
+            if (Frames[Depth].Kind == ReturnKind.Module && Program.Modules[body.Code.Module].Main == body.Number)
+                Modules[body.Code.Module] = null;
+            if (IsExpected(Pop(), exception, out bool done))
+                return Continue(done);
         }
         return EndWithUncaught(exception);
     }
 
-    /// <summary>Adds a frame to a traceback. A program can keep an exception that no handler receives, such as one that ends a loop.</summary>
+    /// <summary>
+    /// Adds a frame to a traceback. A program can keep an exception that no handler receives, such as one that ends a
+    /// loop.
+    /// </summary>
     [Amortized("It adds one entry, and charges for it.")]
     private void Trace(ExceptionObject exception, FunctionBody body, int instruction)
     {
@@ -140,7 +161,8 @@ public sealed unsafe partial class ValueMachine
     {
         Meter.Work(body.Code.Handlers.Length / 32);
         foreach (HandlerRange range in body.Code.Handlers)
-            if (instruction >= range.First && instruction < range.End) return range;
+            if (instruction >= range.First && instruction < range.End)
+                return range;
         return null;
     }
 
@@ -151,22 +173,31 @@ public sealed unsafe partial class ValueMachine
     private bool MayBeCaught(ExceptionObject exception)
     {
         Op* at = Next;
-        bool isEnd = exception.Class.IsSubclassOf(Classes.Of(ErrorKind.StopIteration))
+        bool isEnd =
+            exception.Class.IsSubclassOf(Classes.Of(ErrorKind.StopIteration))
             || exception.Class == Classes.Of(ErrorKind.GeneratorExit);
         for (int depth = Depth; depth > 0; at = Frames[depth--].Call)
         {
             Meter.Work(1);
             FunctionBody body = Program.FunctionAt(at);
-            if (HandlerAt(body, (int)(at - body.Start)) is not null) return true;
-            if (IsEnding(depth)) return false;
-            if (isEnd && Frames[depth].Kind is ReturnKind.Next or ReturnKind.Delegate or ReturnKind.Close
-                || Frames[depth].Generator is not null || Frames[depth].Kind == ReturnKind.Module)
+            if (HandlerAt(body, (int)(at - body.Start)) is not null)
+                return true;
+            if (IsEnding(depth))
+                return false;
+            if (
+                isEnd && Frames[depth].Kind is ReturnKind.Next or ReturnKind.Delegate or ReturnKind.Close
+                || Frames[depth].Generator is not null
+                || Frames[depth].Kind == ReturnKind.Module
+            )
                 return true;
         }
         return false;
     }
 
-    /// <summary>Whether a frame describes the program's end. The frames below it are kept only for their values, and catch nothing.</summary>
+    /// <summary>
+    /// Whether a frame describes the program's end. The frames below it are kept only for their values, and catch
+    /// nothing.
+    /// </summary>
     private bool IsEnding(int depth) => Frames[depth].Kind is ReturnKind.Report or ReturnKind.Exit;
 
     /// <summary>Ends the program with an uncaught exception, after letting the program describe it.</summary>
@@ -177,10 +208,12 @@ public sealed unsafe partial class ValueMachine
         for (int depth = Depth; depth > 0; at = Frames[depth--].Call)
         {
             FunctionBody body = Program.FunctionAt(at);
-            if (!isAgain) Trace(exception, body, (int)(at - body.Start));
+            if (!isAgain)
+                Trace(exception, body, (int)(at - body.Start));
             isAgain = false;
         }
-        if (exception.Class.IsSubclassOf(Classes.Of(ErrorKind.SystemExit))) return Exit(exception);
+        if (exception.Class.IsSubclassOf(Classes.Of(ErrorKind.SystemExit)))
+            return Exit(exception);
         if (Uncaught is null && Program.Prelude.ContainsKey(ReportFunction))
         {
             Uncaught = exception;
@@ -193,7 +226,8 @@ public sealed unsafe partial class ValueMachine
 
     private bool FinishReport(Value report)
     {
-        if (Program.Prelude.ContainsKey(ReportFunction)) LimitRecursion(RecursionLimit - ReportDepth);
+        if (Program.Prelude.ContainsKey(ReportFunction))
+            LimitRecursion(RecursionLimit - ReportDepth);
         Report = report;
         Stopped = Execution.Stop.Raised;
         return false;
@@ -207,7 +241,8 @@ public sealed unsafe partial class ValueMachine
         // This is how a host tells an exit from a return, and it must not see the result of an earlier call.
         Result = default;
         Value code = exception.Arguments.Count > 0 ? PlainData.Unwrap(exception.Arguments[0]) : Value.None;
-        if (!code.IsNone && !code.IsIntegral) return Invoke(ReturnKind.Exit, BuiltIn("str"), [code]);
+        if (!code.IsNone && !code.IsIntegral)
+            return Invoke(ReturnKind.Exit, BuiltIn("str"), [code]);
         ExitCode = (int)code.Bits;
         Stopped = Execution.Stop.Halted;
         return false;
@@ -242,8 +277,9 @@ public sealed unsafe partial class ValueMachine
             case ReturnKind.Delegate when exception.Class.IsSubclassOf(Classes.Of(ErrorKind.StopIteration)):
                 Register(Next->A) = exception.Arguments.Count > 0 ? exception.Arguments[0] : Value.None;
                 return done = true;
-            case ReturnKind.Close when exception.Class == Classes.Of(ErrorKind.GeneratorExit)
-                || exception.Class == Classes.Of(ErrorKind.StopIteration):
+            case ReturnKind.Close
+                when exception.Class == Classes.Of(ErrorKind.GeneratorExit)
+                    || exception.Class == Classes.Of(ErrorKind.StopIteration):
                 done = Finish(ReturnKind.Store, exception.Arguments.Count > 0 ? exception.Arguments[0] : Value.None);
                 return true;
             default:
@@ -266,8 +302,10 @@ public sealed unsafe partial class ValueMachine
             return Throw(ErrorKind.TypeError, "exceptions must derive from BaseException");
         // The limit is not checked while frames are unwound, and a loop might allocate nothing else.
         Meter.TakeWithoutFuel(ExceptionObject.EntryBytes);
-        if (op->C == 1) (exception.Cause, exception.SuppressContext) = (null, true);
-        if (op->B == Op.NoRegister) return Throw(exception);
+        if (op->C == 1)
+            (exception.Cause, exception.SuppressContext) = (null, true);
+        if (op->B == Op.NoRegister)
+            return Throw(exception);
         Value cause = Register(op->B);
         if (cause.Ref is ClassObject type && type.IsSubclassOf(Classes.Of(ErrorKind.BaseException)))
         {
@@ -286,9 +324,12 @@ public sealed unsafe partial class ValueMachine
     private bool Reraise(Op* op)
     {
         // None means that the `finally` block was entered without an exception.
-        if (op->A != Op.NoRegister && Register(op->A).IsNone) return true;
+        if (op->A != Op.NoRegister && Register(op->A).IsNone)
+            return true;
         ExceptionObject? exception = op->A == Op.NoRegister ? Handled : Register(op->A).Ref as ExceptionObject;
-        return exception is null ? Throw(ErrorKind.RuntimeError, "No active exception to reraise") : Unwind(exception, isAgain: true);
+        return exception is null
+            ? Throw(ErrorKind.RuntimeError, "No active exception to reraise")
+            : Unwind(exception, isAgain: true);
     }
 
     /// <summary>HANDLE: starts handling an exception and saves the previous one in a register.</summary>
@@ -300,19 +341,26 @@ public sealed unsafe partial class ValueMachine
         {
             int length = caught.Arguments.Items is [{ String: { } text }, ..] ? text.Length : 0;
             Meter.Work(length / 64);
-            Meter.Take(ExceptionObject.Bytes + ExceptionObject.EntryBytes * caught.TakeUnchargedEntries() + StringBytes(length));
-            Meter.TakeWithoutFuel(TupleObject.BytesFor(Math.Min(caught.Arguments.Count, FreeArguments)) + (caught.Details?.Size ?? 0));
+            Meter.Take(
+                ExceptionObject.Bytes + ExceptionObject.EntryBytes * caught.TakeUnchargedEntries() + StringBytes(length)
+            );
+            Meter.TakeWithoutFuel(
+                TupleObject.BytesFor(Math.Min(caught.Arguments.Count, FreeArguments)) + (caught.Details?.Size ?? 0)
+            );
         }
         ref Frame frame = ref Frames[Depth];
         Register(op->B) = frame.Handled is { } before ? before : Value.None;
-        if (Register(op->A).Ref is ExceptionObject exception) SetHandled(ref frame, exception);
+        if (Register(op->A).Ref is ExceptionObject exception)
+            SetHandled(ref frame, exception);
         return true;
     }
 
     private void SetHandled(ref Frame frame, ExceptionObject? exception)
     {
-        if (frame.Handled is null && exception is not null) _handling++;
-        if (frame.Handled is not null && exception is null) _handling--;
+        if (frame.Handled is null && exception is not null)
+            _handling++;
+        if (frame.Handled is not null && exception is null)
+            _handling--;
         frame.Handled = exception;
         frame.IsSpecial = frame.Handled is not null || frame.Generator is not null;
     }
@@ -322,13 +370,18 @@ public sealed unsafe partial class ValueMachine
     {
         ClassObject type = Classes.Of(Register(op->B));
         Value wanted = Register(op->C);
-        ReadOnlySpan<Value> classes = wanted.Ref is TupleObject tuple ? tuple.Items : new ReadOnlySpan<Value>(in wanted);
+        ReadOnlySpan<Value> classes = wanted.Ref is TupleObject tuple
+            ? tuple.Items
+            : new ReadOnlySpan<Value>(in wanted);
         Meter.Work(classes.Length / 8 * 4);
         bool matches = false;
         foreach (Value one in classes)
         {
             if (one.Ref is not ClassObject @class || !@class.IsSubclassOf(Classes.Of(ErrorKind.BaseException)))
-                return Throw(ErrorKind.TypeError, "catching classes that do not inherit from BaseException is not allowed");
+                return Throw(
+                    ErrorKind.TypeError,
+                    "catching classes that do not inherit from BaseException is not allowed"
+                );
             Meter.Work((type.Mro.Length + @class.Mro.Length) / 32);
             matches |= type.IsSubclassOf(@class);
         }

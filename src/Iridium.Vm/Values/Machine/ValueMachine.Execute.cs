@@ -14,14 +14,15 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>The decoder stores numeric constants in the instruction itself.</summary>
-    private Value ConstantOf(Op* op) => op->B switch
-    {
-        (byte)Opcode.Const => Constants[op->D],
-        Special.Float => new Value(Value.FloatTag, *(long*)&op->D),
-        Special.Boolean => new Value(Value.BooleanTag, *(long*)&op->D),
-        Special.None => Value.None,
-        _ => *(long*)&op->D,
-    };
+    private Value ConstantOf(Op* op) =>
+        op->B switch
+        {
+            (byte)Opcode.Const => Constants[op->D],
+            Special.Float => new Value(Value.FloatTag, *(long*)&op->D),
+            Special.Boolean => new Value(Value.BooleanTag, *(long*)&op->D),
+            Special.None => Value.None,
+            _ => *(long*)&op->D,
+        };
 
     /// <summary>
     /// Executes the instruction at <see cref="Next"/>. This method defines the semantics of every value instruction.
@@ -43,7 +44,8 @@ public sealed unsafe partial class ValueMachine
                 Globals[op->D] = Register(op->A);
                 return true;
             case Opcode.Delglobal:
-                if (!Globals[op->D].IsBound) return ThrowUndefined(Program.Globals[op->D].Name);
+                if (!Globals[op->D].IsBound)
+                    return ThrowUndefined(Program.Globals[op->D].Name);
                 Globals[op->D] = default;
                 return true;
             case Opcode.Cell or Opcode.Getcell or Opcode.Setcell or Opcode.Delcell:
@@ -64,7 +66,8 @@ public sealed unsafe partial class ValueMachine
             case >= Opcode.Eqv and <= Opcode.Ge:
                 return Compare(op);
             case Opcode.Is or Opcode.Isnot:
-                Register(op->A) = PlainData.AreSame(Meter, Register(op->B), Register(op->C)) == (op->Plain == Opcode.Is);
+                Register(op->A) =
+                    PlainData.AreSame(Meter, Register(op->B), Register(op->C)) == (op->Plain == Opcode.Is);
                 return true;
             case Opcode.In or Opcode.Notin:
                 return Contains(op);
@@ -136,7 +139,11 @@ public sealed unsafe partial class ValueMachine
                     || Invoke(ReturnKind.Discard, PreludeFunction("set_add"), [set, Register(op->B)]);
             case Opcode.Dictset when Register(op->A).Ref is DictObject dict:
                 return dict.TrySet(Meter, Register(op->B), Register(op->C))
-                    || Invoke(ReturnKind.Discard, PreludeFunction("dict_set_item"), [dict, Register(op->B), Register(op->C)]);
+                    || Invoke(
+                        ReturnKind.Discard,
+                        PreludeFunction("dict_set_item"),
+                        [dict, Register(op->B), Register(op->C)]
+                    );
             case Opcode.Extend when Register(op->A).Ref is ListObject or SetObject:
             case Opcode.Merge when Register(op->A).Ref is DictObject:
                 return Extend(op, Register(op->B));
@@ -144,7 +151,8 @@ public sealed unsafe partial class ValueMachine
                 Meter.Take(TupleObject.BytesFor(list.Count));
                 Register(op->A) = new TupleObject(list.Items);
                 return true;
-            case Opcode.Unpack when op->D > 0 && FastPaths.Unpack(this, ref Registers(op->A, op->D)[0], Register(op->B).Ref, op->D):
+            case Opcode.Unpack
+                when op->D > 0 && FastPaths.Unpack(this, ref Registers(op->A, op->D)[0], Register(op->B).Ref, op->D):
                 return true;
             case Opcode.Unpack or Opcode.Unpackx:
                 return Unpack(op, Register(op->B));

@@ -4,8 +4,8 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Values;
 
 /// <remarks>
-/// Generators and coroutines. A running generator has an ordinary frame, but its registers stay in the object, so resuming and
-/// suspending it copies nothing. See <see cref="Frame.InPlace"/>.
+/// Generators and coroutines. A running generator has an ordinary frame, but its registers stay in the object, so
+/// resuming and suspending it copies nothing. See <see cref="Frame.InPlace"/>.
 /// </remarks>
 public sealed unsafe partial class ValueMachine
 {
@@ -29,11 +29,16 @@ public sealed unsafe partial class ValueMachine
     /// </summary>
     internal Value CloseIfDropped(ref Value argument)
     {
-        if (argument.Ref is not GeneratorObject { HasStarted: true, IsCompleted: false, IsRunning: false } generator
-            || generator.Class != Classes.Generator || HandlerAt(generator.Body, generator.Instruction) is null)
+        if (
+            argument.Ref is not GeneratorObject { HasStarted: true, IsCompleted: false, IsRunning: false } generator
+            || generator.Class != Classes.Generator
+            || HandlerAt(generator.Body, generator.Instruction) is null
+        )
             return Value.None;
         argument = Value.None;
-        return GeneratorSearch.Finds(this, item => item == generator) == false ? Defer("close_quietly", generator) : Value.None;
+        return GeneratorSearch.Finds(this, item => item == generator) == false
+            ? Defer("close_quietly", generator)
+            : Value.None;
     }
 
     /// <summary>
@@ -42,12 +47,14 @@ public sealed unsafe partial class ValueMachine
     /// </summary>
     internal const string ResumablePrefix = "lasting_";
 
-    internal bool IsResumable(GeneratorObject generator) => generator.Body.MayRewind && Program.Modules[generator.Body.Code.Module].IsLibrary;
+    internal bool IsResumable(GeneratorObject generator) =>
+        generator.Body.MayRewind && Program.Modules[generator.Body.Code.Module].IsLibrary;
 
     private bool ResumeRequested(ReturnKind kind)
     {
         var generator = (GeneratorObject)_callee.Ref!;
-        if (_raised is not { } exception) return Resume(kind, generator, _arguments[0]);
+        if (_raised is not { } exception)
+            return Resume(kind, generator, _arguments[0]);
         // close() raises a GeneratorExit that must not propagate to the caller.
         bool closes = exception.Class == Classes.Of(ErrorKind.GeneratorExit) && !_arguments[0].IsBound;
         // Close stores its result, so any other use of it needs a frame in between.
@@ -62,7 +69,8 @@ public sealed unsafe partial class ValueMachine
     {
         if (generator.IsRunning || generator.IsCompleted || !generator.HasStarted && !sent.IsNone)
             return RejectResume(kind, generator);
-        if (!Reopen(kind, generator)) return false;
+        if (!Reopen(kind, generator))
+            return false;
         Op* op = generator.Position;
         if (!generator.HasStarted)
         {
@@ -78,10 +86,12 @@ public sealed unsafe partial class ValueMachine
 
     private bool RejectResume(ReturnKind kind, GeneratorObject generator)
     {
-        if (generator.IsRunning) return Throw(ErrorKind.ValueError, $"{generator.Noun} already executing");
+        if (generator.IsRunning)
+            return Throw(ErrorKind.ValueError, $"{generator.Noun} already executing");
         if (!generator.IsCompleted)
             return Throw(ErrorKind.TypeError, $"can't send non-None value to a just-started {generator.Noun}");
-        if (generator.IsCoroutine) return Throw(ErrorKind.RuntimeError, "cannot reuse already awaited coroutine");
+        if (generator.IsCoroutine)
+            return Throw(ErrorKind.RuntimeError, "cannot reuse already awaited coroutine");
         return generator.IsAsynchronous ? ThrowEnd() : FinishGenerator(kind, Value.None);
     }
 
@@ -94,14 +104,17 @@ public sealed unsafe partial class ValueMachine
     {
         while (true)
         {
-            if (generator.IsRunning) return Throw(ErrorKind.ValueError, $"{generator.Noun} already executing");
-            if (generator is { IsCompleted: true, IsCoroutine: true }) return RejectResume(kind, generator);
+            if (generator.IsRunning)
+                return Throw(ErrorKind.ValueError, $"{generator.Noun} already executing");
+            if (generator is { IsCompleted: true, IsCoroutine: true })
+                return RejectResume(kind, generator);
             if (generator.IsCompleted || !generator.HasStarted)
             {
                 generator.End();
                 return IsExpected(kind, exception, out bool done) ? done : Throw(exception);
             }
-            if (!Reopen(kind, generator)) return false;
+            if (!Reopen(kind, generator))
+                return false;
             GoTo(generator.Position);
             // The context is the exception that the generator is handling, not the thrower's.
             if (Next->Plain != Opcode.Delegate)
@@ -110,10 +123,12 @@ public sealed unsafe partial class ValueMachine
             Value inner = Register(Next->B);
             if (exception.Class == Classes.Of(ErrorKind.GeneratorExit) && inner.Ref is not AsyncStepObject)
                 return Invoke(ReturnKind.Delegate, PreludeFunction("close_and_raise"), [inner, exception]);
-            if (inner.Ref is AsyncStepObject { IsInFlight: true } step) inner = step.Generator;
+            if (inner.Ref is AsyncStepObject { IsInFlight: true } step)
+                inner = step.Generator;
             else if (inner.Ref is not GeneratorObject { IsCompleted: false, ActsAsIterator: false })
             {
-                if (FindMember(inner, "throw") is not { IsBound: true } method) return Throw(exception);
+                if (FindMember(inner, "throw") is not { IsBound: true } method)
+                    return Throw(exception);
                 // A native method can lead back here without a frame.
                 using Meter.NestingScope scope = Meter.Nest(LevelsOfCall);
                 return Invoke(ReturnKind.Delegate, method, [inner, exception]);
@@ -127,10 +142,12 @@ public sealed unsafe partial class ValueMachine
         int window = Frames[Depth].Top;
         Meter.Debt += generator.Body.ResumeFuel;
         EnsureStack(window + generator.Body.Registers);
-        if (!Push(kind, window, generator.Body.Registers)) return false;
+        if (!Push(kind, window, generator.Body.Registers))
+            return false;
         ref Frame frame = ref Frames[Depth];
         Attach(ref frame, generator);
-        if (generator.Handled is not null) SetHandled(ref frame, generator.Handled);
+        if (generator.Handled is not null)
+            SetHandled(ref frame, generator.Handled);
         return true;
     }
 
@@ -141,8 +158,10 @@ public sealed unsafe partial class ValueMachine
         frame.Generator = generator;
         frame.IsSpecial = generator.IsRunning = true;
         // The registers of the last yield are the state that an exception rewinds to.
-        if (generator.Body.MayRewind) CopyKept(generator, Stack.AsSpan(Base), generator.Registers);
-        else frame.InPlace = generator.Registers;
+        if (generator.Body.MayRewind)
+            CopyKept(generator, Stack.AsSpan(Base), generator.Registers);
+        else
+            frame.InPlace = generator.Registers;
     }
 
     /// <summary>
@@ -151,7 +170,8 @@ public sealed unsafe partial class ValueMachine
     /// </summary>
     private bool Yield(Op* op)
     {
-        if (!Frames[Depth].Generator!.IsAsynchronous) return YieldOut(Register(op->B));
+        if (!Frames[Depth].Generator!.IsAsynchronous)
+            return YieldOut(Register(op->B));
         Value value = Register(op->B);
         return Continue(FinishGenerator(Suspend(), value));
     }
@@ -161,24 +181,32 @@ public sealed unsafe partial class ValueMachine
     [Amortized("TryReopen charges an instruction for each level, and the loop ends with the slice.")]
     internal bool TryResume(GeneratorObject generator, Op* op, long budget)
     {
-        if (!TryReopen(ReturnKind.Next, generator, op, budget)) return false;
+        if (!TryReopen(ReturnKind.Next, generator, op, budget))
+            return false;
         // Each level of `yield from` would do the same as its next instruction, unless the slice ends first.
         while (Next->Plain == Opcode.Delegate && Budget > (long)Next && Register(Next->A).IsNone)
-            if (Register(Next->B).Ref is not GeneratorObject inner || !TryReopen(ReturnKind.Delegate, inner, Next, Budget)) break;
+            if (
+                Register(Next->B).Ref is not GeneratorObject inner
+                || !TryReopen(ReturnKind.Delegate, inner, Next, Budget)
+            )
+                break;
         return true;
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool TryReopen(ReturnKind kind, GeneratorObject generator, Op* op, long budget)
     {
-        if (generator is not { IsRunning: false, IsCompleted: false, Handled: null }) return false;
+        if (generator is not { IsRunning: false, IsCompleted: false, Handled: null })
+            return false;
         FunctionBody body = generator.Body;
         int depth = Depth + 1;
-        if (depth >= PlainFrames || body.ResumeFuel != 0) return false;
+        if (depth >= PlainFrames || body.ResumeFuel != 0)
+            return false;
         ref Frame frame = ref Frames[depth];
         int window = Frames[Depth].Top;
         int top = window + body.Registers;
-        if (top + Margin > Stack.Length) return false;
+        if (top + Margin > Stack.Length)
+            return false;
         frame.Call = op;
         frame.CallerBase = Base;
         frame.Top = top;
@@ -190,69 +218,93 @@ public sealed unsafe partial class ValueMachine
         return true;
     }
 
-    /// <summary>Sends None to a generator whose registers are in a frame, and returns the instruction at which it continues.</summary>
+    /// <summary>
+    /// Sends None to a generator whose registers are in a frame, and returns the instruction at which it continues.
+    /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static Op* ResumptionOf(GeneratorObject generator, Span<Value> registers)
     {
         Op* at = generator.Position;
         bool isSuspended = generator.HasStarted && at->Plain is Opcode.Yield or Opcode.Delegate;
         generator.HasStarted = true;
-        if (isSuspended) registers[at->A / Op.Bytes] = Value.None;
+        if (isSuspended)
+            registers[at->A / Op.Bytes] = Value.None;
         // DELEGATE is executed again for each item.
         return isSuspended && at->Plain == Opcode.Yield ? at + 1 : at;
     }
 
-    /// <summary>YIELD without suspending, if the resumer is a <see cref="LoopBody"/> that can take the item on its fast path.</summary>
+    /// <summary>
+    /// YIELD without suspending, if the resumer is a <see cref="LoopBody"/> that can take the item on its fast path.
+    /// </summary>
     /// <param name="r">The generator's registers.</param>
     /// <param name="op">The YIELD.</param>
     /// <param name="budget">The slice must not end before the generator would have been resumed.</param>
-    /// <returns>The fuel of the loop's instructions, scaled by <see cref="Op.Bytes"/>, or 0 if nothing has been done.</returns>
+    /// <returns>
+    /// The fuel of the loop's instructions, scaled by <see cref="Op.Bytes"/>, or 0 if nothing has been done.
+    /// </returns>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal int TryYieldInPlace(ref Value r, Op* op, long budget)
     {
         ref Frame frame = ref Frames[Depth];
-        return frame.Kind == ReturnKind.Next && (LoopBody)frame.Call->C != LoopBody.Other ? YieldInPlace(ref frame, ref r, op, budget) : 0;
+        return frame.Kind == ReturnKind.Next && (LoopBody)frame.Call->C != LoopBody.Other
+            ? YieldInPlace(ref frame, ref r, op, budget)
+            : 0;
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     private int YieldInPlace(ref Frame frame, ref Value r, Op* op, long budget)
     {
         Op* loop = frame.Call;
-        if (budget - loop->E <= (long)(op + 1) || frame.Handled is not null || frame.Generator is not { Body.MayYieldInPlace: true, Handled: null } generator)
+        if (
+            budget - loop->E <= (long)(op + 1)
+            || frame.Handled is not null
+            || frame.Generator is not { Body.MayYieldInPlace: true, Handled: null } generator
+        )
             return 0;
         Value* locals = Frames[Depth - 1].Locals;
         Span<Value> caller = RegistersOf(ref Frames[Depth - 1], frame.CallerBase);
-        if (caller[loop->B / Op.Bytes].Ref != generator) return 0;
+        if (caller[loop->B / Op.Bytes].Ref != generator)
+            return 0;
         ref Value item = ref caller[loop->A / Op.Bytes];
         // If the body declines, the regular YIELD stores the same item.
-        if (locals is null) FastPaths.Copy(ref item, ref FastPaths.At(ref r, op->B));
-        else Locals.Store(locals + loop->A / Op.Bytes, FastPaths.At(ref r, op->B));
+        if (locals is null)
+            FastPaths.Copy(ref item, ref FastPaths.At(ref r, op->B));
+        else
+            Locals.Store(locals + loop->A / Op.Bytes, FastPaths.At(ref r, op->B));
         bool isDone = (LoopBody)loop->C switch
         {
-            LoopBody.Append => caller[loop[1].A / Op.Bytes].Ref is ListObject list && FastPaths.TryAppend(this, list, ref item),
+            LoopBody.Append => caller[loop[1].A / Op.Bytes].Ref is ListObject list
+                && FastPaths.TryAppend(this, list, ref item),
             LoopBody.Add => FastPaths.Add(ref caller[loop[1].A / Op.Bytes], ref caller[loop[1].B / Op.Bytes], ref item),
             var test => FastPaths.Truth(ref item) == (test == LoopBody.WhileTrue ? 1 : 0),
         };
-        if (!isDone) return 0;
+        if (!isDone)
+            return 0;
         generator.Instruction = (int)(op - generator.Body.Start);
         FastPaths.At(ref r, op->A) = Value.None;
         return loop->E;
     }
 
-    /// <summary>The fast path of YIELD, when the resumer is a loop or <c>next</c>, directly or through <c>yield from</c>.</summary>
+    /// <summary>
+    /// The fast path of YIELD, when the resumer is a loop or <c>next</c>, directly or through <c>yield from</c>.
+    /// </summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     [Amortized("It suspends every frame that it passes, and resuming each has cost an instruction.")]
     internal bool TryYield(Op* op, long budget)
     {
         // An asynchronous generator yields only to the frame below it, however many others await that one.
-        if (Frames[Depth].Generator is not { IsAsynchronous: false }) return false;
+        if (Frames[Depth].Generator is not { IsAsynchronous: false })
+            return false;
         int outermost = Depth;
-        while (Frames[outermost].Kind == ReturnKind.Delegate) outermost--;
-        if (Frames[outermost] is not { Kind: ReturnKind.Next or ReturnKind.Store, Generator: not null }) return false;
+        while (Frames[outermost].Kind == ReturnKind.Delegate)
+            outermost--;
+        if (Frames[outermost] is not { Kind: ReturnKind.Next or ReturnKind.Store, Generator: not null })
+            return false;
         Value item = Register(op->B);
         Next = op;
         Budget = budget;
-        while (Depth >= outermost) Suspend();
+        while (Depth >= outermost)
+            Suspend();
         FastPaths.Put(ref Register(Next->A), item);
         Continue(done: true);
         return true;
@@ -261,7 +313,8 @@ public sealed unsafe partial class ValueMachine
     [Amortized("It suspends every frame that it passes, and resuming each has cost an instruction.")]
     private bool YieldOut(Value value)
     {
-        while (Frames[Depth].Kind == ReturnKind.Delegate) Suspend();
+        while (Frames[Depth].Kind == ReturnKind.Delegate)
+            Suspend();
         GeneratorObject generator = Frames[Depth].Generator!;
         ReturnKind kind = Suspend();
         return kind == ReturnKind.Close
@@ -276,11 +329,14 @@ public sealed unsafe partial class ValueMachine
         ref Frame frame = ref Frames[Depth];
         GeneratorObject generator = frame.Generator!;
         generator.Instruction = (int)(Next - generator.Body.Start);
-        if (generator.Handled != frame.Handled) generator.Handled = frame.Handled;
+        if (generator.Handled != frame.Handled)
+            generator.Handled = frame.Handled;
         generator.IsRunning = false;
         // A traversal of the heap replaces the array of a running generator.
-        if (frame.InPlace is null) CopyKept(generator, generator.Registers, Window);
-        else if (generator.Registers != frame.InPlace) generator.Registers = frame.InPlace;
+        if (frame.InPlace is null)
+            CopyKept(generator, generator.Registers, Window);
+        else if (generator.Registers != frame.InPlace)
+            generator.Registers = frame.InPlace;
         return Pop();
     }
 
@@ -300,9 +356,11 @@ public sealed unsafe partial class ValueMachine
                 Register(Next->A) = result;
                 return true;
             default:
-                return Throw(result.IsNone
-                    ? new ExceptionObject(Classes.Of(ErrorKind.StopIteration))
-                    : new ExceptionObject(Classes.Of(ErrorKind.StopIteration), result));
+                return Throw(
+                    result.IsNone
+                        ? new ExceptionObject(Classes.Of(ErrorKind.StopIteration))
+                        : new ExceptionObject(Classes.Of(ErrorKind.StopIteration), result)
+                );
         }
     }
 
@@ -313,7 +371,8 @@ public sealed unsafe partial class ValueMachine
     {
         Value inner = Register(op->B);
         Value sent = Register(op->A);
-        if (inner.Ref is GeneratorObject generator && (sent.IsNone || !generator.ActsAsIterator)) return Resume(ReturnKind.Delegate, generator, sent);
+        if (inner.Ref is GeneratorObject generator && (sent.IsNone || !generator.ActsAsIterator))
+            return Resume(ReturnKind.Delegate, generator, sent);
         if (inner.Ref is AsyncStepObject step)
         {
             (Value first, ExceptionObject? exception) = step.TakeFirst(sent);
@@ -325,8 +384,10 @@ public sealed unsafe partial class ValueMachine
             return FindMember(inner, "send") is { IsBound: true } send
                 ? Invoke(ReturnKind.Delegate, send, [inner, sent])
                 : Complete(ReturnKind.Delegate, RaiseNoAttribute(inner, "send"));
-        if (TryNext(inner, out Value item)) return Complete(ReturnKind.Delegate, item);
-        if (Outcome != NativeOutcome.Nothing) return Complete(ReturnKind.Delegate, default);
+        if (TryNext(inner, out Value item))
+            return Complete(ReturnKind.Delegate, item);
+        if (Outcome != NativeOutcome.Nothing)
+            return Complete(ReturnKind.Delegate, default);
         Register(op->A) = Value.None;
         return true;
     }

@@ -33,7 +33,9 @@ public sealed unsafe partial class ValueMachine
 
     internal void BeginTopLevelCode() => Begin(new FunctionObject(Program.Functions[Program.Modules[0].Main], []));
 
-    /// <summary>Drops the program's variables, so that they can be collected before a replacement for this machine is restored.</summary>
+    /// <summary>
+    /// Drops the program's variables, so that they can be collected before a replacement for this machine is restored.
+    /// </summary>
     [Bounded("Only the host calls it, and the stack has at most half the memory limit.")]
     internal void Discard()
     {
@@ -42,12 +44,16 @@ public sealed unsafe partial class ValueMachine
         Result = default;
     }
 
-    /// <summary>The memory of the register and frame arrays, which no count includes and which stay as large as the deepest call made them.</summary>
-    internal long StackBytes => (long)Stack.Length * Unsafe.SizeOf<Value>() + (long)Frames.Length * Unsafe.SizeOf<Frame>();
+    /// <summary>
+    /// The memory of the register and frame arrays, which no count includes and which stay as large as the deepest call
+    /// made them.
+    /// </summary>
+    internal long StackBytes =>
+        (long)Stack.Length * Unsafe.SizeOf<Value>() + (long)Frames.Length * Unsafe.SizeOf<Frame>();
 
     /// <summary>
-    /// Drops the references by which dead registers and caches keep unreachable objects alive. A snapshot holds none of them, so the
-    /// program cannot observe this. Call it only between slices.
+    /// Drops the references by which dead registers and caches keep unreachable objects alive. A snapshot holds none of
+    /// them, so the program cannot observe this. Call it only between slices.
     /// </summary>
     [Bounded("Only the host calls it, and the stack has at most half the memory limit.")]
     internal void ReleaseGarbage()
@@ -62,13 +68,15 @@ public sealed unsafe partial class ValueMachine
     }
 
     [Bounded("Only the host asks, and the depth is at most twice MaxRecursion.")]
-    private bool IsReporting => Array.FindIndex(Frames, 0, Depth + 1, static frame => frame.Kind == ReturnKind.Report) >= 0;
+    private bool IsReporting =>
+        Array.FindIndex(Frames, 0, Depth + 1, static frame => frame.Kind == ReturnKind.Report) >= 0;
 
     /// <summary>Drops the call in progress. No handler runs, and the variables stay as they are.</summary>
     [Bounded("Only the host calls it, and the stack has at most half the memory limit.")]
     internal void Abandon()
     {
-        if (IsReporting) LimitRecursion(RecursionLimit - ReportDepth);
+        if (IsReporting)
+            LimitRecursion(RecursionLimit - ReportDepth);
         NotifyAborted();
         LeaveFrames();
         Stack.AsSpan().Clear();
@@ -76,7 +84,10 @@ public sealed unsafe partial class ValueMachine
         (Stopped, Fault, Request) = (Execution.Stop.Halted, Execution.Fault.None, default);
     }
 
-    /// <summary>Tells the library's objects in live registers that their call is dropped, innermost first, as <c>with</c> blocks would end.</summary>
+    /// <summary>
+    /// Tells the library's objects in live registers that their call is dropped, innermost first, as <c>with</c> blocks
+    /// would end.
+    /// </summary>
     [Bounded("Only the host causes it, and the stack has at most half the memory limit.")]
     private void NotifyAborted()
     {
@@ -85,7 +96,8 @@ public sealed unsafe partial class ValueMachine
         {
             (FunctionBody body, int instruction, _) = FrameAt(depth);
             for (int register = CountRegisters(depth) - 1; register >= body.Variables; register--)
-                if (IsLive(body, depth, instruction, register)) (RegisterOf(depth, register).Ref as LibraryObject)?.OnCallAborted(Meter);
+                if (IsLive(body, depth, instruction, register))
+                    (RegisterOf(depth, register).Ref as LibraryObject)?.OnCallAborted(Meter);
         }
     }
 }

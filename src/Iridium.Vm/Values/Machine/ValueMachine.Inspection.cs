@@ -1,11 +1,16 @@
 namespace Iridium.Vm.Values;
 
-/// <remarks>Lets the host run native code on a program's values. A replay does not repeat that, so it must leave no trace.</remarks>
+/// <remarks>
+/// Lets the host run native code on a program's values. A replay does not repeat that, so it must leave no trace.
+/// </remarks>
 public sealed partial class ValueMachine
 {
     private bool _isInspected;
 
-    /// <summary>Until the result is disposed, native code is charged to another meter, its outcome is dropped, and every identity reads as 0.</summary>
+    /// <summary>
+    /// Until the result is disposed, native code is charged to another meter, its outcome is dropped, and every
+    /// identity reads as 0.
+    /// </summary>
     internal Inspection Inspect(Meter payer) => new(this, payer);
 
     internal readonly ref struct Inspection
@@ -16,11 +21,27 @@ public sealed partial class ValueMachine
         public Inspection(ValueMachine machine, Meter payer)
         {
             _machine = machine;
-            _saved = (machine.Meter, machine._isInspected, machine.Outcome, machine._raised, machine._callee, machine._arguments, machine._keywords);
+            _saved = (
+                machine.Meter,
+                machine._isInspected,
+                machine.Outcome,
+                machine._raised,
+                machine._callee,
+                machine._arguments,
+                machine._keywords
+            );
             (machine.Meter, machine._isInspected, machine.Outcome) = (payer, true, NativeOutcome.Nothing);
         }
 
         public void Dispose() =>
-            (_machine.Meter, _machine._isInspected, _machine.Outcome, _machine._raised, _machine._callee, _machine._arguments, _machine._keywords) = _saved;
+            (
+                _machine.Meter,
+                _machine._isInspected,
+                _machine.Outcome,
+                _machine._raised,
+                _machine._callee,
+                _machine._arguments,
+                _machine._keywords
+            ) = _saved;
     }
 }

@@ -5,36 +5,48 @@ namespace Iridium.Vm.Values;
 /// <remarks>Introspection of objects and frames for programs, debuggers and tracebacks.</remarks>
 public sealed unsafe partial class ValueMachine
 {
-    /// <summary>The class name of the latest exception that was raised for the first time. It is for debuggers, and is not part of a snapshot.</summary>
+    /// <summary>
+    /// The class name of the latest exception that was raised for the first time. It is for debuggers, and is not part
+    /// of a snapshot.
+    /// </summary>
     /// <remarks>The class itself would keep its members alive without being counted.</remarks>
     internal string? LastRaised { get; set; }
 
     /// <summary>Implements <c>id()</c>. Objects are numbered on first use.</summary>
     internal long IdentityOf(Value value)
     {
-        if (_isInspected) return 0;
-        if (value.Ref is HeapObject item and not (TupleObject { IsPlainEmpty: true } or BytesObject { Count: 0 })) return (PlainData.HashIdentity(Meter, item) << 4) + (1L << 32);
+        if (_isInspected)
+            return 0;
+        if (value.Ref is HeapObject item and not (TupleObject { IsPlainEmpty: true } or BytesObject { Count: 0 }))
+            return (PlainData.HashIdentity(Meter, item) << 4) + (1L << 32);
         long content = value.Ref is HeapObject ? 0 : value.Bits;
-        if (value.Ref is string) PlainData.TryHash(Meter, value, Meter.Seed, out content);
+        if (value.Ref is string)
+            PlainData.TryHash(Meter, value, Meter.Seed, out content);
         // 1, 1.0 and True have the same hash but are distinct objects.
-        return PlainData.Combine(PlainData.HashString(Classes.Of(value).Name, 0), content, isOrdered: true) & long.MaxValue;
+        return PlainData.Combine(PlainData.HashString(Classes.Of(value).Name, 0), content, isOrdered: true)
+            & long.MaxValue;
     }
 
     /// <summary>
     /// Implements <c>type()</c>. A bound native method appears as a built-in function. A library type that has the name
     /// of its base, such as the type of very long ranges, is only another representation and appears as the base.
     /// </summary>
-    internal ClassObject TypeOf(Value value) => value.Ref switch
-    {
-        BoundMethod { Function.Ref: NativeFunction } when !IsFirstReleaseImage => Classes.NativeFunction,
-        LibraryObject { Class: { IsBuiltIn: true, Bases: [var parent] } own }
-            when own.Name == parent.Name && !IsFirstReleaseImage => parent,
-        _ => Classes.Of(value),
-    };
+    internal ClassObject TypeOf(Value value) =>
+        value.Ref switch
+        {
+            BoundMethod { Function.Ref: NativeFunction } when !IsFirstReleaseImage => Classes.NativeFunction,
+            LibraryObject { Class: { IsBuiltIn: true, Bases: [var parent] } own }
+                when own.Name == parent.Name && !IsFirstReleaseImage => parent,
+            _ => Classes.Of(value),
+        };
 
     internal bool IsCallable(Value value) =>
-        value.Ref is FunctionObject or NativeFunction or ClassObject or BoundMethod
-            or MethodWrapper { BindsClass: false }
+        value.Ref
+            is FunctionObject
+                or NativeFunction
+                or ClassObject
+                or BoundMethod
+                or MethodWrapper { BindsClass: false }
         || FindMember(value, "__call__").IsBound;
 
     /// <summary>Returns the sorted names for <c>dir()</c>.</summary>
@@ -50,49 +62,76 @@ public sealed unsafe partial class ValueMachine
     /// </summary>
     internal Value[] NamesOf(Value value) => CollectNames(value, payer: null);
 
-    /// <summary>Returns the names of a user module's variables that are short enough to be suggested. Unlike their values, they need no copy.</summary>
+    /// <summary>
+    /// Returns the names of a user module's variables that are short enough to be suggested. Unlike their values, they
+    /// need no copy.
+    /// </summary>
     [Bounded("Only the host calls it, for a suggestion, and it copies nothing.")]
     internal IEnumerable<string> VariableNamesOf(ModuleObject module)
     {
-        IEnumerable<string?> declared = from variable in Program.Modules[module.Number].Globals where Globals[variable.Slot].IsBound select variable.Name;
-        IEnumerable<string?> added = from index in Enumerable.Range(0, module.Attributes?.End ?? 0) select module.Attributes!.KeyAt(index).String;
+        IEnumerable<string?> declared =
+            from variable in Program.Modules[module.Number].Globals
+            where Globals[variable.Slot].IsBound
+            select variable.Name;
+        IEnumerable<string?> added =
+            from index in Enumerable.Range(0, module.Attributes?.End ?? 0)
+            select module.Attributes!.KeyAt(index).String;
         return declared.Concat(added).OfType<string>().Where(name => name.Length <= 2 * Suggestion.MaxNameLength);
     }
 
-    [Prepaid("It charges for each class and each table of names. Without a payer, it takes at most MaxCandidates from tables.")]
+    [Prepaid(
+        "It charges for each class and each table of names. "
+            + "Without a payer, it takes at most MaxCandidates from tables."
+    )]
     private Value[] CollectNames(Value value, Meter? payer)
     {
         ClassObject[] order = value.Ref is ModuleObject ? [] : (value.Ref as ClassObject ?? Classes.Of(value)).Mro;
         payer?.Work(4 * order.Length);
         var names = new SortedSet<string>(StringComparer.Ordinal);
-        if (value.Ref is InstanceObject { Attributes: null } instance) names.UnionWith(instance.Shape.Names);
-        else if (payer is null && value.Ref is ModuleObject { IsLibrary: false, Number: not ModuleObject.Dynamic } own) names.UnionWith(VariableNamesOf(own).Take(Suggestion.MaxCandidates));
-        else if (payer is null && value.Ref is ModuleObject native) AddNativeNames(names, native);
-        else if (value.Ref is ModuleObject module) AddKeys(names, payer, GlobalsOf(module, payer));
-        else if (value.Ref is DictObject record && record.Class == Classes.Record) AddKeys(names, payer, record);
-        else if (value.Ref is HeapObject { Attributes: { } attributes }) AddKeys(names, payer, attributes);
+        if (value.Ref is InstanceObject { Attributes: null } instance)
+            names.UnionWith(instance.Shape.Names);
+        else if (payer is null && value.Ref is ModuleObject { IsLibrary: false, Number: not ModuleObject.Dynamic } own)
+            names.UnionWith(VariableNamesOf(own).Take(Suggestion.MaxCandidates));
+        else if (payer is null && value.Ref is ModuleObject native)
+            AddNativeNames(names, native);
+        else if (value.Ref is ModuleObject module)
+            AddKeys(names, payer, GlobalsOf(module, payer));
+        else if (value.Ref is DictObject record && record.Class == Classes.Record)
+            AddKeys(names, payer, record);
+        else if (value.Ref is HeapObject { Attributes: { } attributes })
+            AddKeys(names, payer, attributes);
         else if (value.Ref is BoundMethod { Function.Ref: FunctionObject { Attributes: { } marks } })
             AddKeys(names, payer, marks);
         bool listsAll = Array.TrueForAll(OptionalAttributes.OfAllObjects, HasOptional);
         foreach (ClassObject type in order)
         {
-            if (type == Classes.Object) names.UnionWith(["__class__", "__doc__"]);
-            if (type == Classes.Object && listsAll) names.UnionWith(OptionalAttributes.OfAllObjects);
-            if (type.Allows("__weakref__") && listsAll) names.Add("__weakref__");
-            if (type is { IsBuiltIn: false, Slots: null } || type == Classes.Function) names.Add("__dict__");
-            if (type.IsBuiltIn) payer?.Work(_index.Of(type).Count);
-            if (type.IsBuiltIn) names.UnionWith(_index.Of(type).Keys);
-            else AddKeys(names, payer, type.Attributes!);
+            if (type == Classes.Object)
+                names.UnionWith(["__class__", "__doc__"]);
+            if (type == Classes.Object && listsAll)
+                names.UnionWith(OptionalAttributes.OfAllObjects);
+            if (type.Allows("__weakref__") && listsAll)
+                names.Add("__weakref__");
+            if (type is { IsBuiltIn: false, Slots: null } || type == Classes.Function)
+                names.Add("__dict__");
+            if (type.IsBuiltIn)
+                payer?.Work(_index.Of(type).Count);
+            if (type.IsBuiltIn)
+                names.UnionWith(_index.Of(type).Keys);
+            else
+                AddKeys(names, payer, type.Attributes!);
         }
         return [.. names.Select(name => (Value)name)];
     }
 
-    /// <summary>For a suggestion. A copy of the module's variables would hash their names, however long those are.</summary>
+    /// <summary>
+    /// For a suggestion. A copy of the module's variables would hash their names, however long those are.
+    /// </summary>
     [Bounded("The library decides the members, and AddKeys takes at most MaxCandidates short names.")]
     private void AddNativeNames(SortedSet<string> names, ModuleObject module)
     {
         names.UnionWith(MembersOf(module).Keys.Where(name => !IsIntrinsic(module, name)).Append("__name__"));
-        if (module.Attributes is { } attributes) AddKeys(names, payer: null, attributes);
+        if (module.Attributes is { } attributes)
+            AddKeys(names, payer: null, attributes);
     }
 
     [Prepaid("It charges for each name and its length.")]
@@ -103,9 +142,11 @@ public sealed unsafe partial class ValueMachine
         payer?.Work(8L * end);
         for (int index = 0; index < end; index++)
         {
-            if (!from.IsAt(index) || from.KeyAt(index).String is not { } name) continue;
+            if (!from.IsAt(index) || from.KeyAt(index).String is not { } name)
+                continue;
             payer?.Work(name.Length / 32);
-            if (payer is not null || name.Length <= 2 * Suggestion.MaxNameLength) names.Add(name);
+            if (payer is not null || name.Length <= 2 * Suggestion.MaxNameLength)
+                names.Add(name);
         }
     }
 
@@ -116,7 +157,8 @@ public sealed unsafe partial class ValueMachine
         for (int index = exception.Traceback.Count - 1; index >= 0; index--)
         {
             (int number, int instruction) = exception.Traceback[index];
-            if (LineAt(Program.Functions[number], instruction) is { } line) yield return line;
+            if (LineAt(Program.Functions[number], instruction) is { } line)
+                yield return line;
         }
     }
 
@@ -129,7 +171,8 @@ public sealed unsafe partial class ValueMachine
         {
             Op* at = depth == Depth ? Next : Frames[depth + 1].Call;
             FunctionBody body = Program.FunctionAt(at);
-            if (LineAt(body, (int)(at - body.Start)) is { } line) lines.Add(line);
+            if (LineAt(body, (int)(at - body.Start)) is { } line)
+                lines.Add(line);
         }
         return lines;
     }
@@ -138,7 +181,8 @@ public sealed unsafe partial class ValueMachine
     [ChargedByCaller("The depth, for the active frames.")]
     internal List<TracebackEntry> CallsOf(Value source)
     {
-        if (source.Ref is TracebackObject traceback) return traceback.Exception.Traceback;
+        if (source.Ref is TracebackObject traceback)
+            return traceback.Exception.Traceback;
         if (source.Ref is GeneratorObject generator)
             return generator.IsCompleted ? [] : [new TracebackEntry(generator.Body.Number, generator.Instruction)];
         var calls = new List<TracebackEntry>();
@@ -151,7 +195,10 @@ public sealed unsafe partial class ValueMachine
         return calls;
     }
 
-    /// <summary>Returns the function that an active frame runs, the index in it of its current instruction, and its generator if it has one.</summary>
+    /// <summary>
+    /// Returns the function that an active frame runs, the index in it of its current instruction, and its generator if
+    /// it has one.
+    /// </summary>
     internal (FunctionBody Body, int Instruction, GeneratorObject? Generator) FrameAt(int depth)
     {
         Op* at = depth == Depth ? Next : Frames[depth + 1].Call;
@@ -164,7 +211,8 @@ public sealed unsafe partial class ValueMachine
 
     /// <summary>A copy of the registers of the current frame.</summary>
     [Bounded("A frame has at most 255 registers.")]
-    internal Value[] CurrentRegisters => [.. Enumerable.Range(0, CountRegisters(Depth)).Select(register => RegisterOf(Depth, register))];
+    internal Value[] CurrentRegisters =>
+        [.. Enumerable.Range(0, CountRegisters(Depth)).Select(register => RegisterOf(Depth, register))];
 
     /// <summary>Whether the next instruction is an unconditional jump.</summary>
     internal bool IsAtJump => Next->Plain == Opcode.Jump;
@@ -173,7 +221,8 @@ public sealed unsafe partial class ValueMachine
     private TraceLine? LineAt(FunctionBody body, int instruction)
     {
         ModuleCode module = Program.SourceOf(body.Code);
-        if (module.IsLibrary) return null;
+        if (module.IsLibrary)
+            return null;
         CodePosition position = body.PositionOf(instruction);
         return new TraceLine(module.File, position, body.Code.QualifiedName, module.LineOf(position.Line));
     }
@@ -187,7 +236,8 @@ public sealed unsafe partial class ValueMachine
             {
                 Meter.Work(1);
                 ModuleCode module = Program.Modules[Program.FunctionAt(Frames[depth].Call).Code.Module];
-                if (!module.IsLibrary) return module.Name;
+                if (!module.IsLibrary)
+                    return module.Name;
             }
             return Program.Modules[0].Name;
         }
@@ -198,15 +248,19 @@ public sealed unsafe partial class ValueMachine
     {
         Op* at = depth == Depth ? Next : Frames[depth + 1].Call;
         FunctionBody body = Program.FunctionAt(at);
-        if ((body.Code.Kind & FunctionKind.Module) != 0) return GlobalsOf(ModuleAt(body.Code.Module), payer);
-        if ((body.Code.Kind & FunctionKind.ClassBody) != 0 && RegisterOf(depth, 0).Ref is DictObject space) return space;
+        if ((body.Code.Kind & FunctionKind.Module) != 0)
+            return GlobalsOf(ModuleAt(body.Code.Module), payer);
+        if ((body.Code.Kind & FunctionKind.ClassBody) != 0 && RegisterOf(depth, 0).Ref is DictObject space)
+            return space;
         (payer ?? Meter).Work(body.Code.Variables.Length / 16);
         var locals = new DictObject(payer ?? Meter);
         foreach ((string name, byte register) in body.Code.Variables)
         {
             Value value = Read(ref RegisterOf(depth, register), payer ?? Meter);
-            if (value.Ref is CellObject cell) value = cell.Content;
-            if (value.IsBound) locals.Set(payer ?? Meter, name, value);
+            if (value.Ref is CellObject cell)
+                value = cell.Content;
+            if (value.IsBound)
+                locals.Set(payer ?? Meter, name, value);
         }
         return locals;
     }

@@ -11,19 +11,27 @@ public sealed unsafe partial class ValueMachine
     {
         Value from = Register(op->B);
         if (from.Ref is not DictObject dict || dict.Class.Has(ClassTraits.GetItem))
-            return FastPaths.GetItem(this, from.Ref, Register(op->C)) is { IsBound: true } item ? Finish(ReturnKind.Store, item) : GetFromOther(op);
+            return FastPaths.GetItem(this, from.Ref, Register(op->C)) is { IsBound: true } item
+                ? Finish(ReturnKind.Store, item)
+                : GetFromOther(op);
         Value key = Register(op->C);
-        if (!dict.TryFind(Meter, key, out int at)) return Invoke(ReturnKind.Store, PreludeFunction("dict_item"), [from, key]);
-        if (at >= 0) return Finish(ReturnKind.Store, dict.ItemAt(at));
+        if (!dict.TryFind(Meter, key, out int at))
+            return Invoke(ReturnKind.Store, PreludeFunction("dict_item"), [from, key]);
+        if (at >= 0)
+            return Finish(ReturnKind.Store, dict.ItemAt(at));
         return !dict.Class.IsBuiltIn && FindMember(from, "__missing__") is { IsBound: true } missing
-            ? Invoke(ReturnKind.Store, missing, [from, key]) : Throw(new ExceptionObject(Classes.Of(ErrorKind.KeyError), key));
+            ? Invoke(ReturnKind.Store, missing, [from, key])
+            : Throw(new ExceptionObject(Classes.Of(ErrorKind.KeyError), key));
     }
 
     private bool GetFromOther(Op* op)
     {
         Value from = Register(op->B);
         Value key = Register(op->C);
-        if (key.Ref is SliceObject slice && FastPaths.Slice(this, from, slice.Start, slice.Stop, slice.Step, 0) is { IsBound: true } part)
+        if (
+            key.Ref is SliceObject slice
+            && FastPaths.Slice(this, from, slice.Start, slice.Stop, slice.Step, 0) is { IsBound: true } part
+        )
             return Finish(ReturnKind.Store, part);
         bool isPlain = from.Ref is string || from.Object is { Class.IsBuiltIn: true };
         if (isPlain && key.IsIntegral)
@@ -37,24 +45,36 @@ public sealed unsafe partial class ValueMachine
                 case string text:
                     int count = Meter.CodePoints.Length(text);
                     long index = key.Bits < 0 ? key.Bits + count : key.Bits;
-                    if ((ulong)index >= (ulong)count) return Throw(ErrorKind.IndexError, "string index out of range");
-                    Register(op->A) = Meter.TakeCharacter(CodePoints.At(text, Meter.CodePoints.OffsetOf(text, (int)index)));
+                    if ((ulong)index >= (ulong)count)
+                        return Throw(ErrorKind.IndexError, "string index out of range");
+                    Register(op->A) = Meter.TakeCharacter(
+                        CodePoints.At(text, Meter.CodePoints.OffsetOf(text, (int)index))
+                    );
                     return true;
             }
         }
         Value method = FindMember(from, "__getitem__");
-        if (method.IsBound) return Invoke(ReturnKind.Store, method, [from, key]);
+        if (method.IsBound)
+            return Invoke(ReturnKind.Store, method, [from, key]);
         if (from.Ref is ClassObject type && FindMember(type, "__class_getitem__") is { IsBound: true } generic)
-            return Complete(ReturnKind.Store, Bind(generic, default, type) is { IsBound: true } bound ? Call(bound, key) : default);
-        return Throw(ErrorKind.TypeError, from.Ref is ClassObject plain
-            ? $"type '{plain.Name}' is not subscriptable"
-            : $"'{Classes.Of(from).FullName}' object is not subscriptable");
+            return Complete(
+                ReturnKind.Store,
+                Bind(generic, default, type) is { IsBound: true } bound ? Call(bound, key) : default
+            );
+        return Throw(
+            ErrorKind.TypeError,
+            from.Ref is ClassObject plain
+                ? $"type '{plain.Name}' is not subscriptable"
+                : $"'{Classes.Of(from).FullName}' object is not subscriptable"
+        );
     }
 
     private bool GetAt(Op* op, ReadOnlySpan<Value> items, long index, string what)
     {
-        if (index < 0) index += items.Length;
-        if ((ulong)index >= (ulong)items.Length) return Throw(ErrorKind.IndexError, $"{what} index out of range");
+        if (index < 0)
+            index += items.Length;
+        if ((ulong)index >= (ulong)items.Length)
+            return Throw(ErrorKind.IndexError, $"{what} index out of range");
         Register(op->A) = items[(int)index];
         return true;
     }
@@ -63,11 +83,13 @@ public sealed unsafe partial class ValueMachine
     {
         (Value to, Value key, Value item) = (Register(op->A), Register(op->B), Register(op->C));
         if (to.Ref is DictObject dict && !dict.Class.Has(ClassTraits.SetItem))
-            return dict.TrySet(Meter, key, item) || Invoke(ReturnKind.Discard, PreludeFunction("dict_set_item"), [to, key, item]);
+            return dict.TrySet(Meter, key, item)
+                || Invoke(ReturnKind.Discard, PreludeFunction("dict_set_item"), [to, key, item]);
         if (to.Ref is ListObject { Class.IsBuiltIn: true } list && key.IsIntegral)
         {
             long index = key.Bits < 0 ? key.Bits + list.Count : key.Bits;
-            if ((ulong)index >= (ulong)list.Count) return Throw(ErrorKind.IndexError, "list assignment index out of range");
+            if ((ulong)index >= (ulong)list.Count)
+                return Throw(ErrorKind.IndexError, "list assignment index out of range");
             list[(int)index] = item;
             return true;
         }
@@ -81,16 +103,24 @@ public sealed unsafe partial class ValueMachine
         (Value from, Value key) = (Register(op->A), Register(op->B));
         return FindMember(from, "__delitem__") is { IsBound: true } method
             ? Invoke(ReturnKind.Discard, method, [from, key])
-            : Throw(ErrorKind.TypeError, $"'{Classes.Of(from).FullName}' object " +
-                $"{(key.IsIntegral && (FindMember(from, "__len__").IsBound || !Classes.Of(from).IsBuiltIn) ? "doesn't" : "does not")} support item deletion");
+            : Throw(
+                ErrorKind.TypeError,
+                $"'{Classes.Of(from).FullName}' object "
+                    + $"{(key.IsIntegral && (FindMember(from, "__len__").IsBound || !Classes.Of(from).IsBuiltIn) ? "doesn't" : "does not")} "
+                    + $"support item deletion"
+            );
     }
 
     /// <summary>IN and NOTIN.</summary>
     private bool Contains(Op* op)
     {
-        if (FastPaths.Contains(ref Register(op->B), Register(op->C).Ref) is >= 0 and var found) return Decide(op, found > 0);
+        if (FastPaths.Contains(ref Register(op->B), Register(op->C).Ref) is >= 0 and var found)
+            return Decide(op, found > 0);
         (Value item, Value container) = (Register(op->B), Register(op->C));
-        if (container.Ref is string || container.Object is { } collection && !collection.Class.Has(ClassTraits.Contains))
+        if (
+            container.Ref is string
+            || container.Object is { } collection && !collection.Class.Has(ClassTraits.Contains)
+        )
         {
             switch (container.Ref)
             {
@@ -107,8 +137,11 @@ public sealed unsafe partial class ValueMachine
             }
         }
         Value method = FindMember(container, "__contains__");
-        if (method.IsBound && !method.IsNone) return Invoke(ReturnKind.Truth, method, [container, item]);
-        return !method.IsNone && (FindMember(container, "__iter__").IsBound || FindMember(container, "__getitem__").IsBound)
+        if (method.IsBound && !method.IsNone)
+            return Invoke(ReturnKind.Truth, method, [container, item]);
+        return
+            !method.IsNone
+            && (FindMember(container, "__iter__").IsBound || FindMember(container, "__getitem__").IsBound)
             ? Invoke(ReturnKind.Truth, PreludeFunction("items_contain"), [container, item])
             : Throw(ErrorKind.TypeError, $"argument of type '{Classes.Of(container).FullName}' is not iterable");
     }
@@ -120,7 +153,8 @@ public sealed unsafe partial class ValueMachine
             Meter.Work(1);
             if (!PlainData.TryEquals(Meter, one, item, out bool equal))
                 return Invoke(ReturnKind.Truth, PreludeFunction("items_contain"), [container, item]);
-            if (equal) return Decide(op, true);
+            if (equal)
+                return Decide(op, true);
         }
         return Decide(op, false);
     }

@@ -6,8 +6,8 @@ namespace Iridium.Vm.Values;
 public sealed unsafe partial class ValueMachine
 {
     /// <summary>
-    /// The library module behind <c>sys.modules</c> and <c>importlib</c>. Once it has run, its function <c>load</c> performs the
-    /// program's import statements, so that they see import hooks and changes to <c>sys.modules</c>.
+    /// The library module behind <c>sys.modules</c> and <c>importlib</c>. Once it has run, its function <c>load</c>
+    /// performs the program's import statements, so that they see import hooks and changes to <c>sys.modules</c>.
     /// </summary>
     internal const string ImportModule = "_imports";
 
@@ -22,59 +22,81 @@ public sealed unsafe partial class ValueMachine
         get
         {
             Meter.Loop(Modules.Length);
-            return Modules.OfType<ModuleObject>().Prepend(ModuleAt(0)).Concat(_libraryModules.Values).Where(module => !IsInternal(module.Name));
+            return Modules
+                .OfType<ModuleObject>()
+                .Prepend(ModuleAt(0))
+                .Concat(_libraryModules.Values)
+                .Where(module => !IsInternal(module.Name));
         }
     }
 
-    internal bool IsInternal(string module) => Library.IsInternalModule(module)
+    internal bool IsInternal(string module) =>
+        Library.IsInternalModule(module)
         && (!Program.ModulesByName.TryGetValue(module, out int number) || Program.Modules[number].IsLibrary);
 
     /// <summary>Whether the image or the native library has a module, imported or not.</summary>
     internal bool HasModule(string name) =>
-        name is "__main__" or "builtins" || Program.ModulesByName.ContainsKey(name) || Library.Modules.ContainsKey(name);
+        name is "__main__" or "builtins"
+        || Program.ModulesByName.ContainsKey(name)
+        || Library.Modules.ContainsKey(name);
 
     private ModuleObject ModuleAt(int number) =>
         Modules[number] ??= new ModuleObject(Program.Modules[number].Name, number);
 
-    /// <summary>Reads a variable for the program or, if the meter is another one, for a host that must not change the program.</summary>
-    /// <remarks>The host gets a <see cref="GrowingString"/> as it is. Many can share one long head, so copying all would be unbounded.</remarks>
-    private Value Read(ref Value variable, Meter payer) => payer == Meter ? GrowingString.Finish(ref variable, Meter) : variable;
+    /// <summary>
+    /// Reads a variable for the program or, if the meter is another one, for a host that must not change the program.
+    /// </summary>
+    /// <remarks>
+    /// The host gets a <see cref="GrowingString"/> as it is. Many can share one long head, so copying all would be
+    /// unbounded.
+    /// </remarks>
+    private Value Read(ref Value variable, Meter payer) =>
+        payer == Meter ? GrowingString.Finish(ref variable, Meter) : variable;
 
     /// <summary>Replaces the growing strings in the current module's variables by plain ones.</summary>
     internal void FinishStrings()
     {
         ModuleCode module = Program.Modules[Function.Code.Module];
         Meter.Loop(module.Globals.Length);
-        foreach ((_, int slot) in module.Globals) GrowingString.Finish(ref Globals[slot], Meter);
+        foreach ((_, int slot) in module.Globals)
+            GrowingString.Finish(ref Globals[slot], Meter);
     }
 
     internal Value FindInModule(ModuleObject module, string name)
     {
         if (Program.SlotOf(module.Number, name) is >= 0 and var slot && Globals[slot].IsBound)
             return GrowingString.Finish(ref Globals[slot], Meter);
-        if (module.Attributes?.Find(name) is >= 0 and var index) return module.Attributes.ItemAt(index);
-        if (name == "__name__") return module.Name;
-        if (IsIntrinsic(module, name)) return default;
-        if (module.IsLibrary) return OwnCopyOf(MembersOf(module).GetValueOrDefault(name));
+        if (module.Attributes?.Find(name) is >= 0 and var index)
+            return module.Attributes.ItemAt(index);
+        if (name == "__name__")
+            return module.Name;
+        if (IsIntrinsic(module, name))
+            return default;
+        if (module.IsLibrary)
+            return OwnCopyOf(MembersOf(module).GetValueOrDefault(name));
         return name == "__file__" ? Program.Modules[module.Number].File : default(Value);
     }
 
-    private static bool IsIntrinsic(ModuleObject module, string name) => Intrinsics.IsHidden(name) && module.Name == "builtins";
+    private static bool IsIntrinsic(ModuleObject module, string name) =>
+        Intrinsics.IsHidden(name) && module.Name == "builtins";
 
     /// <summary>
     /// Mutable objects must not be shared, so a native module exposes a getter that creates one per program.
     /// </summary>
     private Value OwnCopyOf(Value member)
     {
-        if (member.Ref is not PropertyObject { Getter.Ref: NativeFunction maker }) return member;
-        if (Singletons?.Get(maker.Name) is { IsBound: true } known) return known;
+        if (member.Ref is not PropertyObject { Getter.Ref: NativeFunction maker })
+            return member;
+        if (Singletons?.Get(maker.Name) is { IsBound: true } known)
+            return known;
         var call = new NativeCall(this, [], maker);
         return AddSingleton(maker.Name, (HeapObject)maker.Code(ref call).Ref!);
     }
 
     private IReadOnlyDictionary<string, Value> MembersOf(ModuleObject module) =>
         module.Number == ModuleObject.Dynamic ? FrozenDictionary<string, Value>.Empty
-        : module.Name == "builtins" ? Library.BuiltIns : Library.Modules[module.Name];
+        : module.Name == "builtins" ? Library.BuiltIns
+        : Library.Modules[module.Name];
 
     /// <summary>An unbound value deletes the variable.</summary>
     private void SetInModule(ModuleObject module, string name, Value value)
@@ -87,8 +109,10 @@ public sealed unsafe partial class ValueMachine
         if (module is { Name: "builtins", Number: not ModuleObject.Dynamic })
             ReplaceBuiltIn(name, FindInModule(module, name), value);
         module.Attributes ??= new DictObject(Meter);
-        if (value.IsBound) module.Attributes.Set(Meter, name, value);
-        else if (module.Attributes.Find(name) is >= 0 and var index) module.Attributes.RemoveAt(Meter, index);
+        if (value.IsBound)
+            module.Attributes.Set(Meter, name, value);
+        else if (module.Attributes.Find(name) is >= 0 and var index)
+            module.Attributes.RemoveAt(Meter, index);
     }
 
     /// <summary>
@@ -99,8 +123,11 @@ public sealed unsafe partial class ValueMachine
         // Each module hashes the name.
         Meter.Loop(Modules.Length * (1L + name.Length / 16));
         for (int module = 0; module < Modules.Length; module++)
-            if (!Program.Modules[module].IsLibrary && Program.SlotOf(module, name) is >= 0 and var slot
-                && (!Globals[slot].IsBound || PlainData.AreSame(Meter, Globals[slot], before)))
+            if (
+                !Program.Modules[module].IsLibrary
+                && Program.SlotOf(module, name) is >= 0 and var slot
+                && (!Globals[slot].IsBound || PlainData.AreSame(Meter, Globals[slot], before))
+            )
                 Globals[slot] = value;
     }
 
@@ -116,11 +143,14 @@ public sealed unsafe partial class ValueMachine
         globals.Set(meter, "__name__", module.Name);
         if (module.IsLibrary)
             foreach ((string name, Value member) in MembersOf(module))
-                if (!IsIntrinsic(module, name)) globals.Set(meter, name, payer is null ? OwnCopyOf(member) : member);
+                if (!IsIntrinsic(module, name))
+                    globals.Set(meter, name, payer is null ? OwnCopyOf(member) : member);
         if (!module.IsLibrary)
             foreach ((string name, int slot) in Program.Modules[module.Number].Globals)
-                if (Globals[slot].IsBound) globals.Set(meter, name, Read(ref Globals[slot], meter));
-        if (module.Attributes is { } attributes) CopyInto(globals, attributes, meter);
+                if (Globals[slot].IsBound)
+                    globals.Set(meter, name, Read(ref Globals[slot], meter));
+        if (module.Attributes is { } attributes)
+            CopyInto(globals, attributes, meter);
         return globals;
     }
 
@@ -137,7 +167,8 @@ public sealed unsafe partial class ValueMachine
         meter.Work(from.Count);
         from.ChargeForDeletedEntries(meter);
         for (int index = 0; index < from.End; index++)
-            if (from.IsAt(index)) to.TrySet(meter, from.KeyAt(index), from.ItemAt(index));
+            if (from.IsAt(index))
+                to.TrySet(meter, from.KeyAt(index), from.ItemAt(index));
     }
 
     /// <summary>
@@ -147,36 +178,59 @@ public sealed unsafe partial class ValueMachine
     {
         string name = NameOf(op);
         if (name.StartsWith('.'))
-            return Throw(new ExceptionObject(
-                Classes.Of(ErrorKind.ImportError), "attempted relative import with no known parent package"));
-        if (IsInUserCode && ModuleOf(ImportModule) is { } imports && IsInternal(ImportModule)
-            && FindInModule(imports, "load") is { IsBound: true } load)
+            return Throw(
+                new ExceptionObject(
+                    Classes.Of(ErrorKind.ImportError),
+                    "attempted relative import with no known parent package"
+                )
+            );
+        if (
+            IsInUserCode
+            && ModuleOf(ImportModule) is { } imports
+            && IsInternal(ImportModule)
+            && FindInModule(imports, "load") is { IsBound: true } load
+        )
             return Invoke(ReturnKind.Store, load, [name]);
         Meter.Scan<char>(name.Length);
         for (int dot = name.IndexOf('.'); ; dot = name.IndexOf('.', dot + 1))
         {
             string part = dot < 0 ? name : Meter.CopyString(name.AsSpan(0, dot));
             if (!TryImport(part, out bool runs))
-                return Throw(With(new ExceptionObject(Classes.Of(ErrorKind.ModuleNotFoundError), DescribeMissingModule(part)), "name", part));
-            if (runs) return false;
-            if (dot < 0) break;
+                return Throw(
+                    With(
+                        new ExceptionObject(Classes.Of(ErrorKind.ModuleNotFoundError), DescribeMissingModule(part)),
+                        "name",
+                        part
+                    )
+                );
+            if (runs)
+                return false;
+            if (dot < 0)
+                break;
         }
         Register(op->A) = ModuleOf(name)!;
         return true;
     }
 
     [Bounded("The name is that of a module of the image, and one identifier.")]
-    private string DescribeMissingModule(string name) => name.LastIndexOf('.') is > 0 and var dot
+    private string DescribeMissingModule(string name) =>
+        name.LastIndexOf('.') is > 0 and var dot
         && !(Program.ModulesByName.TryGetValue(name[..dot], out int parent) && Program.Modules[parent].IsPackage)
-            ? $"No module named '{name}'; '{name[..dot]}' is not a package" : $"No module named '{name}'";
+            ? $"No module named '{name}'; '{name[..dot]}' is not a package"
+            : $"No module named '{name}'";
 
     /// <summary>Returns a module that is already imported or is native.</summary>
     internal ModuleObject? ModuleOf(string name)
     {
-        if (name == "__main__") return ModuleAt(0);
-        if (Program.ModulesByName.TryGetValue(name, out int number)) return Modules[number];
-        if (_libraryModules.TryGetValue(name, out ModuleObject? module)) return module;
-        return name == "builtins" || Library.Modules.ContainsKey(name) ? _libraryModules[name] = new ModuleObject(name, -1) : null;
+        if (name == "__main__")
+            return ModuleAt(0);
+        if (Program.ModulesByName.TryGetValue(name, out int number))
+            return Modules[number];
+        if (_libraryModules.TryGetValue(name, out ModuleObject? module))
+            return module;
+        return name == "builtins" || Library.Modules.ContainsKey(name)
+            ? _libraryModules[name] = new ModuleObject(name, -1)
+            : null;
     }
 
     /// <param name="name">A module whose parent package is already imported.</param>
@@ -184,9 +238,12 @@ public sealed unsafe partial class ValueMachine
     private bool TryImport(string name, out bool runs)
     {
         runs = false;
-        if (!Program.ModulesByName.TryGetValue(name, out int number)) return ModuleOf(name) is not null;
-        if (ModuleOf(name) is not null) return true;
-        if (!Program.HasTopLevelCode(number)) return false;
+        if (!Program.ModulesByName.TryGetValue(name, out int number))
+            return ModuleOf(name) is not null;
+        if (ModuleOf(name) is not null)
+            return true;
+        if (!Program.HasTopLevelCode(number))
+            return false;
         runs = true;
         Invoke(ReturnKind.Module, BeginImport(number), []);
         return true;
@@ -199,7 +256,8 @@ public sealed unsafe partial class ValueMachine
     {
         ModuleObject module = ModuleAt(number);
         int dot = module.Name.LastIndexOf('.');
-        if (dot >= 0 && ModuleOf(module.Name[..dot]) is { } package) SetInModule(package, module.Name[(dot + 1)..], module);
+        if (dot >= 0 && ModuleOf(module.Name[..dot]) is { } package)
+            SetInModule(package, module.Name[(dot + 1)..], module);
         NameModule(number);
         return new FunctionObject(Program.Functions[Program.Modules[number].Main], []);
     }
@@ -214,11 +272,18 @@ public sealed unsafe partial class ValueMachine
         Give("__file__", module.File);
         Give("__doc__", Value.None);
         Give("__spec__", Value.None);
-        Give("__package__", number == 0 ? Value.None : module.IsPackage ? module.Name : dot < 0 ? "" : module.Name[..dot]);
+        Give(
+            "__package__",
+            number == 0 ? Value.None
+                : module.IsPackage ? module.Name
+                : dot < 0 ? ""
+                : module.Name[..dot]
+        );
 
         void Give(string name, Value value)
         {
-            if (Program.SlotOf(number, name) is >= 0 and var slot) Globals[slot] = value;
+            if (Program.SlotOf(number, name) is >= 0 and var slot)
+                Globals[slot] = value;
         }
     }
 
@@ -233,13 +298,17 @@ public sealed unsafe partial class ValueMachine
         Value found = FindAttribute(from, name);
         if (!found.IsBound && Outcome == NativeOutcome.Deferred && HasPrelude("import_from"))
             return Complete(ReturnKind.Store, TryDeferred("import_from", from, name));
-        if (found.IsBound || !IsMissing()) return Complete(ReturnKind.Store, found);
+        if (found.IsBound || !IsMissing())
+            return Complete(ReturnKind.Store, found);
         if (from.Ref is ModuleObject module)
         {
-            if (SubmoduleOf(module, name) is { } within) return Finish(ReturnKind.Store, within);
+            if (SubmoduleOf(module, name) is { } within)
+                return Finish(ReturnKind.Store, within);
             string place = module.IsLibrary ? "unknown location" : Program.Modules[module.Number].File;
             ErrorText message = $"cannot import name '{name}' from '{module.Name}' ({place})";
-            return Throw(With(new ExceptionObject(Classes.Of(ErrorKind.ImportError), message.ToString()), "name", module.Name));
+            return Throw(
+                With(new ExceptionObject(Classes.Of(ErrorKind.ImportError), message.ToString()), "name", module.Name)
+            );
         }
         return Throw(ErrorKind.ImportError, $"cannot import name '{name}'");
     }

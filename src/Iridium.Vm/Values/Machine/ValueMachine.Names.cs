@@ -8,13 +8,16 @@ public sealed unsafe partial class ValueMachine
     private bool GetGlobal(Op* op)
     {
         Value value = Globals[op->D].IsBound ? Globals[op->D] : BuiltIns[op->D];
-        if (!value.IsBound) return ThrowUndefined(Program.Globals[op->D].Name);
+        if (!value.IsBound)
+            return ThrowUndefined(Program.Globals[op->D].Name);
         Register(op->A) = value;
         return true;
     }
 
     private bool ThrowUndefined([Bounded("It is an identifier.")] string name) =>
-        Throw(With(new ExceptionObject(Classes.Of(ErrorKind.NameError), $"name '{name}' is not defined"), "name", name));
+        Throw(
+            With(new ExceptionObject(Classes.Of(ErrorKind.NameError), $"name '{name}' is not defined"), "name", name)
+        );
 
     /// <summary>Attaches a detail field to an exception for its handler.</summary>
     internal ExceptionObject With(ExceptionObject exception, string name, Value detail)
@@ -23,8 +26,11 @@ public sealed unsafe partial class ValueMachine
         return exception;
     }
 
-    private bool ThrowUnbound(Op* op) => Throw(ErrorKind.UnboundLocalError,
-        $"cannot access local variable '{NameOf(op)}' where it is not associated with a value");
+    private bool ThrowUnbound(Op* op) =>
+        Throw(
+            ErrorKind.UnboundLocalError,
+            $"cannot access local variable '{NameOf(op)}' where it is not associated with a value"
+        );
 
     private bool UseCell(Op* op)
     {
@@ -48,8 +54,12 @@ public sealed unsafe partial class ValueMachine
                 cell.Content = default;
                 return true;
         }
-        return op->Plain == Opcode.Delcell || op->C == 1 ? ThrowUnbound(op) : Throw(ErrorKind.NameError,
-            $"cannot access free variable '{NameOf(op)}' where it is not associated with a value in enclosing scope");
+        return op->Plain == Opcode.Delcell || op->C == 1
+            ? ThrowUnbound(op)
+            : Throw(
+                ErrorKind.NameError,
+                $"cannot access free variable '{NameOf(op)}' where it is not associated with a value in enclosing scope"
+            );
     }
 
     /// <summary>GETNAME, SETNAME and DELNAME in a class body, whose namespace is in register 0.</summary>
@@ -62,26 +72,37 @@ public sealed unsafe partial class ValueMachine
         switch (op->Plain)
         {
             case Opcode.Setname when names.Class.IsBuiltIn:
-                if (names.End == 0) names.Reserve(Meter, Function.NameAssignments);
+                if (names.End == 0)
+                    names.Reserve(Meter, Function.NameAssignments);
                 names.Set(Meter, name, Register(op->A));
                 return true;
             case Opcode.Setname:
                 // A metaclass's __prepare__ can return a dict that intercepts assignments.
                 return Invoke(ReturnKind.Discard, FindMember(space, "__setitem__"), [space, name, Register(op->A)]);
             case Opcode.Delname:
-                if (names.Find(name) is not (>= 0 and var index)) return ThrowUndefined(name);
+                if (names.Find(name) is not (>= 0 and var index))
+                    return ThrowUndefined(name);
                 names.RemoveAt(Meter, index);
                 return true;
         }
         Value value = names.Get(name);
-        if (!value.IsBound && op->B != Op.NoRegister) value = Register(op->B).Ref is CellObject cell ? cell.Content : default;
-        if (!value.IsBound && Program.SlotOf(Function.Code.Module, name) is >= 0 and var slot) value = GrowingString.Finish(ref Globals[slot], Meter);
-        if (!value.IsBound && !Intrinsics.IsHidden(name)) value = Library.BuiltIns.GetValueOrDefault(name);
-        if ((FindUserMember(names.Class, "__getitem__").IsBound || FindUserMember(names.Class, "__missing__").IsBound)
-            && !IsFirstReleaseImage)
-            return Invoke(ReturnKind.Store, PreludeFunction("name_in_class"),
-                value.IsBound ? [space, name, value] : [space, name]);
-        if (!value.IsBound) return ThrowUndefined(name);
+        if (!value.IsBound && op->B != Op.NoRegister)
+            value = Register(op->B).Ref is CellObject cell ? cell.Content : default;
+        if (!value.IsBound && Program.SlotOf(Function.Code.Module, name) is >= 0 and var slot)
+            value = GrowingString.Finish(ref Globals[slot], Meter);
+        if (!value.IsBound && !Intrinsics.IsHidden(name))
+            value = Library.BuiltIns.GetValueOrDefault(name);
+        if (
+            (FindUserMember(names.Class, "__getitem__").IsBound || FindUserMember(names.Class, "__missing__").IsBound)
+            && !IsFirstReleaseImage
+        )
+            return Invoke(
+                ReturnKind.Store,
+                PreludeFunction("name_in_class"),
+                value.IsBound ? [space, name, value] : [space, name]
+            );
+        if (!value.IsBound)
+            return ThrowUndefined(name);
         Register(op->A) = value;
         return true;
     }
@@ -90,7 +111,10 @@ public sealed unsafe partial class ValueMachine
     {
         Value target = Register(op->B);
         InlineCache cache = CacheFor(op, target);
-        if (cache.Place == MemberPlace.Property && ((PropertyObject)cache.Member.Ref!).Getter is { Ref: FunctionObject or NativeFunction } getter)
+        if (
+            cache.Place == MemberPlace.Property
+            && ((PropertyObject)cache.Member.Ref!).Getter is { Ref: FunctionObject or NativeFunction } getter
+        )
             return Invoke(ReturnKind.Store, getter, [target]);
         Value found = target.Object is { } item ? cache.Read(this, item) : default;
         return Complete(ReturnKind.Store, found.IsBound ? found : GetAttribute(target, NameOf(op)));
@@ -100,7 +124,11 @@ public sealed unsafe partial class ValueMachine
     {
         Value target = Register(op->A);
         string name = NameOf(op);
-        if (target.Ref is InstanceObject instance && CacheAssignment(op, instance.Shape, name) is { } cache && cache.Slot < instance.Slots.Length)
+        if (
+            target.Ref is InstanceObject instance
+            && CacheAssignment(op, instance.Shape, name) is { } cache
+            && cache.Slot < instance.Slots.Length
+        )
         {
             (instance.Shape, instance.Slots[cache.Slot]) = (cache.After!, Register(op->B));
             return Complete(ReturnKind.Discard, Value.None);
@@ -112,7 +140,8 @@ public sealed unsafe partial class ValueMachine
 
     internal Value DeleteAttribute(Value target, string name) =>
         FindOverride(Classes.Of(target), "__delattr__").IsBound
-            ? Call(FindMember(target, "__delattr__"), target, name) : SetInObject(target, name, default);
+            ? Call(FindMember(target, "__delattr__"), target, name)
+            : SetInObject(target, name, default);
 
     /// <summary>Whether a class member takes precedence over an instance attribute.</summary>
     private bool IsInterceptedByClass(ClassObject type, string name) =>
@@ -125,21 +154,33 @@ public sealed unsafe partial class ValueMachine
     {
         Value target = Register(op->B);
         Span<Value> callee = Registers(op->A, 2);
-        if (CacheFor(op, target).TryLoadCallee(this, target, ref callee[0])) return true;
+        if (CacheFor(op, target).TryLoadCallee(this, target, ref callee[0]))
+            return true;
         string name = NameOf(op);
         ClassObject type = Classes.Of(target);
         bool isSpecial = op->Plain == Opcode.Special;
         Value member;
-        if (target.Ref is SuperObject super && !isSpecial && super.Self.Ref != super.Start
-            && (member = FindInherited(super, name)).Ref is FunctionObject or NativeFunction { IsMethod: true })
+        if (
+            target.Ref is SuperObject super
+            && !isSpecial
+            && super.Self.Ref != super.Start
+            && (member = FindInherited(super, name)).Ref is FunctionObject or NativeFunction { IsMethod: true }
+        )
         {
             (callee[0], callee[1]) = (member, super.Self);
             return true;
         }
-        member = !isSpecial && target.Ref is ClassObject or ModuleObject or SuperObject ? default : FindMember(type, name);
-        if (isSpecial && !member.IsBound) return ThrowMissingSpecial(type, name);
-        if (isSpecial ? member.Ref is FunctionObject or NativeFunction
-            : member.Ref is FunctionObject or NativeFunction { IsMethod: true } && !HasOwn(target, name) && !IsInterceptedByClass(type, name))
+        member =
+            !isSpecial && target.Ref is ClassObject or ModuleObject or SuperObject ? default : FindMember(type, name);
+        if (isSpecial && !member.IsBound)
+            return ThrowMissingSpecial(type, name);
+        if (
+            isSpecial
+                ? member.Ref is FunctionObject or NativeFunction
+                : member.Ref is FunctionObject or NativeFunction { IsMethod: true }
+                    && !HasOwn(target, name)
+                    && !IsInterceptedByClass(type, name)
+        )
         {
             (callee[0], callee[1]) = (member, target);
             return true;
@@ -148,24 +189,30 @@ public sealed unsafe partial class ValueMachine
         return Complete(ReturnKind.Store, isSpecial ? Bind(member, target, type) : GetAttribute(target, name));
     }
 
-    private bool ThrowMissingSpecial(ClassObject type, [Bounded("It is an identifier.")] string name) => Throw(ErrorKind.TypeError, name switch
-    {
-        "__exit__" => $"'{type.Name}' object does not support the context manager protocol (missed __exit__ method)",
-        "__enter__" =>
-            $"'{type.Name}' object does not support the context manager protocol",
-        "__aexit__" =>
-            $"'{type.Name}' object does not support the asynchronous context manager protocol (missed __aexit__ method)",
-        "__anext__" => $"'async for' received an object from __aiter__ that does not implement __anext__: {type.Name}",
-        "__aenter__" =>
-            $"'{type.Name}' object does not support the asynchronous context manager protocol",
-        "__aiter__" => $"'async for' requires an object with __aiter__ method, got {type.Name}",
-        _ => $"'{type.Name}' object has no {name}",
-    });
+    private bool ThrowMissingSpecial(ClassObject type, [Bounded("It is an identifier.")] string name) =>
+        Throw(
+            ErrorKind.TypeError,
+            name switch
+            {
+                "__exit__" =>
+                    $"'{type.Name}' object does not support the context manager protocol (missed __exit__ method)",
+                "__enter__" => $"'{type.Name}' object does not support the context manager protocol",
+                "__aexit__" =>
+                    $"'{type.Name}' object does not support the asynchronous context manager protocol (missed "
+                        + $"__aexit__ method)",
+                "__anext__" =>
+                    $"'async for' received an object from __aiter__ that does not implement __anext__: {type.Name}",
+                "__aenter__" => $"'{type.Name}' object does not support the asynchronous context manager protocol",
+                "__aiter__" => $"'async for' requires an object with __aiter__ method, got {type.Name}",
+                _ => $"'{type.Name}' object has no {name}",
+            }
+        );
 
-    private static bool HasOwn(Value target, string name) => target.Ref switch
-    {
-        InstanceObject instance => instance.GetAttribute(name).IsBound,
-        HeapObject item => item.Attributes?.Contains(name) == true,
-        _ => false,
-    };
+    private static bool HasOwn(Value target, string name) =>
+        target.Ref switch
+        {
+            InstanceObject instance => instance.GetAttribute(name).IsBound,
+            HeapObject item => item.Attributes?.Contains(name) == true,
+            _ => false,
+        };
 }

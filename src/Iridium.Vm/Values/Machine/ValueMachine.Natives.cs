@@ -16,26 +16,44 @@ public sealed unsafe partial class ValueMachine
     /// <summary>CALLV of a native function, without keyword arguments.</summary>
     private bool CallNative(NativeFunction native, int window, int count)
     {
-        if (native.FastPath != FastPath.None && FastPaths.CallBuiltIn(this, native.FastPath, ref Stack[window], count) is { IsBound: true } result)
+        if (
+            native.FastPath != FastPath.None
+            && FastPaths.CallBuiltIn(this, native.FastPath, ref Stack[window], count) is { IsBound: true } result
+        )
             return Finish(ReturnKind.Store, result);
-        if (native.FastPath == FastPath.Next && count == 1 && Stack[window].Ref is GeneratorObject generator && FastPaths.IsResumedByNext(generator))
+        if (
+            native.FastPath == FastPath.Next
+            && count == 1
+            && Stack[window].Ref is GeneratorObject generator
+            && FastPaths.IsResumedByNext(generator)
+        )
             return Resume(ReturnKind.Store, generator, Value.None);
         return native.Parameters.TryComplete(Stack.AsSpan(window), ref count)
-            ? Complete(ReturnKind.Store, RunOnStack(native, window, count)) : Invoke(ReturnKind.Store, native, window, count, TupleObject.Empty);
+            ? Complete(ReturnKind.Store, RunOnStack(native, window, count))
+            : Invoke(ReturnKind.Store, native, window, count, TupleObject.Empty);
     }
 
-    /// <summary>Converts a number or string to a string and charges for it, or returns null if a method must be called.</summary>
+    /// <summary>
+    /// Converts a number or string to a string and charges for it, or returns null if a method must be called.
+    /// </summary>
     internal string? StringOf(Value value)
     {
-        if (!value.IsInteger) return value.Ref as string;
+        if (!value.IsInteger)
+            return value.Ref as string;
         string digits = DigitsOf(value.Bits);
-        if (digits.Length > 1) Meter.TakeWithoutFuel(StringBytes(digits.Length));
+        if (digits.Length > 1)
+            Meter.TakeWithoutFuel(StringBytes(digits.Length));
         return digits;
     }
 
-    /// <summary>The fast path of <see cref="StringOf"/>. It also returns null if the charge could cause a recount.</summary>
+    /// <summary>
+    /// The fast path of <see cref="StringOf"/>. It also returns null if the charge could cause a recount.
+    /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal string? StringWithoutRecount(Value value) => value.Ref is string text ? text : Meter.HasRoom(StringBytes(MaxDigits)) ? StringOf(value) : null;
+    internal string? StringWithoutRecount(Value value) =>
+        value.Ref is string text ? text
+        : Meter.HasRoom(StringBytes(MaxDigits)) ? StringOf(value)
+        : null;
 
     /// <remarks>
     /// <c>ToString</c> caches the strings of small numbers, but a restored snapshot would not share them, so memory
@@ -48,16 +66,20 @@ public sealed unsafe partial class ValueMachine
         return length == 1 ? CodePoints.Of(digits[0]) : new string(digits[..length]);
     }
 
-    /// <summary>Runs an operator, a getter or a similar function, without copying its arguments to the machine's stack.</summary>
+    /// <summary>
+    /// Runs an operator, a getter or a similar function, without copying its arguments to the machine's stack.
+    /// </summary>
     [Bounded("There are at most FewArguments.Count parameters.")]
     private bool RunWithFewArguments(ReturnKind kind, NativeFunction native, ReadOnlySpan<Value> arguments)
     {
         FewArguments buffer = default;
         Value[] defaults = native.Parameters.Defaults;
-        for (int index = 0; index < defaults.Length; index++) Locals.Store((Value*)&buffer + index, index < arguments.Length ? arguments[index] : defaults[index]);
+        for (int index = 0; index < defaults.Length; index++)
+            Locals.Store((Value*)&buffer + index, index < arguments.Length ? arguments[index] : defaults[index]);
         Value result = RunBound(native, buffer[..defaults.Length]);
         // Only these outcomes can lead to another call without a frame or an instruction in between.
-        if (!result.IsBound || kind == ReturnKind.Truth) RuntimeHelpers.EnsureSufficientExecutionStack();
+        if (!result.IsBound || kind == ReturnKind.Truth)
+            RuntimeHelpers.EnsureSufficientExecutionStack();
         return Complete(kind, result);
     }
 
@@ -75,27 +97,53 @@ public sealed unsafe partial class ValueMachine
         // The last line of defense: every unmetered call cycle passes through here.
         RuntimeHelpers.EnsureSufficientExecutionStack();
         NativeParameters parameters = native.Parameters;
-        ClassObject? subclass = native.TakesClass && count > 0 && Stack[window].Ref is ClassObject { IsBuiltIn: false } type ? type : null;
-        if (subclass is not null && native.Name == "__new__") DropArgumentsOfInitializer(native, subclass, ref count, ref names);
+        ClassObject? subclass =
+            native.TakesClass && count > 0 && Stack[window].Ref is ClassObject { IsBuiltIn: false } type ? type : null;
+        if (subclass is not null && native.Name == "__new__")
+            DropArgumentsOfInitializer(native, subclass, ref count, ref names);
         EnsureStack(window + parameters.Count + count);
         // The library retries calls with all arguments by position, including keyword-only ones.
-        if ((parameters.Count != count || names.Count > 0 || parameters.Collects || count > parameters.Positional && IsInUserCode)
+        if (
+            (
+                parameters.Count != count
+                || names.Count > 0
+                || parameters.Collects
+                || count > parameters.Positional && IsInUserCode
+            )
             && !(names.Count == 0 && parameters.TryComplete(Stack.AsSpan(window), ref count))
-            && !new NativeBinder(this, native).Bind(window, count, names))
+            && !new NativeBinder(this, native).Bind(window, count, names)
+        )
             return Complete(kind, default);
         Value result = RunOnStack(native, window, parameters.Count);
-        if (subclass is not null && result.Ref is LibraryObject { Class.IsBuiltIn: true } made && subclass.IsSubclassOf(made.Class))
+        if (
+            subclass is not null
+            && result.Ref is LibraryObject { Class.IsBuiltIn: true } made
+            && subclass.IsSubclassOf(made.Class)
+        )
             result = made.CopyAs(subclass);
         return Complete(kind, result);
     }
 
-    /// <summary><c>__init__</c> fills these types, and a subclass with its own <c>__init__</c> can take different arguments.</summary>
-    private void DropArgumentsOfInitializer(NativeFunction maker, ClassObject subclass, ref int count, ref TupleObject names)
+    /// <summary>
+    /// <c>__init__</c> fills these types, and a subclass with its own <c>__init__</c> can take different arguments.
+    /// </summary>
+    private void DropArgumentsOfInitializer(
+        NativeFunction maker,
+        ClassObject subclass,
+        ref int count,
+        ref TupleObject names
+    )
     {
         int positional = count - names.Count;
-        if (maker.Owner is "list" or "set" or "deque" or "bytearray" or "property") (count, names) = (1, TupleObject.Empty);
-        else if (maker.Owner is "classmethod" or "staticmethod" && positional > 1) (count, names) = (2, TupleObject.Empty);
-        else if (maker.Owner is "float" or "tuple" or "frozenset" && names.Count > 0 && FindUserMember(subclass, "__init__").IsBound)
+        if (maker.Owner is "list" or "set" or "deque" or "bytearray" or "property")
+            (count, names) = (1, TupleObject.Empty);
+        else if (maker.Owner is "classmethod" or "staticmethod" && positional > 1)
+            (count, names) = (2, TupleObject.Empty);
+        else if (
+            maker.Owner is "float" or "tuple" or "frozenset"
+            && names.Count > 0
+            && FindUserMember(subclass, "__init__").IsBound
+        )
             (count, names) = (positional, TupleObject.Empty);
     }
 
@@ -112,7 +160,11 @@ public sealed unsafe partial class ValueMachine
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private Value RunBound(NativeFunction native, Span<Value> arguments)
     {
-        if (native.Receiver is { } receiver && !IsValidReceiver(native, receiver, arguments[0]) && FindInvalidReceiver(native, receiver, arguments[0]) is { } wrong)
+        if (
+            native.Receiver is { } receiver
+            && !IsValidReceiver(native, receiver, arguments[0])
+            && FindInvalidReceiver(native, receiver, arguments[0]) is { } wrong
+        )
             return Raise(ErrorKind.TypeError, wrong);
         return RunChecked(native, arguments);
     }
@@ -121,15 +173,19 @@ public sealed unsafe partial class ValueMachine
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private Value RunChecked(NativeFunction native, Span<Value> arguments)
     {
-        if (native.Price != 0) Meter.Work(native.Price);
+        if (native.Price != 0)
+            Meter.Work(native.Price);
         var call = new NativeCall(this, arguments, native);
         long used = Meter.Used;
         Value result = Meter.TakeResult(RunCode(ref call), used);
-        if (++_nativeCalls % CallsPerBackstopCheck == 0) Meter.CheckBackstop?.Invoke();
+        if (++_nativeCalls % CallsPerBackstopCheck == 0)
+            Meter.CheckBackstop?.Invoke();
         return result;
     }
 
-    /// <summary>If the function rejects an argument that a special method can convert, the prelude retries the call.</summary>
+    /// <summary>
+    /// If the function rejects an argument that a special method can convert, the prelude retries the call.
+    /// </summary>
     private Value RunCode(ref NativeCall call)
     {
         try
@@ -140,9 +196,11 @@ public sealed unsafe partial class ValueMachine
         {
             return CallConverted(call.Function, call.Arguments, place, type);
         }
-        catch (ProgramError error) when (FindIndexArgument(call.Function!, call.Arguments, error.NonInteger) is >= 0 and var place)
+        catch (ProgramError error)
+            when (FindIndexArgument(call.Function!, call.Arguments, error.NonInteger) is >= 0 and var place)
         {
-            if (!call.Function!.Parameters.TakesRest) return CallConverted(call.Function, call.Arguments, place, Classes.Int);
+            if (!call.Function!.Parameters.TakesRest)
+                return CallConverted(call.Function, call.Arguments, place, Classes.Int);
             Meter.ChargeThrow();
             return Defer("call_with_indexes", call.Function, call[0]);
         }
@@ -152,16 +210,21 @@ public sealed unsafe partial class ValueMachine
     [Bounded("The library declares the parameters.")]
     private int FindIndexArgument(NativeFunction native, ReadOnlySpan<Value> arguments, Value rejected)
     {
-        if (rejected.Ref is not InstanceObject || !FindMember(rejected, "__index__").IsBound) return -1;
-        if (native.Parameters.TakesRest) return arguments.Length == 1 ? 0 : -1;
+        if (rejected.Ref is not InstanceObject || !FindMember(rejected, "__index__").IsBound)
+            return -1;
+        if (native.Parameters.TakesRest)
+            return arguments.Length == 1 ? 0 : -1;
         for (int place = native.IsMethod ? 1 : 0; place < arguments.Length; place++)
-            if (arguments[place].Ref == rejected.Ref) return place;
+            if (arguments[place].Ref == rejected.Ref)
+                return place;
         return -1;
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool IsValidReceiver(NativeFunction native, ClassObject receiver, Value first) =>
-        native.IsMethod ? Classes.Of(first) is var type && (type == receiver || type.IsSubclassOf(receiver)) : receiver == first.Ref;
+        native.IsMethod
+            ? Classes.Of(first) is var type && (type == receiver || type.IsSubclassOf(receiver))
+            : receiver == first.Ref;
 
     /// <summary>
     /// Returns why a method rejects a <c>self</c> or <c>cls</c>, or null. Distinct Python types can share a C# class,
@@ -174,10 +237,13 @@ public sealed unsafe partial class ValueMachine
         (string owner, string name) = (receiver.Name, native.Name);
         if (native.IsMethod)
             return $"descriptor '{name}' for '{owner}' objects doesn't apply to a '{Classes.Of(first).FullName}' object";
-        if (first.Ref is not ClassObject type) return $"{owner}.{name}(X): X is not a type object ({Classes.Of(first).FullName})";
-        if (!type.IsSubclassOf(receiver)) return $"{owner}.{name}({type.Name}): {type.Name} is not a subtype of {owner}";
+        if (first.Ref is not ClassObject type)
+            return $"{owner}.{name}(X): X is not a type object ({Classes.Of(first).FullName})";
+        if (!type.IsSubclassOf(receiver))
+            return $"{owner}.{name}({type.Name}): {type.Name} is not a subtype of {owner}";
         return type.IsBuiltIn && name == "__new__" && _index.Find(type, name).Ref != native
-            ? $"{owner}.__new__({type.Name}) is not safe, use {type.Name}.__new__()" : null;
+            ? $"{owner}.__new__({type.Name}) is not safe, use {type.Name}.__new__()"
+            : null;
     }
 
     /// <summary>
@@ -190,8 +256,10 @@ public sealed unsafe partial class ValueMachine
         var named = new DictObject(Meter);
         for (int index = 0; index < arguments.Length; index++)
         {
-            if (native.Parameters.IsCollector(index)) CopyInto(named, (DictObject)arguments[index].Ref!, Meter);
-            else if (arguments[index].IsBound) named.Set(Meter, names[index], arguments[index]);
+            if (native.Parameters.IsCollector(index))
+                CopyInto(named, (DictObject)arguments[index].Ref!, Meter);
+            else if (arguments[index].IsBound)
+                named.Set(Meter, names[index], arguments[index]);
         }
         return Defer("call_converted", native, named, native.Parameters.PositionalOnly, names[place], type);
     }

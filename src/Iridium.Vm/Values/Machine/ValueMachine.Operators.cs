@@ -13,7 +13,8 @@ public sealed unsafe partial class ValueMachine
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private (Value Left, Value Right) Operands(Op* op)
     {
-        if (op->Plain != Opcode.Addiv) return (Register(op->B), Register(op->C));
+        if (op->Plain != Opcode.Addiv)
+            return (Register(op->B), Register(op->C));
         // Written as x + 1, or as x - 1 where D is -1.
         return (Register(op->B), IsMinus(op) ? -(long)op->D : op->D);
     }
@@ -29,18 +30,27 @@ public sealed unsafe partial class ValueMachine
     private bool Binary(Op* op, ref Value r)
     {
         // Decimals, dates and sets. Between operands of one built-in type, the left one's method is always tried first.
-        if (op->Plain != Opcode.Addiv && FastPaths.At(ref r, op->B).Object is { } item && item.Shape == FastPaths.At(ref r, op->C).Object?.Shape
-            && item.Class.IsBuiltIn && _index.OperatorOf(item.Class, op->Plain, IsInPlace(op)) is ({ } method, var kind))
+        if (
+            op->Plain != Opcode.Addiv
+            && FastPaths.At(ref r, op->B).Object is { } item
+            && item.Shape == FastPaths.At(ref r, op->C).Object?.Shape
+            && item.Class.IsBuiltIn
+            && _index.OperatorOf(item.Class, op->Plain, IsInPlace(op)) is ({ } method, var kind)
+        )
             return RunOperator(kind, method, item, FastPaths.At(ref r, op->C));
         return BinaryOfAny(op, ref r);
     }
 
-    /// <summary>Does what <see cref="RunWithFewArguments"/> does, for a method of the left operand's own type that has two parameters.</summary>
+    /// <summary>
+    /// Does what <see cref="RunWithFewArguments"/> does, for a method of the left operand's own type that has two
+    /// parameters.
+    /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool RunOperator(ReturnKind kind, NativeFunction method, Value left, Value right)
     {
         Value result = RunChecked(method, [left, right]);
-        if (!result.IsBound) RuntimeHelpers.EnsureSufficientExecutionStack();
+        if (!result.IsBound)
+            RuntimeHelpers.EnsureSufficientExecutionStack();
         return Complete(kind, result);
     }
 
@@ -48,17 +58,22 @@ public sealed unsafe partial class ValueMachine
     {
         // The library's methods would charge for the result, so single-stepping would cost more than the engines
         // charge.
-        if (FastPaths.Arithmetic(ref r, op)) return true;
-        if (op->Plain == Opcode.Addv && (op->D & 2) != 0 && TryGrow(op)) return true;
+        if (FastPaths.Arithmetic(ref r, op))
+            return true;
+        if (op->Plain == Opcode.Addv && (op->D & 2) != 0 && TryGrow(op))
+            return true;
         (Value left, Value right) = Operands(op);
-        if (op->Plain == Opcode.Addv && left.Ref is string a && right.Ref is string b) return Join(op, a, b);
+        if (op->Plain == Opcode.Addv && left.Ref is string a && right.Ref is string b)
+            return Join(op, a, b);
         OperatorNames names = NamesOf(op);
         if (IsInPlace(op) && FindMember(left, names.InPlace) is { IsBound: true } inPlace)
             return Invoke(ReturnKind.InPlace, inPlace, [left, right]);
         return TryLeftOperand(op, left, right);
     }
 
-    /// <summary>Appends to a long string without copying it. For any other operands, it leaves a plain value on the left.</summary>
+    /// <summary>
+    /// Appends to a long string without copying it. For any other operands, it leaves a plain value on the left.
+    /// </summary>
     private bool TryGrow(Op* op)
     {
         ref Value left = ref Register(op->B);
@@ -72,8 +87,10 @@ public sealed unsafe partial class ValueMachine
             Meter.Take(IteratorBytes);
             Register(op->A) = new GrowingString(head).Append(Meter, part);
         }
-        else if (left.Ref is GrowingString growing) Register(op->A) = growing.Append(Meter, part);
-        else return false;
+        else if (left.Ref is GrowingString growing)
+            Register(op->A) = growing.Append(Meter, part);
+        else
+            return false;
         return true;
     }
 
@@ -81,7 +98,8 @@ public sealed unsafe partial class ValueMachine
     private bool Join(Op* op, string left, string right)
     {
         long length = (long)left.Length + right.Length;
-        if (left.Length > 0 && right.Length > 0 && (!Meter.TryTake(StringBytes(length)) || length > MaxStringLength)) return ThrowMemory();
+        if (left.Length > 0 && right.Length > 0 && (!Meter.TryTake(StringBytes(length)) || length > MaxStringLength))
+            return ThrowMemory();
         Register(op->A) = left + right;
         return true;
     }
@@ -91,19 +109,22 @@ public sealed unsafe partial class ValueMachine
         OperatorNames names = NamesOf(op);
         (ClassObject leftClass, ClassObject rightClass) = (Classes.Of(left), Classes.Of(right));
         Value method = FindSpecial(leftClass, names.Method);
-        if (rightClass != leftClass && rightClass.IsSubclassOf(leftClass)
+        if (
+            rightClass != leftClass
+            && rightClass.IsSubclassOf(leftClass)
             && FindMember(rightClass, names.Reflected) is { IsBound: true } reflected
-            && (IsComparison(op->Plain) || reflected.Ref != FindMember(leftClass, names.Reflected).Ref))
+            && (IsComparison(op->Plain) || reflected.Ref != FindMember(leftClass, names.Reflected).Ref)
+        )
             return Invoke(ReturnKind.ReflectedFirst, FindMember(right, names.Reflected), [right, left]);
-        return method.IsBound
-            ? Invoke(ReturnKind.Operator, method, [left, right])
-            : TryRightOperand(op, left, right);
+        return method.IsBound ? Invoke(ReturnKind.Operator, method, [left, right]) : TryRightOperand(op, left, right);
     }
 
     private bool TryRightOperand(Op* op, Value left, Value right)
     {
-        Value method = Classes.Of(left) == Classes.Of(right) && !IsComparison(op->Plain)
-            ? default : FindMember(right, NamesOf(op).Reflected);
+        Value method =
+            Classes.Of(left) == Classes.Of(right) && !IsComparison(op->Plain)
+                ? default
+                : FindMember(right, NamesOf(op).Reflected);
         return method.IsBound
             ? Invoke(ReturnKind.Reflected, method, [right, left])
             : HandleUnsupportedOperands(op, left, right);
@@ -139,15 +160,33 @@ public sealed unsafe partial class ValueMachine
             return Throw(ErrorKind.TypeError, $"'{symbol}' not supported between instances of '{a}' and '{b}'");
         if (symbol == "+" && PlainData.Unwrap(left).Ref is string or ListObject or TupleObject)
         {
-            string kind = left.Ref switch { ListObject => "list", TupleObject => "tuple", _ => "str" };
+            string kind = left.Ref switch
+            {
+                ListObject => "list",
+                TupleObject => "tuple",
+                _ => "str",
+            };
             return Throw(ErrorKind.TypeError, $"can only concatenate {kind} (not \"{b}\") to {kind}");
         }
-        if (symbol == "*" && (IsSequence(left) && FindMember(right, "__index__").IsBound || IsSequence(right) && FindMember(left, "__index__").IsBound))
+        if (
+            symbol == "*"
+            && (
+                IsSequence(left) && FindMember(right, "__index__").IsBound
+                || IsSequence(right) && FindMember(left, "__index__").IsBound
+            )
+        )
             return Invoke(ReturnKind.Store, PreludeFunction("repeat_by_index"), [left, right]);
         if (symbol == "*" && (IsSequence(left) || IsSequence(right)))
-            return Throw(ErrorKind.TypeError, $"can't multiply sequence by non-int of type '{(IsSequence(left) ? b : a)}'");
-        if (IsInPlace(op) && op->Plain == Opcode.Pow) symbol = "**";
-        return Throw(ErrorKind.TypeError, $"unsupported operand type(s) for {symbol}{(IsInPlace(op) ? "=" : "")}: '{a}' and '{b}'");
+            return Throw(
+                ErrorKind.TypeError,
+                $"can't multiply sequence by non-int of type '{(IsSequence(left) ? b : a)}'"
+            );
+        if (IsInPlace(op) && op->Plain == Opcode.Pow)
+            symbol = "**";
+        return Throw(
+            ErrorKind.TypeError,
+            $"unsupported operand type(s) for {symbol}{(IsInPlace(op) ? "=" : "")}: '{a}' and '{b}'"
+        );
     }
 
     private static bool IsSequence(Value value) =>
@@ -155,19 +194,24 @@ public sealed unsafe partial class ValueMachine
 
     private bool Unary(Op* op)
     {
-        if (op->Plain == Opcode.Neg && FastPaths.Negate(ref Register(op->A), ref Register(op->B))) return true;
+        if (op->Plain == Opcode.Neg && FastPaths.Negate(ref Register(op->A), ref Register(op->B)))
+            return true;
         Value operand = Register(op->B);
         OperatorNames names = NamesOf(op);
         return FindMember(operand, names.Method) is { IsBound: true } method
             ? Invoke(ReturnKind.Store, method, [operand])
-            : Throw(ErrorKind.TypeError, $"bad operand type for unary {names.Symbol}: '{Classes.Of(operand).FullName}'");
+            : Throw(
+                ErrorKind.TypeError,
+                $"bad operand type for unary {names.Symbol}: '{Classes.Of(operand).FullName}'"
+            );
     }
 
     private static bool IsComparison(Opcode opcode) => opcode is >= Opcode.Eqv and <= Opcode.Ge;
 
     private bool Compare(Op* op)
     {
-        if (FastPaths.Compare(ref Register(op->B), ref Register(op->C), op->Plain) is >= 0 and var test) return Finish(ReturnKind.Store, test > 0);
+        if (FastPaths.Compare(ref Register(op->B), ref Register(op->C), op->Plain) is >= 0 and var test)
+            return Finish(ReturnKind.Store, test > 0);
         (Value left, Value right) = Operands(op);
         bool isEquality = op->Plain is Opcode.Eqv or Opcode.Ne;
         bool definesUnequal = op->Plain == Opcode.Ne && DefinesUnequal(op);
@@ -183,9 +227,13 @@ public sealed unsafe partial class ValueMachine
         }
         // A NaN is identical to itself but not equal.
         bool equal = false;
-        bool isKnown = left.Ref == right.Ref && left.Object is LibraryObject item ? item.TryEquals(Meter, right, out equal)
-            : left.IsFloat && double.IsNaN(left.Float) || left.Ref is ComplexObject { Number: var z } && (double.IsNaN(z.Real) || double.IsNaN(z.Imaginary))
-                || PlainData.TryEquals(Meter, left, right, out equal);
+        bool isKnown =
+            left.Ref == right.Ref && left.Object is LibraryObject item
+                ? item.TryEquals(Meter, right, out equal)
+                : left.IsFloat && double.IsNaN(left.Float)
+                    || left.Ref is ComplexObject { Number: var z }
+                        && (double.IsNaN(z.Real) || double.IsNaN(z.Imaginary))
+                    || PlainData.TryEquals(Meter, left, right, out equal);
         if (!isKnown)
             return Invoke(ReturnKind.Truth, PreludeFunction("equal_items"), [left, right]);
         Register(op->A) = equal == (op->Plain == Opcode.Eqv);
@@ -206,7 +254,8 @@ public sealed unsafe partial class ValueMachine
     /// </summary>
     internal static bool AreSame(Value left, Value right)
     {
-        if (ReferenceEquals(left.Ref, right.Ref)) return left.Bits == right.Bits;
+        if (ReferenceEquals(left.Ref, right.Ref))
+            return left.Bits == right.Bits;
         return left.Ref is string a && right.Ref is string b && a == b
             || left.Ref is TupleObject { IsPlainEmpty: true } && right.Ref is TupleObject { IsPlainEmpty: true }
             || left.Ref is BytesObject { Count: 0 } && right.Ref is BytesObject { Count: 0 }
@@ -218,24 +267,39 @@ public sealed unsafe partial class ValueMachine
     {
         if (value.Object is not { } item)
         {
-            truth = value.Ref is string text ? text.Length > 0 : value.IsFloat ? value.Float != 0 : value.Bits != 0;
+            truth =
+                value.Ref is string text ? text.Length > 0
+                : value.IsFloat ? value.Float != 0
+                : value.Bits != 0;
             return true;
         }
         ClassObject type = item.Class;
         int length = item.PlainLength;
         truth = length != 0;
         if (!type.IsBuiltIn)
-            return !type.Has(ClassTraits.Truth | ClassTraits.Length) && (length >= 0 || item is InstanceObject { Payload.IsBound: false });
-        return length >= 0 || item is BigIntegerObject or FunctionObject or NativeFunction or BoundMethod or ClassObject or ModuleObject
-            or GeneratorObject or ExceptionObject;
+            return !type.Has(ClassTraits.Truth | ClassTraits.Length)
+                && (length >= 0 || item is InstanceObject { Payload.IsBound: false });
+        return length >= 0
+            || item
+                is BigIntegerObject
+                    or FunctionObject
+                    or NativeFunction
+                    or BoundMethod
+                    or ClassObject
+                    or ModuleObject
+                    or GeneratorObject
+                    or ExceptionObject;
     }
 
     /// <summary>Continues with the truth of a value, calling <c>__bool__</c> or <c>__len__</c> if necessary.</summary>
     private bool Branch(Op* op, Value value)
     {
-        if (TryTruth(value, out bool truth)) return Decide(op, truth);
-        if (FindMember(value, "__bool__") is { IsBound: true } asBool) return Invoke(ReturnKind.Bool, asBool, [value]);
-        if (FindMember(value, "__len__") is { IsBound: true } length) return Invoke(ReturnKind.Length, length, [value]);
+        if (TryTruth(value, out bool truth))
+            return Decide(op, truth);
+        if (FindMember(value, "__bool__") is { IsBound: true } asBool)
+            return Invoke(ReturnKind.Bool, asBool, [value]);
+        if (FindMember(value, "__len__") is { IsBound: true } length)
+            return Invoke(ReturnKind.Length, length, [value]);
         return Decide(op, true);
     }
 
@@ -243,7 +307,10 @@ public sealed unsafe partial class ValueMachine
     {
         length = PlainData.Unwrap(length);
         if (!length.IsIntegral && length.Ref is not BigIntegerObject)
-            return Throw(ErrorKind.TypeError, $"'{Classes.Of(length).FullName}' object cannot be interpreted as an integer");
+            return Throw(
+                ErrorKind.TypeError,
+                $"'{Classes.Of(length).FullName}' object cannot be interpreted as an integer"
+            );
         if (length.Ref is BigIntegerObject big ? big.Number.Sign < 0 : length.Bits < 0)
             return Throw(ErrorKind.ValueError, "__len__() should return >= 0");
         return length.IsIntegral

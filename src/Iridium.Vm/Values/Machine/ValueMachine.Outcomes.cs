@@ -29,10 +29,13 @@ public sealed unsafe partial class ValueMachine
     /// <summary>The pending request, if the machine is <see cref="Execution.Stop.Waiting"/>.</summary>
     internal HostRequest Request { get; private set; }
 
-    /// <summary>Drops the objects of an outcome that has been handled, because they are not counted as the program's memory.</summary>
+    /// <summary>
+    /// Drops the objects of an outcome that has been handled, because they are not counted as the program's memory.
+    /// </summary>
     private void ReleaseOutcome()
     {
-        if (!HasPending && Outcome == NativeOutcome.Nothing) (_raised, _callee, _arguments, _keywords) = (null, default, [], null);
+        if (!HasPending && Outcome == NativeOutcome.Nothing)
+            (_raised, _callee, _arguments, _keywords) = (null, default, [], null);
     }
 
     internal Value Raise(ErrorKind kind, ErrorText message) => Raise(NewError(kind, message.ToString()));
@@ -68,7 +71,8 @@ public sealed unsafe partial class ValueMachine
     {
         Call(PreludeFunction(prelude), arguments);
         foreach (ref Value argument in _arguments.AsSpan())
-            if (!argument.IsBound) argument = Value.None;
+            if (!argument.IsBound)
+                argument = Value.None;
         return default;
     }
 
@@ -97,10 +101,13 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>An image stored by an earlier release keeps the prelude, and the behavior, of that release.</summary>
-    /// <summary>Withdraws the call that a native function has asked for, because its native caller cannot wait for one.</summary>
+    /// <summary>
+    /// Withdraws the call that a native function has asked for, because its native caller cannot wait for one.
+    /// </summary>
     internal void WithdrawCall()
     {
-        if (Outcome == NativeOutcome.Deferred) Outcome = NativeOutcome.Nothing;
+        if (Outcome == NativeOutcome.Deferred)
+            Outcome = NativeOutcome.Nothing;
     }
 
     internal bool HasPrelude(string name) => Program.HasPrelude(name);
@@ -111,12 +118,18 @@ public sealed unsafe partial class ValueMachine
     internal bool IsFirstReleaseImage => !HasPrelude("after_first_release");
 
     internal FunctionObject PreludeFunction(string name) =>
-        _usedPrelude is not null && _usedPrelude.TryGet(name, out Value known) ? (FunctionObject)known.Ref! : CreatePreludeFunction(name);
+        _usedPrelude is not null && _usedPrelude.TryGet(name, out Value known)
+            ? (FunctionObject)known.Ref!
+            : CreatePreludeFunction(name);
 
     private FunctionObject CreatePreludeFunction([Bounded("The source or the library's code names it.")] string name)
     {
-        if (_prelude.TryGetValue(name, out FunctionObject? function)) return function;
-        if (!Program.Prelude.TryGetValue(name, out FunctionBody? body) && !Program.Prelude.TryGetValue(ResumablePrefix + name, out body))
+        if (_prelude.TryGetValue(name, out FunctionObject? function))
+            return function;
+        if (
+            !Program.Prelude.TryGetValue(name, out FunctionBody? body)
+            && !Program.Prelude.TryGetValue(ResumablePrefix + name, out body)
+        )
             throw new ProgramError(ErrorKind.SystemError, $"the image has no prelude function '{name}'");
         _prelude[name] = function = new FunctionObject(body, []);
         (_usedPrelude ??= new NameMap(2)).TryAdd(name, function);
@@ -134,7 +147,8 @@ public sealed unsafe partial class ValueMachine
     /// </summary>
     /// <returns>True to continue with the following instruction, or false to continue at <see cref="Next"/>.</returns>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private bool Complete(ReturnKind kind, Value result) => result.IsBound ? Finish(kind, result) : CompleteWithOutcome(kind);
+    private bool Complete(ReturnKind kind, Value result) =>
+        result.IsBound ? Finish(kind, result) : CompleteWithOutcome(kind);
 
     private bool CompleteWithOutcome(ReturnKind kind)
     {
@@ -144,7 +158,8 @@ public sealed unsafe partial class ValueMachine
         {
             case NativeOutcome.Raised:
                 return kind is ReturnKind.Next or ReturnKind.Delegate && IsExpected(kind, _raised!, out bool done)
-                    ? done : Throw(_raised!);
+                    ? done
+                    : Throw(_raised!);
             case NativeOutcome.Deferred when _callee.Ref is NativeFunction:
                 // Native code that repeatedly calls itself must neither grow the stack nor run without fuel.
                 _pendingKind = kind;
@@ -153,7 +168,9 @@ public sealed unsafe partial class ValueMachine
                 Meter.Debt++;
                 return false;
             case NativeOutcome.Deferred:
-                return _callee.Ref is FunctionObject ? Invoke(kind, _callee, _arguments, _keywords) : InvokeNested(kind);
+                return _callee.Ref is FunctionObject
+                    ? Invoke(kind, _callee, _arguments, _keywords)
+                    : InvokeNested(kind);
             case NativeOutcome.HostRequested:
                 _replyKind = kind;
                 Stopped = Execution.Stop.Waiting;
@@ -186,8 +203,13 @@ public sealed unsafe partial class ValueMachine
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool Finish(ReturnKind kind, Value result)
     {
-        if (kind is not (ReturnKind.Store or ReturnKind.Next)
-            && (kind is < ReturnKind.InPlace or > ReturnKind.OperatorLast || result.Ref == SingletonObject.NotImplemented))
+        if (
+            kind is not (ReturnKind.Store or ReturnKind.Next)
+            && (
+                kind is < ReturnKind.InPlace or > ReturnKind.OperatorLast
+                || result.Ref == SingletonObject.NotImplemented
+            )
+        )
             return FinishOther(kind, result);
         SetRegister(Next->A, result);
         return true;
@@ -219,13 +241,20 @@ public sealed unsafe partial class ValueMachine
                 Stopped = Execution.Stop.Halted;
                 return false;
             case ReturnKind.Construct:
-                return result.IsNone || Throw(ErrorKind.TypeError,
-                    $"__init__() should return None, not '{Classes.Of(result).FullName}'");
+                return result.IsNone
+                    || Throw(
+                        ErrorKind.TypeError,
+                        $"__init__() should return None, not '{Classes.Of(result).FullName}'"
+                    );
             case ReturnKind.Truth:
                 return Branch(op, result);
             case ReturnKind.Bool:
-                return result.IsBoolean ? Decide(op, result.Bits != 0) : Throw(ErrorKind.TypeError,
-                    $"__bool__ should return bool, returned {Classes.Of(result).FullName}");
+                return result.IsBoolean
+                    ? Decide(op, result.Bits != 0)
+                    : Throw(
+                        ErrorKind.TypeError,
+                        $"__bool__ should return bool, returned {Classes.Of(result).FullName}"
+                    );
             case ReturnKind.Length:
                 return FinishLength(op, result);
             case >= ReturnKind.InPlace and <= ReturnKind.OperatorLast:
@@ -234,8 +263,11 @@ public sealed unsafe partial class ValueMachine
                 if (op->C == 1 && result.Ref is GeneratorObject { IsCoroutine: true })
                     return Throw(ErrorKind.TypeError, "__await__() returned a coroutine");
                 if (!IsIterator(result))
-                    return Throw(ErrorKind.TypeError,
-                        $"{(op->C == 1 ? "__await__" : "iter")}() returned non-iterator of type '{Classes.Of(result).FullName}'");
+                    return Throw(
+                        ErrorKind.TypeError,
+                        $"{(op->C == 1 ? "__await__" : "iter")}() returned non-iterator of type "
+                            + $"'{Classes.Of(result).FullName}'"
+                    );
                 Register(op->A) = result;
                 return true;
             case ReturnKind.String:

@@ -9,11 +9,13 @@ public sealed unsafe partial class ValueMachine
     /// </summary>
     internal bool IsInProgress(string prelude, HeapObject first)
     {
-        if (!Program.Prelude.TryGetValue(prelude, out FunctionBody? body)) return false;
+        if (!Program.Prelude.TryGetValue(prelude, out FunctionBody? body))
+            return false;
         Meter.Work(Depth / 4);
         for (int depth = Depth; depth > 0; depth--)
         {
-            if (Program.FunctionAt(Frames[depth].Call) == body && ReferenceEquals(RegisterOf(depth - 1, 0).Ref, first)) return true;
+            if (Program.FunctionAt(Frames[depth].Call) == body && ReferenceEquals(RegisterOf(depth - 1, 0).Ref, first))
+                return true;
         }
         return false;
     }

@@ -13,14 +13,21 @@ public sealed unsafe partial class ValueMachine
     /// <summary>The instruction that has set <see cref="_native"/>. At any other one, that range is stale.</summary>
     private Op* _nativeCaller;
 
-    /// <summary>Looks for references to a deleted generator. Its allowance covers every search of a heap of several thousand objects.</summary>
+    /// <summary>
+    /// Looks for references to a deleted generator. Its allowance covers every search of a heap of several thousand
+    /// objects.
+    /// </summary>
     internal ReferenceSearch GeneratorSearch { get; } = new(allowance: 20_000);
 
-    /// <summary>Looks for views of a buffer that is resized. Only a faulty program has one, so its allowance is small.</summary>
+    /// <summary>
+    /// Looks for views of a buffer that is resized. Only a faulty program has one, so its allowance is small.
+    /// </summary>
     internal ReferenceSearch ViewSearch { get; } = new(allowance: 50);
 
-    private bool IsLive(FunctionBody body, int depth, int instruction, int register) => depth == Depth
-        ? body.IsLive(instruction, register) : body.IsLive(instruction, register, Frames[depth + 1].Kind);
+    private bool IsLive(FunctionBody body, int depth, int instruction, int register) =>
+        depth == Depth
+            ? body.IsLive(instruction, register)
+            : body.IsLive(instruction, register, Frames[depth + 1].Kind);
 
     private bool IsArgument(int place) => place >= _native.First && place < _native.End;
 
@@ -40,7 +47,8 @@ public sealed unsafe partial class ValueMachine
     {
         if (_lastMark > int.MaxValue / 2)
         {
-            // Restart the numbering: give all objects the highest mark, then the lowest. No traversal reaches the spare iterator.
+            // Restart the numbering: give all objects the highest mark, then the lowest. No traversal reaches the spare
+            // iterator.
             MemoryCounter.Mark(this, int.MaxValue);
             MemoryCounter.Mark(this, 0);
             (_lastMark, SpareIterator) = (0, null);
@@ -64,12 +72,15 @@ public sealed unsafe partial class ValueMachine
         if (fields.IsReading)
         {
             Frames = new Frame[Math.Max(32, fields.ValidateLength(Depth + 1, Depth))];
-            if ((uint)Base > MaxStack) throw Corrupt("A frame begins beyond the stack.");
+            if ((uint)Base > MaxStack)
+                throw Corrupt("A frame begins beyond the stack.");
         }
-        for (int depth = 1; depth <= Depth; depth++) Visit(fields, ref Frames[depth]);
+        for (int depth = 1; depth <= Depth; depth++)
+            Visit(fields, ref Frames[depth]);
         if (fields.IsReading)
         {
-            if ((uint)Frames[Depth].Top > MaxStack) throw Corrupt("A frame ends beyond the stack.");
+            if ((uint)Frames[Depth].Top > MaxStack)
+                throw Corrupt("A frame ends beyond the stack.");
             if (_handling != Frames.Count(frame => frame.Handled is not null))
                 throw Corrupt("The count of handled exceptions does not match the frames.");
             Stack = new Value[Math.Max(InitialStack, Frames[Depth].Top) + Margin];
@@ -77,7 +88,8 @@ public sealed unsafe partial class ValueMachine
         VisitRegisters(fields);
         // Most slots belong to modules that were not imported.
         (int globals, int modules) = ((Continues ?? Program).Globals.Length, (Continues ?? Program).Modules.Length);
-        Func<int, bool> isBound = at => Globals[at].IsBound, isImported = at => Modules[at] is not null;
+        Func<int, bool> isBound = at => Globals[at].IsBound,
+            isImported = at => Modules[at] is not null;
         for (int slot = 0; (slot = NextBound(fields, slot, globals, isBound)) < globals; slot++)
             fields.Visit(ref Globals[slot]);
         for (int number = 0; (number = NextBound(fields, number, modules, isImported)) < modules; number++)
@@ -94,9 +106,14 @@ public sealed unsafe partial class ValueMachine
     {
         for (int depth = 1; depth <= Depth; depth++)
         {
-            if (Frames[depth].Generator is { } generator
-                && (!Frames[depth].IsSpecial || !IsEnding(depth) && (!generator.IsRunning || generator.IsCompleted)
-                    || generator.Body != Program.FunctionAt(depth == Depth ? Next : Frames[depth + 1].Call)))
+            if (
+                Frames[depth].Generator is { } generator
+                && (
+                    !Frames[depth].IsSpecial
+                    || !IsEnding(depth) && (!generator.IsRunning || generator.IsCompleted)
+                    || generator.Body != Program.FunctionAt(depth == Depth ? Next : Frames[depth + 1].Call)
+                )
+            )
                 return false;
         }
         return true;
@@ -110,20 +127,27 @@ public sealed unsafe partial class ValueMachine
     private static int NextBound(ObjectVisitor fields, int from, int length, Func<int, bool> isBound)
     {
         int distance = 0;
-        while (!fields.IsReading && from + distance < length && !isBound(from + distance)) distance++;
+        while (!fields.IsReading && from + distance < length && !isBound(from + distance))
+            distance++;
         fields.Visit(ref distance);
-        return distance >= 0 && from + distance <= length ? from + distance : throw Corrupt("The slot index is out of range.");
+        return distance >= 0 && from + distance <= length
+            ? from + distance
+            : throw Corrupt("The slot index is out of range.");
     }
 
     private void Visit(ObjectVisitor fields, ref Op* place)
     {
         int number = place is null ? -1 : (int)(place - Program.Ops);
         fields.Visit(ref number);
-        if (!fields.IsReading) return;
-        if (number < -1 || number > Program.End - Program.Ops) throw Corrupt("There is no such instruction.");
-        if (Continues is { } shorter && number == shorter.End - shorter.Ops) number = (int)(Program.End - Program.Ops);
+        if (!fields.IsReading)
+            return;
+        if (number < -1 || number > Program.End - Program.Ops)
+            throw Corrupt("There is no such instruction.");
+        if (Continues is { } shorter && number == shorter.End - shorter.Ops)
+            number = (int)(Program.End - Program.Ops);
         place = number < 0 ? null : Program.Ops + number;
-        if (place is not null && place != Program.End) Program.FunctionAt(place).Prepare();
+        if (place is not null && place != Program.End)
+            Program.FunctionAt(place).Prepare();
     }
 
     private static InvalidCastException Corrupt(string what) => new(what);
@@ -136,7 +160,8 @@ public sealed unsafe partial class ValueMachine
         int kind = (int)frame.Kind;
         fields.Visit(ref kind);
         frame.Kind = (ReturnKind)kind;
-        if (fields.IsReading && !frame.Kind.MayFollow(frame.Call)) throw Corrupt("The return kind does not match the calling instruction.");
+        if (fields.IsReading && !frame.Kind.MayFollow(frame.Call))
+            throw Corrupt("The return kind does not match the calling instruction.");
         fields.Visit(ref frame.IsSpecial);
         fields.Visit(ref frame.Handled);
         fields.Visit(ref frame.Generator);
@@ -152,13 +177,17 @@ public sealed unsafe partial class ValueMachine
             int first = isLast ? Base : Frames[depth + 1].CallerBase;
             Op* at = isLast ? Next : Frames[depth + 1].Call;
             int end = Frames[depth].Top;
-            if (!isLast) end = Math.Min(end, depth + 1 == Depth ? Base : Frames[depth + 2].CallerBase);
-            if (fields.IsReading && (first < 0 || at is null || at == Program.End)) throw Corrupt("The frames are inconsistent.");
+            if (!isLast)
+                end = Math.Min(end, depth + 1 == Depth ? Base : Frames[depth + 2].CallerBase);
+            if (fields.IsReading && (first < 0 || at is null || at == Program.End))
+                throw Corrupt("The frames are inconsistent.");
             FunctionBody body = Program.FunctionAt(at);
-            if (fields.IsReading && Frames[depth].Top != first + body.Registers) throw Corrupt("A frame's size does not match its function.");
+            if (fields.IsReading && Frames[depth].Top != first + body.Registers)
+                throw Corrupt("A frame's size does not match its function.");
             int instruction = (int)(at - body.Start);
             for (int register = 0; first + register < end && register < body.Registers; register++)
-                if (register < body.Variables || IsLive(body, depth, instruction, register)) fields.Visit(ref RegisterOf(depth, register));
+                if (register < body.Variables || IsLive(body, depth, instruction, register))
+                    fields.Visit(ref RegisterOf(depth, register));
         }
     }
 
@@ -205,23 +234,36 @@ public sealed unsafe partial class ValueMachine
             fields.Visit(ref _keywords);
             _arguments = arguments!;
         }
-        (int pending, int reply, int stopped, int fault) = ((int)_pendingKind, (int)_replyKind, (int)Stopped, (int)Fault);
+        (int pending, int reply, int stopped, int fault) = (
+            (int)_pendingKind,
+            (int)_replyKind,
+            (int)Stopped,
+            (int)Fault
+        );
         fields.Visit(ref pending);
         fields.Visit(ref reply);
         fields.Visit(ref stopped);
         fields.Visit(ref fault);
-        (_pendingKind, _replyKind, Stopped, Fault) = ((ReturnKind)pending, (ReturnKind)reply, (Stop)stopped, (Fault)fault);
+        (_pendingKind, _replyKind, Stopped, Fault) = (
+            (ReturnKind)pending,
+            (ReturnKind)reply,
+            (Stop)stopped,
+            (Fault)fault
+        );
         (int asked, int index, int limit, long output) = ((int)Request.Kind, Request.Index, RecursionLimit, Output);
         fields.Visit(ref asked);
         fields.Visit(ref index);
         fields.Visit(ref limit);
         fields.Visit(ref output);
         TupleObject? call = Request.Call;
-        if ((HostRequestKind)asked == HostRequestKind.Function) fields.Visit(ref call);
+        if ((HostRequestKind)asked == HostRequestKind.Function)
+            fields.Visit(ref call);
         (Request, Output) = (new HostRequest((HostRequestKind)asked, index, int.MaxValue) { Call = call }, output);
-        if (fields.IsReading) LimitRecursion(limit);
+        if (fields.IsReading)
+            LimitRecursion(limit);
         fields.Visit(ref Meter.ArithmeticContext);
-        if (fields.SnapshotFormat is 0 or >= 5) fields.Visit(ref Singletons);
+        if (fields.SnapshotFormat is 0 or >= 5)
+            fields.Visit(ref Singletons);
         if (fields.IsReading && !(Enum.IsDefined(Stopped) && Enum.IsDefined(Fault)))
             throw Corrupt("The stop reason is invalid.");
         Meter.Visit(fields, isInInstruction: HasPending || Stopped == Stop.Waiting);

@@ -16,7 +16,9 @@ public sealed unsafe partial class ValueMachine
     /// </summary>
     internal const int Margin = 300;
 
-    /// <summary>The registers of a new machine. Most programs are small and many are in memory at once (benchmark `million`).</summary>
+    /// <summary>
+    /// The registers of a new machine. Most programs are small and many are in memory at once (benchmark `million`).
+    /// </summary>
     private const int InitialStack = 32;
 
     /// <summary>The maximum number of registers across all frames.</summary>
@@ -33,7 +35,9 @@ public sealed unsafe partial class ValueMachine
     /// </summary>
     internal int PlainFrames = 32;
 
-    /// <summary>The iterator of a loop that has ended, for the next loop. Iterators are among the most frequent allocations.</summary>
+    /// <summary>
+    /// The iterator of a loop that has ended, for the next loop. Iterators are among the most frequent allocations.
+    /// </summary>
     internal IteratorObject? SpareIterator;
 
     internal Frame[] Frames;
@@ -76,10 +80,12 @@ public sealed unsafe partial class ValueMachine
             InvalidateLookups();
             // The caches hold shapes and methods, and through them classes that the count does not reach.
             DropInlineCaches();
-            // No count includes these functions, so whatever a program may have attached to one must not outlive its own references.
+            // No count includes these functions, so whatever a program may have attached to one must not outlive its
+            // own references.
             _prelude.Clear();
             _usedPrelude = null;
-            if (Singletons?.Find(CacheName) is >= 0 and var cache) Singletons.RemoveAt(Meter, cache);
+            if (Singletons?.Find(CacheName) is >= 0 and var cache)
+                Singletons.RemoveAt(Meter, cache);
             return MemoryCounter.Count(this);
         };
         Next = program.End;
@@ -98,8 +104,8 @@ public sealed unsafe partial class ValueMachine
     internal DictObject? Singletons;
 
     /// <summary>
-    /// The one of the <see cref="Singletons"/> that is dropped whenever memory is counted. Unlike other caches it is part of the
-    /// program's state, so a price may depend on it.
+    /// The one of the <see cref="Singletons"/> that is dropped whenever memory is counted. Unlike other caches it is
+    /// part of the program's state, so a price may depend on it.
     /// </summary>
     internal const string CacheName = "<cache>";
 
@@ -169,7 +175,8 @@ public sealed unsafe partial class ValueMachine
     /// <exception cref="InvalidOperationException">The reply does not match the pending request.</exception>
     internal void CheckReply(HostReply reply)
     {
-        if (!(reply is HostReply.Failure && Request.Kind == HostRequestKind.Function)) ValueOf(reply);
+        if (!(reply is HostReply.Failure && Request.Kind == HostRequestKind.Function))
+            ValueOf(reply);
     }
 
     /// <summary>Delivers the host's reply to the waiting call.</summary>
@@ -178,28 +185,34 @@ public sealed unsafe partial class ValueMachine
         Value value = reply is HostReply.Failure ? default : ValueOf(reply);
         Request = default;
         Stopped = Execution.Stop.OutOfFuel;
-        if (reply is HostReply.Text line) Meter.Receive(StringBytes(line.Value.Length));
-        if (reply is HostReply.Failure failure) Throw(failure.Exception);
-        else Continue(Finish(_replyKind, value));
+        if (reply is HostReply.Text line)
+            Meter.Receive(StringBytes(line.Value.Length));
+        if (reply is HostReply.Failure failure)
+            Throw(failure.Exception);
+        else
+            Continue(Finish(_replyKind, value));
     }
 
     [Bounded("The host supplies the reply, and Reply counts its text.")]
-    private Value ValueOf(HostReply reply) => (Request.Kind, reply) switch
-    {
-        (HostRequestKind.Line, HostReply.Text { IsUnterminated: false } text) when Request.Index == 1 => text.Value + "\n",
-        (HostRequestKind.Line or HostRequestKind.Argument, HostReply.Text text) => text.Value,
-        (HostRequestKind.Line or HostRequestKind.Argument, HostReply.End) => Value.None,
-        (HostRequestKind.Clock, HostReply.Milliseconds time) => time.Value,
-        (HostRequestKind.Random, HostReply.Number number) => (long)number.Value,
-        (HostRequestKind.Function, HostReply.Result result) => result.Value,
-        _ => throw new InvalidOperationException($"{reply} is not a valid reply to {Request}."),
-    };
+    private Value ValueOf(HostReply reply) =>
+        (Request.Kind, reply) switch
+        {
+            (HostRequestKind.Line, HostReply.Text { IsUnterminated: false } text) when Request.Index == 1 => text.Value
+                + "\n",
+            (HostRequestKind.Line or HostRequestKind.Argument, HostReply.Text text) => text.Value,
+            (HostRequestKind.Line or HostRequestKind.Argument, HostReply.End) => Value.None,
+            (HostRequestKind.Clock, HostReply.Milliseconds time) => time.Value,
+            (HostRequestKind.Random, HostReply.Number number) => (long)number.Value,
+            (HostRequestKind.Function, HostReply.Result result) => result.Value,
+            _ => throw new InvalidOperationException($"{reply} is not a valid reply to {Request}."),
+        };
 
     /// <summary>Deducts the extra fuel that native code charged.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal long Settle()
     {
-        if (Meter.Debt != 0) Budget -= Meter.TakeDebt() * Op.Bytes;
+        if (Meter.Debt != 0)
+            Budget -= Meter.TakeDebt() * Op.Bytes;
         return Budget;
     }
 
@@ -213,27 +226,35 @@ public sealed unsafe partial class ValueMachine
     internal bool SettleAfter(Op* op)
     {
         // An engine must never continue one function on the frame of another.
-        if (Next != op) ThrowFrameChanged();
+        if (Next != op)
+            ThrowFrameChanged();
         IsInFastPath = true;
-        if (Meter.Debt == 0 || Settle() > (long)(op + 1)) return true;
+        if (Meter.Debt == 0 || Settle() > (long)(op + 1))
+            return true;
         Next = op + 1;
         return false;
     }
 
     private static void ThrowFrameChanged() =>
-        throw new Execution.HostFailureException("An instruction does not match the current frame. This is a bug in Iridium; please report it.");
+        throw new Execution.HostFailureException(
+            "An instruction does not match the current frame. This is a bug in Iridium; please report it."
+        );
 
     /// <summary>Exceeding the output limit aborts the program, and none of the last string is written.</summary>
     [Amortized("The text was charged for when it was built, and the output limit bounds its repetition.")]
     internal void Print(string text, bool isError = false)
     {
-        if (text.Length == 0) return;
+        if (text.Length == 0)
+            return;
         // .NET encodes a lone surrogate through a slow fallback.
-        if (CodePoints.HasSurrogates(text)) Meter.Work(text.Length / 2);
+        if (CodePoints.HasSurrogates(text))
+            Meter.Work(text.Length / 2);
         Output += Encoding.UTF8.GetByteCount(text);
-        if (Output > _limits.OutputBytes) throw new OutputLimitException();
+        if (Output > _limits.OutputBytes)
+            throw new OutputLimitException();
         AddEffect(new VmEffect.Print(text) { IsError = isError });
-        if (Output >= OutputEnd) EndSlice();
+        if (Output >= OutputEnd)
+            EndSlice();
     }
 
     internal void Log(VmEffect.Log record) => AddEffect(record);

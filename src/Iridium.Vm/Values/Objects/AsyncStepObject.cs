@@ -6,7 +6,8 @@ namespace Iridium.Vm.Values;
 /// The awaitable returned by <c>__anext__()</c> and related methods, and by a coroutine's <c>__await__()</c>. Awaiting
 /// it runs an asynchronous generator until it yields, and passes the generator's own awaits through.
 /// </summary>
-internal sealed class AsyncStepObject(GeneratorObject generator, Value sent, ExceptionObject? exception) : LibraryObject(Type)
+internal sealed class AsyncStepObject(GeneratorObject generator, Value sent, ExceptionObject? exception)
+    : LibraryObject(Type)
 {
     private GeneratorObject? _generator = generator;
     private Value _sent = sent;
@@ -15,20 +16,29 @@ internal sealed class AsyncStepObject(GeneratorObject generator, Value sent, Exc
     public static ClassObject Type { get; } =
         new("async_generator_asend", "types", Classes.Object, () => new AsyncStepObject(null!, default, null));
 
-    public static MemberTable Members { get; } = new()
-    {
-        { "__await__", "self, /", static (ref call) => call[0] },
-        { "__iter__", "self, /", static (ref call) => call[0] },
-        { "__next__", "self, /", static (ref call) => Resume(ref call, Value.None) },
-        { "send", "self, value, /", static (ref call) => Resume(ref call, call[1]) },
-        { "throw", "self, type, value=None, traceback=None, /", Throw },
-        { "close", "self, /", static (ref call) => Self(ref call).Generator is { IsCoroutine: true } coroutine
-            ? call.Call(call.Machine.FindMember(coroutine, "close"), coroutine) : Value.None },
-    };
+    public static MemberTable Members { get; } =
+        new()
+        {
+            { "__await__", "self, /", static (ref call) => call[0] },
+            { "__iter__", "self, /", static (ref call) => call[0] },
+            { "__next__", "self, /", static (ref call) => Resume(ref call, Value.None) },
+            { "send", "self, value, /", static (ref call) => Resume(ref call, call[1]) },
+            { "throw", "self, type, value=None, traceback=None, /", Throw },
+            {
+                "close",
+                "self, /",
+                static (ref call) =>
+                    Self(ref call).Generator is { IsCoroutine: true } coroutine
+                        ? call.Call(call.Machine.FindMember(coroutine, "close"), coroutine)
+                        : Value.None
+            },
+        };
 
     public GeneratorObject Generator => _generator!;
 
-    /// <summary>Whether the first resumption has completed, so that the step only passes values and exceptions on.</summary>
+    /// <summary>
+    /// Whether the first resumption has completed, so that the step only passes values and exceptions on.
+    /// </summary>
     public bool IsInFlight => !_sent.IsBound;
 
     /// <summary>
@@ -38,10 +48,15 @@ internal sealed class AsyncStepObject(GeneratorObject generator, Value sent, Exc
     {
         if (_sent.IsBound && IsAwaiting)
         {
-            string method = _exception is null ? "anext" : _exception.Class.Name == "GeneratorExit" ? "aclose" : "athrow";
+            string method =
+                _exception is null ? "anext"
+                : _exception.Class.Name == "GeneratorExit" ? "aclose"
+                : "athrow";
             throw new ProgramError(ErrorKind.RuntimeError, $"{method}(): asynchronous generator is already running");
         }
-        (Value Sent, ExceptionObject? Exception) first = _sent.IsBound ? (sent.IsNone ? _sent : sent, _exception) : (sent, null);
+        (Value Sent, ExceptionObject? Exception) first = _sent.IsBound
+            ? (sent.IsNone ? _sent : sent, _exception)
+            : (sent, null);
         (_sent, _exception) = (default, null);
         return first;
     }
@@ -54,7 +69,8 @@ internal sealed class AsyncStepObject(GeneratorObject generator, Value sent, Exc
     }
 
     /// <summary>Whether the generator is suspended at an <c>await</c>, in the middle of a step.</summary>
-    private unsafe bool IsAwaiting => Generator is { HasStarted: true, IsCompleted: false, IsRunning: false }
+    private unsafe bool IsAwaiting =>
+        Generator is { HasStarted: true, IsCompleted: false, IsRunning: false }
         && Generator.Position->Plain == Opcode.Delegate;
 
     private static AsyncStepObject Self(ref NativeCall call) => call.Object<AsyncStepObject>(0);

@@ -13,7 +13,9 @@ internal sealed class BigIntegerObject : HeapObject
     /// <remarks>This conversion is not metered, and its cost grows faster than the number of digits.</remarks>
     [Bounded("It converts at most 1,024 bits.")]
     public override string ToString() =>
-        Number.GetBitLength() > 1024 ? base.ToString() : Number.ToString(System.Globalization.CultureInfo.InvariantCulture);
+        Number.GetBitLength() > 1024
+            ? base.ToString()
+            : Number.ToString(System.Globalization.CultureInfo.InvariantCulture);
 
     /// <remarks>
     /// Measuring a negative number can make .NET read all its digits, and every comparison needs the size.
@@ -24,9 +26,11 @@ internal sealed class BigIntegerObject : HeapObject
 
     internal override void Visit(IFieldVisitor fields)
     {
-        if (fields.CountsOnly) return;
+        if (fields.CountsOnly)
+            return;
         byte[]? bytes = fields.IsReading ? null : Number.ToByteArray();
         fields.Visit(ref bytes);
-        if (fields.IsReading) Number = new BigInteger(bytes!);
+        if (fields.IsReading)
+            Number = new BigInteger(bytes!);
     }
 }

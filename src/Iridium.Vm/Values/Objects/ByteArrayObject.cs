@@ -5,7 +5,10 @@ internal sealed class ByteArrayObject : HeapObject
 {
     private byte[] _bytes;
 
-    /// <summary>Bytes deleted from the front, so that consuming a buffer takes linear time. No charge and no snapshot depends on it.</summary>
+    /// <summary>
+    /// Bytes deleted from the front, so that consuming a buffer takes linear time. No charge and no snapshot depends on
+    /// it.
+    /// </summary>
     private int _start;
 
     [Prepaid("It takes the size of the copy.")]
@@ -46,7 +49,8 @@ internal sealed class ByteArrayObject : HeapObject
             meter.Take(capacity - Capacity);
             Reallocate(capacity);
         }
-        if (given.Length != count) Bytes[(index + count)..].CopyTo(_bytes.AsSpan(_start + index + given.Length));
+        if (given.Length != count)
+            Bytes[(index + count)..].CopyTo(_bytes.AsSpan(_start + index + given.Length));
         given.CopyTo(_bytes.AsSpan(_start + index));
         Count = length;
     }
@@ -56,7 +60,8 @@ internal sealed class ByteArrayObject : HeapObject
         // Each deleted byte pays for moving two others later.
         meter.Scan<byte>(4L * count);
         (_start, Count) = (_start + count, Count - count);
-        if (_start > Capacity / 2) Reallocate(Capacity);
+        if (_start > Capacity / 2)
+            Reallocate(Capacity);
     }
 
     [ChargedByCaller("The capacity.")]
@@ -71,13 +76,15 @@ internal sealed class ByteArrayObject : HeapObject
 
     internal override void Visit(IFieldVisitor fields)
     {
-        if (fields.CountsOnly) return;
+        if (fields.CountsOnly)
+            return;
         byte[]? used = fields.IsReading ? null : Bytes.ToArray();
         int capacity = _bytes is null ? 0 : Capacity;
         fields.Visit(ref used);
         fields.Visit(ref capacity);
         fields.Visit(ref MayHaveView);
-        if (!fields.IsReading) return;
+        if (!fields.IsReading)
+            return;
         Count = used!.Length;
         Array.Resize(ref used, Math.Max(Count, capacity));
         _bytes = used;

@@ -10,21 +10,39 @@ internal sealed class ClassObject : HeapObject
 {
     private static readonly (string, ClassTraits)[] TraitsByMember =
     [
-        ("__hash__", ClassTraits.Hash), ("__eq__", ClassTraits.Equality), ("__ne__", ClassTraits.Inequality),
-        ("__lt__", ClassTraits.Ordering), ("__le__", ClassTraits.Ordering), ("__gt__", ClassTraits.Ordering), ("__ge__", ClassTraits.Ordering),
-        ("__class__", ClassTraits.ClassOverride), ("__getattribute__", ClassTraits.ClassOverride),
-        ("__bool__", ClassTraits.Truth), ("__len__", ClassTraits.Length), ("__contains__", ClassTraits.Contains),
-        ("__getitem__", ClassTraits.GetItem), ("__setitem__", ClassTraits.SetItem), ("__iter__", ClassTraits.Iteration),
-        ("__call__", ClassTraits.Call), ("__set__", ClassTraits.DataDescriptor), ("__delete__", ClassTraits.DataDescriptor),
+        ("__hash__", ClassTraits.Hash),
+        ("__eq__", ClassTraits.Equality),
+        ("__ne__", ClassTraits.Inequality),
+        ("__lt__", ClassTraits.Ordering),
+        ("__le__", ClassTraits.Ordering),
+        ("__gt__", ClassTraits.Ordering),
+        ("__ge__", ClassTraits.Ordering),
+        ("__class__", ClassTraits.ClassOverride),
+        ("__getattribute__", ClassTraits.ClassOverride),
+        ("__bool__", ClassTraits.Truth),
+        ("__len__", ClassTraits.Length),
+        ("__contains__", ClassTraits.Contains),
+        ("__getitem__", ClassTraits.GetItem),
+        ("__setitem__", ClassTraits.SetItem),
+        ("__iter__", ClassTraits.Iteration),
+        ("__call__", ClassTraits.Call),
+        ("__set__", ClassTraits.DataDescriptor),
+        ("__delete__", ClassTraits.DataDescriptor),
     ];
 
-    /// <summary>The links that a free lookup may follow in the dicts of a class and its ancestors. Two dicts cannot exceed it.</summary>
-    private const int FreeLinks = 40, AlwaysFreeMro = 3;
+    /// <summary>
+    /// The links that a free lookup may follow in the dicts of a class and its ancestors. Two dicts cannot exceed it.
+    /// </summary>
+    private const int FreeLinks = 40,
+        AlwaysFreeMro = 3;
 
     private NameMap? _found;
 
-    /// <summary>The longest chain in the class's own dict, and the sum over its MRO; -1 until they are needed.</summary>
-    private short _ownLinks = -1, _links = -1;
+    /// <summary>
+    /// The longest chain in the class's own dict, and the sum over its MRO; -1 until they are needed.
+    /// </summary>
+    private short _ownLinks = -1,
+        _links = -1;
 
     private ClassTraits _traits;
     private ComparedFields.Methods? _generatedMethods;
@@ -39,7 +57,11 @@ internal sealed class ClassObject : HeapObject
     /// Creates an empty instance for a snapshot to fill. Required if instances are <see cref="LibraryObject"/>s.
     /// </param>
     public ClassObject(
-        string name, string module = "builtins", ClassObject? @base = null, Func<LibraryObject>? create = null)
+        string name,
+        string module = "builtins",
+        ClassObject? @base = null,
+        Func<LibraryObject>? create = null
+    )
         : base(new Shape(Classes.Type))
     {
         Name = QualifiedName = LibraryStrings.Share(name);
@@ -60,7 +82,12 @@ internal sealed class ClassObject : HeapObject
     /// <param name="members">The members defined by the class body.</param>
     [Bounded("ClassFactory limits the numbers of bases and ancestors.")]
     internal ClassObject(
-        ClassObject metaclass, string name, ClassObject[] bases, ReadOnlySpan<ClassObject> mro, DictObject members)
+        ClassObject metaclass,
+        string name,
+        ClassObject[] bases,
+        ReadOnlySpan<ClassObject> mro,
+        DictObject members
+    )
         : base(new Shape(metaclass))
     {
         EmptyShape = new Shape(this);
@@ -71,7 +98,8 @@ internal sealed class ClassObject : HeapObject
         Mro = [this, .. mro];
         Attributes = members;
         foreach (ClassObject parent in bases)
-            if (!parent.IsBuiltIn) (parent._subclasses ??= []).Add(this);
+            if (!parent.IsBuiltIn)
+                (parent._subclasses ??= []).Add(this);
     }
 
     [Bounded("ClassFactory.CheckName limits it.")]
@@ -81,9 +109,16 @@ internal sealed class ClassObject : HeapObject
     [Bounded("ClassFactory.CheckName limits it.")]
     public string QualifiedName { get; internal set; }
 
-    /// <summary>The module, for messages and for recognizing library classes. Only the member <c>__module__</c> keeps a very long name.</summary>
+    /// <summary>
+    /// The module, for messages and for recognizing library classes. Only the member <c>__module__</c> keeps a very
+    /// long name.
+    /// </summary>
     [Bounded("The setter replaces a long one.")]
-    public string Module { get; internal set => field = value.Length <= ClassFactory.MaxNameLength ? value : "..."; }
+    public string Module
+    {
+        get;
+        internal set => field = value.Length <= ClassFactory.MaxNameLength ? value : "...";
+    }
 
     /// <summary>
     /// The name used in error messages. As in CPython, native types include their module: <c>collections.deque</c>.
@@ -92,8 +127,16 @@ internal sealed class ClassObject : HeapObject
     public string FullName => IsNativeInCPython && Module is not ("builtins" or "types") ? $"{Module}.{Name}" : Name;
 
     private bool IsNativeInCPython =>
-        IsBuiltIn || (Module, Name) is ("collections", "defaultdict" or "OrderedDict") or ("_io", _)
-            or ("array", "array") or ("sys", "version_info" or "float_info" or "flags");
+        IsBuiltIn
+        || (Module, Name)
+            is
+                ("collections", "defaultdict" or "OrderedDict")
+                or
+                ("_io", _)
+                or
+                ("array", "array")
+                or
+                ("sys", "version_info" or "float_info" or "flags");
 
     [Bounded("ClassFactory.MaxBases limits it.")]
     public ClassObject[] Bases { get; internal set; }
@@ -109,8 +152,11 @@ internal sealed class ClassObject : HeapObject
 
     internal Func<LibraryObject>? Create { get; }
 
-    internal Hashing Hashing => Has(ClassTraits.Unhashable) ? Hashing.Unhashable
-        : !Has(ClassTraits.Hash) ? Hashing.Plain : Has(ClassTraits.HashByName) ? Hashing.ByName : Hashing.UserDefined;
+    internal Hashing Hashing =>
+        Has(ClassTraits.Unhashable) ? Hashing.Unhashable
+        : !Has(ClassTraits.Hash) ? Hashing.Plain
+        : Has(ClassTraits.HashByName) ? Hashing.ByName
+        : Hashing.UserDefined;
 
     /// <summary>The members of a built-in type, including inherited ones, once they have been looked up.</summary>
     internal LibraryIndex.TypeMembers? BuiltInMembers;
@@ -121,8 +167,11 @@ internal sealed class ClassObject : HeapObject
     /// <summary>The <c>__init__</c> that belongs to <see cref="Instantiation"/>, or null if it is built in.</summary>
     internal FunctionObject? Initializer;
 
-    /// <summary>The <c>__init__</c> if a call is known to do nothing else but create a plain instance; otherwise null.</summary>
-    internal FunctionObject? DirectInitializer => Instantiation == Instantiation.Object && IsConcrete && IsCalledPlainly ? Initializer : null;
+    /// <summary>
+    /// The <c>__init__</c> if a call is known to do nothing else but create a plain instance; otherwise null.
+    /// </summary>
+    internal FunctionObject? DirectInitializer =>
+        Instantiation == Instantiation.Object && IsConcrete && IsCalledPlainly ? Initializer : null;
 
     /// <summary>The shortcut of <see cref="Initializer"/> or, if there is none, of <c>__new__</c>.</summary>
     internal CallShortcut? Shortcut;
@@ -154,8 +203,10 @@ internal sealed class ClassObject : HeapObject
     /// <summary>
     /// The built-in type that determines how instances are represented. All exceptions share one layout.
     /// </summary>
-    internal ClassObject Layout => IsSubclassOf(Classes.Of(ErrorKind.BaseException))
-        ? Classes.Of(ErrorKind.BaseException) : Array.Find(Mro, one => one.IsBuiltIn)!;
+    internal ClassObject Layout =>
+        IsSubclassOf(Classes.Of(ErrorKind.BaseException))
+            ? Classes.Of(ErrorKind.BaseException)
+            : Array.Find(Mro, one => one.IsBuiltIn)!;
 
     /// <summary>The shape of an instance that has no attributes yet.</summary>
     internal Shape EmptyShape { get; }
@@ -164,7 +215,8 @@ internal sealed class ClassObject : HeapObject
     public bool IsSubclassOf(ClassObject other)
     {
         foreach (ClassObject one in Mro)
-            if (one == other) return true;
+            if (one == other)
+                return true;
         return false;
     }
 
@@ -198,27 +250,35 @@ internal sealed class ClassObject : HeapObject
     internal Value Cache(string name, Value member)
     {
         // A full cache starts again, because one instruction can look the same name up several times.
-        if (name.Length < 64 && (_found is not { Count: < 256 } || !_found.TryAdd(name, member))) (_found = new NameMap()).TryAdd(name, member);
+        if (name.Length < 64 && (_found is not { Count: < 256 } || !_found.TryAdd(name, member)))
+            (_found = new NameMap()).TryAdd(name, member);
         return member;
     }
 
-    /// <summary>What the library has derived from lookups in this class. It is dropped when the class's members change.</summary>
+    /// <summary>
+    /// What the library has derived from lookups in this class. It is dropped when the class's members change.
+    /// </summary>
     internal object? LibraryCache;
 
     internal ComparedFields.Methods GeneratedMethods => _generatedMethods ??= new ComparedFields.Methods(this);
 
     internal void InvalidateLookups() => _found = null;
 
-    /// <summary>Drops the caches that hold heap objects. No count includes them, because no charge may depend on a cache.</summary>
-    internal void DropCaches() => (LibraryCache, _generatedMethods, Instantiation, Shortcut) = (null, null, default, null);
+    /// <summary>
+    /// Drops the caches that hold heap objects. No count includes them, because no charge may depend on a cache.
+    /// </summary>
+    internal void DropCaches() =>
+        (LibraryCache, _generatedMethods, Instantiation, Shortcut) = (null, null, default, null);
 
     /// <summary>
-    /// Fuel for looking up a name, or 0 if the lookup is quick even when every cache misses. What a program pays must not depend on
-    /// caches, so instructions do not cache a lookup that has a price.
+    /// Fuel for looking up a name, or 0 if the lookup is quick even when every cache misses. What a program pays must
+    /// not depend on caches, so instructions do not cache a lookup that has a price.
     /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal long WorkToFind(string name) => IsBuiltIn || name.Length <= 40 && (Mro.Length <= AlwaysFreeMro || Mro.Length <= 10 && !IsCrowded)
-        ? 0 : Mro.Length * (64L + name.Length) / 128;
+    internal long WorkToFind(string name) =>
+        IsBuiltIn || name.Length <= 40 && (Mro.Length <= AlwaysFreeMro || Mro.Length <= 10 && !IsCrowded)
+            ? 0
+            : Mro.Length * (64L + name.Length) / 128;
 
     /// <summary>Whether so many names share buckets that a lookup is slow. A program can choose such names.</summary>
     private bool IsCrowded => (_links >= 0 ? _links : CountLinks()) > FreeLinks;
@@ -227,7 +287,11 @@ internal sealed class ClassObject : HeapObject
     {
         short links = 0;
         foreach (ClassObject one in Mro)
-            if (!one.IsBuiltIn) links += one._ownLinks >= 0 ? one._ownLinks : one._ownLinks = (short)one.Attributes!.FindLongestStringChain();
+            if (!one.IsBuiltIn)
+                links +=
+                    one._ownLinks >= 0
+                        ? one._ownLinks
+                        : one._ownLinks = (short)one.Attributes!.FindLongestStringChain();
         return _links = links;
     }
 
@@ -238,7 +302,8 @@ internal sealed class ClassObject : HeapObject
     [ChargedByCaller("The number of subclasses.")]
     internal void KeepSubclasses(int mark)
     {
-        if (_subclasses is [.., var newest]) _subclasses.RemoveAll(one => one.Mark != mark && one != newest);
+        if (_subclasses is [.., var newest])
+            _subclasses.RemoveAll(one => one.Mark != mark && one != newest);
     }
 
     /// <summary>Adds this class to the subclasses of its bases, after an upgrade has replaced them.</summary>
@@ -246,14 +311,16 @@ internal sealed class ClassObject : HeapObject
     internal void JoinBases()
     {
         foreach (ClassObject parent in Bases)
-            if (!parent.IsBuiltIn && !parent.Subclasses.Contains(this)) (parent._subclasses ??= []).Add(this);
+            if (!parent.IsBuiltIn && !parent.Subclasses.Contains(this))
+                (parent._subclasses ??= []).Add(this);
     }
 
     /// <summary>Removes this class from the subclasses of its bases.</summary>
     [ChargedByCaller("The number of subclasses of each base.")]
     internal void LeaveBases()
     {
-        foreach (ClassObject parent in Bases) parent._subclasses?.Remove(this);
+        foreach (ClassObject parent in Bases)
+            parent._subclasses?.Remove(this);
     }
 
     /// <summary>Creates an empty user-defined class for a snapshot to fill.</summary>
@@ -278,22 +345,29 @@ internal sealed class ClassObject : HeapObject
         IEnumerable<string>? names = fields is MemoryCounter ? Slots : Slots?.Order(StringComparer.Ordinal);
         Value[]? slots = names is null ? null : [.. names.Select(slot => (Value)slot)];
         fields.Visit(ref slots);
-        if (fields.IsReading) Slots = slots is null ? null : [.. slots.Select(slot => slot.String!)];
+        if (fields.IsReading)
+            Slots = slots is null ? null : [.. slots.Select(slot => slot.String!)];
         // KeepSubclasses keeps the newest one even if it is unreachable, and what is kept must be counted.
-        if (fields is MemoryCounter && _subclasses is [.., var newest]) fields.Visit(ref newest);
+        if (fields is MemoryCounter && _subclasses is [.., var newest])
+            fields.Visit(ref newest);
         // Programs can observe the order of subclasses. The references are weak, so memory counting skips them.
-        if (fields.SnapshotFormat >= 5) _subclasses = VisitClasses(fields, [.. Subclasses]) is [_, ..] some ? [.. some] : null;
-        if (!fields.IsReading || fields.SnapshotFormat >= 5) return;
+        if (fields.SnapshotFormat >= 5)
+            _subclasses = VisitClasses(fields, [.. Subclasses]) is [_, ..] some ? [.. some] : null;
+        if (!fields.IsReading || fields.SnapshotFormat >= 5)
+            return;
         foreach (ClassObject parent in Bases)
-            if (!parent.IsBuiltIn) (parent._subclasses ??= []).Add(this);
+            if (!parent.IsBuiltIn)
+                (parent._subclasses ??= []).Add(this);
     }
 
     private static ClassObject[] VisitClasses(IFieldVisitor fields, ClassObject[] classes)
     {
         int count = classes.Length;
         fields.Visit(ref count);
-        if (fields.IsReading) classes = new ClassObject[fields.ValidateLength(count, count)];
-        foreach (ref ClassObject one in classes.AsSpan()) fields.Visit(ref one!);
+        if (fields.IsReading)
+            classes = new ClassObject[fields.ValidateLength(count, count)];
+        foreach (ref ClassObject one in classes.AsSpan())
+            fields.Visit(ref one!);
         return classes;
     }
 
@@ -305,17 +379,21 @@ internal sealed class ClassObject : HeapObject
     internal void OnMembersChanged(Meter meter, string name, bool isResized)
     {
         bool isSpecial = name is ['_', '_', .., '_', '_'];
-        if (isResized) _ownLinks = -1;
+        if (isResized)
+            _ownLinks = -1;
         InvalidateCaches(meter, isSpecial, isResized);
-        if (_subclasses is null) return;
+        if (_subclasses is null)
+            return;
         meter.Work(4);
         var seen = new HashSet<ClassObject>();
-        for (var waiting = new Stack<ClassObject>(_subclasses); waiting.TryPop(out ClassObject? type);)
+        for (var waiting = new Stack<ClassObject>(_subclasses); waiting.TryPop(out ClassObject? type); )
         {
             meter.Work(8);
-            if (!seen.Add(type)) continue;
+            if (!seen.Add(type))
+                continue;
             type.InvalidateCaches(meter, isSpecial, isResized);
-            foreach (ClassObject subclass in type.Subclasses) waiting.Push(subclass);
+            foreach (ClassObject subclass in type.Subclasses)
+                waiting.Push(subclass);
         }
     }
 
@@ -324,9 +402,12 @@ internal sealed class ClassObject : HeapObject
         // Covers the lookups that refill the caches.
         meter.Work(Mro.Length / 16 * 64);
         (_found, LibraryCache, _generatedMethods) = (null, null, null);
-        if (isResized) _links = -1;
-        // Only special members and WorkToFind decide the rest, so a counter in a class does not slow down its instances.
-        if (!isSpecial && !(isResized && Mro.Length > AlwaysFreeMro)) return;
+        if (isResized)
+            _links = -1;
+        // Only special members and WorkToFind decide the rest, so a counter in a class does not slow down its
+        // instances.
+        if (!isSpecial && !(isResized && Mro.Length > AlwaysFreeMro))
+            return;
         meter.Work(4 * Mro.Length);
         (_traits, Instantiation, Initializer, Shortcut, IsConcrete) = (default, default, null, null, false);
     }
@@ -337,13 +418,17 @@ internal sealed class ClassObject : HeapObject
     /// </summary>
     internal Value FindUserMember(string name)
     {
-        if (IsBuiltIn) return default;
+        if (IsBuiltIn)
+            return default;
         foreach (ClassObject @class in Mro)
         {
             // Exceptions defer equality and ordering to a mixin later in the MRO.
-            if (@class.IsBuiltIn && @class.IsSubclassOf(Classes.Of(ErrorKind.BaseException))) continue;
-            if (@class.IsBuiltIn) break;
-            if (@class.Attributes!.Get(name) is { IsBound: true } member) return member;
+            if (@class.IsBuiltIn && @class.IsSubclassOf(Classes.Of(ErrorKind.BaseException)))
+                continue;
+            if (@class.IsBuiltIn)
+                break;
+            if (@class.Attributes!.Get(name) is { IsBound: true } member)
+                return member;
         }
         return default;
     }
@@ -351,7 +436,8 @@ internal sealed class ClassObject : HeapObject
     private bool IsInAnyUserClass(string name)
     {
         foreach (ClassObject @class in Mro)
-            if (@class.Attributes?.Contains(name) == true) return true;
+            if (@class.Attributes?.Contains(name) == true)
+                return true;
         return false;
     }
 
@@ -359,14 +445,27 @@ internal sealed class ClassObject : HeapObject
     {
         Value hash = FindUserMember("__hash__");
         bool changes = this == Classes.List || this == Classes.Dict || this == Classes.Set || this == Classes.ByteArray;
-        bool isUnhashable = hash.IsNone || changes
-            || !hash.IsBound && !IsBuiltIn && Array.Exists(Mro, one => one is { IsBuiltIn: true, Hashing: Hashing.Unhashable });
+        bool isUnhashable =
+            hash.IsNone
+            || changes
+            || !hash.IsBound
+                && !IsBuiltIn
+                && Array.Exists(Mro, one => one is { IsBuiltIn: true, Hashing: Hashing.Unhashable });
         ClassTraits traits = ClassTraits.Known | (isUnhashable ? ClassTraits.Unhashable : 0);
         // A built-in base may lack __bool__ and __len__, so a mixin behind it can supply them.
         foreach ((string name, ClassTraits trait) in IsBuiltIn ? [] : TraitsByMember)
-            if (IsInAnyUserClass(name) && (trait is ClassTraits.Call or ClassTraits.Truth or ClassTraits.Length or ClassTraits.DataDescriptor || FindUserMember(name).IsBound))
+            if (
+                IsInAnyUserClass(name)
+                && (
+                    trait is ClassTraits.Call or ClassTraits.Truth or ClassTraits.Length or ClassTraits.DataDescriptor
+                    || FindUserMember(name).IsBound
+                )
+            )
                 traits |= trait;
-        if (hash.Ref is FunctionObject { Code.QualifiedName: "Enum.__hash__" } function && function.Body.Program.Modules[function.Code.Module].IsLibrary)
+        if (
+            hash.Ref is FunctionObject { Code.QualifiedName: "Enum.__hash__" } function
+            && function.Body.Program.Modules[function.Code.Module].IsLibrary
+        )
             traits |= ClassTraits.HashByName;
         return _traits = traits;
     }

@@ -1,6 +1,9 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>The protocols that a class implements in Python. Where it has none, the VM uses the built-in behavior without a lookup.</summary>
+/// <summary>
+/// The protocols that a class implements in Python. Where it has none, the VM uses the built-in behavior without a
+/// lookup.
+/// </summary>
 [Flags]
 internal enum ClassTraits
 {

@@ -1,15 +1,22 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// The native equivalent of a comparison or hash method that the library generates, as for a dataclass. With it, dicts, sets, heaps
-/// and sorting treat the instances as plain data. The method's function captures this object as its first variable.
+/// The native equivalent of a comparison or hash method that the library generates, as for a dataclass. With it, dicts,
+/// sets, heaps and sorting treat the instances as plain data. The method's function captures this object as its first
+/// variable.
 /// </summary>
 /// <remarks>The methods return false if user code is needed. Both instances are of the same class.</remarks>
 internal abstract class ComparedFields(ClassObject @class) : LibraryObject(@class)
 {
     public abstract bool TryEqual(Meter meter, InstanceObject left, InstanceObject right, out bool equal);
 
-    public abstract bool TryOrder(Meter meter, InstanceObject left, InstanceObject right, string comparison, out bool holds);
+    public abstract bool TryOrder(
+        Meter meter,
+        InstanceObject left,
+        InstanceObject right,
+        string comparison,
+        out bool holds
+    );
 
     public abstract bool TryHash(Meter meter, InstanceObject instance, out long hash);
 
@@ -25,7 +32,12 @@ internal abstract class ComparedFields(ClassObject @class) : LibraryObject(@clas
         public ComparedFields? Hash { get; } = Find(type, "__hash__");
 
         private static ComparedFields? Find(ClassObject type, string name) =>
-            type.WorkToFind(name) == 0 && type.FindUserMember(name).Ref is FunctionObject { Cells: [{ Content.Ref: ComparedFields fields }, ..] } function
-            && function.Code.Name == name && function.Body.Program.Modules[function.Code.Module].IsLibrary ? fields : null;
+            type.WorkToFind(name) == 0
+            && type.FindUserMember(name).Ref
+                is FunctionObject { Cells: [{ Content.Ref: ComparedFields fields }, ..] } function
+            && function.Code.Name == name
+            && function.Body.Program.Modules[function.Code.Module].IsLibrary
+                ? fields
+                : null;
     }
 }

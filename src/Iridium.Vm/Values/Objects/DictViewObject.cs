@@ -12,11 +12,10 @@ internal sealed class DictViewObject : LibraryObject
         : base(@class) => _dict = dict;
 
     private DictViewObject(ClassObject @class)
-        : base(@class)
-    {
-    }
+        : base(@class) { }
 
-    public static ClassObject Keys { get; } = new("dict_keys", "builtins", Classes.Object, () => new DictViewObject(Keys!));
+    public static ClassObject Keys { get; } =
+        new("dict_keys", "builtins", Classes.Object, () => new DictViewObject(Keys!));
 
     public static ClassObject Values { get; } =
         new("dict_values", "builtins", Classes.Object, () => new DictViewObject(Values!));
@@ -32,14 +31,18 @@ internal sealed class DictViewObject : LibraryObject
     public override bool TryEquals(Meter meter, Value other, out bool equal)
     {
         equal = ReferenceEquals(this, other.Ref);
-        if (equal || Class == Values || !IsSet(other, out int count) || count != Dict.Count) return true;
-        if (other.Ref is DictViewObject view) return view.TryContainAll(meter, this, out equal);
+        if (equal || Class == Values || !IsSet(other, out int count) || count != Dict.Count)
+            return true;
+        if (other.Ref is DictViewObject view)
+            return view.TryContainAll(meter, this, out equal);
         // Look up in the set, as CPython does, so an unhashable pair is an error.
-        for (IteratorObject members = Iterate(); members.TryNext(meter, out Value member);)
+        for (IteratorObject members = Iterate(); members.TryNext(meter, out Value member); )
         {
             meter.Work(1 + HashTable.LookupFuel);
-            if (!((SetObject)other.Ref!).TryFind(meter, member, out int index)) return false;
-            if (index < 0) return true;
+            if (!((SetObject)other.Ref!).TryFind(meter, member, out int index))
+                return false;
+            if (index < 0)
+                return true;
         }
         return equal = true;
     }
@@ -48,18 +51,23 @@ internal sealed class DictViewObject : LibraryObject
     public override bool TryCompare(Meter meter, Value other, out int order)
     {
         order = 2;
-        if (Class == Values || !IsSet(other, out int count)) return false;
+        if (Class == Values || !IsSet(other, out int count))
+            return false;
         if (count <= Dict.Count)
         {
-            if (!TryContainAll(meter, other, out bool contains)) return false;
-            if (contains) order = count == Dict.Count ? 0 : 1;
+            if (!TryContainAll(meter, other, out bool contains))
+                return false;
+            if (contains)
+                order = count == Dict.Count ? 0 : 1;
             return true;
         }
         if (other.Ref is DictViewObject larger)
         {
             // Avoid building a set, because the values in the pairs need not be hashable.
-            if (!larger.TryContainAll(meter, this, out bool isContained)) return false;
-            if (isContained) order = -1;
+            if (!larger.TryContainAll(meter, this, out bool isContained))
+                return false;
+            if (isContained)
+                order = -1;
             return true;
         }
         var members = new SetObject(meter);
@@ -67,16 +75,22 @@ internal sealed class DictViewObject : LibraryObject
         while (iterator.TryNext(meter, out Value member))
         {
             meter.Work(1 + HashTable.LookupFuel);
-            if (!members.TryAdd(meter, member)) return false;
+            if (!members.TryAdd(meter, member))
+                return false;
         }
-        if (!PlainData.TryOrder(meter, members, other, "<", out bool isPart)) return false;
-        if (isPart) order = -1;
+        if (!PlainData.TryOrder(meter, members, other, "<", out bool isPart))
+            return false;
+        if (isPart)
+            order = -1;
         return true;
     }
 
     private static bool IsSet(Value value, out int count)
     {
-        count = value.Ref is SetObject set ? set.Count : value.Ref is DictViewObject view ? view.Dict.Count : -1;
+        count =
+            value.Ref is SetObject set ? set.Count
+            : value.Ref is DictViewObject view ? view.Dict.Count
+            : -1;
         return count >= 0 && value.Ref is not DictViewObject { Class.Name: "dict_values" };
     }
 
@@ -90,20 +104,30 @@ internal sealed class DictViewObject : LibraryObject
             Value key = other;
             if (Class == Pairs)
             {
-                if (other.Ref is not TupleObject { Count: 2 } pair) return true;
+                if (other.Ref is not TupleObject { Count: 2 } pair)
+                    return true;
                 key = pair[0];
             }
-            if (!Dict.TryFind(meter, key, out int index)) return false;
-            if (index < 0) return true;
-            if (Class == Keys) continue;
-            if (!PlainData.TryEquals(meter, Dict.ItemAt(index), ((TupleObject)other.Ref!)[1], out bool equal)) return false;
-            if (!equal) return true;
+            if (!Dict.TryFind(meter, key, out int index))
+                return false;
+            if (index < 0)
+                return true;
+            if (Class == Keys)
+                continue;
+            if (!PlainData.TryEquals(meter, Dict.ItemAt(index), ((TupleObject)other.Ref!)[1], out bool equal))
+                return false;
+            if (!equal)
+                return true;
         }
         contains = true;
         return true;
     }
 
-    internal IteratorKind Kind => Class == Keys ? IteratorKind.Keys : Class == Values ? IteratorKind.Items : IteratorKind.Pairs;
+    internal IteratorKind Kind =>
+        Class == Keys ? IteratorKind.Keys
+        : Class == Values ? IteratorKind.Items
+        : IteratorKind.Pairs;
 
-    public IteratorObject Iterate(bool reversed = false) => new(reversed ? Kind - IteratorKind.Keys + IteratorKind.ReversedKeys : Kind, Dict);
+    public IteratorObject Iterate(bool reversed = false) =>
+        new(reversed ? Kind - IteratorKind.Keys + IteratorKind.ReversedKeys : Kind, Dict);
 }

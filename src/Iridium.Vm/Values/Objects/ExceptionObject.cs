@@ -32,10 +32,14 @@ internal sealed class ExceptionObject : HeapObject
     /// <summary>The detail that marks <see cref="OutOfMemory"/>. Programs have no way to set it.</summary>
     private const string LimitDetail = "<limit>";
 
-    /// <summary>Whether this MemoryError came from the memory limit. One that a program creates itself is an ordinary exception.</summary>
+    /// <summary>
+    /// Whether this MemoryError came from the memory limit. One that a program creates itself is an ordinary exception.
+    /// </summary>
     public bool IsMemoryLimit => Details?.Contains(LimitDetail) == true;
 
-    /// <summary>The MemoryError for a request that was rejected before anything was allocated. The program may catch it.</summary>
+    /// <summary>
+    /// The MemoryError for a request that was rejected before anything was allocated. The program may catch it.
+    /// </summary>
     public static ExceptionObject OutOfMemory()
     {
         var meter = Meter.Unlimited();
@@ -48,13 +52,17 @@ internal sealed class ExceptionObject : HeapObject
     /// Returns a built-in field, or an unbound value if it was never set. Snapshots before format 5 store these among
     /// the attributes.
     /// </summary>
-    internal Value Detail(string name) => Details?.Get(name) is { IsBound: true } detail ? detail : Attributes?.Get(name) ?? default;
+    internal Value Detail(string name) =>
+        Details?.Get(name) is { IsBound: true } detail ? detail : Attributes?.Get(name) ?? default;
 
-    internal const long Bytes = 220, EntryBytes = 16;
+    internal const long Bytes = 220,
+        EntryBytes = 16;
 
     internal override long Size => Bytes + EntryBytes * Traceback.Count;
 
-    /// <summary>The entries of the traceback that have been charged. An exception that is raised again keeps its earlier ones.</summary>
+    /// <summary>
+    /// The entries of the traceback that have been charged. An exception that is raised again keeps its earlier ones.
+    /// </summary>
     internal int ChargedEntries;
 
     /// <summary>Returns the number of entries that the traceback has gained since the last call.</summary>
@@ -67,13 +75,15 @@ internal sealed class ExceptionObject : HeapObject
 
     internal override void Visit(IFieldVisitor fields)
     {
-        if (fields.SnapshotFormat >= 6) fields.Visit(ref ChargedEntries);
+        if (fields.SnapshotFormat >= 6)
+            fields.Visit(ref ChargedEntries);
         (TupleObject? arguments, ExceptionObject? cause, ExceptionObject? context) = (Arguments, Cause, Context);
         fields.Visit(ref arguments);
         fields.Visit(ref cause);
         fields.Visit(ref context);
         (Arguments, Cause, Context) = (arguments!, cause, context);
-        if (fields.SnapshotFormat is 0 or >= 5) fields.Visit(ref Details);
+        if (fields.SnapshotFormat is 0 or >= 5)
+            fields.Visit(ref Details);
         bool hides = SuppressContext;
         fields.Visit(ref hides);
         SuppressContext = hides;
@@ -83,10 +93,13 @@ internal sealed class ExceptionObject : HeapObject
         for (int index = 0; index < count; index++)
         {
             (int function, int instruction) = fields.IsReading ? default : Traceback[index];
-            if (fields is ObjectVisitor visitor) visitor.VisitTracedFunction(ref function);
-            else fields.Visit(ref function);
+            if (fields is ObjectVisitor visitor)
+                visitor.VisitTracedFunction(ref function);
+            else
+                fields.Visit(ref function);
             fields.Visit(ref instruction);
-            if (fields.IsReading) Traceback.Add(new TracebackEntry(function, instruction));
+            if (fields.IsReading)
+                Traceback.Add(new TracebackEntry(function, instruction));
         }
     }
 

@@ -10,19 +10,32 @@ internal sealed class FunctionObject : HeapObject
     {
         Body = body;
         Cells = cells;
-        if (body.Code.Defaults >= 0) TakeDefaults(((TupleObject)body.Program.Constants[body.Code.Defaults].Ref!).Items);
+        if (body.Code.Defaults >= 0)
+            TakeDefaults(((TupleObject)body.Program.Constants[body.Code.Defaults].Ref!).Items);
     }
 
     public FunctionCode Code => Body.Code;
 
     // These are null until they differ from the code's, so that creating a closure stores few references.
     // A program can set them to strings of any length.
-    public string Name { get => field ?? Code.Name; set; }
+    public string Name
+    {
+        get => field ?? Code.Name;
+        set;
+    }
 
-    public string QualifiedName { get => field ?? Code.QualifiedName; set; }
+    public string QualifiedName
+    {
+        get => field ?? Code.QualifiedName;
+        set;
+    }
 
     /// <summary>The defaults of the last positional parameters.</summary>
-    public TupleObject Defaults { get => field ?? TupleObject.Empty; internal set; }
+    public TupleObject Defaults
+    {
+        get => field ?? TupleObject.Empty;
+        internal set;
+    }
 
     /// <summary>The defaults of keyword-only parameters, or null.</summary>
     public DictObject? KeywordDefaults { get; internal set; }
@@ -52,10 +65,12 @@ internal sealed class FunctionObject : HeapObject
         int behind = Code.TakesKeywords ? 1 : 0;
         int count = Code.Parameters.Length - named - behind;
         Defaults = new TupleObject(defaults[..^count]);
-        if (count == 0) return;
+        if (count == 0)
+            return;
         Meter meter = Meter.Unlimited();
         KeywordDefaults = new DictObject(meter);
-        for (int i = 0; i < count; i++) KeywordDefaults.Set(meter, Code.Parameters[named + i], defaults[^(count - i)]);
+        for (int i = 0; i < count; i++)
+            KeywordDefaults.Set(meter, Code.Parameters[named + i], defaults[^(count - i)]);
     }
 
     internal override long Size => 144 + 8 * Cells.Length;
@@ -76,6 +91,7 @@ internal sealed class FunctionObject : HeapObject
         fields.Visit(ref annotate);
         (Defaults, KeywordDefaults, Annotate) = (defaults!, keywords, annotate);
         Cells ??= new CellObject[Body.Code.Captures.Length];
-        foreach (ref CellObject cell in Cells.AsSpan()) fields.Visit(ref cell!);
+        foreach (ref CellObject cell in Cells.AsSpan())
+            fields.Visit(ref cell!);
     }
 }

@@ -27,9 +27,13 @@ internal sealed class GeneratorObject : HeapObject
     }
 
     /// <summary>The instruction to resume at.</summary>
-    internal unsafe Op* Position => (uint)Instruction < (uint)Body.Length ? Body.Start + Instruction : ThrowOutsideBody();
+    internal unsafe Op* Position =>
+        (uint)Instruction < (uint)Body.Length ? Body.Start + Instruction : ThrowOutsideBody();
 
-    /// <summary>The type of the library's generators that implement a native iterator of CPython, unless they are given a more specific one.</summary>
+    /// <summary>
+    /// The type of the library's generators that implement a native iterator of CPython, unless they are given a more
+    /// specific one.
+    /// </summary>
     internal static ClassObject IteratorType { get; } = new("iterator", "itertools", Classes.Object);
 
     public bool IsRunning { get; internal set; }
@@ -40,20 +44,28 @@ internal sealed class GeneratorObject : HeapObject
     internal ExceptionObject? Handled { get; set; }
 
     /// <summary>What a suspended generator awaits or delegates to; otherwise None.</summary>
-    internal unsafe Value Awaited => HasStarted && !IsCompleted && !IsRunning && *Position is { Plain: Isa.Opcode.Delegate, B: var inner }
-        ? Registers[inner / Op.Bytes] : Value.None;
+    internal unsafe Value Awaited =>
+        HasStarted && !IsCompleted && !IsRunning && *Position is { Plain: Isa.Opcode.Delegate, B: var inner }
+            ? Registers[inner / Op.Bytes]
+            : Value.None;
 
     internal bool IsCoroutine => Class == Classes.Coroutine;
 
     /// <summary>Whether this is an asynchronous generator, which both yields and awaits.</summary>
     internal bool IsAsynchronous => Class == Classes.AsyncGenerator;
 
-    /// <summary>Whether this implements a built-in iterator such as <c>map</c>, which has no <c>send</c> or <c>throw</c>.</summary>
-    internal bool ActsAsIterator => Class != Classes.Coroutine && Class != Classes.Generator && Class != Classes.AsyncGenerator;
+    /// <summary>
+    /// Whether this implements a built-in iterator such as <c>map</c>, which has no <c>send</c> or <c>throw</c>.
+    /// </summary>
+    internal bool ActsAsIterator =>
+        Class != Classes.Coroutine && Class != Classes.Generator && Class != Classes.AsyncGenerator;
 
     /// <summary>The term for this object in error messages.</summary>
     [Bounded("It is one of three literals.")]
-    internal string Noun => IsCoroutine ? "coroutine" : IsAsynchronous ? "async generator" : "generator";
+    internal string Noun =>
+        IsCoroutine ? "coroutine"
+        : IsAsynchronous ? "async generator"
+        : "generator";
 
     internal override long Size => 136 + 16 * Registers.Length;
 
@@ -79,20 +91,34 @@ internal sealed class GeneratorObject : HeapObject
         // While the generator runs, its registers are in a frame.
         if (!fields.IsReading && !IsCompleted)
         {
-            if (IsRunning && !((ObjectVisitor)fields).Machine.IsResumable(this)) Registers = new Value[Registers.Length];
-            else Body.ClearDead(Registers, Instruction);
+            if (IsRunning && !((ObjectVisitor)fields).Machine.IsResumable(this))
+                Registers = new Value[Registers.Length];
+            else
+                Body.ClearDead(Registers, Instruction);
         }
         fields.Visit(ref Registers!);
-        if (fields.IsReading && (Registers is null || !IsCompleted
-            && (Registers.Length != Body.Registers || (uint)Instruction >= (uint)Body.Code.Length)))
+        if (
+            fields.IsReading
+            && (
+                Registers is null
+                || !IsCompleted && (Registers.Length != Body.Registers || (uint)Instruction >= (uint)Body.Code.Length)
+            )
+        )
             throw new InvalidCastException("A generator's frame does not match its function.");
     }
 
     private static unsafe Op* ThrowOutsideBody() =>
-        throw new Execution.HostFailureException("A generator is suspended outside its function. This is a bug in Iridium; please report it.");
+        throw new Execution.HostFailureException(
+            "A generator is suspended outside its function. This is a bug in Iridium; please report it."
+        );
 
     /// <remarks>Module 1 is the prelude.</remarks>
     internal static ClassObject TypeFor(FunctionCode code, ModuleCode module) =>
-        code.IsCoroutine ? code.IsGenerator ? Classes.AsyncGenerator : Classes.Coroutine
-        : module.IsLibrary && (code.Module == 1 || module.Name == "itertools") ? IteratorType : Classes.Generator;
+        code.IsCoroutine
+            ? code.IsGenerator
+                ? Classes.AsyncGenerator
+                : Classes.Coroutine
+            : module.IsLibrary && (code.Module == 1 || module.Name == "itertools")
+                ? IteratorType
+                : Classes.Generator;
 }

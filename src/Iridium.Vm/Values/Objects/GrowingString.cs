@@ -3,8 +3,9 @@ using System.Runtime.InteropServices;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// A nonempty string with room to grow, which makes <c>text += part</c> in a loop take linear time. Programs never see one: it is
-/// stored only in a variable that the compiler chose, and every read of that variable turns it into a string.
+/// A nonempty string with room to grow, which makes <c>text += part</c> in a loop take linear time. Programs never see
+/// one: it is stored only in a variable that the compiler chose, and every read of that variable turns it into a
+/// string.
 /// </summary>
 internal sealed class GrowingString(string head) : HeapObject(Classes.Object)
 {
@@ -18,7 +19,10 @@ internal sealed class GrowingString(string head) : HeapObject(Classes.Object)
 
     private int _tailBytes;
 
-    /// <summary>The surrogate pairs that end in the first code units of the tail. It is a cache: appending has paid for the scan.</summary>
+    /// <summary>
+    /// The surrogate pairs that end in the first code units of the tail. It is a cache: appending has paid for the
+    /// scan.
+    /// </summary>
     private (int Units, int Pairs) _counted;
 
     internal override long Size => 96 + _tail!.Length;
@@ -32,10 +36,12 @@ internal sealed class GrowingString(string head) : HeapObject(Classes.Object)
     public int Units => _head.Length + Tail.Length;
 
     /// <summary>Reads a variable, and replaces a growing string in it by a plain one.</summary>
-    public static Value Finish(ref Value variable, Meter meter) => variable.Ref is GrowingString growing ? variable = growing.Join(meter) : variable;
+    public static Value Finish(ref Value variable, Meter meter) =>
+        variable.Ref is GrowingString growing ? variable = growing.Join(meter) : variable;
 
     /// <summary>Reads a variable for the host, without changing the program's state.</summary>
-    public static Value Peek(Value variable, Meter payer) => variable.Ref is GrowingString growing ? growing.Copy(payer) : variable;
+    public static Value Peek(Value variable, Meter payer) =>
+        variable.Ref is GrowingString growing ? growing.Copy(payer) : variable;
 
     /// <summary>Returns the number of code points.</summary>
     [Amortized("Each code unit is scanned once, and appending it has paid for that.")]
@@ -43,7 +49,8 @@ internal sealed class GrowingString(string head) : HeapObject(Classes.Object)
     {
         ReadOnlySpan<char> tail = Tail;
         for (int offset = _counted.Units; offset < tail.Length; offset++)
-            if (char.IsLowSurrogate(tail[offset]) && char.IsHighSurrogate(offset > 0 ? tail[offset - 1] : _head[^1])) _counted.Pairs++;
+            if (char.IsLowSurrogate(tail[offset]) && char.IsHighSurrogate(offset > 0 ? tail[offset - 1] : _head[^1]))
+                _counted.Pairs++;
         _counted.Units = tail.Length;
         return meter.CodePoints.Length(_head) + tail.Length - _counted.Pairs;
     }
@@ -51,7 +58,8 @@ internal sealed class GrowingString(string head) : HeapObject(Classes.Object)
     public GrowingString Append(Meter meter, string part)
     {
         long end = _tailBytes + 2L * part.Length;
-        if (end > _tail!.Length) meter.Grow(ref _tail, Math.Max(end, _tail.Length + _tail.Length / 2L + 64));
+        if (end > _tail!.Length)
+            meter.Grow(ref _tail, Math.Max(end, _tail.Length + _tail.Length / 2L + 64));
         MemoryMarshal.AsBytes(part.AsSpan()).CopyTo(_tail.AsSpan(_tailBytes));
         _tailBytes = (int)end;
         return this;
@@ -64,19 +72,22 @@ internal sealed class GrowingString(string head) : HeapObject(Classes.Object)
         fields.Visit(ref _tailBytes);
     }
 
-    /// <summary>The result becomes the head, because a module variable is read through a copy and keeps this object.</summary>
+    /// <summary>
+    /// The result becomes the head, because a module variable is read through a copy and keeps this object.
+    /// </summary>
     private string Join(Meter meter)
     {
-        if (_tailBytes == 0) return _head;
+        if (_tailBytes == 0)
+            return _head;
         _head = Copy(meter);
         (_tail, _tailBytes, _counted) = ([], 0, default);
         return _head;
     }
 
-    private string Copy(Meter meter) => _tailBytes == 0 ? _head
-        : meter.NewString((long)_head.Length + Tail.Length, this, static (room, growing) =>
-        {
-            growing._head.CopyTo(room);
-            growing.Tail.CopyTo(room[growing._head.Length..]);
-        });
+    private string Copy(Meter meter) =>
+        _tailBytes == 0 ? _head : meter.NewString((long)_head.Length + Tail.Length, this, static (room, growing) =>
+            {
+                growing._head.CopyTo(room);
+                growing.Tail.CopyTo(room[growing._head.Length..]);
+            });
 }

@@ -3,8 +3,9 @@ namespace Iridium.Vm.Values;
 internal abstract partial class HashTable
 {
     /// <summary>
-    /// The keys of a dict display, with their hashes and chains. The next dict with the same keys takes these instead of hashing them
-    /// again. Adding so few short strings costs no fuel, so no price depends on whether there is a layout.
+    /// The keys of a dict display, with their hashes and chains. The next dict with the same keys takes these instead
+    /// of hashing them again. Adding so few short strings costs no fuel, so no price depends on whether there is a
+    /// layout.
     /// </summary>
     [Bounded("A layout has at most FreeSteps keys.")]
     internal sealed class Layout
@@ -21,7 +22,10 @@ internal abstract partial class HashTable
 
         /// <returns>Null unless the table is small, and is filled with short strings.</returns>
         public static Layout? Of(HashTable table) =>
-            table.Count <= FreeSteps && Array.TrueForAll(table._entries, static entry => entry.Key.Ref is string { Length: <= FreeLength }) ? new Layout(table) : null;
+            table.Count <= FreeSteps
+            && Array.TrueForAll(table._entries, static entry => entry.Key.Ref is string { Length: <= FreeLength })
+                ? new Layout(table)
+                : null;
 
         /// <summary>Fills an empty table that has room for exactly these keys.</summary>
         /// <param name="pairs">Keys and values in turn.</param>
@@ -29,9 +33,11 @@ internal abstract partial class HashTable
         public bool TryFill(HashTable table, ReadOnlySpan<Value> pairs)
         {
             (string Key, int Hash, int Next)[] keys = _keys;
-            if (table._seed != _seed) return false;
+            if (table._seed != _seed)
+                return false;
             for (int index = 0; index < keys.Length; index++)
-                if (!ReferenceEquals(pairs[2 * index].Ref, keys[index].Key)) return false;
+                if (!ReferenceEquals(pairs[2 * index].Ref, keys[index].Key))
+                    return false;
             for (int index = 0; index < keys.Length; index++)
             {
                 ref Entry entry = ref table._entries[index];

@@ -3,8 +3,8 @@ using System.Runtime.CompilerServices;
 namespace Iridium.Vm.Values;
 
 /// <remarks>
-/// Searches that cost no fuel, for the usual keys: integers, short strings, small tuples of those, and objects that equal only
-/// themselves. Every search begins here, so the engines' fast paths have the same price as the general code.
+/// Searches that cost no fuel, for the usual keys: integers, short strings, small tuples of those, and objects that
+/// equal only themselves. Every search begins here, so the engines' fast paths have the same price as the general code.
 /// </remarks>
 internal abstract partial class HashTable
 {
@@ -12,9 +12,12 @@ internal abstract partial class HashTable
     public const int Undecided = -2;
 
     /// <summary>The largest tuple, and the longest string in it, that is hashed and compared for free.</summary>
-    private const int FreeItems = 3, FreeItemLength = 24;
+    private const int FreeItems = 3,
+        FreeItemLength = 24;
 
-    /// <summary>In a large table, a string in a tuple and its counterpart in the entry can each miss the processor's caches.</summary>
+    /// <summary>
+    /// In a large table, a string in a tuple and its counterpart in the entry can each miss the processor's caches.
+    /// </summary>
     private const int FuelPerStringItem = 2;
 
     /// <returns>The index, -1 if the key is absent, or <see cref="Undecided"/>.</returns>
@@ -22,26 +25,41 @@ internal abstract partial class HashTable
     internal int FindFast(ref Value key) => Probe(key, meter: null, needsHash: false, out _);
 
     /// <summary>
-    /// Like <see cref="FindFast"/>, but first looks where the key was in the previous table, since records have the same keys in the
-    /// same order. No search in so small a table costs fuel, so the hint changes no price.
+    /// Like <see cref="FindFast"/>, but first looks where the key was in the previous table, since records have the
+    /// same keys in the same order. No search in so small a table costs fuel, so the hint changes no price.
     /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal int FindWithHint(string key, ref int hint)
     {
         int index = hint;
         bool isSmall = _used <= FreeSteps && key.Length <= FreeLength;
-        if (isSmall && (uint)index < (uint)_used && _entries[index].Key.Ref is string text && FastPaths.AreEqual(text, key)) return index;
-        if ((index = ProbeString(key, needsHash: false, out _)) >= 0 && isSmall) hint = index;
+        if (
+            isSmall
+            && (uint)index < (uint)_used
+            && _entries[index].Key.Ref is string text
+            && FastPaths.AreEqual(text, key)
+        )
+            return index;
+        if ((index = ProbeString(key, needsHash: false, out _)) >= 0 && isSmall)
+            hint = index;
         return index;
     }
 
-    /// <summary>Adds a key or replaces its value, if the search and any growth are free. Otherwise returns false with no change.</summary>
+    /// <summary>
+    /// Adds a key or replaces its value, if the search and any growth are free. Otherwise returns false with no change.
+    /// </summary>
     internal bool TryPutFast(Meter meter, ref Value key, Value item)
     {
         int index = Probe(key, meter: null, needsHash: true, out int hash);
-        if (index >= 0) FastPaths.Put(ref _entries[index].Item, item);
-        if (index != -1) return index >= 0;
-        if (_used == _entries.Length && (_used >= FreeSteps || Count != _used || !meter.HasRoom(EntryBytes * WithoutBuckets))) return false;
+        if (index >= 0)
+            FastPaths.Put(ref _entries[index].Item, item);
+        if (index != -1)
+            return index >= 0;
+        if (
+            _used == _entries.Length
+            && (_used >= FreeSteps || Count != _used || !meter.HasRoom(EntryBytes * WithoutBuckets))
+        )
+            return false;
         meter.BeginStep();
         AddFolded(meter, key, hash, item);
         return true;
@@ -53,7 +71,10 @@ internal abstract partial class HashTable
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private int Probe(Value key, Meter? meter, bool needsHash, out int hash)
     {
-        if (!key.IsInteger) return key.Ref is string text ? ProbeString(text, needsHash, out hash) : ProbeObject(key.Ref, meter, out hash);
+        if (!key.IsInteger)
+            return key.Ref is string text
+                ? ProbeString(text, needsHash, out hash)
+                : ProbeObject(key.Ref, meter, out hash);
         int index = FirstNearby(hash = Fold(PlainData.HashInteger(key.Bits)));
         return index < 0 || _entries[index].Key.IsInteger && _entries[index].Key.Bits == key.Bits ? index : Undecided;
     }
@@ -62,11 +83,14 @@ internal abstract partial class HashTable
     private int ProbeString(string key, bool needsHash, out int hash)
     {
         hash = 0;
-        if (key.Length > FreeLength) return Undecided;
+        if (key.Length > FreeLength)
+            return Undecided;
         int index = FindSame(key);
-        if (index >= 0 || index == -1 && !needsHash) return index;
+        if (index >= 0 || index == -1 && !needsHash)
+            return index;
         hash = Fold(PlainData.HashString(key, _seed));
-        if (index == -1) return index;
+        if (index == -1)
+            return index;
         index = FirstNearby(hash);
         return index < 0 || _entries[index].Key.Ref is string text && FastPaths.AreEqual(text, key) ? index : Undecided;
     }
@@ -77,12 +101,15 @@ internal abstract partial class HashTable
     [Bounded("A table without buckets has at most WithoutBuckets entries.")]
     private int FindSame(string key)
     {
-        if (_buckets is not null) return Undecided;
+        if (_buckets is not null)
+            return Undecided;
         ReadOnlySpan<Entry> entries = _entries.AsSpan(0, _used);
         for (int index = 0; index < entries.Length; index++)
         {
-            if (entries[index].Key.Ref is not string text) return Undecided;
-            if (FastPaths.AreEqual(text, key)) return index;
+            if (entries[index].Key.Ref is not string text)
+                return Undecided;
+            if (FastPaths.AreEqual(text, key))
+                return index;
         }
         return -1;
     }
@@ -90,10 +117,18 @@ internal abstract partial class HashTable
     private int ProbeObject(object? key, Meter? meter, out int hash)
     {
         hash = 0;
-        if (key is TupleObject tuple) return ProbeTuple(tuple, meter, out hash);
-        if (key is not InstanceObject instance) return Undecided;
-        if (instance.Class.Has(ClassTraits.HashByName)) return FindMember(instance);
-        if (instance.Identity == 0 || instance.Mark == Shared || instance.Payload.IsBound || instance.Class.Has(ClassTraits.Hash | ClassTraits.Unhashable))
+        if (key is TupleObject tuple)
+            return ProbeTuple(tuple, meter, out hash);
+        if (key is not InstanceObject instance)
+            return Undecided;
+        if (instance.Class.Has(ClassTraits.HashByName))
+            return FindMember(instance);
+        if (
+            instance.Identity == 0
+            || instance.Mark == Shared
+            || instance.Payload.IsBound
+            || instance.Class.Has(ClassTraits.Hash | ClassTraits.Unhashable)
+        )
             return Undecided;
         int index = FirstNearby(hash = Fold(instance.Identity));
         return index < 0 || _entries[index].Key.Ref == instance ? index : Undecided;
@@ -104,7 +139,8 @@ internal abstract partial class HashTable
     private int FindMember(InstanceObject member)
     {
         for (int index = 0; _used <= FreeSteps && index < _used; index++)
-            if (_entries[index].Key.Ref == member) return index;
+            if (_entries[index].Key.Ref == member)
+                return index;
         return Undecided;
     }
 
@@ -113,41 +149,55 @@ internal abstract partial class HashTable
     {
         hash = 0;
         ReadOnlySpan<Value> items = key.Items;
-        if (items.Length > FreeItems || key.Class.Has(ClassTraits.Hash | ClassTraits.Unhashable | ClassTraits.Equality)) return Undecided;
+        if (items.Length > FreeItems || key.Class.Has(ClassTraits.Hash | ClassTraits.Unhashable | ClassTraits.Equality))
+            return Undecided;
         var all = new CompoundHash(items.Length, isOrdered: true);
         foreach (Value item in items)
         {
-            if (item.IsInteger) all.Add(PlainData.HashInteger(item.Bits));
-            else if (item.Ref is not string { Length: <= FreeItemLength } text || meter is null && _used > FreeSteps) return Undecided;
+            if (item.IsInteger)
+                all.Add(PlainData.HashInteger(item.Bits));
+            else if (item.Ref is not string { Length: <= FreeItemLength } text || meter is null && _used > FreeSteps)
+                return Undecided;
             else
             {
-                if (_used > FreeSteps) meter!.Work(FuelPerStringItem);
+                if (_used > FreeSteps)
+                    meter!.Work(FuelPerStringItem);
                 all.Add(PlainData.HashString(text, _seed));
             }
         }
         int index = FirstNearby(hash = Fold(all.Finish()));
-        if (index < 0) return index;
-        if (_entries[index].Key.Ref is not TupleObject found || found.Count != items.Length || found.Shape != key.Shape) return Undecided;
+        if (index < 0)
+            return index;
+        if (_entries[index].Key.Ref is not TupleObject found || found.Count != items.Length || found.Shape != key.Shape)
+            return Undecided;
         ReadOnlySpan<Value> others = found.Items;
         for (int place = 0; place < items.Length; place++)
         {
-            if (items[place].Ref is string text ? others[place].Ref is not string other || !FastPaths.AreEqual(text, other)
-                : !others[place].IsInteger || others[place].Bits != items[place].Bits)
+            if (
+                items[place].Ref is string text
+                    ? others[place].Ref is not string other || !FastPaths.AreEqual(text, other)
+                    : !others[place].IsInteger || others[place].Bits != items[place].Bits
+            )
                 return Undecided;
         }
         return index;
     }
 
-    /// <summary>Returns the first entry with a hash, -1 if there is none, or <see cref="Undecided"/> if the chain is long enough to cost fuel.</summary>
+    /// <summary>
+    /// Returns the first entry with a hash, -1 if there is none, or <see cref="Undecided"/> if the chain is long enough
+    /// to cost fuel.
+    /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     [Bounded("It gives up after FreeSteps entries.")]
     private int FirstNearby(int hash)
     {
-        if (_buckets is not { } buckets) return Scan(0, hash);
+        if (_buckets is not { } buckets)
+            return Scan(0, hash);
         Entry[] entries = _entries;
         int index = buckets[hash & (buckets.Length - 1)] - 1;
         for (int steps = 0; index >= 0 && entries[index].Hash != hash; index = entries[index].Next - 1)
-            if (++steps >= FreeStepsInLarge && steps == FreeChain) return Undecided;
+            if (++steps >= FreeStepsInLarge && steps == FreeChain)
+                return Undecided;
         return index;
     }
 }

@@ -18,15 +18,18 @@ internal abstract partial class HashTable : HeapObject
     /// <summary>No search for a short string costs fuel in a table with at most this many entries in use.</summary>
     private const int FreeSteps = 16;
 
-    /// <summary>In a larger table, longer chains cost fuel: keys can be crafted to collide, and each step can miss the processor's caches.</summary>
+    /// <summary>
+    /// In a larger table, longer chains cost fuel: keys can be crafted to collide, and each step can miss the
+    /// processor's caches.
+    /// </summary>
     private const int FreeStepsInLarge = 4;
 
     /// <summary>Hashing a longer string costs fuel.</summary>
     private const int FreeLength = 63;
 
     /// <summary>
-    /// Strings that one bucket may hold. They come first in its chain, so a lookup by name needs no meter, whatever other keys
-    /// collide with it. Only keys crafted against the hash function reach this number.
+    /// Strings that one bucket may hold. They come first in its chain, so a lookup by name needs no meter, whatever
+    /// other keys collide with it. Only keys crafted against the hash function reach this number.
     /// </summary>
     private const int MaxStringsInBucket = 16;
 
@@ -49,7 +52,10 @@ internal abstract partial class HashTable : HeapObject
     /// <summary>The bytes charged for each entry.</summary>
     public const long EntryBytes = 48;
 
-    /// <summary>The fuel for each key that an operation on a whole collection looks up. A lookup can miss the processor's caches many times.</summary>
+    /// <summary>
+    /// The fuel for each key that an operation on a whole collection looks up. A lookup can miss the processor's caches
+    /// many times.
+    /// </summary>
     public const long LookupFuel = 3;
 
     public int Count { get; private set; }
@@ -90,20 +96,29 @@ internal abstract partial class HashTable : HeapObject
     /// <exception cref="ProgramError">The key is unhashable.</exception>
     public bool TryFind(Meter meter, Value key, out int index)
     {
-        if ((index = Probe(key, meter, needsHash: false, out _)) != Undecided) return true;
+        if ((index = Probe(key, meter, needsHash: false, out _)) != Undecided)
+            return true;
         index = -1;
-        if (!PlainData.TryHash(meter, key, _seed, out long hash)) return false;
+        if (!PlainData.TryHash(meter, key, _seed, out long hash))
+            return false;
         return TryFind(meter, key, Fold(hash), out index);
     }
 
-    /// <summary>Like <see cref="TryFind(Meter, Value, out int)"/>, for a key of another table, whose hash is known.</summary>
+    /// <summary>
+    /// Like <see cref="TryFind(Meter, Value, out int)"/>, for a key of another table, whose hash is known.
+    /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal bool TryFindFrom(Meter meter, HashTable other, int place, out int index)
     {
         ref Entry entry = ref other._entries[place];
-        if (other._seed != _seed) return TryFind(meter, entry.Key, out index);
+        if (other._seed != _seed)
+            return TryFind(meter, entry.Key, out index);
         index = FirstNearby(entry.Hash);
-        return index == -1 || index >= 0 && entry.Key.Ref is string { Length: <= FreeLength } text && _entries[index].Key.Ref is string found && FastPaths.AreEqual(text, found)
+        return index == -1
+            || index >= 0
+                && entry.Key.Ref is string { Length: <= FreeLength } text
+                && _entries[index].Key.Ref is string found
+                && FastPaths.AreEqual(text, found)
             || TryFind(meter, entry.Key, entry.Hash, out index);
     }
 
@@ -111,7 +126,8 @@ internal abstract partial class HashTable : HeapObject
 
     /// <summary>Returns the index of a string key, or -1.</summary>
     [Bounded("The key is a name from source code, or its length was charged for on entry, as by NativeCall.Name.")]
-    public int Find(string key) => FindSame(key) is >= -1 and var same ? same : Find(key, PlainData.HashString(key, _seed));
+    public int Find(string key) =>
+        FindSame(key) is >= -1 and var same ? same : Find(key, PlainData.HashString(key, _seed));
 
     /// <summary>The same for a key that has been hashed with <see cref="Seed"/>.</summary>
     [Bounded("It compares the key with at most MaxStringsInBucket others.")]
@@ -121,19 +137,28 @@ internal abstract partial class HashTable : HeapObject
         if (_buckets is null)
         {
             int found = Scan(0, hash);
-            while (found >= 0 && _entries[found].Key.String != key) found = Scan(found + 1, hash);
+            while (found >= 0 && _entries[found].Key.String != key)
+                found = Scan(found + 1, hash);
             return found;
         }
-        for (int index = BucketOf(hash) - 1; index >= 0 && _entries[index].Key.Ref is string text; index = _entries[index].Next - 1)
-            if (_entries[index].Hash == hash && text == key) return index;
+        for (
+            int index = BucketOf(hash) - 1;
+            index >= 0 && _entries[index].Key.Ref is string text;
+            index = _entries[index].Next - 1
+        )
+            if (_entries[index].Hash == hash && text == key)
+                return index;
         return -1;
     }
 
-    /// <summary>Returns an upper bound of the links that <see cref="Find(string)"/> follows, which is exact for a small table.</summary>
+    /// <summary>
+    /// Returns an upper bound of the links that <see cref="Find(string)"/> follows, which is exact for a small table.
+    /// </summary>
     [Bounded("It reads at most 64 buckets of MaxStringsInBucket strings.")]
     internal int FindLongestStringChain()
     {
-        if (_buckets is not { Length: <= 64 } buckets) return _buckets is null ? 0 : MaxStringsInBucket;
+        if (_buckets is not { Length: <= 64 } buckets)
+            return _buckets is null ? 0 : MaxStringsInBucket;
         int longest = 0;
         for (int bucket = 0; bucket < buckets.Length; bucket++)
         {
@@ -150,10 +175,12 @@ internal abstract partial class HashTable : HeapObject
     public int FindHash(Meter meter, long hash, int after)
     {
         int folded = Fold(hash);
-        if (_buckets is null) return Scan(after + 1, folded);
+        if (_buckets is null)
+            return Scan(after + 1, folded);
         int index = (after < 0 ? _buckets[folded & (_buckets.Length - 1)] : _entries[after].Next) - 1;
         for (int steps = 0; index >= 0 && _entries[index].Hash != folded; index = _entries[index].Next - 1)
-            if (++steps > FreeChain) meter.Work(1);
+            if (++steps > FreeChain)
+                meter.Work(1);
         return index;
     }
 
@@ -162,12 +189,15 @@ internal abstract partial class HashTable : HeapObject
     public void RemoveAt(Meter meter, int index)
     {
         ref Entry entry = ref _entries[index];
-        if (_buckets is not null) Unlink(meter, index, entry.Hash);
+        if (_buckets is not null)
+            Unlink(meter, index, entry.Hash);
         entry = default;
         Count--;
-        if (Count == 0) Start = _used = 0;
+        if (Count == 0)
+            Start = _used = 0;
         int span = _used - Start;
-        while (_used > 0 && !_entries[_used - 1].Key.IsBound) _used--;
+        while (_used > 0 && !_entries[_used - 1].Key.IsBound)
+            _used--;
         SkipDeletedEntries();
         meter.Work((span - (_used - Start)) / 64);
     }
@@ -175,7 +205,8 @@ internal abstract partial class HashTable : HeapObject
     /// <summary>Makes the entry at an index the last one.</summary>
     public void MoveToEnd(Meter meter, int index)
     {
-        if (index == _used - 1) return;
+        if (index == _used - 1)
+            return;
         Entry entry = _entries[index];
         RemoveAt(meter, index);
         AddFolded(meter, entry.Key, entry.Hash, entry.Item);
@@ -184,16 +215,20 @@ internal abstract partial class HashTable : HeapObject
     /// <summary>Makes the last entry the first one. The table must not be empty.</summary>
     public void MoveLastToFront(Meter meter)
     {
-        if (Count == 1) return;
-        if (Start == 0) MakeRoomInFront(meter);
+        if (Count == 1)
+            return;
+        if (Start == 0)
+            MakeRoomInFront(meter);
         Entry entry = _entries[_used - 1];
         RemoveAt(meter, _used - 1);
         entry.Next = 0;
         if (_buckets is not null)
         {
-            // A restored table links its entries in order, which puts the first one last among the strings, or among the other keys.
+            // A restored table links its entries in order, which puts the first one last among the strings, or among
+            // the other keys.
             ref int link = ref LinkAfterStrings(entry.Hash, out _);
-            for (; entry.Key.Ref is not string && link != 0; link = ref _entries[link - 1].Next) meter.Work(1);
+            for (; entry.Key.Ref is not string && link != 0; link = ref _entries[link - 1].Next)
+                meter.Work(1);
             (entry.Next, link) = (link, Start);
         }
         _entries[--Start] = entry;
@@ -208,11 +243,14 @@ internal abstract partial class HashTable : HeapObject
         meter.Take(EntryBytes * (capacity - _entries.Length));
         meter.Work(capacity / 2);
         var entries = new Entry[capacity];
-        int start = (capacity - Count) / 2, used = start;
+        int start = (capacity - Count) / 2,
+            used = start;
         for (int index = 0; index < _used; index++)
-            if (_entries[index].Key.IsBound) entries[used++] = _entries[index];
+            if (_entries[index].Key.IsBound)
+                entries[used++] = _entries[index];
         (_entries, Start, _used) = (entries, start, used);
-        if (capacity > WithoutBuckets) Index();
+        if (capacity > WithoutBuckets)
+            Index();
     }
 
     public void Clear()
@@ -229,7 +267,9 @@ internal abstract partial class HashTable : HeapObject
         (Start, _hasLinkedStrings) = (other.Start, other._hasLinkedStrings);
     }
 
-    /// <summary>Replaces the stored hashes. Entries keep their positions, even if their keys have become equal.</summary>
+    /// <summary>
+    /// Replaces the stored hashes. Entries keep their positions, even if their keys have become equal.
+    /// </summary>
     /// <param name="hashOf">Returns the hash of the key at an index, or null to keep the stored one.</param>
     /// <returns>Whether any hash has changed.</returns>
     [ChargedByCaller("The number of entries.")]
@@ -238,11 +278,13 @@ internal abstract partial class HashTable : HeapObject
         bool hasChanged = false;
         for (int index = 0; index < _used; index++)
         {
-            if (!IsAt(index) || hashOf(index) is not { } hash || !IsAt(index) || _entries[index].Hash == Fold(hash)) continue;
+            if (!IsAt(index) || hashOf(index) is not { } hash || !IsAt(index) || _entries[index].Hash == Fold(hash))
+                continue;
             _entries[index].Hash = Fold(hash);
             hasChanged = true;
         }
-        if (hasChanged && _buckets is not null) Index();
+        if (hasChanged && _buckets is not null)
+            Index();
         return hasChanged;
     }
 
@@ -272,17 +314,22 @@ internal abstract partial class HashTable : HeapObject
         fields.Visit(ref _used);
         fields.Visit(ref count);
         Count = count;
-        if (fields.IsReading) _entries = new Entry[fields.ValidateLength(capacity, _used)];
+        if (fields.IsReading)
+            _entries = new Entry[fields.ValidateLength(capacity, _used)];
         foreach (ref Entry entry in _entries.AsSpan(0, _used))
         {
             fields.Visit(ref entry.Key);
-            if (!entry.Key.IsBound) continue;
+            if (!entry.Key.IsBound)
+                continue;
             fields.Visit(ref entry.Hash);
-            if (this is DictObject) fields.Visit(ref entry.Item);
+            if (this is DictObject)
+                fields.Visit(ref entry.Item);
         }
-        if (!fields.IsReading) return;
+        if (!fields.IsReading)
+            return;
         SkipDeletedEntries();
-        if (capacity > WithoutBuckets) Index();
+        if (capacity > WithoutBuckets)
+            Index();
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -298,9 +345,17 @@ internal abstract partial class HashTable : HeapObject
     private protected bool TryPut(Meter meter, Value key, Value item, bool replace)
     {
         int index = Probe(key, meter, needsHash: true, out int hash);
-        if (index == Undecided && !(PlainData.TryHash(meter, key, _seed, out long full) && TryFind(meter, key, hash = Fold(full), out index))) return false;
-        if (index < 0) AddFolded(meter, key, hash, item);
-        else if (replace) FastPaths.Put(ref _entries[index].Item, item);
+        if (
+            index == Undecided
+            && !(
+                PlainData.TryHash(meter, key, _seed, out long full) && TryFind(meter, key, hash = Fold(full), out index)
+            )
+        )
+            return false;
+        if (index < 0)
+            AddFolded(meter, key, hash, item);
+        else if (replace)
+            FastPaths.Put(ref _entries[index].Item, item);
         return true;
     }
 
@@ -308,27 +363,39 @@ internal abstract partial class HashTable : HeapObject
     [Prepaid("It takes the size of the entries.")]
     internal void Reserve(Meter meter, int capacity)
     {
-        if (_used > 0 || capacity <= _entries.Length) return;
+        if (_used > 0 || capacity <= _entries.Length)
+            return;
         meter.Take(EntryBytes * (capacity - _entries.Length));
         _entries = new Entry[capacity];
-        if (capacity > WithoutBuckets) Index();
+        if (capacity > WithoutBuckets)
+            Index();
     }
 
-    /// <summary>Fills a new table with the entries of another, which is much faster than adding them one by one.</summary>
+    /// <summary>
+    /// Fills a new table with the entries of another, which is much faster than adding them one by one.
+    /// </summary>
     /// <param name="room">The number of keys that will be added next.</param>
     /// <returns>False, with no change, if this table is not new or the other is mostly empty.</returns>
     [Prepaid("It takes the size of the entries, which includes their buckets.")]
     internal bool TryCopyFrom(Meter meter, HashTable other, int room = 0)
     {
-        if (_entries.Length > 0 || other._used != other.Count || other.Count * 2 < other._entries.Length || _seed != other._seed || GetType() != other.GetType())
+        if (
+            _entries.Length > 0
+            || other._used != other.Count
+            || other.Count * 2 < other._entries.Length
+            || _seed != other._seed
+            || GetType() != other.GetType()
+        )
             return false;
         int capacity = Math.Max(other._entries.Length, other.Count + room);
         meter.Take(EntryBytes * capacity);
         _entries = new Entry[capacity];
         other._entries.AsSpan(0, other._used).CopyTo(_entries);
         (_used, Count, _hasLinkedStrings) = (other._used, other.Count, other._hasLinkedStrings);
-        if (capacity <= other._buckets?.Length) _buckets = [.. other._buckets];
-        else if (capacity > WithoutBuckets) Index();
+        if (capacity <= other._buckets?.Length)
+            _buckets = [.. other._buckets];
+        else if (capacity > WithoutBuckets)
+            Index();
         return true;
     }
 
@@ -338,13 +405,18 @@ internal abstract partial class HashTable : HeapObject
         int at = buckets is null ? Scan(0, hash) : buckets[hash & (buckets.Length - 1)] - 1;
         for (int steps = 1; at >= 0; steps++, at = buckets is null ? Scan(at + 1, hash) : entries[at].Next - 1)
         {
-            if (steps > FreeChain) meter.Work(1);
-            if (entries[at].Hash != hash) continue;
+            if (steps > FreeChain)
+                meter.Work(1);
+            if (entries[at].Hash != hash)
+                continue;
             index = at;
-            if (!PlainData.TryEquals(meter, entries[at].Key, key, out bool equal)) return false;
-            if (equal) return true;
+            if (!PlainData.TryEquals(meter, entries[at].Key, key, out bool equal))
+                return false;
+            if (equal)
+                return true;
             // Only crafted keys often have equal hashes, and comparing short ones is otherwise free.
-            if (_used > FreeSteps || key.Ref is not string) meter.Work(2);
+            if (_used > FreeSteps || key.Ref is not string)
+                meter.Work(2);
         }
         index = -1;
         return true;
@@ -356,24 +428,28 @@ internal abstract partial class HashTable : HeapObject
     [Amortized("Each deleted entry is skipped once.")]
     private void SkipDeletedEntries()
     {
-        while (Start < _used && !_entries[Start].Key.IsBound) Start++;
+        while (Start < _used && !_entries[Start].Key.IsBound)
+            Start++;
     }
 
     [Bounded("A table without buckets has at most WithoutBuckets entries.")]
     private int Scan(int index, int hash)
     {
         for (; index < _used; index++)
-            if (_entries[index].Hash == hash && _entries[index].Key.IsBound) return index;
+            if (_entries[index].Hash == hash && _entries[index].Key.IsBound)
+                return index;
         return -1;
     }
 
     private void AddFolded(Meter meter, Value key, int hash, Value item)
     {
-        if (_used == _entries.Length) MakeRoom(meter);
+        if (_used == _entries.Length)
+            MakeRoom(meter);
         if (_buckets is not null && key.Ref is string)
         {
             LinkAfterStrings(hash, out int strings);
-            if (strings >= MaxStringsInBucket) throw new WorkLimitException();
+            if (strings >= MaxStringsInBucket)
+                throw new WorkLimitException();
         }
         int index = _used++;
         ref Entry entry = ref _entries[index];
@@ -381,26 +457,33 @@ internal abstract partial class HashTable : HeapObject
         FastPaths.Initialize(ref entry.Item, item);
         entry.Hash = hash;
         Count++;
-        if (_buckets is not null) Link(index);
+        if (_buckets is not null)
+            Link(index);
     }
 
     /// <summary>Compacts the table if many entries are deleted; otherwise enlarges it.</summary>
     [Prepaid("It charges for the growth and for each entry.")]
     private void MakeRoom(Meter meter)
     {
-        // Many records have a few more than eight keys, and programs keep many records. A presized table joins the same steps.
-        int larger = _used is >= WithoutBuckets and < 12 ? 12 : (int)System.Numerics.BitOperations.RoundUpToPowerOf2((uint)_used + 1);
+        // Many records have a few more than eight keys, and programs keep many records. A presized table joins the same
+        // steps.
+        int larger = _used is >= WithoutBuckets and < 12
+            ? 12
+            : (int)System.Numerics.BitOperations.RoundUpToPowerOf2((uint)_used + 1);
         int capacity = Math.Max(4, Count <= _used / 2 ? _used : larger);
         meter.Take(EntryBytes * (capacity - _entries.Length));
         meter.Work(_used / 16 * 8);
         var entries = new Entry[capacity];
         int used = Count == _used ? _used : 0;
-        if (used > 0) _entries.AsSpan(0, used).CopyTo(entries);
+        if (used > 0)
+            _entries.AsSpan(0, used).CopyTo(entries);
         for (int index = used; index < _used; index++)
-            if (_entries[index].Key.IsBound) entries[used++] = _entries[index];
+            if (_entries[index].Key.IsBound)
+                entries[used++] = _entries[index];
         _entries = entries;
         (Start, _used) = (0, used);
-        if (capacity > WithoutBuckets) Index();
+        if (capacity > WithoutBuckets)
+            Index();
     }
 
     [ChargedByCaller("The capacity.")]
@@ -408,7 +491,8 @@ internal abstract partial class HashTable : HeapObject
     {
         _buckets = new int[(int)System.Numerics.BitOperations.RoundUpToPowerOf2((uint)_entries.Length)];
         for (int index = 0; index < _used; index++)
-            if (_entries[index].Key.IsBound) Link(index);
+            if (_entries[index].Key.IsBound)
+                Link(index);
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -416,7 +500,9 @@ internal abstract partial class HashTable : HeapObject
     {
         ref Entry entry = ref _entries[index];
         bool isString = entry.Key.Ref is string;
-        ref int link = ref isString || !_hasLinkedStrings ? ref BucketOf(entry.Hash) : ref LinkAfterStrings(entry.Hash, out _);
+        ref int link = ref isString || !_hasLinkedStrings
+            ? ref BucketOf(entry.Hash)
+            : ref LinkAfterStrings(entry.Hash, out _);
         _hasLinkedStrings |= isString;
         entry.Next = link;
         link = index + 1;
@@ -427,7 +513,8 @@ internal abstract partial class HashTable : HeapObject
     private ref int LinkAfterStrings(int hash, out int strings)
     {
         ref int link = ref BucketOf(hash);
-        for (strings = 0; link != 0 && _entries[link - 1].Key.Ref is string; strings++) link = ref _entries[link - 1].Next;
+        for (strings = 0; link != 0 && _entries[link - 1].Key.Ref is string; strings++)
+            link = ref _entries[link - 1].Next;
         return ref link;
     }
 
@@ -435,7 +522,8 @@ internal abstract partial class HashTable : HeapObject
     {
         ref int link = ref BucketOf(hash);
         for (int steps = 0; link - 1 != index; link = ref _entries[link - 1].Next)
-            if (++steps > FreeChain) meter.Work(1);
+            if (++steps > FreeChain)
+                meter.Work(1);
         link = _entries[index].Next;
     }
 

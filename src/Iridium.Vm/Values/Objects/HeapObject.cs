@@ -40,27 +40,33 @@ public abstract class HeapObject
     /// <summary>The object's shallow size in bytes.</summary>
     internal virtual long Size => 56;
 
-    /// <summary>The result of the built-in <c>__len__</c> if it needs neither fuel nor a lookup; otherwise -1.</summary>
+    /// <summary>
+    /// The result of the built-in <c>__len__</c> if it needs neither fuel nor a lookup; otherwise -1.
+    /// </summary>
     internal virtual int PlainLength => -1;
 
     /// <summary>The result of <see cref="CompareFreely"/> if the general comparison must decide.</summary>
     internal const int Unordered = 2;
 
-    /// <summary>Compares with an object of the same built-in type, if that takes a few instructions and has no side effect.</summary>
+    /// <summary>
+    /// Compares with an object of the same built-in type, if that takes a few instructions and has no side effect.
+    /// </summary>
     /// <returns>-1, 0, 1 or <see cref="Unordered"/>.</returns>
     internal virtual int CompareFreely(HeapObject other) => Unordered;
 
-    /// <summary>For an iterator, the number of items that it has left if that is known without iterating; otherwise 0.</summary>
+    /// <summary>
+    /// For an iterator, the number of items that it has left if that is known without iterating; otherwise 0.
+    /// </summary>
     internal virtual long KnownItems => 0;
 
     /// <summary>Gets both items of an iterator's next tuple, without creating it.</summary>
-    /// <returns>False, with no change, unless this is an iterator and taking the pair is free and cannot fail.</returns>
+    /// <returns>
+    /// False, with no change, unless this is an iterator and taking the pair is free and cannot fail.
+    /// </returns>
     internal virtual bool TryTakePair(Meter meter, ref Value first, ref Value second) => false;
 
     /// <summary>Visits every field except the type and the attributes, in a fixed order.</summary>
-    internal virtual void Visit(IFieldVisitor fields)
-    {
-    }
+    internal virtual void Visit(IFieldVisitor fields) { }
 
     /// <inheritdoc/>
     public override string ToString() => $"<{Class.Name} object>";

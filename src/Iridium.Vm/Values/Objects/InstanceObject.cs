@@ -8,7 +8,9 @@ namespace Iridium.Vm.Values;
 /// </summary>
 internal sealed class InstanceObject : HeapObject
 {
-    /// <summary>It includes part of a <see cref="Shape"/>, because no charge may depend on whether an instance shares its shape.</summary>
+    /// <summary>
+    /// It includes part of a <see cref="Shape"/>, because no charge may depend on whether an instance shares its shape.
+    /// </summary>
     private const long EmptyBytes = 80;
 
     internal Value[] Slots;
@@ -20,7 +22,8 @@ internal sealed class InstanceObject : HeapObject
         : base(@class)
     {
         Slots = @class.SlotCount == 0 ? [] : new Value[@class.SlotCount];
-        if (payload.IsBound) _payload = new StrongBox<Value>(payload);
+        if (payload.IsBound)
+            _payload = new StrongBox<Value>(payload);
     }
 
     /// <summary>
@@ -54,19 +57,27 @@ internal sealed class InstanceObject : HeapObject
     /// <summary>Returns an instance attribute, or an unbound value. Class members are not searched.</summary>
     public Value GetAttribute(string name)
     {
-        if (Shape.IsOpen) return TableFor(Attributes!, ref name).Get(name);
+        if (Shape.IsOpen)
+            return TableFor(Attributes!, ref name).Get(name);
         int slot = Shape.Find(name);
         return slot >= 0 ? Slots[slot] : default;
     }
 
-    /// <summary>Like <see cref="SetAttribute"/>, for a name that a program may have computed. No count includes the names in a shape.</summary>
+    /// <summary>
+    /// Like <see cref="SetAttribute"/>, for a name that a program may have computed. No count includes the names in a
+    /// shape.
+    /// </summary>
     internal void SetComputedAttribute(ValueMachine machine, string name, Value value)
     {
-        if (!CodePoints.IsShared(name) && Shape.Find(name) < 0 && machine.Program.NumberOf(name) == -1) ToDictionary(machine.Meter);
+        if (!CodePoints.IsShared(name) && Shape.Find(name) < 0 && machine.Program.NumberOf(name) == -1)
+            ToDictionary(machine.Meter);
         SetAttribute(machine.Meter, name, value);
     }
 
-    /// <summary>Sets or adds an instance attribute, bypassing the class's descriptors. The name must be one of the image's strings.</summary>
+    /// <summary>
+    /// Sets or adds an instance attribute, bypassing the class's descriptors. The name must be one of the image's
+    /// strings.
+    /// </summary>
     [Prepaid("It takes the size of the new slots.")]
     public void SetAttribute(Meter meter, string name, Value value)
     {
@@ -74,7 +85,8 @@ internal sealed class InstanceObject : HeapObject
         {
             DictObject table = TableFor(ToDictionary(meter), ref name);
             // A slot's key is a new string.
-            if (table != Attributes) meter.Take(ValueMachine.StringBytes(name.Length));
+            if (table != Attributes)
+                meter.Take(ValueMachine.StringBytes(name.Length));
             table.Set(meter, name, value);
             return;
         }
@@ -97,7 +109,8 @@ internal sealed class InstanceObject : HeapObject
     /// <returns>False if the attribute does not exist.</returns>
     internal bool RemoveAttribute(Meter meter, string name)
     {
-        if (!GetAttribute(name).IsBound) return false;
+        if (!GetAttribute(name).IsBound)
+            return false;
         DictObject attributes = TableFor(ToDictionary(meter), ref name);
         attributes.RemoveAt(meter, attributes.Find(name));
         return true;
@@ -105,10 +118,12 @@ internal sealed class InstanceObject : HeapObject
 
     internal DictObject ToDictionary(Meter meter)
     {
-        if (Attributes is { } known) return known;
+        if (Attributes is { } known)
+            return known;
         var attributes = new DictObject(meter);
         string[] names = Shape.Names;
-        for (int slot = 0; slot < names.Length; slot++) attributes.Set(meter, names[slot], Slots[slot]);
+        for (int slot = 0; slot < names.Length; slot++)
+            attributes.Set(meter, names[slot], Slots[slot]);
         Attributes = attributes;
         return attributes;
     }
@@ -121,12 +136,14 @@ internal sealed class InstanceObject : HeapObject
     internal DictObject ToDictionaryWithoutSlots(Meter meter)
     {
         DictObject attributes = ToDictionary(meter);
-        if (attributes.Attributes is not null || !Class.HasSlots) return attributes;
+        if (attributes.Attributes is not null || !Class.HasSlots)
+            return attributes;
         attributes.Attributes = new DictObject(meter);
         meter.Work((long)attributes.End * Class.Mro.Length);
         for (int index = 0; index < attributes.End; index++)
         {
-            if (!attributes.IsAt(index) || attributes.KeyAt(index).String is not { } name || !IsSlot(name)) continue;
+            if (!attributes.IsAt(index) || attributes.KeyAt(index).String is not { } name || !IsSlot(name))
+                continue;
             meter.Take(ValueMachine.StringBytes(name.Length + 1));
             attributes.Attributes.Set(meter, $".{name}", attributes.ItemAt(index));
             attributes.RemoveAt(meter, index);
@@ -137,12 +154,14 @@ internal sealed class InstanceObject : HeapObject
     [Bounded("Only a name of at most MemberObject.MaxNameLength characters is copied.")]
     private DictObject TableFor(DictObject attributes, ref string name)
     {
-        if (attributes.Attributes is not { } slots || !IsSlot(name)) return attributes;
+        if (attributes.Attributes is not { } slots || !IsSlot(name))
+            return attributes;
         name = $".{name}";
         return slots;
     }
 
-    private bool IsSlot(string name) => name.Length <= MemberObject.MaxNameLength && Class.FindUserMember(name).Ref is MemberObject;
+    private bool IsSlot(string name) =>
+        name.Length <= MemberObject.MaxNameLength && Class.FindUserMember(name).Ref is MemberObject;
 
     internal override long Size => EmptyBytes + 16 * Slots.Length;
 
@@ -155,7 +174,8 @@ internal sealed class InstanceObject : HeapObject
         }
         Value payload = Payload;
         fields.Visit(ref payload);
-        if (payload.IsBound) (_payload ??= new StrongBox<Value>()).Value = payload;
+        if (payload.IsBound)
+            (_payload ??= new StrongBox<Value>()).Value = payload;
         // The visitor has already handled the shape.
         fields.Visit(ref Slots, Shape.IsOpen ? 1 : Shape.Count);
     }

@@ -12,7 +12,9 @@ internal enum Instantiation : byte
     /// <summary>The class inherits <c>__new__</c> from <c>object</c>.</summary>
     Object,
 
-    /// <summary>The class inherits <c>__new__</c> from <c>dict</c>, and its <c>__init__</c> is a Python function.</summary>
+    /// <summary>
+    /// The class inherits <c>__new__</c> from <c>dict</c>, and its <c>__init__</c> is a Python function.
+    /// </summary>
     Dict,
 
     /// <summary>The class inherits <c>__new__</c> from <c>BaseException</c>.</summary>

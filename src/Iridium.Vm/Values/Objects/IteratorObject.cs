@@ -5,10 +5,24 @@ namespace Iridium.Vm.Values;
 /// <summary>The kind of collection that an <see cref="IteratorObject"/> iterates over.</summary>
 internal enum IteratorKind : byte
 {
-    List, Tuple, String, Range, Bytes, ByteArray, Keys, Items, Pairs, Members,
+    List,
+    Tuple,
+    String,
+    Range,
+    Bytes,
+    ByteArray,
+    Keys,
+    Items,
+    Pairs,
+    Members,
 
     /// <summary>From the last item to the first.</summary>
-    ReversedList, ReversedTuple, ReversedString, ReversedKeys, ReversedItems, ReversedPairs,
+    ReversedList,
+    ReversedTuple,
+    ReversedString,
+    ReversedKeys,
+    ReversedItems,
+    ReversedPairs,
 }
 
 /// <summary>An iterator over built-in data, which the VM advances without a call.</summary>
@@ -33,10 +47,23 @@ internal sealed class IteratorObject : HeapObject
     [
         .. new[]
         {
-            "list_iterator", "tuple_iterator", "str_iterator", "range_iterator", "bytes_iterator", "bytearray_iterator",
-            "dict_keyiterator", "dict_valueiterator", "dict_itemiterator", "set_iterator",
-            "list_reverseiterator", "tuple_reverseiterator", "str_reverseiterator",
-            "dict_reversekeyiterator", "dict_reversevalueiterator", "dict_reverseitemiterator", "str_ascii_iterator",
+            "list_iterator",
+            "tuple_iterator",
+            "str_iterator",
+            "range_iterator",
+            "bytes_iterator",
+            "bytearray_iterator",
+            "dict_keyiterator",
+            "dict_valueiterator",
+            "dict_itemiterator",
+            "set_iterator",
+            "list_reverseiterator",
+            "tuple_reverseiterator",
+            "str_reverseiterator",
+            "dict_reversekeyiterator",
+            "dict_reversevalueiterator",
+            "dict_reverseitemiterator",
+            "str_ascii_iterator",
         }.Select(name => new ClassObject(name, @base: Classes.Iterator)),
     ];
 
@@ -48,7 +75,10 @@ internal sealed class IteratorObject : HeapObject
     public IteratorObject(IteratorKind kind, Value source)
         : base(Shapes[(int)kind]) => Start(kind, source);
 
-    /// <summary>Whether no program can hold a reference to the iterator. A restored one never says so, which only costs an allocation.</summary>
+    /// <summary>
+    /// Whether no program can hold a reference to the iterator. A restored one never says so, which only costs an
+    /// allocation.
+    /// </summary>
     internal bool IsReusable;
 
     public IteratorKind Kind;
@@ -57,7 +87,8 @@ internal sealed class IteratorObject : HeapObject
     public Value Source;
 
     /// <summary>Creates an iterator over built-in data, or returns null for any other value.</summary>
-    public static IteratorObject? Over(Value value) => TryClassify(ref value, out IteratorKind kind) ? new IteratorObject(kind, value) : null;
+    public static IteratorObject? Over(Value value) =>
+        TryClassify(ref value, out IteratorKind kind) ? new IteratorObject(kind, value) : null;
 
     /// <summary>Finds out how to iterate over built-in data. A view is replaced by its dict.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -77,7 +108,8 @@ internal sealed class IteratorObject : HeapObject
             ByteArrayObject => IteratorKind.ByteArray,
             _ => None,
         };
-        if (source.Ref is DictViewObject { Dict: var dict }) source = dict;
+        if (source.Ref is DictViewObject { Dict: var dict })
+            source = dict;
         return kind != None;
     }
 
@@ -85,12 +117,17 @@ internal sealed class IteratorObject : HeapObject
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal void Start(IteratorKind kind, Value source)
     {
-        if (kind != Kind) Shape = Shapes[(int)kind];
+        if (kind != Kind)
+            Shape = Shapes[(int)kind];
         (Kind, Source, Position, Expected, Step) = (kind, source, 0, 0, 0);
-        if (kind <= IteratorKind.String) return;
-        if (source.Table is { } table) Expected = table.Count;
-        if (source.Ref is RangeObject range) (Position, Expected, Step) = (range.Start, range.Count, range.Step);
-        if (kind >= IteratorKind.ReversedList) Position = source.String?.Length ?? source.Table?.End ?? Math.Max(0, source.Object?.PlainLength ?? 0);
+        if (kind <= IteratorKind.String)
+            return;
+        if (source.Table is { } table)
+            Expected = table.Count;
+        if (source.Ref is RangeObject range)
+            (Position, Expected, Step) = (range.Start, range.Count, range.Step);
+        if (kind >= IteratorKind.ReversedList)
+            Position = source.String?.Length ?? source.Table?.End ?? Math.Max(0, source.Object?.PlainLength ?? 0);
     }
 
     /// <summary>Gets the next item and charges for anything it allocates. Returns false at the end.</summary>
@@ -103,32 +140,39 @@ internal sealed class IteratorObject : HeapObject
             case ListObject list:
                 if (Kind == IteratorKind.ReversedList)
                 {
-                    if (--Position < 0 || Position >= list.Count) break;
+                    if (--Position < 0 || Position >= list.Count)
+                        break;
                     item = list[(int)Position];
                     return true;
                 }
-                if (Position >= list.Count) break;
+                if (Position >= list.Count)
+                    break;
                 item = list[(int)Position++];
                 return true;
             case TupleObject tuple:
-                if (Kind == IteratorKind.ReversedTuple && --Position < 0 || Position >= tuple.Count) break;
+                if (Kind == IteratorKind.ReversedTuple && --Position < 0 || Position >= tuple.Count)
+                    break;
                 item = tuple[(int)Position];
-                if (Kind == IteratorKind.Tuple) Position++;
+                if (Kind == IteratorKind.Tuple)
+                    Position++;
                 return true;
             case string text:
                 return TryNextCharacter(meter, text, out item);
             case RangeObject:
-                if (Expected <= 0) return false;
+                if (Expected <= 0)
+                    return false;
                 Expected--;
                 item = Position;
                 Position += Step;
                 return true;
             case BytesObject bytes:
-                if (Position >= bytes.Count) break;
+                if (Position >= bytes.Count)
+                    break;
                 item = (long)bytes.Bytes[(int)Position++];
                 return true;
             case ByteArrayObject bytes:
-                if (Position >= bytes.Count) break;
+                if (Position >= bytes.Count)
+                    break;
                 item = (long)bytes.Bytes[(int)Position++];
                 return true;
             case DictObject or SetObject:
@@ -138,17 +182,28 @@ internal sealed class IteratorObject : HeapObject
         return false;
     }
 
-    internal IteratorObject Copy() => new(Kind, Source) { Position = Position, Expected = Expected, Step = Step };
+    internal IteratorObject Copy() =>
+        new(Kind, Source)
+        {
+            Position = Position,
+            Expected = Expected,
+            Step = Step,
+        };
 
-    /// <summary>Whether this is an iterator over a sequence with items left, so that <see cref="TryTakePlain"/> will succeed.</summary>
-    internal bool HasPlainItem => Kind switch
-    {
-        IteratorKind.List => Source.Ref is ListObject list && (ulong)Position < (ulong)list.Length,
-        IteratorKind.Tuple => Source.Ref is TupleObject tuple && (ulong)Position < (ulong)tuple.Count,
-        IteratorKind.String => Source.Ref is string text && (ulong)Position < (ulong)text.Length && text[(int)Position] <= '\xFF',
-        IteratorKind.Range => Source.Ref is RangeObject && Expected > 0,
-        _ => false,
-    };
+    /// <summary>
+    /// Whether this is an iterator over a sequence with items left, so that <see cref="TryTakePlain"/> will succeed.
+    /// </summary>
+    internal bool HasPlainItem =>
+        Kind switch
+        {
+            IteratorKind.List => Source.Ref is ListObject list && (ulong)Position < (ulong)list.Length,
+            IteratorKind.Tuple => Source.Ref is TupleObject tuple && (ulong)Position < (ulong)tuple.Count,
+            IteratorKind.String => Source.Ref is string text
+                && (ulong)Position < (ulong)text.Length
+                && text[(int)Position] <= '\xFF',
+            IteratorKind.Range => Source.Ref is RangeObject && Expected > 0,
+            _ => false,
+        };
 
     /// <summary>
     /// Gets the next item if that costs neither fuel nor memory. Otherwise returns false with no change.
@@ -157,7 +212,8 @@ internal sealed class IteratorObject : HeapObject
     internal bool TryTakePlain(ref Value item)
     {
         Value next = TakePlain();
-        if (next.IsBound) FastPaths.Put(ref item, next);
+        if (next.IsBound)
+            FastPaths.Put(ref item, next);
         return next.IsBound;
     }
 
@@ -174,7 +230,8 @@ internal sealed class IteratorObject : HeapObject
             case IteratorKind.Tuple when Source.Ref is TupleObject tuple && (uint)index < (uint)tuple.Count:
                 next = tuple[index];
                 break;
-            case IteratorKind.String when Source.Ref is string text && (uint)index < (uint)text.Length && text[index] <= '\xFF':
+            case IteratorKind.String
+                when Source.Ref is string text && (uint)index < (uint)text.Length && text[index] <= '\xFF':
                 next = CodePoints.Of(text[index]);
                 break;
             case IteratorKind.Range when Source.Ref is RangeObject && Expected > 0:
@@ -196,7 +253,9 @@ internal sealed class IteratorObject : HeapObject
         return next;
     }
 
-    /// <summary>Ends the iteration if no items are left and finding that out is free. Otherwise returns false with no change.</summary>
+    /// <summary>
+    /// Ends the iteration if no items are left and finding that out is free. Otherwise returns false with no change.
+    /// </summary>
     internal bool TryEnd()
     {
         switch (Kind)
@@ -207,7 +266,9 @@ internal sealed class IteratorObject : HeapObject
             case IteratorKind.Tuple when Source.Ref is TupleObject tuple && Position >= tuple.Count:
             case IteratorKind.String when Source.Ref is string text && Position == text.Length:
                 break;
-            case >= IteratorKind.Keys and <= IteratorKind.Members when Source.Table is { } table && table.Count == Expected && Position >= table.End:
+            case >= IteratorKind.Keys
+            and <= IteratorKind.Members
+                when Source.Table is { } table && table.Count == Expected && Position >= table.End:
                 Position++;
                 break;
             default:
@@ -217,19 +278,21 @@ internal sealed class IteratorObject : HeapObject
         return true;
     }
 
-    internal override long KnownItems => Kind switch
-    {
-        IteratorKind.Range => Expected,
-        IteratorKind.List or IteratorKind.Tuple => (Source.Object?.PlainLength ?? 0) - Position,
-        IteratorKind.String => (Source.String?.Length ?? 0) - Position,
-        >= IteratorKind.Keys and <= IteratorKind.Members => Expected - Step,
-        IteratorKind.ReversedList or IteratorKind.ReversedTuple => Position,
-        _ => 0,
-    };
+    internal override long KnownItems =>
+        Kind switch
+        {
+            IteratorKind.Range => Expected,
+            IteratorKind.List or IteratorKind.Tuple => (Source.Object?.PlainLength ?? 0) - Position,
+            IteratorKind.String => (Source.String?.Length ?? 0) - Position,
+            >= IteratorKind.Keys and <= IteratorKind.Members => Expected - Step,
+            IteratorKind.ReversedList or IteratorKind.ReversedTuple => Position,
+            _ => 0,
+        };
 
     internal override bool TryTakePair(Meter meter, ref Value first, ref Value second)
     {
-        if (Kind != IteratorKind.Pairs || Source.Ref is not DictObject dict || !TryCountKey(dict)) return false;
+        if (Kind != IteratorKind.Pairs || Source.Ref is not DictObject dict || !TryCountKey(dict))
+            return false;
         Value key = dict.KeyAt((int)Position);
         FastPaths.Copy(ref first, ref key);
         FastPaths.Copy(ref second, ref dict.ItemAt((int)Position++));
@@ -239,17 +302,21 @@ internal sealed class IteratorObject : HeapObject
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool TryCountKey(HashTable table)
     {
-        if (table.Count != Expected || Step >= Expected || !table.IsAt((int)Position)) return false;
+        if (table.Count != Expected || Step >= Expected || !table.IsAt((int)Position))
+            return false;
         Step++;
         return true;
     }
 
     internal long CountRest(Meter meter)
     {
-        if (Kind == IteratorKind.Range) return Expected;
-        if (Kind == IteratorKind.List && Source.Ref is ListObject list) return Math.Max(0, list.Count - Position);
+        if (Kind == IteratorKind.Range)
+            return Expected;
+        if (Kind == IteratorKind.List && Source.Ref is ListObject list)
+            return Math.Max(0, list.Count - Position);
         long count = 0;
-        for (IteratorObject copy = Copy(); copy.TryNext(meter, out _); count++) meter.Work(1);
+        for (IteratorObject copy = Copy(); copy.TryNext(meter, out _); count++)
+            meter.Work(1);
         return count;
     }
 
@@ -259,7 +326,8 @@ internal sealed class IteratorObject : HeapObject
         int offset = (int)Position;
         if (Kind == IteratorKind.ReversedString)
         {
-            if (--offset > 0 && CodePoints.IsPair(text, offset - 1)) offset--;
+            if (--offset > 0 && CodePoints.IsPair(text, offset - 1))
+                offset--;
             Position = offset;
         }
         if (offset < 0 || offset >= text.Length)
@@ -268,8 +336,10 @@ internal sealed class IteratorObject : HeapObject
             return false;
         }
         string character = CodePoints.At(text, offset);
-        if (character[0] > '\xFF') meter.Take(36);
-        if (Kind == IteratorKind.String) Position += character.Length;
+        if (character[0] > '\xFF')
+            meter.Take(36);
+        if (Kind == IteratorKind.String)
+            Position += character.Length;
         item = character;
         return true;
     }
@@ -284,7 +354,8 @@ internal sealed class IteratorObject : HeapObject
             throw new ProgramError(ErrorKind.RuntimeError, $"{what} changed size during iteration");
         }
         bool isReversed = Kind >= IteratorKind.ReversedKeys;
-        int index = isReversed ? (int)Position : Math.Max((int)Position, table.Start), from = index;
+        int index = isReversed ? (int)Position : Math.Max((int)Position, table.Start),
+            from = index;
         if (isReversed)
         {
             do index--;
@@ -293,7 +364,8 @@ internal sealed class IteratorObject : HeapObject
         }
         else
         {
-            while (index < table.End && !table.IsAt(index)) index++;
+            while (index < table.End && !table.IsAt(index))
+                index++;
             Position = index + 1;
         }
         meter.Work(Math.Abs(index - from) / 16);

@@ -20,10 +20,11 @@ internal abstract class LibraryObject(ClassObject @class) : HeapObject(@class)
     /// </summary>
     public abstract void VisitFields(IFieldVisitor fields);
 
-    /// <summary>Lets a context manager undo its effect when a limit aborts the call that is inside its block. It must not allocate.</summary>
-    internal virtual void OnCallAborted(Meter meter)
-    {
-    }
+    /// <summary>
+    /// Lets a context manager undo its effect when a limit aborts the call that is inside its block. It must not
+    /// allocate.
+    /// </summary>
+    internal virtual void OnCallAborted(Meter meter) { }
 
     /// <summary>Copies the object as an instance of a user-defined subclass of its type.</summary>
     internal LibraryObject CopyAs(ClassObject type)

@@ -33,7 +33,8 @@ internal sealed class ListObject : HeapObject
         : base(Classes.List) => (Array, Length) = (items, items.Length);
 
     /// <summary>Creates a list that takes ownership of an array that has already been charged for.</summary>
-    public static ListObject FromChargedArray(Meter meter, Value[] paid) => new(meter) { Array = paid, Length = paid.Length };
+    public static ListObject FromChargedArray(Meter meter, Value[] paid) =>
+        new(meter) { Array = paid, Length = paid.Length };
 
     public int Count => Length;
 
@@ -51,7 +52,10 @@ internal sealed class ListObject : HeapObject
     /// <summary>Returns the size of a list with the given capacity.</summary>
     public static long BytesFor(long count) => 80 + 16 * count;
 
-    /// <summary>The capacity for collecting an iterator's items. It is limited, because the loop can end early with an exception.</summary>
+    /// <summary>
+    /// The capacity for collecting an iterator's items. It is limited, because the loop can end early with an
+    /// exception.
+    /// </summary>
     public static int CapacityFor(Value iterator) => (int)Math.Clamp(iterator.Object?.KnownItems ?? 0, 0, 4096);
 
     /// <summary>Appends an item.</summary>
@@ -59,7 +63,8 @@ internal sealed class ListObject : HeapObject
     public void Add(Meter meter, Value item)
     {
         int length = Length;
-        if ((uint)length >= (uint)Array.Length) Grow(meter, length + 1);
+        if ((uint)length >= (uint)Array.Length)
+            Grow(meter, length + 1);
         FastPaths.Initialize(ref Array[length], item);
         Length = length + 1;
     }
@@ -68,7 +73,8 @@ internal sealed class ListObject : HeapObject
     public void AddRange(Meter meter, ReadOnlySpan<Value> items)
     {
         int length = Length;
-        if (length + items.Length > Array.Length) Grow(meter, length + items.Length);
+        if (length + items.Length > Array.Length)
+            Grow(meter, length + items.Length);
         items.CopyTo(Array.AsSpan(length));
         Length = length + items.Length;
     }
@@ -95,10 +101,13 @@ internal sealed class ListObject : HeapObject
     {
         int length = Length - count + items.Length;
         meter.Scan<Value>(items.Length + (length == Length ? 0L : Length - index));
-        if (length > Array.Length) Grow(meter, length);
-        if (length != Length) Array.AsSpan((index + count)..Length).CopyTo(Array.AsSpan(index + items.Length));
+        if (length > Array.Length)
+            Grow(meter, length);
+        if (length != Length)
+            Array.AsSpan((index + count)..Length).CopyTo(Array.AsSpan(index + items.Length));
         items.CopyTo(Array.AsSpan(index));
-        if (length < Length) Array.AsSpan(length..Length).Clear();
+        if (length < Length)
+            Array.AsSpan(length..Length).Clear();
         Length = length;
     }
 
@@ -127,13 +136,16 @@ internal sealed class ListObject : HeapObject
     internal bool TryGrowFreely(Meter meter)
     {
         int capacity = Math.Max(4, 2 * Math.Min(Length, 16));
-        if (capacity > 16 || !meter.HasRoom(BytesFor(capacity))) return false;
+        if (capacity > 16 || !meter.HasRoom(BytesFor(capacity)))
+            return false;
         meter.TakeFromRoom(BytesFor(capacity));
         Reallocate(capacity);
         return true;
     }
 
-    /// <summary>A new short array is faster than a pooled one, because stores into young objects need no card marking.</summary>
+    /// <summary>
+    /// A new short array is faster than a pooled one, because stores into young objects need no card marking.
+    /// </summary>
     [Bounded("The capacity is at most 16.")]
     private void Reallocate(int capacity)
     {

@@ -11,17 +11,28 @@ internal sealed class MemberObject(string name) : LibraryObject(Type)
     public static ClassObject Type { get; } =
         new("member_descriptor", "types", Classes.Object, () => new MemberObject(""));
 
-    public static MemberTable Members { get; } = new()
-    {
-        { "__name__", static (ref call) => NameOf(ref call) },
-        { "__get__", "self, instance, owner=None, /", static (ref call) => call[1].IsNone ? call[0]
-            : call.Object<InstanceObject>(1).GetAttribute(NameOf(ref call)) is { IsBound: true } found ? found
-            : call.Machine.RaiseNoAttribute(call[1], NameOf(ref call)) },
-        { "__set__", "self, instance, value, /", Set },
-        { "__delete__", "self, instance, /", static (ref call) =>
-            call.Object<InstanceObject>(1).RemoveAttribute(call.Meter, NameOf(ref call))
-                ? Value.None : call.Raise(ErrorKind.AttributeError, NameOf(ref call)) },
-    };
+    public static MemberTable Members { get; } =
+        new()
+        {
+            { "__name__", static (ref call) => NameOf(ref call) },
+            {
+                "__get__",
+                "self, instance, owner=None, /",
+                static (ref call) =>
+                    call[1].IsNone ? call[0]
+                    : call.Object<InstanceObject>(1).GetAttribute(NameOf(ref call)) is { IsBound: true } found ? found
+                    : call.Machine.RaiseNoAttribute(call[1], NameOf(ref call))
+            },
+            { "__set__", "self, instance, value, /", Set },
+            {
+                "__delete__",
+                "self, instance, /",
+                static (ref call) =>
+                    call.Object<InstanceObject>(1).RemoveAttribute(call.Meter, NameOf(ref call))
+                        ? Value.None
+                        : call.Raise(ErrorKind.AttributeError, NameOf(ref call))
+            },
+        };
 
     [Bounded("ClassFactory limits it to MaxNameLength.")]
     public string Name => _name!;
@@ -34,7 +45,8 @@ internal sealed class MemberObject(string name) : LibraryObject(Type)
     private static Value Set(ref NativeCall call)
     {
         var instance = call.Object<InstanceObject>(1);
-        if (!instance.Class.Allows(NameOf(ref call))) return call.Machine.RaiseNoAttribute(instance, NameOf(ref call));
+        if (!instance.Class.Allows(NameOf(ref call)))
+            return call.Machine.RaiseNoAttribute(instance, NameOf(ref call));
         instance.SetComputedAttribute(call.Machine, NameOf(ref call), call[2]);
         return Value.None;
     }

@@ -14,7 +14,8 @@ internal delegate Value Native(ref NativeCall call);
 internal sealed class NativeFunction : HeapObject
 {
     /// <summary>Copies of facts in <see cref="Parameters"/>, which save every call a chain of loads.</summary>
-    private readonly int _minArguments, _maxArguments;
+    private readonly int _minArguments,
+        _maxArguments;
 
     /// <summary>Creates a native function.</summary>
     /// <param name="name">The Python name.</param>
@@ -31,7 +32,11 @@ internal sealed class NativeFunction : HeapObject
         Mark = Shared;
         Name = LibraryStrings.Share(name);
         Parameters = NativeParameters.Parse(parameters);
-        (_minArguments, _maxArguments, ParameterCount) = (Parameters.MinArguments, Parameters.Positional, Parameters.Count);
+        (_minArguments, _maxArguments, ParameterCount) = (
+            Parameters.MinArguments,
+            Parameters.Positional,
+            Parameters.Count
+        );
         Code = code;
         TakesClass = Parameters.Names is ["cls", ..];
     }
@@ -52,13 +57,18 @@ internal sealed class NativeFunction : HeapObject
 
     internal int ParameterCount { get; }
 
-    /// <summary>Whether <see cref="NativeParameters.TryComplete"/> would succeed within a number of registers.</summary>
+    /// <summary>
+    /// Whether <see cref="NativeParameters.TryComplete"/> would succeed within a number of registers.
+    /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal bool NeedsOnlyDefaults(int count, int room) => count >= _minArguments && count <= _maxArguments && ParameterCount <= room;
+    internal bool NeedsOnlyDefaults(int count, int room) =>
+        count >= _minArguments && count <= _maxArguments && ParameterCount <= room;
 
     internal Native Code { get; }
 
-    /// <summary>Fuel charged for every call, for a function whose fixed cost is far above that of an instruction.</summary>
+    /// <summary>
+    /// Fuel charged for every call, for a function whose fixed cost is far above that of an instruction.
+    /// </summary>
     internal int Price { get; set; }
 
     /// <summary>

@@ -11,7 +11,12 @@ internal abstract class NativeIterator(ClassObject @class) : LibraryObject(@clas
     /// <summary>Returns the next item. An unbound result, with nothing raised or deferred, means the end.</summary>
     public abstract Value Next(ref NativeCall call);
 
-    /// <summary>Returns the next item if that costs no fuel and cannot fail. Otherwise returns an unbound value with no change.</summary>
-    /// <remarks>It may take the memory of one small tuple. <see cref="Next"/> must begin with it, so that both have the same price.</remarks>
+    /// <summary>
+    /// Returns the next item if that costs no fuel and cannot fail. Otherwise returns an unbound value with no change.
+    /// </summary>
+    /// <remarks>
+    /// It may take the memory of one small tuple. <see cref="Next"/> must begin with it, so that both have the same
+    /// price.
+    /// </remarks>
     internal virtual Value TakePlain(Meter meter) => default;
 }

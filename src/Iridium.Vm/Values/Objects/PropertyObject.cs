@@ -2,8 +2,12 @@ namespace Iridium.Vm.Values;
 
 /// <summary>A <c>property</c>. An omitted accessor is None.</summary>
 internal sealed class PropertyObject(
-    Value getter, Value setter, Value deleter, Value documentation, ClassObject? type = null)
-    : HeapObject(type ?? Classes.Property)
+    Value getter,
+    Value setter,
+    Value deleter,
+    Value documentation,
+    ClassObject? type = null
+) : HeapObject(type ?? Classes.Property)
 {
     private Value _getter = getter;
     private Value _setter = setter;

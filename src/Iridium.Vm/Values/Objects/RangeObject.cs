@@ -18,8 +18,10 @@ internal sealed class RangeObject : HeapObject
             return;
         }
         // Unsigned arithmetic holds every distance. Int128 would keep this from being precompiled.
-        (ulong distance, ulong stride) = step > 0 ? ((ulong)(stop - start), (ulong)step) : ((ulong)(start - stop), (ulong)-step);
-        Count = (step > 0 ? stop <= start : start <= stop) ? 0 : (long)Math.Min((distance - 1) / stride + 1, long.MaxValue);
+        (ulong distance, ulong stride) =
+            step > 0 ? ((ulong)(stop - start), (ulong)step) : ((ulong)(start - stop), (ulong)-step);
+        Count =
+            (step > 0 ? stop <= start : start <= stop) ? 0 : (long)Math.Min((distance - 1) / stride + 1, long.MaxValue);
     }
 
     public long Start { get; private set; }

@@ -10,19 +10,21 @@ internal sealed class RunningTotal(Value start) : LibraryObject(Type)
 {
     private Value _total = start;
 
-    /// <summary>The accumulated rounding error. NaN after an integer beyond 64 bits, where CPython stops compensating.</summary>
+    /// <summary>
+    /// The accumulated rounding error. NaN after an integer beyond 64 bits, where CPython stops compensating.
+    /// </summary>
     private double _compensation;
 
     public static ClassObject Type { get; } =
         new("running_total", "builtins", Classes.Object, static () => new RunningTotal(0));
 
-    /// <summary>Lets the prelude add with <c>+</c>. The sum becomes an ordinary value at the first item that is not a number.</summary>
-    public static MemberTable Members { get; } = new()
-    {
-        { "__add__", "self, value, /", Add },
-    };
+    /// <summary>
+    /// Lets the prelude add with <c>+</c>. The sum becomes an ordinary value at the first item that is not a number.
+    /// </summary>
+    public static MemberTable Members { get; } = new() { { "__add__", "self, value, /", Add } };
 
-    public Value Result => _total.IsFloat && _compensation != 0 && double.IsFinite(_compensation) ? _total.Float + _compensation : _total;
+    public Value Result =>
+        _total.IsFloat && _compensation != 0 && double.IsFinite(_compensation) ? _total.Float + _compensation : _total;
 
     public override void VisitFields(IFieldVisitor fields)
     {
@@ -35,7 +37,8 @@ internal sealed class RunningTotal(Value start) : LibraryObject(Type)
     /// </summary>
     public Value ChargeResult(Meter meter)
     {
-        if (_total.Ref is BigIntegerObject big) meter.TakeInteger(big.Number);
+        if (_total.Ref is BigIntegerObject big)
+            meter.TakeInteger(big.Number);
         return Result;
     }
 
@@ -45,30 +48,39 @@ internal sealed class RunningTotal(Value start) : LibraryObject(Type)
         if (_total.IsInteger && item.IsIntegral)
         {
             long sum = unchecked(_total.Bits + item.Bits);
-            if (((_total.Bits ^ sum) & (item.Bits ^ sum)) < 0) return false;
+            if (((_total.Bits ^ sum) & (item.Bits ^ sum)) < 0)
+                return false;
             _total = sum;
         }
-        else if (_total.IsFloat && item.IsFloat) _total = Add(_total.Float, item.Float, ref _compensation);
-        else if (_total.IsFloat && item.IsIntegral) _total = _total.Float + item.Bits;
-        else if (_total.IsIntegral && item.IsFloat) _total = _total.Bits + item.Float;
-        else return false;
+        else if (_total.IsFloat && item.IsFloat)
+            _total = Add(_total.Float, item.Float, ref _compensation);
+        else if (_total.IsFloat && item.IsIntegral)
+            _total = _total.Float + item.Bits;
+        else if (_total.IsIntegral && item.IsFloat)
+            _total = _total.Bits + item.Float;
+        else
+            return false;
         return true;
     }
 
     /// <returns>False if an operand is not a number, so that the general operator is needed.</returns>
     public bool TryAdd(Meter meter, Value item) => TryAddInline(item) || TryAddLarge(meter, item);
 
-    /// <summary>Adds 64-bit integers and floats to a new total. Returns false, with no change, for other items or on overflow.</summary>
+    /// <summary>
+    /// Adds 64-bit integers and floats to a new total. Returns false, with no change, for other items or on overflow.
+    /// </summary>
     public bool TryAddAll(Meter meter, ReadOnlySpan<Value> items)
     {
-        if (!_total.IsInteger && !_total.IsFloat) return false;
+        if (!_total.IsInteger && !_total.IsFloat)
+            return false;
         meter.Loop(items.Length);
         int index = 0;
         long whole = _total.Bits;
         for (; _total.IsInteger && index < items.Length && items[index].IsIntegral; index++)
         {
             long sum = unchecked(whole + items[index].Bits);
-            if (((whole ^ sum) & (items[index].Bits ^ sum)) < 0) return false;
+            if (((whole ^ sum) & (items[index].Bits ^ sum)) < 0)
+                return false;
             whole = sum;
         }
         if (_total.IsInteger && index == items.Length)
@@ -76,13 +88,17 @@ internal sealed class RunningTotal(Value start) : LibraryObject(Type)
             _total = whole;
             return true;
         }
-        if (_total.IsInteger && !items[index].IsFloat) return false;
+        if (_total.IsInteger && !items[index].IsFloat)
+            return false;
         (double total, double compensation) = (_total.IsFloat ? _total.Float : whole + items[index++].Float, 0);
         foreach (Value item in items[index..])
         {
-            if (item.IsFloat) total = Add(total, item.Float, ref compensation);
-            else if (item.IsIntegral) total += item.Bits;
-            else return false;
+            if (item.IsFloat)
+                total = Add(total, item.Float, ref compensation);
+            else if (item.IsIntegral)
+                total += item.Bits;
+            else
+                return false;
         }
         (_total, _compensation) = (total, compensation);
         return true;
@@ -106,9 +122,12 @@ internal sealed class RunningTotal(Value start) : LibraryObject(Type)
             meter.Work((total.GetBitLength() + added.GetBitLength()) / 512);
             _total = Value.Of(total + added);
         }
-        else if (_total.IsFloat && isInteger) _total = Result.Float + PlainData.ToFloat(PlainData.Integer(item));
-        else if (isTotalInteger && item.IsFloat) _total = PlainData.ToFloat(PlainData.Integer(_total)) + item.Float;
-        else return false;
+        else if (_total.IsFloat && isInteger)
+            _total = Result.Float + PlainData.ToFloat(PlainData.Integer(item));
+        else if (isTotalInteger && item.IsFloat)
+            _total = PlainData.ToFloat(PlainData.Integer(_total)) + item.Float;
+        else
+            return false;
         _compensation = double.NaN;
         return true;
     }

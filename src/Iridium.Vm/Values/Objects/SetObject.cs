@@ -17,7 +17,8 @@ internal sealed class SetObject(Meter meter, bool isFrozen = false, ClassObject?
     /// <summary>Remembers a frozenset's hash, unless other programs share the set. A hash of 0 forgets it.</summary>
     public void CacheHash(int seed, long hash)
     {
-        if (_isFrozen && Mark != Shared && seed == Seed) _hash = hash;
+        if (_isFrozen && Mark != Shared && seed == Seed)
+            _hash = hash;
     }
 
     /// <summary>Adds a key if it is absent.</summary>
@@ -28,7 +29,8 @@ internal sealed class SetObject(Meter meter, bool isFrozen = false, ClassObject?
     internal override void Visit(IFieldVisitor fields)
     {
         fields.Visit(ref _isFrozen);
-        if (_isFrozen && fields.SnapshotFormat >= 6) fields.Visit(ref _hash);
+        if (_isFrozen && fields.SnapshotFormat >= 6)
+            fields.Visit(ref _hash);
         base.Visit(fields);
     }
 }

@@ -8,27 +8,40 @@ namespace Iridium.Vm.Values;
 internal sealed class Shape
 {
     /// <summary>An instance with more attributes, or longer names, keeps them in a dict.</summary>
-    private const int MaxAttributes = 64, MaxNameLength = 48;
+    private const int MaxAttributes = 64,
+        MaxNameLength = 48;
 
     /// <summary>The maximum number of cached shapes per class and per program. The cache is not metered.</summary>
-    private const int MaxShared = 256, MaxSharedInProgram = 32_768;
+    private const int MaxShared = 256,
+        MaxSharedInProgram = 32_768;
 
-    /// <summary>More names are searched by hash, because comparing many similar ones takes longer than an instruction may.</summary>
+    /// <summary>
+    /// More names are searched by hash, because comparing many similar ones takes longer than an instruction may.
+    /// </summary>
     private const int MaxCompared = 8;
 
-    /// <summary>It differs for each process, so that names cannot be crafted to collide. No result depends on it.</summary>
+    /// <summary>
+    /// It differs for each process, so that names cannot be crafted to collide. No result depends on it.
+    /// </summary>
     private static readonly int Seed = HashCode.Combine(0);
 
     /// <summary>
-    /// The first <see cref="Count"/> are this shape's. A shape shares the array with its first successor and holds no link to its
-    /// predecessor, so an object with a shape of its own keeps one shape alive, and not one for each attribute.
+    /// The first <see cref="Count"/> are this shape's. A shape shares the array with its first successor and holds no
+    /// link to its predecessor, so an object with a shape of its own keeps one shape alive, and not one for each
+    /// attribute.
     /// </summary>
     private readonly string?[] _names = [];
 
-    /// <summary>The hashes of <see cref="_names"/>, if there can be more than <see cref="MaxCompared"/>. It is shared in the same way.</summary>
+    /// <summary>
+    /// The hashes of <see cref="_names"/>, if there can be more than <see cref="MaxCompared"/>. It is shared in the
+    /// same way.
+    /// </summary>
     private readonly byte[]? _hashes;
 
-    /// <summary>The only successor, or a dictionary of them by name. Most shapes have one, and a dictionary is several times their size.</summary>
+    /// <summary>
+    /// The only successor, or a dictionary of them by name. Most shapes have one, and a dictionary is several times
+    /// their size.
+    /// </summary>
     private object? _next;
 
     public Shape(ClassObject @class, bool isOpen = false)
@@ -47,7 +60,8 @@ internal sealed class Shape
             _names = new string?[System.Numerics.BitOperations.RoundUpToPowerOf2((uint)Count)];
             Array.Copy(parent._names, _names, parent.Count);
             _hashes = _names.Length > MaxCompared ? new byte[_names.Length] : null;
-            for (int slot = 0; _hashes is not null && slot < parent.Count; slot++) _hashes[slot] = parent._hashes?[slot] ?? HashOf(_names[slot]!);
+            for (int slot = 0; _hashes is not null && slot < parent.Count; slot++)
+                _hashes[slot] = parent._hashes?[slot] ?? HashOf(_names[slot]!);
         }
         _hashes?[parent.Count] = HashOf(name);
         _names[parent.Count] = name;
@@ -75,9 +89,11 @@ internal sealed class Shape
     /// <summary>The slot of an attribute, or -1.</summary>
     public int Find(string name)
     {
-        if (_hashes is not null) return name.Length <= MaxNameLength ? FindByHash(name) : -1;
+        if (_hashes is not null)
+            return name.Length <= MaxNameLength ? FindByHash(name) : -1;
         for (int slot = Count - 1; slot >= 0; slot--)
-            if (_names[slot] == name) return slot;
+            if (_names[slot] == name)
+                return slot;
         return -1;
     }
 
@@ -87,15 +103,21 @@ internal sealed class Shape
     /// <summary>Returns the shape that results from adding an attribute.</summary>
     public Shape With(string name, Meter meter)
     {
-        if (_next is Shape only && only._names[Count] == name) return only;
-        if (_next is Dictionary<string, Shape> several && several.TryGetValue(name, out Shape? known)) return known;
+        if (_next is Shape only && only._names[Count] == name)
+            return only;
+        if (_next is Dictionary<string, Shape> several && several.TryGetValue(name, out Shape? known))
+            return known;
         var next = new Shape(this, name);
-        if (Class.EmptyShape.SharedCount == MaxShared || meter.SharedShapes >= MaxSharedInProgram) return next;
+        if (Class.EmptyShape.SharedCount == MaxShared || meter.SharedShapes >= MaxSharedInProgram)
+            return next;
         Class.EmptyShape.SharedCount++;
         meter.SharedShapes++;
-        if (_next is Shape first) _next = new Dictionary<string, Shape> { [first._names[Count]!] = first };
-        if (_next is Dictionary<string, Shape> successors) successors[name] = next;
-        else _next = next;
+        if (_next is Shape first)
+            _next = new Dictionary<string, Shape> { [first._names[Count]!] = first };
+        if (_next is Dictionary<string, Shape> successors)
+            successors[name] = next;
+        else
+            _next = next;
         return next;
     }
 
@@ -105,7 +127,8 @@ internal sealed class Shape
     {
         (byte hash, int slot) = (HashOf(name), Count);
         while ((slot = _hashes.AsSpan(0, slot).LastIndexOf(hash)) >= 0)
-            if (_names[slot] == name) break;
+            if (_names[slot] == name)
+                break;
         return slot;
     }
 }

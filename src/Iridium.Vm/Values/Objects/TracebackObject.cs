@@ -8,11 +8,7 @@ internal sealed class TracebackObject(ExceptionObject exception) : LibraryObject
     public static ClassObject Type { get; } =
         new("traceback", "types", Classes.Object, () => new TracebackObject(null!));
 
-    public static MemberTable Members { get; } = new()
-    {
-        { "tb_lineno", LineNumber },
-        { "tb_next", Next },
-    };
+    public static MemberTable Members { get; } = new() { { "tb_lineno", LineNumber }, { "tb_next", Next } };
 
     public ExceptionObject Exception => _exception!;
 
@@ -27,7 +23,8 @@ internal sealed class TracebackObject(ExceptionObject exception) : LibraryObject
     public override bool TryEquals(Meter meter, Value other, out bool equal)
     {
         meter.Work(Exception.Traceback.Count / 8);
-        equal = other.Ref is TracebackObject traceback && traceback.Exception.Traceback.SequenceEqual(Exception.Traceback);
+        equal =
+            other.Ref is TracebackObject traceback && traceback.Exception.Traceback.SequenceEqual(Exception.Traceback);
         return true;
     }
 
@@ -46,8 +43,11 @@ internal sealed class TracebackObject(ExceptionObject exception) : LibraryObject
         var rest = new ExceptionObject(Of(ref call).Class);
         ProgramCode program = call.Machine.Program;
         call.Work(Of(ref call).Traceback.Count);
-        rest.Traceback.AddRange(Of(ref call).Traceback
-            .Where(entry => !program.Modules[program.Functions[entry.Function].Code.Module].IsLibrary).SkipLast(1));
+        rest.Traceback.AddRange(
+            Of(ref call)
+                .Traceback.Where(entry => !program.Modules[program.Functions[entry.Function].Code.Module].IsLibrary)
+                .SkipLast(1)
+        );
         call.Meter.Take(rest.Size);
         return rest.Traceback.Count > 0 ? new TracebackObject(rest) : Value.None;
     }

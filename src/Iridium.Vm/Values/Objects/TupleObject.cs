@@ -10,15 +10,15 @@ public sealed class TupleObject : HeapObject
     private const int Within = 3;
 
     /// <summary>The items; or, if the tuple is not inline, the array of the items and then the attributes.</summary>
-    private Value _first, _second, _third;
+    private Value _first,
+        _second,
+        _third;
     private int _count;
     private bool _isInline;
 
     [ChargedByCaller("The items.")]
     internal TupleObject(params ReadOnlySpan<Value> items)
-        : this(Classes.Tuple, items)
-    {
-    }
+        : this(Classes.Tuple, items) { }
 
     /// <summary>Creates an instance of a <c>tuple</c> subclass with a copy of the items.</summary>
     [ChargedByCaller("The items.")]
@@ -31,9 +31,12 @@ public sealed class TupleObject : HeapObject
             return;
         }
         (_count, _isInline) = (items.Length, true);
-        if (items.Length > 0) FastPaths.Initialize(ref _first, items[0]);
-        if (items.Length > 1) FastPaths.Initialize(ref _second, items[1]);
-        if (items.Length > 2) FastPaths.Initialize(ref _third, items[2]);
+        if (items.Length > 0)
+            FastPaths.Initialize(ref _first, items[0]);
+        if (items.Length > 1)
+            FastPaths.Initialize(ref _second, items[1]);
+        if (items.Length > 2)
+            FastPaths.Initialize(ref _third, items[2]);
     }
 
     /// <summary>Creates a tuple.</summary>
@@ -58,7 +61,11 @@ public sealed class TupleObject : HeapObject
     internal ReadOnlySpan<Value> Items
     {
         [MethodImpl(MethodImplOptions.AggressiveInlining)]
-        get => MemoryMarshal.CreateReadOnlySpan(ref _isInline ? ref _first : ref MemoryMarshal.GetArrayDataReference(Unsafe.As<Value[]>(_first.Ref!)), _count);
+        get =>
+            MemoryMarshal.CreateReadOnlySpan(
+                ref _isInline ? ref _first : ref MemoryMarshal.GetArrayDataReference(Unsafe.As<Value[]>(_first.Ref!)),
+                _count
+            );
     }
 
     /// <summary>Gets the item at a zero-based index.</summary>
@@ -70,8 +77,10 @@ public sealed class TupleObject : HeapObject
         [Bounded("Only inline items are copied.")]
         set
         {
-            if (value is null && _isInline) return;
-            if (_isInline) SetArray(Items.ToArray());
+            if (value is null && _isInline)
+                return;
+            if (_isInline)
+                SetArray(Items.ToArray());
             _second = new Value(value, 0);
         }
     }
@@ -94,14 +103,19 @@ public sealed class TupleObject : HeapObject
             return;
         }
         // Always use an array, even for inline items. A restored program cannot observe the difference.
-        Value[]? items = fields.IsReading ? null : _isInline ? Items.ToArray() : (Value[])_first.Ref!;
+        Value[]? items =
+            fields.IsReading ? null
+            : _isInline ? Items.ToArray()
+            : (Value[])_first.Ref!;
         fields.Visit(ref items);
-        if (fields.IsReading) SetArray(items!);
+        if (fields.IsReading)
+            SetArray(items!);
     }
 
     private void SetArray(Value[] items)
     {
-        if (_isInline) (_second, _third) = (default, default);
+        if (_isInline)
+            (_second, _third) = (default, default);
         (_first, _count, _isInline) = (new Value(items, 0), items.Length, false);
     }
 }

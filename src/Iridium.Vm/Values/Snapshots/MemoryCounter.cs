@@ -8,10 +8,11 @@ namespace Iridium.Vm.Values;
 internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machine)
 {
     /// <summary>
-    /// A restored machine counts the same as the original; see <see cref="LibraryStrings"/>. Results are rounded as a second
-    /// defense, so that a shared string that was overlooked changes no charge, except at a rounding boundary.
+    /// A restored machine counts the same as the original; see <see cref="LibraryStrings"/>. Results are rounded as a
+    /// second defense, so that a shared string that was overlooked changes no charge, except at a rounding boundary.
     /// </summary>
-    private const int StepsInLimit = 256, ObjectsStep = 4096;
+    private const int StepsInLimit = 256,
+        ObjectsStep = 4096;
 
     /// <summary>Each object is likely to be a cache miss or two.</summary>
     private const int FuelPerObject = 2;
@@ -19,6 +20,7 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
     private const int RecentStrings = 256;
 
     private readonly string?[] _recent = new string?[RecentStrings];
+
     /// <summary>The objects are wrapped because storing into an array of a base class checks the type.</summary>
     private readonly Stack<ValueTuple<HeapObject>> _waiting = new();
     private readonly StringCounter _strings = new(machine.Program);
@@ -39,7 +41,9 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
         return counter._bytes / step * step;
     }
 
-    /// <summary>The same sum for the host, not rounded. It costs no fuel and changes nothing that the program can observe.</summary>
+    /// <summary>
+    /// The same sum for the host, not rounded. It costs no fuel and changes nothing that the program can observe.
+    /// </summary>
     public static long Measure(ValueMachine machine)
     {
         var counter = new MemoryCounter(machine) { _mark = machine.BeginMarks() + 1, _isReadOnly = true };
@@ -74,9 +78,12 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
             _bytes += size;
             walk.Add(size);
             item.Visit(this);
-            if (item.Class is { IsBuiltIn: false } type && type.Mark != _mark) Visit(ref type);
-            if (item is ClassObject met) classes.Add(met);
-            if (item is not InstanceObject && item.Attributes is { } attributes) Visit(ref attributes!);
+            if (item.Class is { IsBuiltIn: false } type && type.Mark != _mark)
+                Visit(ref type);
+            if (item is ClassObject met)
+                classes.Add(met);
+            if (item is not InstanceObject && item.Attributes is { } attributes)
+                Visit(ref attributes!);
         }
         if (!_isReadOnly)
         {
@@ -98,7 +105,8 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public override void Visit(ref Value field)
     {
-        if (field.Ref is string text) Add(text);
+        if (field.Ref is string text)
+            Add(text);
         else if (field.Object is { Mark: not HeapObject.Shared } item && item.Mark != _mark)
         {
             item.Mark = _mark;
@@ -108,53 +116,47 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
 
     public void Visit(ReadOnlySpan<Value> items)
     {
-        foreach (ref readonly Value item in items) Visit(ref Unsafe.AsRef(in item));
+        foreach (ref readonly Value item in items)
+            Visit(ref Unsafe.AsRef(in item));
     }
 
     public override void Visit([NotNullIfNotNull(nameof(field))] ref string? field)
     {
-        if (field is not null) Add(field);
+        if (field is not null)
+            Add(field);
     }
 
-    public override void Visit([NotNullIfNotNull(nameof(field))] ref Value[]? field) => Visit(ref field!, field?.Length ?? 0);
+    public override void Visit([NotNullIfNotNull(nameof(field))] ref Value[]? field) =>
+        Visit(ref field!, field?.Length ?? 0);
 
     public override void Visit(ref Value[] field, int used)
     {
-        for (int index = 0; index < used; index++) Visit(ref field[index]);
+        for (int index = 0; index < used; index++)
+            Visit(ref field[index]);
     }
 
-    public override void Visit(ref long field)
-    {
-    }
+    public override void Visit(ref long field) { }
 
-    public override void Visit(ref int field)
-    {
-    }
+    public override void Visit(ref int field) { }
 
-    public override void Visit(ref double field)
-    {
-    }
+    public override void Visit(ref double field) { }
 
-    public override void Visit(ref bool field)
-    {
-    }
+    public override void Visit(ref bool field) { }
 
-    public override void Visit([NotNullIfNotNull(nameof(field))] ref byte[]? field)
-    {
-    }
+    public override void Visit([NotNullIfNotNull(nameof(field))] ref byte[]? field) { }
 
-    public override void Visit(ref FunctionBody field)
-    {
-    }
+    public override void Visit(ref FunctionBody field) { }
 
     /// <summary>Single-character strings are shared by all programs, and are not counted.</summary>
     private void Add(string text)
     {
-        if (CodePoints.IsShared(text)) return;
+        if (CodePoints.IsShared(text))
+            return;
         _stringReferences++;
         // Keys and categories recur in every record, and this is faster than looking them up.
         ref string? recent = ref _recent[(text.Length * 31 + text[0] * 7 + text[^1]) & (RecentStrings - 1)];
-        if (ReferenceEquals(recent, text)) return;
+        if (ReferenceEquals(recent, text))
+            return;
         recent = text;
         _strings.Add(text);
     }

@@ -1,15 +1,24 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>The first byte of a value in a snapshot. From <see cref="SmallInteger"/> on it is the whole value.</summary>
+/// <summary>
+/// The first byte of a value in a snapshot. From <see cref="SmallInteger"/> on it is the whole value.
+/// </summary>
 internal enum ObjectTag : byte
 {
-    Unbound, None, False, True, Integer, Float,
+    Unbound,
+    None,
+    False,
+    True,
+    Integer,
+    Float,
 
     /// <summary>The first occurrence of a string, or a reference by number to an earlier one.</summary>
-    NewString, KnownString,
+    NewString,
+    KnownString,
 
     /// <summary>A string or object from the image's constants.</summary>
-    ConstantString, ConstantObject,
+    ConstantString,
+    ConstantObject,
 
     /// <summary>A single-character string, which all programs share.</summary>
     Character,
@@ -18,13 +27,17 @@ internal enum ObjectTag : byte
     /// The first occurrence of an object (its type follows, and its fields come later), or a reference to an earlier
     /// one.
     /// </summary>
-    NewObject, KnownObject,
+    NewObject,
+    KnownObject,
 
     /// <summary>A library object, by name.</summary>
     LibraryObject,
 
-    /// <summary>The first occurrence of one of the <see cref="LibraryStrings"/>, or of a name in the image. Its content follows.</summary>
-    LibraryString, ImageString,
+    /// <summary>
+    /// The first occurrence of one of the <see cref="LibraryStrings"/>, or of a name in the image. Its content follows.
+    /// </summary>
+    LibraryString,
+    ImageString,
 
     /// <summary>A reference by number to an earlier <see cref="LibraryObject"/>.</summary>
     KnownLibraryObject,
@@ -40,11 +53,29 @@ internal static class ObjectTypes
 {
     public static readonly Type[] All =
     [
-        typeof(InstanceObject), typeof(ListObject), typeof(DictObject), typeof(TupleObject), typeof(SetObject),
-        typeof(BigIntegerObject), typeof(ComplexObject), typeof(BytesObject), typeof(ByteArrayObject), typeof(SliceObject),
-        typeof(RangeObject), typeof(IteratorObject), typeof(CellObject), typeof(FunctionObject), typeof(BoundMethod),
-        typeof(MethodWrapper), typeof(PropertyObject), typeof(SuperObject), typeof(GeneratorObject), typeof(ExceptionObject),
-        typeof(ModuleObject), typeof(ClassObject), typeof(GrowingString),
+        typeof(InstanceObject),
+        typeof(ListObject),
+        typeof(DictObject),
+        typeof(TupleObject),
+        typeof(SetObject),
+        typeof(BigIntegerObject),
+        typeof(ComplexObject),
+        typeof(BytesObject),
+        typeof(ByteArrayObject),
+        typeof(SliceObject),
+        typeof(RangeObject),
+        typeof(IteratorObject),
+        typeof(CellObject),
+        typeof(FunctionObject),
+        typeof(BoundMethod),
+        typeof(MethodWrapper),
+        typeof(PropertyObject),
+        typeof(SuperObject),
+        typeof(GeneratorObject),
+        typeof(ExceptionObject),
+        typeof(ModuleObject),
+        typeof(ClassObject),
+        typeof(GrowingString),
     ];
 
     /// <summary>Represents every library-defined class.</summary>

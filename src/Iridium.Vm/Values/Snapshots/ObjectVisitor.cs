@@ -41,6 +41,7 @@ internal abstract class ObjectVisitor(ValueMachine machine) : IFieldVisitor
     {
         Value value = field is null ? default : (Value)field;
         Visit(ref value);
-        if (IsReading) field = (T?)value.Ref;
+        if (IsReading)
+            field = (T?)value.Ref;
     }
 }

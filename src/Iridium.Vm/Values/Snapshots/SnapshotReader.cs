@@ -32,17 +32,25 @@ internal sealed class SnapshotReader : ObjectVisitor
     public override bool IsReading => true;
 
     /// <returns>The objects, in the order in which they were written.</returns>
-    public static IReadOnlyList<HeapObject> Fill(ValueMachine machine, ByteReader from, int format = ValueSnapshot.FormatVersion)
+    public static IReadOnlyList<HeapObject> Fill(
+        ValueMachine machine,
+        ByteReader from,
+        int format = ValueSnapshot.FormatVersion
+    )
     {
         var reader = new SnapshotReader(machine, from) { SnapshotFormat = format };
         machine.Visit(reader);
         reader.ReadObjects();
-        if (!machine.GeneratorsFitFrames()) throw from.Invalid("a generator in the frame of another function");
-        if (!from.IsAtEnd) throw from.Invalid("trailing bytes");
+        if (!machine.GeneratorsFitFrames())
+            throw from.Invalid("a generator in the frame of another function");
+        if (!from.IsAtEnd)
+            throw from.Invalid("trailing bytes");
         return reader._objects;
     }
 
-    /// <summary>Reads the output of <see cref="SnapshotWriter.TryWriteValues"/> into a machine with the same hash seed.</summary>
+    /// <summary>
+    /// Reads the output of <see cref="SnapshotWriter.TryWriteValues"/> into a machine with the same hash seed.
+    /// </summary>
     public static Value[] ReadValues(ValueMachine machine, ByteReader from)
     {
         var reader = new SnapshotReader(machine, from) { SnapshotFormat = ValueSnapshot.FormatVersion };
@@ -57,9 +65,11 @@ internal sealed class SnapshotReader : ObjectVisitor
     /// </remarks>
     public override int ValidateLength(int length, int used)
     {
-        if (length > 64 + 4L * used) _spare += 16L * (length - used);
+        if (length > 64 + 4L * used)
+            _spare += 16L * (length - used);
         return length >= used && used >= 0 && _spare <= Machine.Meter.Limit
-            ? length : throw _from.Invalid($"a length of {length} for {used} items");
+            ? length
+            : throw _from.Invalid($"a length of {length} for {used} items");
     }
 
     public override void Visit(ref Value field) => field = ReadValue();
@@ -81,13 +91,15 @@ internal sealed class SnapshotReader : ObjectVisitor
     {
         int count = _from.Count() - 1;
         field = count < 0 ? null : new Value[count];
-        foreach (ref Value item in field.AsSpan()) item = ReadValue();
+        foreach (ref Value item in field.AsSpan())
+            item = ReadValue();
     }
 
     public override void Visit(ref Value[] field, int used)
     {
         field = new Value[ValidateLength(_from.Number(int.MaxValue, "a length"), used)];
-        foreach (ref Value item in field.AsSpan(0, used)) item = ReadValue();
+        foreach (ref Value item in field.AsSpan(0, used))
+            item = ReadValue();
     }
 
     public override void Visit(ref FunctionBody field)
@@ -97,20 +109,26 @@ internal sealed class SnapshotReader : ObjectVisitor
     }
 
     /// <summary>Describes how an object violates what the engines assume without checking, or returns null.</summary>
-    private string? FindProblem(HeapObject item) => item switch
-    {
-        InstanceObject instance => instance.Shape.IsOpen && instance.Slots[0].Ref is not DictObject ? "an object whose attributes are not a dict" : null,
-        { Shape.Count: > 0 } => "attribute slots in an object that has none",
-        ClassObject when ClassFactory.IsNestedTooDeeply(item.Class) => "metaclasses that are nested too deeply",
-        ModuleObject module when !HasModule(module) => "a module that the program does not have",
-        ExceptionObject { Arguments: null } => "an exception without arguments",
-        ExceptionObject exception when !exception.Traceback.All(entry => (uint)entry.Function < Machine.Program.Functions.Length) =>
-            "a function that the program does not have",
-        _ => null,
-    };
+    private string? FindProblem(HeapObject item) =>
+        item switch
+        {
+            InstanceObject instance => instance.Shape.IsOpen && instance.Slots[0].Ref is not DictObject
+                ? "an object whose attributes are not a dict"
+                : null,
+            { Shape.Count: > 0 } => "attribute slots in an object that has none",
+            ClassObject when ClassFactory.IsNestedTooDeeply(item.Class) => "metaclasses that are nested too deeply",
+            ModuleObject module when !HasModule(module) => "a module that the program does not have",
+            ExceptionObject { Arguments: null } => "an exception without arguments",
+            ExceptionObject exception
+                when !exception.Traceback.All(entry => (uint)entry.Function < Machine.Program.Functions.Length) =>
+                "a function that the program does not have",
+            _ => null,
+        };
 
-    private bool HasModule(ModuleObject module) => module is { IsLibrary: true, Number: not ModuleObject.Dynamic }
-        ? module.Name == "builtins" || Machine.Library.Modules.ContainsKey(module.Name) : module.Number < Machine.Program.Modules.Length;
+    private bool HasModule(ModuleObject module) =>
+        module is { IsLibrary: true, Number: not ModuleObject.Dynamic }
+            ? module.Name == "builtins" || Machine.Library.Modules.ContainsKey(module.Name)
+            : module.Number < Machine.Program.Modules.Length;
 
     private void ReadObjects()
     {
@@ -119,29 +137,42 @@ internal sealed class SnapshotReader : ObjectVisitor
             HeapObject item = _objects[number];
             Visit(ref item.Identity);
             item.Visit(this);
-            if (FindProblem(item) is { } problem) throw _from.Invalid(problem);
-            if (item is InstanceObject) continue;
+            if (FindProblem(item) is { } problem)
+                throw _from.Invalid(problem);
+            if (item is InstanceObject)
+                continue;
             DictObject? attributes = null;
             Visit(ref attributes);
-            if (attributes is not null) item.Attributes = attributes;
+            if (attributes is not null)
+                item.Attributes = attributes;
         }
     }
 
     private Value ReadValue()
     {
         byte first = _from.Byte();
-        if (first >= (byte)ObjectTag.SmallInteger) return first - 8L - (byte)ObjectTag.SmallInteger;
+        if (first >= (byte)ObjectTag.SmallInteger)
+            return first - 8L - (byte)ObjectTag.SmallInteger;
         switch ((ObjectTag)first)
         {
-            case ObjectTag.Unbound: return default;
-            case ObjectTag.None: return Value.None;
-            case ObjectTag.False: return false;
-            case ObjectTag.True: return true;
-            case ObjectTag.Integer: return _from.Signed();
-            case ObjectTag.Float: return _from.Float();
-            case ObjectTag.Character: return CodePoints.Of((char)_from.Byte());
-            case ObjectTag.ConstantString: return (string)Machine.Constants[_from.Number()].Ref!;
-            case ObjectTag.KnownString: return _strings[(int)_from.Number()];
+            case ObjectTag.Unbound:
+                return default;
+            case ObjectTag.None:
+                return Value.None;
+            case ObjectTag.False:
+                return false;
+            case ObjectTag.True:
+                return true;
+            case ObjectTag.Integer:
+                return _from.Signed();
+            case ObjectTag.Float:
+                return _from.Float();
+            case ObjectTag.Character:
+                return CodePoints.Of((char)_from.Byte());
+            case ObjectTag.ConstantString:
+                return (string)Machine.Constants[_from.Number()].Ref!;
+            case ObjectTag.KnownString:
+                return _strings[(int)_from.Number()];
             case ObjectTag.NewString:
                 _strings.Add(_from.Text());
                 return _strings[^1];
@@ -151,7 +182,8 @@ internal sealed class SnapshotReader : ObjectVisitor
             case ObjectTag.ImageString:
                 _strings.Add(Machine.Program.OwnString(_from.Text()));
                 return _strings[^1];
-            default: return ReadObject((ObjectTag)first);
+            default:
+                return ReadObject((ObjectTag)first);
         }
     }
 
@@ -165,12 +197,16 @@ internal sealed class SnapshotReader : ObjectVisitor
                 return Machine.Program.ConstantObjects[(int)_from.Number()];
             case ObjectTag.LibraryObject:
                 string name = _from.Text();
-                _libraryObjects.Add(LibraryNames.Of(Machine.Library).Find(name) ?? throw _from.Invalid($"'{name}', which the library does not have"));
+                _libraryObjects.Add(
+                    LibraryNames.Of(Machine.Library).Find(name)
+                        ?? throw _from.Invalid($"'{name}', which the library does not have")
+                );
                 return _libraryObjects[^1];
             case ObjectTag.KnownLibraryObject:
                 return _libraryObjects[(int)_from.Number()];
             case ObjectTag.NewObject:
-                if (++_nesting > MaxNesting) throw _from.Invalid("metaclasses that are nested too deeply");
+                if (++_nesting > MaxNesting)
+                    throw _from.Invalid("metaclasses that are nested too deeply");
                 HeapObject item = ReadNew(_from.Byte());
                 _nesting--;
                 return item;
@@ -213,13 +249,16 @@ internal sealed class SnapshotReader : ObjectVisitor
     private Shape ReadShape()
     {
         int number = (int)_from.Number();
-        if (number < _shapes.Count) return _shapes[number];
-        if (number != _shapes.Count) throw _from.Invalid("a shape out of order");
+        if (number < _shapes.Count)
+            return _shapes[number];
+        if (number != _shapes.Count)
+            throw _from.Invalid("a shape out of order");
         _shapes.Add(null!);
         var type = (ClassObject)ReadValue().Ref!;
         int names = _from.Count() - 1;
         Shape shape = names < 0 ? type.OpenShape : type.EmptyShape;
-        for (; names > 0; names--) shape = shape.With((string)ReadValue().Ref!, Machine.Meter);
+        for (; names > 0; names--)
+            shape = shape.With((string)ReadValue().Ref!, Machine.Meter);
         return _shapes[number] = shape;
     }
 }

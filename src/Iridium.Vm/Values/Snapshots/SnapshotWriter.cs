@@ -9,7 +9,10 @@ namespace Iridium.Vm.Values;
 /// </summary>
 internal sealed class SnapshotWriter : ObjectVisitor
 {
-    /// <summary>A longer string of an image is looked up by its content only once, because millions of references can lead to it.</summary>
+    /// <summary>
+    /// A longer string of an image is looked up by its content only once, because millions of references can lead to
+    /// it.
+    /// </summary>
     private const int MaxRehashedLength = 64;
 
     private readonly Dictionary<string, (string, int)> _resolved = new(ReferenceEqualityComparer.Instance);
@@ -42,24 +45,44 @@ internal sealed class SnapshotWriter : ObjectVisitor
     /// Determines which strings are shared. The default is reference equality, so that a restored machine counts the
     /// same memory.
     /// </param>
-    /// <param name="transfer">Replaces objects and relocates functions, if the heap has objects of another image.</param>
-    public static void Write(ValueMachine machine, ByteWriter to, IEqualityComparer<string>? comparer = null, HeapTransfer? transfer = null)
+    /// <param name="transfer">
+    /// Replaces objects and relocates functions, if the heap has objects of another image.
+    /// </param>
+    public static void Write(
+        ValueMachine machine,
+        ByteWriter to,
+        IEqualityComparer<string>? comparer = null,
+        HeapTransfer? transfer = null
+    )
     {
-        var writer = new SnapshotWriter(machine, to, comparer ?? ReferenceEqualityComparer.Instance) { _transfer = transfer };
+        var writer = new SnapshotWriter(machine, to, comparer ?? ReferenceEqualityComparer.Instance)
+        {
+            _transfer = transfer,
+        };
         machine.Visit(writer);
         writer.TryWriteObjects(static _ => true);
     }
 
-    /// <summary>Writes some of a program's values for <see cref="SnapshotReader.ReadValues"/>, provided that they refer to no code and no other state.</summary>
-    /// <returns>False if they contain anything but built-in scalars and containers. The output is then incomplete.</returns>
+    /// <summary>
+    /// Writes some of a program's values for <see cref="SnapshotReader.ReadValues"/>, provided that they refer to no
+    /// code and no other state.
+    /// </summary>
+    /// <returns>
+    /// False if they contain anything but built-in scalars and containers. The output is then incomplete.
+    /// </returns>
     public static bool TryWriteValues(ValueMachine machine, Value[] values, ByteWriter to)
     {
         var writer = new SnapshotWriter(machine, to, ReferenceEqualityComparer.Instance);
         writer.Visit(ref values!);
         return writer.TryWriteObjects(static item =>
-            item.Class == Classes.List || item.Class == Classes.Dict || item.Class == Classes.Tuple || item.Class == Classes.Set
-            || item.Class == Classes.FrozenSet || item.Class == Classes.Bytes || (item is BigIntegerObject && item.Class.IsBuiltIn))
-            && !writer._hasNativeFunctions;
+                item.Class == Classes.List
+                || item.Class == Classes.Dict
+                || item.Class == Classes.Tuple
+                || item.Class == Classes.Set
+                || item.Class == Classes.FrozenSet
+                || item.Class == Classes.Bytes
+                || (item is BigIntegerObject && item.Class.IsBuiltIn)
+            ) && !writer._hasNativeFunctions;
     }
 
     public override int ValidateLength(int length, int used) => length;
@@ -92,7 +115,11 @@ internal sealed class SnapshotWriter : ObjectVisitor
                 _to.Float(field.Float);
                 break;
             default:
-                Tag(field.IsNone ? ObjectTag.None : field.Bits != 0 ? ObjectTag.True : ObjectTag.False);
+                Tag(
+                    field.IsNone ? ObjectTag.None
+                    : field.Bits != 0 ? ObjectTag.True
+                    : ObjectTag.False
+                );
                 break;
         }
     }
@@ -107,42 +134,50 @@ internal sealed class SnapshotWriter : ObjectVisitor
 
     public override void Visit([NotNullIfNotNull(nameof(field))] ref string? field)
     {
-        if (field is null) Tag(ObjectTag.Unbound);
-        else String(field);
+        if (field is null)
+            Tag(ObjectTag.Unbound);
+        else
+            String(field);
     }
 
     public override void Visit([NotNullIfNotNull(nameof(field))] ref byte[]? field)
     {
         _to.Byte(field is null ? (byte)0 : (byte)1);
-        if (field is not null) _to.Bytes(field);
+        if (field is not null)
+            _to.Bytes(field);
     }
 
     public override void Visit([NotNullIfNotNull(nameof(field))] ref Value[]? field)
     {
         _to.Number(field is null ? 0 : field.Length + 1);
-        foreach (ref Value item in field.AsSpan()) Visit(ref item);
+        foreach (ref Value item in field.AsSpan())
+            Visit(ref item);
     }
 
     public override void Visit(ref Value[] field, int used)
     {
         _to.Number(field.Length);
-        for (int index = 0; index < used; index++) Visit(ref field[index]);
+        for (int index = 0; index < used; index++)
+            Visit(ref field[index]);
     }
 
     public override void Visit(ref FunctionBody field) => _to.Number(_transfer?.NumberOf(field) ?? field.Number);
 
-    public override void VisitTracedFunction(ref int number) => _to.Signed(_transfer?.NumberInTraceback(_current!, number) ?? number);
+    public override void VisitTracedFunction(ref int number) =>
+        _to.Signed(_transfer?.NumberInTraceback(_current!, number) ?? number);
 
     private bool TryWriteObjects(Func<HeapObject, bool> isAllowed)
     {
         for (int number = 0; number < _objects.Count; number++)
         {
             HeapObject item = _current = _objects[number];
-            if (!isAllowed(item)) return false;
+            if (!isAllowed(item))
+                return false;
             _walk.Add(item.Size);
             Visit(ref item.Identity);
             item.Visit(this);
-            if (item is InstanceObject) continue;
+            if (item is InstanceObject)
+                continue;
             DictObject? attributes = item.Attributes;
             Visit(ref attributes);
         }
@@ -160,11 +195,17 @@ internal sealed class SnapshotWriter : ObjectVisitor
             return;
         }
         int number = Machine.Program.NumberOf(text);
-        if (_transfer is not null || number == ProgramCode.Unnumbered) (text, number) = Resolve(text);
-        if (number >= 0) Tag(ObjectTag.ConstantString);
+        if (_transfer is not null || number == ProgramCode.Unnumbered)
+            (text, number) = Resolve(text);
+        if (number >= 0)
+            Tag(ObjectTag.ConstantString);
         else if (_strings.TryAdd(text, _strings.Count))
         {
-            Tag(number == ProgramCode.Unnumbered ? ObjectTag.ImageString : LibraryStrings.Contains(text) ? ObjectTag.LibraryString : ObjectTag.NewString);
+            Tag(
+                number == ProgramCode.Unnumbered ? ObjectTag.ImageString
+                : LibraryStrings.Contains(text) ? ObjectTag.LibraryString
+                : ObjectTag.NewString
+            );
             _walk.Add(text.Length);
             _to.Text(text);
             return;
@@ -177,22 +218,28 @@ internal sealed class SnapshotWriter : ObjectVisitor
         _to.Number(number);
     }
 
-    /// <summary>Returns the string to write in place of one that might belong to an image, and its number there.</summary>
+    /// <summary>
+    /// Returns the string to write in place of one that might belong to an image, and its number there.
+    /// </summary>
     private (string Text, int Number) Resolve(string given)
     {
         bool isLong = given.Length > MaxRehashedLength;
-        if (isLong && _resolved.TryGetValue(given, out (string, int) known)) return known;
+        if (isLong && _resolved.TryGetValue(given, out (string, int) known))
+            return known;
         string text = _transfer?.Replace(given) ?? given;
         int number = Machine.Program.NumberOf(text);
         // The reader finds a name by its content, so equal names of the image are written as one.
-        if (number == ProgramCode.Unnumbered) text = Machine.Program.OwnString(text);
-        if (isLong) _resolved[given] = (text, number);
+        if (number == ProgramCode.Unnumbered)
+            text = Machine.Program.OwnString(text);
+        if (isLong)
+            _resolved[given] = (text, number);
         return (text, number);
     }
 
     private void Object(HeapObject item)
     {
-        if (_transfer is not null) item = _transfer.Replace(item);
+        if (_transfer is not null)
+            item = _transfer.Replace(item);
         if (item.Mark > _firstMark)
         {
             Tag(ObjectTag.KnownObject);
@@ -209,11 +256,14 @@ internal sealed class SnapshotWriter : ObjectVisitor
         Tag(ObjectTag.NewObject);
         _to.Byte(ObjectTypes.NumberOf(item));
         // Each class and module has its own shape.
-        if (item is ClassObject or ModuleObject) Object(item.Class);
-        else WriteShape(item.Shape);
+        if (item is ClassObject or ModuleObject)
+            Object(item.Class);
+        else
+            WriteShape(item.Shape);
         _transfer?.CheckLayout(item);
         // The reader must create the object before it knows the bases of a user-defined class.
-        if (item is LibraryObject { Class.IsBuiltIn: false }) Object(item.Class.Mro.First(type => type.IsBuiltIn));
+        if (item is LibraryObject { Class.IsBuiltIn: false })
+            Object(item.Class.Mro.First(type => type.IsBuiltIn));
     }
 
     private void Shared(HeapObject item)
@@ -240,7 +290,9 @@ internal sealed class SnapshotWriter : ObjectVisitor
         _shapes[shape] = _shapes.Count;
         Object(shape.Class);
         _to.Number(shape.IsOpen ? 0 : shape.Count + 1);
-        if (shape.IsOpen) return;
-        foreach (string name in shape.Names) String(name);
+        if (shape.IsOpen)
+            return;
+        foreach (string name in shape.Names)
+            String(name);
     }
 }

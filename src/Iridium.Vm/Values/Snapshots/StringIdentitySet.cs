@@ -3,8 +3,8 @@ using System.Runtime.CompilerServices;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// A set of string objects with open addressing. A <see cref="HashSet{T}"/> of all strings of a program would take more of the
-/// host's memory than the strings themselves.
+/// A set of string objects with open addressing. A <see cref="HashSet{T}"/> of all strings of a program would take more
+/// of the host's memory than the strings themselves.
 /// </summary>
 internal sealed class StringIdentitySet
 {
@@ -16,9 +16,11 @@ internal sealed class StringIdentitySet
     public bool Add(string text)
     {
         ref string? slot = ref SlotOf(text);
-        if (slot is not null) return false;
+        if (slot is not null)
+            return false;
         slot = text;
-        if (++Count > _slots.Length / 8 * 7) Grow();
+        if (++Count > _slots.Length / 8 * 7)
+            Grow();
         return true;
     }
 
@@ -26,7 +28,8 @@ internal sealed class StringIdentitySet
     {
         int mask = _slots.Length - 1;
         int index = RuntimeHelpers.GetHashCode(text) & mask;
-        for (int step = 1; _slots[index] is { } known && !ReferenceEquals(known, text); step++) index = (index + step) & mask;
+        for (int step = 1; _slots[index] is { } known && !ReferenceEquals(known, text); step++)
+            index = (index + step) & mask;
         return ref _slots[index];
     }
 
@@ -35,6 +38,7 @@ internal sealed class StringIdentitySet
         string?[] old = _slots;
         _slots = new string?[2 * old.Length];
         foreach (string? text in old)
-            if (text is not null) SlotOf(text) = text;
+            if (text is not null)
+                SlotOf(text) = text;
     }
 }

@@ -17,21 +17,25 @@ internal static class ValueSnapshot
     public const byte FormatVersion = 7;
 
     /// <summary>
-    /// This format lacks the subclasses of a class and the capacity of a deque. Format 5 lacks some state that saves fuel, and format 6 repeats the
-    /// names of the library's objects.
+    /// This format lacks the subclasses of a class and the capacity of a deque. Format 5 lacks some state that saves
+    /// fuel, and format 6 repeats the names of the library's objects.
     /// </summary>
     private const byte OldestFormat = 4;
 
     private const int HeaderBytes = 53;
 
-    /// <summary>A larger snapshot is measured first and then written in place, because a growing buffer would take thrice its size.</summary>
+    /// <summary>
+    /// A larger snapshot is measured first and then written in place, because a growing buffer would take thrice its
+    /// size.
+    /// </summary>
     private const int MaxBuffered = 2 << 20;
 
     public static byte[] Take(Machine machine)
     {
         var to = new ByteWriter(maxBuffered: MaxBuffered);
         Write(machine, to);
-        if (!to.HasDropped) return to.ToBytes();
+        if (!to.HasDropped)
+            return to.ToBytes();
         LargeGarbage.Expect(to.TotalLength);
         Write(machine, to = new ByteWriter(checked((int)to.TotalLength)));
         return to.ToBytes();
@@ -54,7 +58,8 @@ internal static class ValueSnapshot
     {
         ReadOnlySpan<byte> bytes = snapshot.Span;
         SnapshotError reject = Check(bytes, image);
-        if (reject != SnapshotError.None) return new RestoreResult(null, reject);
+        if (reject != SnapshotError.None)
+            return new RestoreResult(null, reject);
         var machine = new Machine(image, limits) { Id = new Guid(bytes.Slice(37, 16)) };
         var from = new ByteReader(snapshot[HeaderBytes..^sizeof(uint)]);
         try
@@ -68,15 +73,21 @@ internal static class ValueSnapshot
         }
         ValueInterpreter.Report(machine, 0);
         return machine.Values!.Meter.Used > machine.Limits.HeapBytes
-            ? new RestoreResult(null, SnapshotError.Limits) : new RestoreResult(machine, SnapshotError.None);
+            ? new RestoreResult(null, SnapshotError.Limits)
+            : new RestoreResult(machine, SnapshotError.None);
     }
 
     private static SnapshotError Check(ReadOnlySpan<byte> bytes, VerifiedImage image)
     {
-        if (!bytes.StartsWith(Snapshot.Magic)) return SnapshotError.Magic;
-        if (bytes.Length < HeaderBytes + sizeof(uint)) return SnapshotError.Length;
-        if (bytes[4] is < OldestFormat or > FormatVersion) return SnapshotError.Version;
-        if (Snapshot.Checksum(bytes[..^sizeof(uint)]) != BinaryPrimitives.ReadUInt32LittleEndian(bytes[^sizeof(uint)..]))
+        if (!bytes.StartsWith(Snapshot.Magic))
+            return SnapshotError.Magic;
+        if (bytes.Length < HeaderBytes + sizeof(uint))
+            return SnapshotError.Length;
+        if (bytes[4] is < OldestFormat or > FormatVersion)
+            return SnapshotError.Version;
+        if (
+            Snapshot.Checksum(bytes[..^sizeof(uint)]) != BinaryPrimitives.ReadUInt32LittleEndian(bytes[^sizeof(uint)..])
+        )
             return SnapshotError.Checksum;
         return image.Hash.Span.SequenceEqual(bytes.Slice(5, 32)) ? SnapshotError.None : SnapshotError.Program;
     }

@@ -13,13 +13,17 @@ internal static class Embedding
     public static List<string> CheckOrder()
     {
         // begin-snippet: sandbox
-        PythonScript script = PythonScript.Compile("""
+        PythonScript script = PythonScript.Compile(
+            """
             def problems(order):
                 if order.country not in ("DE", "FR"):
                     return [f"we do not deliver to {order.country}"]
                 return []
-            """, "rules.py");
-        foreach (var error in script.Errors) Console.WriteLine(error);      // all errors: line, column, message, hint
+            """,
+            "rules.py"
+        );
+        foreach (var error in script.Errors)
+            Console.WriteLine(error); // all errors: line, column, message, hint
 
         PythonProgram rules = script.Start(new Limits { Memory = 64 << 20, Fuel = 10_000_000 });
         List<string> found = rules.Call<List<string>>("problems", new { Country = "CH", Total = 19.90 });
@@ -32,7 +36,11 @@ internal static class Embedding
         // begin-snippet: sandbox-shape
         var host = new HostFunctions().Add("block", (string customer) => block(customer));
         var shape = new ProgramShape { Entry = "rule(event)", Prelude = "from host import block" };
-        PythonScript script = PythonScript.Compile("if event.total > 100: block(event.customer)", host: host, shape: shape);
+        PythonScript script = PythonScript.Compile(
+            "if event.total > 100: block(event.customer)",
+            host: host,
+            shape: shape
+        );
         // end-snippet
     }
 
@@ -51,8 +59,8 @@ internal static class Embedding
     public static void Assemble(string source, IEngine engine)
     {
         // begin-snippet: assemble
-        AssemblyResult assembled = Assembler.Assemble(source, "demo.iasm");   // assembled.ErrorText() if not Succeeded
-        VerificationResult verified = Verifier.Verify(assembled.Image!);      // verified.Error?.Message if not Accepted
+        AssemblyResult assembled = Assembler.Assemble(source, "demo.iasm"); // assembled.ErrorText() if not Succeeded
+        VerificationResult verified = Verifier.Verify(assembled.Image!); // verified.Error?.Message if not Accepted
         var machine = new Machine(verified.Image!, Iridium.Vm.Isa.Limits.Default);
         var effects = new List<VmEffect>();
         RunResult result = engine.Run(machine, machine.Limits.SliceFuel, effects);

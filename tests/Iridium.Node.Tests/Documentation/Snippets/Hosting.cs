@@ -11,19 +11,22 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Iridium.Node.Tests.Documentation.Snippets;
 
-/// <summary>Snippets about Iridium.Actors, Iridium.AspNetCore and Iridium.Dashboard. The compiler checks them.</summary>
+/// <summary>
+/// Snippets about Iridium.Actors, Iridium.AspNetCore and Iridium.Dashboard. The compiler checks them.
+/// </summary>
 internal static class Hosting
 {
     public static async Task ReadmeAsync(WebApplicationBuilder builder)
     {
         // begin-snippet: readme-hosting
-        builder.Services.AddIridium()
-            .UseSqlite("programs.db")                       // or UsePostgreSql(connectionString)
-            .AddHostModule<Payments>("payments");           // scripts can now `import payments`
+        builder
+            .Services.AddIridium()
+            .UseSqlite("programs.db") // or UsePostgreSql(connectionString)
+            .AddHostModule<Payments>("payments"); // scripts can now `import payments`
         builder.Services.AddAkka("shop", akka => akka.WithIridium());
 
         var app = builder.Build();
-        app.MapIridiumApi("/iridium");                      // the command line works against your application too
+        app.MapIridiumApi("/iridium"); // the command line works against your application too
         app.MapIridiumDashboard("/dashboard");
         await app.StartAsync();
 
@@ -37,25 +40,27 @@ internal static class Hosting
     {
         // begin-snippet: register
         builder.Services.AddIridium().UseSqlite("programs.db");
-        builder.Services.AddAkka("shop", akka => akka
-            .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
-            .WithIridium());
+        builder.Services.AddAkka("shop", akka =>
+            akka.ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory()).WithIridium()
+        );
         // end-snippet
     }
 
     public static void UsePostgreSql(WebApplicationBuilder builder)
     {
         // begin-snippet: tutorial-cluster
-        builder.Services.AddIridium()
+        builder
+            .Services.AddIridium()
             .UsePostgreSql(builder.Configuration.GetConnectionString("Iridium")!)
             .AddHostModule<Payments>("payments");
-        builder.Services.AddAkka("shop", akka => akka
-            .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
-            .WithRemoting("127.0.0.1", port: 0)
-            .WithClustering()
-            .WithStoreMembership()
-            .WithFastFailover()
-            .WithIridium());
+        builder.Services.AddAkka("shop", akka =>
+            akka.ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
+                .WithRemoting("127.0.0.1", port: 0)
+                .WithClustering()
+                .WithStoreMembership()
+                .WithFastFailover()
+                .WithIridium()
+        );
         // end-snippet
     }
 
@@ -63,11 +68,12 @@ internal static class Hosting
     {
         // begin-snippet: seed-nodes
         builder.Services.AddIridium(options => options.Node.Alias = "node1").UsePostgreSql(connectionString);
-        builder.Services.AddAkka("shop", akka => akka
-            .WithRemoting("127.0.0.1", 8110)
-            .WithClustering(new ClusterOptions { SeedNodes = ["akka.tcp://shop@127.0.0.1:8110"] })
-            .WithFastFailover()
-            .WithIridium());
+        builder.Services.AddAkka("shop", akka =>
+            akka.WithRemoting("127.0.0.1", 8110)
+                .WithClustering(new ClusterOptions { SeedNodes = ["akka.tcp://shop@127.0.0.1:8110"] })
+                .WithFastFailover()
+                .WithIridium()
+        );
         // end-snippet
     }
 
@@ -75,7 +81,8 @@ internal static class Hosting
     {
         // begin-snippet: deploy
         PythonScript script = iridium.Compile(File.ReadAllText("cart.py"), "cart.py", findModule: name =>
-            File.Exists($"{name}.py") ? new PythonModule(File.ReadAllText($"{name}.py"), $"{name}.py") : null);
+            File.Exists($"{name}.py") ? new PythonModule(File.ReadAllText($"{name}.py"), $"{name}.py") : null
+        );
         Deployment deployment = await iridium.DeployAsync("cart", script);
         // end-snippet
     }
@@ -86,10 +93,10 @@ internal static class Hosting
         IProgramHandle cart = iridium.GetProgram("cart", "ada");
         int total = await cart.CallAsync<int>("add", ["tea", 2], new CallOptions { IdempotencyKey = "request-17" });
 
-        CallId id = await cart.SendAsync("check_out", []);              // returns once the call is committed
-        string receipt = await iridium.GetResultAsync<string>(id);      // on any node, now or later
+        CallId id = await cart.SendAsync("check_out", []); // returns once the call is committed
+        string receipt = await iridium.GetResultAsync<string>(id); // on any node, now or later
 
-        int kinds = await cart.QueryAsync<int>("len(items)");           // changes nothing
+        int kinds = await cart.QueryAsync<int>("len(items)"); // changes nothing
         total = await iridium.GetProxy<ICart>("cart", "ada").AddAsync("mug", 1);
         // end-snippet
     }
@@ -98,10 +105,11 @@ internal static class Hosting
     {
         // begin-snippet: workflow
         IProgramHandle order = iridium.GetProgram("order", "7");
-        CallId id = await order.SendAsync("place", ["ada", 4500, new[] { "lamp" }]);    // CallAsync would wait for the approval
+        // CallAsync would wait for the approval
+        CallId id = await order.SendAsync("place", ["ada", 4500, new[] { "lamp" }]);
         string status = await order.QueryAsync<string>("status");
 
-        await order.CallAsync<object>("approve", []);                                   // days later, on any node
+        await order.CallAsync<object>("approve", []); // days later, on any node
         status = await iridium.GetResultAsync<string>(id);
         // end-snippet
     }
@@ -110,17 +118,22 @@ internal static class Hosting
     {
         // begin-snippet: spawn
         PythonScript script = iridium.Compile(File.ReadAllText("till.py"), "till.py");
-        IProgramHandle till = await iridium.SpawnAsync(ProgramImage.FromScript(script), new SpawnOptions { Name = "till" });
+        IProgramHandle till = await iridium.SpawnAsync(
+            ProgramImage.FromScript(script),
+            new SpawnOptions { Name = "till" }
+        );
         await till.WriteLineAsync("tea 3.50");
         await till.WriteLineAsync("");
-        await foreach (OutputChunk chunk in till.ReadOutputAsync(follow: true)) Console.Write(chunk.Text);
+        await foreach (OutputChunk chunk in till.ReadOutputAsync(follow: true))
+            Console.Write(chunk.Text);
         // end-snippet
     }
 
     public static void MapApi(WebApplicationBuilder builder)
     {
         // begin-snippet: map-api
-        builder.Services.AddAuthentication().AddIridiumTokens();        // optional: accepts the tokens of `iridium token create`
+        // optional: accepts the tokens of `iridium token create`
+        builder.Services.AddAuthentication().AddIridiumTokens();
         builder.Services.AddHealthChecks().AddIridium();
 
         var app = builder.Build();
@@ -137,13 +150,22 @@ internal static class Hosting
         // end-snippet
     }
 
-    public static void AddDelegates(WebApplicationBuilder builder, Func<string, CancellationToken, Task<decimal>> lookUpRate)
+    public static void AddDelegates(
+        WebApplicationBuilder builder,
+        Func<string, CancellationToken, Task<decimal>> lookUpRate
+    )
     {
         // begin-snippet: host-delegates
-        builder.Services.AddIridium().AddHostFunctions(host => host
-            .Add("notify", (string text) => Console.WriteLine(text))                        // from host import notify
-            .Add("rates.of", (string currency, CancellationToken stop) => lookUpRate(currency, stop),
-                new HostFunctionOptions { IsAsync = true }));                               // await rates.of("EUR")
+        builder
+            .Services.AddIridium()
+            .AddHostFunctions(host =>
+                host.Add("notify", (string text) => Console.WriteLine(text)) // from host import notify
+                    .Add(
+                        "rates.of",
+                        (string currency, CancellationToken stop) => lookUpRate(currency, stop),
+                        new HostFunctionOptions { IsAsync = true }
+                    )
+            ); // await rates.of("EUR")
         // end-snippet
     }
 
@@ -151,7 +173,9 @@ internal static class Hosting
     {
         // begin-snippet: tenant-usage
         TenantUsage usage = (await tenants.GetAsync("acme"))!.Usage;
-        Console.WriteLine($"{usage.Programs} programs, {usage.Calls} calls, {usage.Fuel} fuel, {usage.StoredBytes} bytes");
+        Console.WriteLine(
+            $"{usage.Programs} programs, {usage.Calls} calls, {usage.Fuel} fuel, {usage.StoredBytes} bytes"
+        );
         // end-snippet
     }
 

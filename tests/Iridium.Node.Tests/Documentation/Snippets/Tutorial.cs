@@ -18,18 +18,20 @@ internal static class Tutorial
     {
         // begin-snippet: tutorial-program
         var builder = WebApplication.CreateBuilder(args);
-        builder.Services.AddIridium()
+        builder
+            .Services.AddIridium()
             .UseSqlite(Path.Combine(builder.Environment.ContentRootPath, "shop.db"))
             .AddHostModule<Payments>("payments");
-        builder.Services.AddAkka("shop", akka => akka
-            .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
-            .WithIridium());
+        builder.Services.AddAkka("shop", akka =>
+            akka.ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory()).WithIridium()
+        );
 
         var app = builder.Build();
         app.MapIridiumApi("/iridium");
         app.MapIridiumDashboard("/dashboard");
         app.MapPost("/carts/{customer}/{item}", (string customer, string item, IIridiumClient iridium) =>
-            iridium.GetProxy<ICart>("cart", customer).AddAsync(item, 1));
+            iridium.GetProxy<ICart>("cart", customer).AddAsync(item, 1)
+        );
         // end-snippet
         return app;
     }
@@ -54,7 +56,8 @@ public sealed class Payments(ILogger<Payments> logger)
 {
     public string Charge(string customer, int cents, IdempotencyKey key)
     {
-        if (cents <= 0) throw new HostException("there is nothing to pay");
+        if (cents <= 0)
+            throw new HostException("there is nothing to pay");
         logger.LogInformation("Charging {Customer} {Cents} cents with the key {Key}", customer, cents, key);
         return $"{customer} paid {cents} cents";
     }

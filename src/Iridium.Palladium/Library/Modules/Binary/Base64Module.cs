@@ -12,37 +12,54 @@ internal static class Base64Module
 
     private static readonly ClassObject Error = new("Error", "binascii", Classes.Of(ErrorKind.ValueError));
 
-    public static NativeModule Module { get; } = new("_base64", new MemberTable
-    {
-        { "b64encode", "s, altchars=None", Encode },
-        { "b64decode", "s, altchars=None, validate=False", Decode },
-        { "standard_b64encode", "s", Encode },
-        { "standard_b64decode", "s", Decode },
-        { "urlsafe_b64encode", "s", (ref NativeCall call) => Encode(ref call, "-_"u8) },
-        { "urlsafe_b64decode", "s", (ref NativeCall call) => Decode(ref call, "-_"u8, false) },
-        { "b32encode", "s", (ref NativeCall call) => Encode32(ref call, Base32) },
-        { "b32decode", "s, casefold=False, map01=None", (ref NativeCall call) => Decode32(ref call, Base32) },
-        { "b32hexencode", "s", (ref NativeCall call) => Encode32(ref call, Base32Hexadecimal) },
-        { "b32hexdecode", "s, casefold=False", (ref NativeCall call) => Decode32(ref call, Base32Hexadecimal) },
-        { "b16encode", "s", (ref NativeCall call) => ToHexadecimal(ref call, isUpper: true) },
-        { "b16decode", "s, casefold=False", Decode16 },
-    });
+    public static NativeModule Module { get; } =
+        new(
+            "_base64",
+            new MemberTable
+            {
+                { "b64encode", "s, altchars=None", Encode },
+                { "b64decode", "s, altchars=None, validate=False", Decode },
+                { "standard_b64encode", "s", Encode },
+                { "standard_b64decode", "s", Decode },
+                { "urlsafe_b64encode", "s", (ref NativeCall call) => Encode(ref call, "-_"u8) },
+                { "urlsafe_b64decode", "s", (ref NativeCall call) => Decode(ref call, "-_"u8, false) },
+                { "b32encode", "s", (ref NativeCall call) => Encode32(ref call, Base32) },
+                { "b32decode", "s, casefold=False, map01=None", (ref NativeCall call) => Decode32(ref call, Base32) },
+                { "b32hexencode", "s", (ref NativeCall call) => Encode32(ref call, Base32Hexadecimal) },
+                { "b32hexdecode", "s, casefold=False", (ref NativeCall call) => Decode32(ref call, Base32Hexadecimal) },
+                { "b16encode", "s", (ref NativeCall call) => ToHexadecimal(ref call, isUpper: true) },
+                { "b16decode", "s, casefold=False", Decode16 },
+            }
+        );
 
-    public static NativeModule Binascii { get; } = new("binascii", new MemberTable
-    {
-        { "Error", Error },
-        { "Incomplete", new ClassObject("Incomplete", "binascii", Classes.Of(ErrorKind.Exception)) },
-        { "hexlify", "data, sep=None, bytes_per_sep=1", (ref NativeCall call) =>
-            ToHexadecimal(ref call, isUpper: false) },
-        { "b2a_hex", "data, sep=None, bytes_per_sep=1", (ref NativeCall call) =>
-            ToHexadecimal(ref call, isUpper: false) },
-        { "unhexlify", "hexstr, /", FromHexadecimal },
-        { "a2b_hex", "hexstr, /", FromHexadecimal },
-        { "b2a_base64", "data, /, *, newline=True", EncodeLine },
-        { "a2b_base64", "data, /, *, strict_mode=False", (ref NativeCall call) =>
-            Decode(ref call, "+/"u8, call.Truth(1)) },
-        { "crc32", "data, crc=0, /", Compression.Crc32 },
-    });
+    public static NativeModule Binascii { get; } =
+        new(
+            "binascii",
+            new MemberTable
+            {
+                { "Error", Error },
+                { "Incomplete", new ClassObject("Incomplete", "binascii", Classes.Of(ErrorKind.Exception)) },
+                {
+                    "hexlify",
+                    "data, sep=None, bytes_per_sep=1",
+                    (ref NativeCall call) => ToHexadecimal(ref call, isUpper: false)
+                },
+                {
+                    "b2a_hex",
+                    "data, sep=None, bytes_per_sep=1",
+                    (ref NativeCall call) => ToHexadecimal(ref call, isUpper: false)
+                },
+                { "unhexlify", "hexstr, /", FromHexadecimal },
+                { "a2b_hex", "hexstr, /", FromHexadecimal },
+                { "b2a_base64", "data, /, *, newline=True", EncodeLine },
+                {
+                    "a2b_base64",
+                    "data, /, *, strict_mode=False",
+                    (ref NativeCall call) => Decode(ref call, "+/"u8, call.Truth(1))
+                },
+                { "crc32", "data, crc=0, /", Compression.Crc32 },
+            }
+        );
 
     /// <summary>Reads an argument that is bytes or an ASCII string.</summary>
     private static byte[] Read(ref NativeCall call, int index)
@@ -51,17 +68,22 @@ internal static class Base64Module
         Value value = PlainData.Unwrap(call[index]);
         if (value.Ref is not string text)
         {
-            return BytesLike.CanRead(value) ? call.Meter.ScratchCopy(BytesLike.Read(value)) : throw ProgramErrors.Type(
-                $"argument should be a bytes-like object or ASCII string, not '{Classes.Of(value).Name}'");
+            return BytesLike.CanRead(value)
+                ? call.Meter.ScratchCopy(BytesLike.Read(value))
+                : throw ProgramErrors.Type(
+                    $"argument should be a bytes-like object or ASCII string, not '{Classes.Of(value).Name}'"
+                );
         }
         call.Meter.Scan<char>(text.Length);
-        return Ascii.IsValid(text) ? call.Meter.CopyLatin1(text)
+        return Ascii.IsValid(text)
+            ? call.Meter.CopyLatin1(text)
             : throw ProgramErrors.Value("string argument should contain only ASCII characters");
     }
 
     private static Value Encode(ref NativeCall call)
     {
-        if (call.Count == 1 || call[1].IsNone) return Encode(ref call, "+/"u8);
+        if (call.Count == 1 || call[1].IsNone)
+            return Encode(ref call, "+/"u8);
         ReadOnlySpan<byte> letters = BytesLike.Read(call[1]);
         return letters.Length == 2
             ? Encode(ref call, letters)
@@ -74,8 +96,10 @@ internal static class Base64Module
         call.Meter.Scan<byte>(4L * bytes.Length);
         byte[] result = call.Meter.NewArray<byte>((bytes.Length + 2L) / 3 * 4);
         Base64.EncodeToUtf8(bytes, result, out _, out _);
-        if (letters[0] != '+') result.AsSpan().Replace((byte)'+', letters[0]);
-        if (letters[1] != '/') result.AsSpan().Replace((byte)'/', letters[1]);
+        if (letters[0] != '+')
+            result.AsSpan().Replace((byte)'+', letters[0]);
+        if (letters[1] != '/')
+            result.AsSpan().Replace((byte)'/', letters[1]);
         return new BytesObject(result);
     }
 
@@ -87,7 +111,8 @@ internal static class Base64Module
 
     private static Value Decode(ref NativeCall call)
     {
-        if (call.Count == 1) return Decode(ref call, "+/"u8, false);
+        if (call.Count == 1)
+            return Decode(ref call, "+/"u8, false);
         return Decode(ref call, call[1].IsNone ? "+/"u8 : Read(ref call, 1), call.Truth(2));
     }
 
@@ -96,7 +121,8 @@ internal static class Base64Module
     {
         byte[] text = Read(ref call, 0);
         call.Meter.Loop(text.Length);
-        if (letters.Length != 2) return call.Raise(ErrorKind.AssertionError, Literals.Of(letters));
+        if (letters.Length != 2)
+            return call.Raise(ErrorKind.AssertionError, Literals.Of(letters));
         var result = new MeteredList<byte>(call.Meter);
         int bits = 0;
         int count = 0;
@@ -114,27 +140,35 @@ internal static class Base64Module
                 (byte)'/' => 63,
                 _ => -1,
             };
-            if (isStrict && count % 4 + padding >= 4) throw Fail("Excess data after padding");
+            if (isStrict && count % 4 + padding >= 4)
+                throw Fail("Excess data after padding");
             if (character == '=')
             {
-                if (isStrict && count % 4 == 0) throw Fail($"{(count == 0 ? "Leading" : "Excess")} padding not allowed");
-                if (count % 4 >= 2 && count % 4 + ++padding >= 4 && !isStrict) break;
+                if (isStrict && count % 4 == 0)
+                    throw Fail($"{(count == 0 ? "Leading" : "Excess")} padding not allowed");
+                if (count % 4 >= 2 && count % 4 + ++padding >= 4 && !isStrict)
+                    break;
                 continue;
             }
             if (value < 0)
             {
-                if (isStrict) throw Fail("Only base64 data is allowed");
+                if (isStrict)
+                    throw Fail("Only base64 data is allowed");
                 continue;
             }
-            if (isStrict && padding > 0) throw Fail("Discontinuous padding not allowed");
+            if (isStrict && padding > 0)
+                throw Fail("Discontinuous padding not allowed");
             padding = 0;
             bits = bits << 6 | value;
-            if (++count % 4 != 1) result.Add((byte)(bits >> (4 - count % 4) * 2 % 8));
+            if (++count % 4 != 1)
+                result.Add((byte)(bits >> (4 - count % 4) * 2 % 8));
         }
         if (count % 4 == 1)
         {
-            throw Fail("Invalid base64-encoded string: number of data characters " +
-                $"({count}) cannot be 1 more than a multiple of 4");
+            throw Fail(
+                "Invalid base64-encoded string: number of data characters "
+                    + $"({count}) cannot be 1 more than a multiple of 4"
+            );
         }
         return count % 4 == 0 || count % 4 + padding >= 4
             ? new BytesObject(result.ToArray())
@@ -153,11 +187,14 @@ internal static class Base64Module
         foreach (byte one in bytes)
         {
             bits = bits << 8 | one;
-            for (count += 8; count >= 5; count -= 5) result.Add((byte)letters[bits >> (count - 5) & 31]);
+            for (count += 8; count >= 5; count -= 5)
+                result.Add((byte)letters[bits >> (count - 5) & 31]);
             bits &= 0xFF;
         }
-        if (count > 0) result.Add((byte)letters[bits << (5 - count) & 31]);
-        while (result.Count % 8 != 0) result.Add((byte)'=');
+        if (count > 0)
+            result.Add((byte)letters[bits << (5 - count) & 31]);
+        while (result.Count % 8 != 0)
+            result.Add((byte)'=');
         return new BytesObject(result.ToArray());
     }
 
@@ -170,23 +207,25 @@ internal static class Base64Module
             text.AsSpan().Replace((byte)'0', (byte)'O');
             text.AsSpan().Replace((byte)'1', one);
         }
-        if (text.Length % 8 != 0) throw Fail("Incorrect padding");
+        if (text.Length % 8 != 0)
+            throw Fail("Incorrect padding");
         var result = new MeteredList<byte>(call.Meter);
         int end = text.AsSpan().TrimEnd((byte)'=').Length;
-        if (text.Length - end is not (0 or 1 or 3 or 4 or 6)) throw Fail("Incorrect padding");
+        if (text.Length - end is not (0 or 1 or 3 or 4 or 6))
+            throw Fail("Incorrect padding");
         int bits = 0;
         int count = 0;
         bool isAnyCase = call.Truth(1);
         foreach (byte character in text.AsSpan(0, end))
         {
-            char letter = isAnyCase
-                ? char.ToUpperInvariant((char)character)
-                : (char)character;
+            char letter = isAnyCase ? char.ToUpperInvariant((char)character) : (char)character;
             int value = letters.IndexOf(letter);
-            if (value < 0) throw Fail("Non-base32 digit found");
+            if (value < 0)
+                throw Fail("Non-base32 digit found");
             bits = (bits & 0x7F) << 5 | value;
             count += 5;
-            if (count < 8) continue;
+            if (count < 8)
+                continue;
             count -= 8;
             result.Add((byte)(bits >> count));
         }
@@ -198,15 +237,19 @@ internal static class Base64Module
         ReadOnlySpan<byte> bytes = BytesLike.Read(call[0]);
         bool isSeparated = call.Count > 1 && !call[1].IsNone;
         byte[] separator = isSeparated ? Read(ref call, 1) : [0];
-        if (separator.Length != 1) throw ProgramErrors.Value("sep must be length 1.");
+        if (separator.Length != 1)
+            throw ProgramErrors.Value("sep must be length 1.");
         // Groups are counted from the end, or from the start if their size is negative.
         int group = isSeparated ? (int)Math.Clamp(call.Integer(2), -int.MaxValue, int.MaxValue) : 0;
         call.Meter.Loop(bytes.Length);
-        byte[] result = call.Meter.NewArray<byte>(2L * bytes.Length + (group == 0 ? 0 : (bytes.Length - 1) / Math.Abs(group) * Math.Sign(bytes.Length)));
+        byte[] result = call.Meter.NewArray<byte>(
+            2L * bytes.Length + (group == 0 ? 0 : (bytes.Length - 1) / Math.Abs(group) * Math.Sign(bytes.Length))
+        );
         ReadOnlySpan<byte> digits = isUpper ? "0123456789ABCDEF"u8 : "0123456789abcdef"u8;
         for (int index = 0, to = 0; index < bytes.Length; index++)
         {
-            if (index > 0 && group != 0 && (group > 0 ? bytes.Length - index : index) % group == 0) result[to++] = separator[0];
+            if (index > 0 && group != 0 && (group > 0 ? bytes.Length - index : index) % group == 0)
+                result[to++] = separator[0];
             result[to++] = digits[bytes[index] >> 4];
             result[to++] = digits[bytes[index] & 15];
         }
@@ -217,10 +260,12 @@ internal static class Base64Module
     {
         byte[] text = Read(ref call, 0);
         call.Meter.Loop(text.Length);
-        if (text.Length % 2 != 0) throw Fail("Odd-length string");
+        if (text.Length % 2 != 0)
+            throw Fail("Odd-length string");
         byte[] result = call.Meter.NewArray<byte>(text.Length / 2);
         return Convert.FromHexString(text, result, out _, out _) == System.Buffers.OperationStatus.Done
-            ? new BytesObject(result) : throw Fail("Non-hexadecimal digit found");
+            ? new BytesObject(result)
+            : throw Fail("Non-hexadecimal digit found");
     }
 
     private static Value Decode16(ref NativeCall call)

@@ -10,25 +10,42 @@ internal sealed class Blake2b() : Digest("blake2b", 64, 128, blockFuel: 16)
 {
     private static readonly ulong[] Start =
     [
-        0x6A09E667F3BCC908, 0xBB67AE8584CAA73B, 0x3C6EF372FE94F82B, 0xA54FF53A5F1D36F1,
-        0x510E527FADE682D1, 0x9B05688C2B3E6C1F, 0x1F83D9ABFB41BD6B, 0x5BE0CD19137E2179,
+        0x6A09E667F3BCC908,
+        0xBB67AE8584CAA73B,
+        0x3C6EF372FE94F82B,
+        0xA54FF53A5F1D36F1,
+        0x510E527FADE682D1,
+        0x9B05688C2B3E6C1F,
+        0x1F83D9ABFB41BD6B,
+        0x5BE0CD19137E2179,
     ];
 
     /// <summary>The order in which each round takes the words of a block.</summary>
     private static readonly byte[][] Orders = Array.ConvertAll(
-    [
-        "0123456789ABCDEF", "EA489FD61C02B753", "B8C052FDAE367194", "7931DCBE265A40F8",
-        "905724AFE1BC683D", "2C6A0B834D75FE19", "C51FED4A0763928B", "DB7EC13950F4862A",
-        "6FE9B308C2D714A5", "A2847615FB9E3CD0",
-    ], static digits => Array.ConvertAll(digits.ToCharArray(), static digit => Convert.ToByte(digit.ToString(), 16)));
+        [
+            "0123456789ABCDEF",
+            "EA489FD61C02B753",
+            "B8C052FDAE367194",
+            "7931DCBE265A40F8",
+            "905724AFE1BC683D",
+            "2C6A0B834D75FE19",
+            "C51FED4A0763928B",
+            "DB7EC13950F4862A",
+            "6FE9B308C2D714A5",
+            "A2847615FB9E3CD0",
+        ],
+        static digits => Array.ConvertAll(digits.ToCharArray(), static digit => Convert.ToByte(digit.ToString(), 16))
+    );
 
     /// <param name="salt">16 bytes of salt and 16 of personalization.</param>
     public static DigestState Begin(Meter meter, int size, ReadOnlySpan<byte> key, ReadOnlySpan<byte> salt)
     {
         var state = new DigestState(All["blake2b"]);
         state.Words[0] ^= (ulong)key.Length << 8 ^ (ulong)size ^ 64;
-        for (int word = 0; word < 4; word++) state.Words[4 + word] ^= BinaryPrimitives.ReadUInt64LittleEndian(salt[(8 * word)..]);
-        if (key.IsEmpty) return state;
+        for (int word = 0; word < 4; word++)
+            state.Words[4 + word] ^= BinaryPrimitives.ReadUInt64LittleEndian(salt[(8 * word)..]);
+        if (key.IsEmpty)
+            return state;
         Span<byte> block = stackalloc byte[128];
         key.CopyTo(block);
         state.Update(meter, block);
@@ -41,12 +58,14 @@ internal sealed class Blake2b() : Digest("blake2b", 64, 128, blockFuel: 16)
         words[0] ^= 0x0101_0000 ^ 64;
     }
 
-    public override void Absorb(Span<ulong> words, ReadOnlySpan<byte> block, long length) => Mix(words, block, (ulong)length, isLast: false);
+    public override void Absorb(Span<ulong> words, ReadOnlySpan<byte> block, long length) =>
+        Mix(words, block, (ulong)length, isLast: false);
 
     public override void Finish(Span<ulong> words, Span<byte> block, int used, long length, Span<byte> result)
     {
         Mix(words, block, (ulong)length, isLast: true);
-        for (int index = 0; index < result.Length; index++) result[index] = (byte)(words[index / 8] >> index % 8 * 8);
+        for (int index = 0; index < result.Length; index++)
+            result[index] = (byte)(words[index / 8] >> index % 8 * 8);
     }
 
     private static void Mix(Span<ulong> state, ReadOnlySpan<byte> block, ulong count, bool isLast)
@@ -58,7 +77,8 @@ internal sealed class Blake2b() : Digest("blake2b", 64, 128, blockFuel: 16)
         state[..8].CopyTo(v);
         Start.CopyTo(v[8..]);
         v[12] ^= count;
-        if (isLast) v[14] = ~v[14];
+        if (isLast)
+            v[14] = ~v[14];
         for (int round = 0; round < 12; round++)
         {
             byte[] order = Orders[round % 10];
@@ -82,6 +102,7 @@ internal sealed class Blake2b() : Digest("blake2b", 64, 128, blockFuel: 16)
                 v[b] = BitOperations.RotateRight(v[b] ^ v[c], 63);
             }
         }
-        for (int word = 0; word < 8; word++) state[word] ^= v[word] ^ v[word + 8];
+        for (int word = 0; word < 8; word++)
+            state[word] ^= v[word] ^ v[word + 8];
     }
 }

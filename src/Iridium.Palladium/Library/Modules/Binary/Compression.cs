@@ -12,15 +12,19 @@ internal static class Compression
 
     private static readonly uint[] Remainders = MakeRemainders();
 
-    public static NativeModule Module { get; } = new("_zlib", new MemberTable
-    {
-        { "error", Error },
-        { "MAX_STEP", MaxStep },
-        { "deflate", "data, is_stored, is_last, /", Compress },
-        { "inflate", "data, header, resume, history, limit, /", Inflate },
-        { "crc32", "data, value=0, /", Crc32 },
-        { "adler32", "data, value=1, /", Adler32 },
-    });
+    public static NativeModule Module { get; } =
+        new(
+            "_zlib",
+            new MemberTable
+            {
+                { "error", Error },
+                { "MAX_STEP", MaxStep },
+                { "deflate", "data, is_stored, is_last, /", Compress },
+                { "inflate", "data, header, resume, history, limit, /", Inflate },
+                { "crc32", "data, value=0, /", Crc32 },
+                { "adler32", "data, value=1, /", Adler32 },
+            }
+        );
 
     public static Value Crc32(ref NativeCall call)
     {
@@ -33,7 +37,8 @@ internal static class Compression
     private static uint Crc32(ReadOnlySpan<byte> bytes, uint start)
     {
         uint sum = ~start;
-        foreach (byte one in bytes) sum = Remainders[(byte)(sum ^ one)] ^ sum >> 8;
+        foreach (byte one in bytes)
+            sum = Remainders[(byte)(sum ^ one)] ^ sum >> 8;
         return ~sum;
     }
 
@@ -44,7 +49,8 @@ internal static class Compression
         for (uint index = 0; index < remainders.Length; index++)
         {
             uint rest = index;
-            for (int bit = 0; bit < 8; bit++) rest = (rest & 1) != 0 ? rest >> 1 ^ 0xEDB8_8320 : rest >> 1;
+            for (int bit = 0; bit < 8; bit++)
+                rest = (rest & 1) != 0 ? rest >> 1 ^ 0xEDB8_8320 : rest >> 1;
             remainders[index] = rest;
         }
         return remainders;
@@ -76,7 +82,8 @@ internal static class Compression
     {
         ReadOnlySpan<byte> bytes = BytesLike.Read(call[0]);
         (bool isStored, bool isLast) = (call.Truth(1), call.Truth(2));
-        return bytes.Length > MaxStep ? call.Raise(ErrorKind.ValueError, "too much data for one step")
+        return bytes.Length > MaxStep
+            ? call.Raise(ErrorKind.ValueError, "too much data for one step")
             : new BytesObject(Deflate.Compress(call.Meter, bytes, isStored, isLast));
     }
 
@@ -85,7 +92,8 @@ internal static class Compression
     {
         ReadOnlySpan<byte> input = BytesLike.Read(call[0]);
         (long header, long resume, long limit) = (call.Integer(1), call.Integer(2), call.Integer(4));
-        if (header < 0 || resume < header || resume > 8L * input.Length) return call.Raise(ErrorKind.ValueError, "position out of range");
+        if (header < 0 || resume < header || resume > 8L * input.Length)
+            return call.Raise(ErrorKind.ValueError, "position out of range");
         var inflater = new Inflater(call.Meter, input, BytesLike.Read(call[3]));
         Inflater.Outcome outcome = inflater.Step(header, resume, (int)Math.Clamp(limit, 1, MaxStep));
         return new TupleObject(new BytesObject(inflater.Output.ToArray()), inflater.Position, (long)outcome);

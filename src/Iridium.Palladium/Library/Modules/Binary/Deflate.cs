@@ -34,14 +34,13 @@ internal static class Deflate
                 writer.Write(isLast && start + count == bytes.Length ? 1 : 0, 3);
                 writer.WriteWhole(bytes.Slice(start, count));
                 start += count;
-            }
-            while (start < bytes.Length);
+            } while (start < bytes.Length);
             return writer.ToArray();
         }
         writer.Write(isLast ? 0b011 : 0b010, 3);
         int[] last = meter.Scratch<int>(Math.Clamp(4 * bytes.Length, 1, 65_536));
         int[] before = meter.Scratch<int>(Math.Min(bytes.Length, Window));
-        for (int index = 0; index < bytes.Length;)
+        for (int index = 0; index < bytes.Length; )
         {
             (int length, int distance) = Find(meter, bytes, index, last, before);
             if (length < MinLength)
@@ -58,10 +57,12 @@ internal static class Deflate
                 writer.Write(distanceRest, distanceBits);
             }
             meter.Work(2 + length / 2);
-            for (int end = index + length; index < end; index++) Record(bytes, index, last, before);
+            for (int end = index + length; index < end; index++)
+                Record(bytes, index, last, before);
         }
         WriteSymbol(writer, 256);
-        if (isLast) return writer.ToArray();
+        if (isLast)
+            return writer.ToArray();
         // An empty stored block pads to a byte boundary.
         writer.Write(0, 3);
         writer.WriteWhole([]);
@@ -76,15 +77,23 @@ internal static class Deflate
     /// </summary>
     private static void Record(ReadOnlySpan<byte> bytes, int index, int[] last, int[] before)
     {
-        if (index + MinLength > bytes.Length) return;
+        if (index + MinLength > bytes.Length)
+            return;
         ref int place = ref last[Hash(bytes, index) % last.Length];
         before[index % Window] = place;
         place = index + 1;
     }
 
-    private static (int Length, int Distance) Find(Meter meter, ReadOnlySpan<byte> bytes, int index, int[] last, int[] before)
+    private static (int Length, int Distance) Find(
+        Meter meter,
+        ReadOnlySpan<byte> bytes,
+        int index,
+        int[] last,
+        int[] before
+    )
     {
-        if (index + MinLength > bytes.Length) return (0, 0);
+        if (index + MinLength > bytes.Length)
+            return (0, 0);
         ReadOnlySpan<byte> wanted = bytes.Slice(index, Math.Min(MaxLength, bytes.Length - index));
         (int best, int distance) = (0, 0);
         int place = last[Hash(bytes, index) % last.Length] - 1;
@@ -92,9 +101,11 @@ internal static class Deflate
         {
             meter.Work(1);
             int length = wanted.CommonPrefixLength(bytes[place..]);
-            if (length > best) (best, distance) = (length, index - place);
+            if (length > best)
+                (best, distance) = (length, index - place);
             int next = before[place % Window] - 1;
-            if (next >= place) break;
+            if (next >= place)
+                break;
             place = next;
         }
         return (best, distance);
@@ -104,7 +115,8 @@ internal static class Deflate
     private static int WriteStep((int Base, int Bits)[] steps, int value, out int bits, out int rest)
     {
         int code = steps.Length - 1;
-        while (steps[code].Base > value) code--;
+        while (steps[code].Base > value)
+            code--;
         (int start, bits) = steps[code];
         rest = value - start;
         return code;
@@ -112,10 +124,14 @@ internal static class Deflate
 
     private static void WriteSymbol(BitWriter writer, int symbol)
     {
-        if (symbol < 144) writer.WriteReversed(0x30 + symbol, 8);
-        else if (symbol < 256) writer.WriteReversed(0x190 + symbol - 144, 9);
-        else if (symbol < 280) writer.WriteReversed(symbol - 256, 7);
-        else writer.WriteReversed(0xC0 + symbol - 280, 8);
+        if (symbol < 144)
+            writer.WriteReversed(0x30 + symbol, 8);
+        else if (symbol < 256)
+            writer.WriteReversed(0x190 + symbol - 144, 9);
+        else if (symbol < 280)
+            writer.WriteReversed(symbol - 256, 7);
+        else
+            writer.WriteReversed(0xC0 + symbol - 280, 8);
     }
 
     /// <summary>
@@ -132,7 +148,8 @@ internal static class Deflate
             next += 1 << bits;
         }
         // The maximum match length has its own code.
-        if (first == 3) steps.Add((MaxLength, 0));
+        if (first == 3)
+            steps.Add((MaxLength, 0));
         return steps.ToArray();
     }
 
@@ -157,7 +174,8 @@ internal static class Deflate
         public void WriteReversed(int code, int bits)
         {
             int reversed = 0;
-            for (int bit = 0; bit < bits; bit++) reversed |= (code >> bit & 1) << (bits - 1 - bit);
+            for (int bit = 0; bit < bits; bit++)
+                reversed |= (code >> bit & 1) << (bits - 1 - bit);
             Write(reversed, bits);
         }
 
@@ -165,7 +183,11 @@ internal static class Deflate
         {
             End();
             _bytes.AddRange(
-                (byte)bytes.Length, (byte)(bytes.Length >> 8), (byte)~bytes.Length, (byte)(~bytes.Length >> 8));
+                (byte)bytes.Length,
+                (byte)(bytes.Length >> 8),
+                (byte)~bytes.Length,
+                (byte)(~bytes.Length >> 8)
+            );
             _bytes.AddRange(bytes);
         }
 
@@ -177,7 +199,8 @@ internal static class Deflate
 
         private void End()
         {
-            if (_count > 0) _bytes.Add((byte)_bits);
+            if (_count > 0)
+                _bytes.Add((byte)_bits);
             (_bits, _count) = (0, 0);
         }
     }

@@ -8,8 +8,11 @@ internal sealed class DigestState
 {
     public const long Bytes = 64 + 8 * (2 * HashWords + 1);
 
-    // A hash is its words, one block of input, and the length. An HMAC has a second one, which has absorbed the outer key.
-    private const int StateWords = 25, MaxBlockSize = 168, HashWords = StateWords + MaxBlockSize / 8 + 1;
+    // A hash is its words, one block of input, and the length. An HMAC has a second one, which has absorbed the outer
+    // key.
+    private const int StateWords = 25,
+        MaxBlockSize = 168,
+        HashWords = StateWords + MaxBlockSize / 8 + 1;
 
     private ulong[] _memory = new ulong[2 * HashWords + 1];
 
@@ -32,7 +35,8 @@ internal sealed class DigestState
     {
         Span<byte> pad = stackalloc byte[MaxBlockSize];
         pad = pad[..digest.BlockSize];
-        if (key.Length <= pad.Length) key.CopyTo(pad);
+        if (key.Length <= pad.Length)
+            key.CopyTo(pad);
         else
         {
             var shortened = new DigestState(digest);
@@ -42,9 +46,11 @@ internal sealed class DigestState
         var state = new DigestState(digest);
         Span<ulong> outer = state._memory.AsSpan(HashWords, HashWords);
         digest.Begin(outer);
-        foreach (ref byte one in pad) one ^= 0x36;
+        foreach (ref byte one in pad)
+            one ^= 0x36;
         state.Update(meter, pad);
-        foreach (ref byte one in pad) one ^= 0x36 ^ 0x5C;
+        foreach (ref byte one in pad)
+            one ^= 0x36 ^ 0x5C;
         state.Update(outer, pad);
         state._memory[^1] = 1;
         return state;
@@ -68,13 +74,16 @@ internal sealed class DigestState
         Span<ulong> copy = stackalloc ulong[HashWords];
         _memory.AsSpan(0, HashWords).CopyTo(copy);
         Finish(copy, result);
-        if (!IsKeyed) return;
+        if (!IsKeyed)
+            return;
         _memory.AsSpan(HashWords, HashWords).CopyTo(copy);
         Update(copy, result);
         Finish(copy, result);
     }
 
-    /// <summary>A full block waits for more input before it is absorbed, because BLAKE2 treats the last one differently.</summary>
+    /// <summary>
+    /// A full block waits for more input before it is absorbed, because BLAKE2 treats the last one differently.
+    /// </summary>
     private int Waiting(long length) => length == 0 ? 0 : (int)((length - 1) % Digest.BlockSize) + 1;
 
     private Span<byte> BlockOf(Span<ulong> hash) => MemoryMarshal.AsBytes(hash[StateWords..])[..Digest.BlockSize];
@@ -84,7 +93,7 @@ internal sealed class DigestState
     {
         Span<byte> block = BlockOf(hash);
         long length = (long)hash[^1];
-        for (int used = Waiting(length); !bytes.IsEmpty;)
+        for (int used = Waiting(length); !bytes.IsEmpty; )
         {
             if (used == block.Length)
             {

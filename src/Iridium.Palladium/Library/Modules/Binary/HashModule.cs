@@ -8,13 +8,17 @@ internal static class HashModule
 {
     public static NativeModule Module { get; } = MakeHashes();
 
-    public static NativeModule Hmac { get; } = new("hmac", new MemberTable
-    {
-        { "new", "key, msg=None, digestmod=''", NewHmac },
-        { "HMAC", "key, msg=None, digestmod=''", NewHmac },
-        { "digest", "key, msg, digest", AuthenticateOnce },
-        { "compare_digest", "a, b, /", Compare },
-    });
+    public static NativeModule Hmac { get; } =
+        new(
+            "hmac",
+            new MemberTable
+            {
+                { "new", "key, msg=None, digestmod=''", NewHmac },
+                { "HMAC", "key, msg=None, digestmod=''", NewHmac },
+                { "digest", "key, msg, digest", AuthenticateOnce },
+                { "compare_digest", "a, b, /", Compare },
+            }
+        );
 
     [Bounded("It builds a constant table, and its functions copy at most 16 bytes.")]
     private static NativeModule MakeHashes()
@@ -35,24 +39,35 @@ internal static class HashModule
             if (digest.Name != "blake2b")
             {
                 members.Add(digest.Name, "string=, *, usedforsecurity=True", (ref NativeCall call) =>
-                    HashObject.Begin(ref call, new DigestState(digest), Content(call[0])));
+                    HashObject.Begin(ref call, new DigestState(digest), Content(call[0]))
+                );
             }
         }
-        members.Add("blake2b", "data=, /, *, digest_size=64, key=None, salt=, person=, usedforsecurity=True", (ref NativeCall call) =>
-        {
-            long size = call.Integer(1);
-            if (size is < 1 or > 64)
-                return call.Raise(ErrorKind.ValueError, "digest_size must be between 1 and 64 bytes");
-            ReadOnlySpan<byte> key = call[2].IsNone ? [] : BytesLike.Read(call[2]);
-            if (key.Length > 64) return call.Raise(ErrorKind.ValueError, "maximum key length is 64 bytes");
-            byte[] salt = new byte[32];
-            call.Meter.Scan<byte>(salt.Length);
-            if (call.Has(3) && !BytesLike.Read(call[3]).TryCopyTo(salt.AsSpan(..16)))
-                return call.Raise(ErrorKind.ValueError, "maximum salt length is 16 bytes");
-            if (call.Has(4) && !BytesLike.Read(call[4]).TryCopyTo(salt.AsSpan(16..)))
-                return call.Raise(ErrorKind.ValueError, "maximum person length is 16 bytes");
-            return HashObject.Begin(ref call, Blake2b.Begin(call.Meter, (int)size, key, salt), Content(call[0]), (int)size);
-        });
+        members.Add(
+            "blake2b",
+            "data=, /, *, digest_size=64, key=None, salt=, person=, usedforsecurity=True",
+            (ref NativeCall call) =>
+            {
+                long size = call.Integer(1);
+                if (size is < 1 or > 64)
+                    return call.Raise(ErrorKind.ValueError, "digest_size must be between 1 and 64 bytes");
+                ReadOnlySpan<byte> key = call[2].IsNone ? [] : BytesLike.Read(call[2]);
+                if (key.Length > 64)
+                    return call.Raise(ErrorKind.ValueError, "maximum key length is 64 bytes");
+                byte[] salt = new byte[32];
+                call.Meter.Scan<byte>(salt.Length);
+                if (call.Has(3) && !BytesLike.Read(call[3]).TryCopyTo(salt.AsSpan(..16)))
+                    return call.Raise(ErrorKind.ValueError, "maximum salt length is 16 bytes");
+                if (call.Has(4) && !BytesLike.Read(call[4]).TryCopyTo(salt.AsSpan(16..)))
+                    return call.Raise(ErrorKind.ValueError, "maximum person length is 16 bytes");
+                return HashObject.Begin(
+                    ref call,
+                    Blake2b.Begin(call.Meter, (int)size, key, salt),
+                    Content(call[0]),
+                    (int)size
+                );
+            }
+        );
         members.Add("algorithms_available", names);
         members.Add("algorithms_guaranteed", names);
         return new NativeModule("hashlib", members)
@@ -67,25 +82,33 @@ internal static class HashModule
     }
 
     [Bounded("Only names of fewer than 32 characters are converted.")]
-    public static Digest Find(string name) => name.Length < 32
-        && (Digest.All.TryGetValue(name.ToLowerInvariant().Replace('-', '_'), out Digest? digest)
-            || Digest.All.TryGetValue(name.ToLowerInvariant().Replace("-", ""), out digest))
-        ? digest : throw ProgramErrors.Value($"unsupported hash type {name}");
+    public static Digest Find(string name) =>
+        name.Length < 32
+        && (
+            Digest.All.TryGetValue(name.ToLowerInvariant().Replace('-', '_'), out Digest? digest)
+            || Digest.All.TryGetValue(name.ToLowerInvariant().Replace("-", ""), out digest)
+        )
+            ? digest
+            : throw ProgramErrors.Value($"unsupported hash type {name}");
 
-    private static Value New(ref NativeCall call) => HashObject.Begin(ref call, new DigestState(Find(call.String(0))), Content(call[1]));
+    private static Value New(ref NativeCall call) =>
+        HashObject.Begin(ref call, new DigestState(Find(call.String(0))), Content(call[1]));
 
     /// <summary>None usually means a missing field and must not be hashed as if it were empty.</summary>
     private static Value Content(Value given) =>
-        given.IsNone ? throw ProgramErrors.Type("object supporting the buffer API required") : given.IsBound ? given : Value.None;
+        given.IsNone ? throw ProgramErrors.Type("object supporting the buffer API required")
+        : given.IsBound ? given
+        : Value.None;
 
     /// <summary>Reads a hash function given by name or by its constructor.</summary>
-    private static Digest ReadDigest(Value value) => PlainData.Unwrap(value).Ref switch
-    {
-        "" => throw ProgramErrors.Type("Missing required argument 'digestmod'."),
-        string name => Find(name),
-        NativeFunction function => Find(function.Name),
-        _ => throw ProgramErrors.Type("Missing required argument 'digestmod'."),
-    };
+    private static Digest ReadDigest(Value value) =>
+        PlainData.Unwrap(value).Ref switch
+        {
+            "" => throw ProgramErrors.Type("Missing required argument 'digestmod'."),
+            string name => Find(name),
+            NativeFunction function => Find(function.Name),
+            _ => throw ProgramErrors.Type("Missing required argument 'digestmod'."),
+        };
 
     private static DigestState BeginHmac(ref NativeCall call)
     {
@@ -115,16 +138,20 @@ internal static class HashModule
             call.Work(((long)a.Length + b.Length) / 8);
             if (!System.Text.Ascii.IsValid(a) || !System.Text.Ascii.IsValid(b))
                 return call.Raise(ErrorKind.TypeError, "comparing strings with non-ASCII characters is not supported");
-            return CryptographicOperations.FixedTimeEquals(
-                call.Meter.CopyLatin1(a), call.Meter.CopyLatin1(b));
+            return CryptographicOperations.FixedTimeEquals(call.Meter.CopyLatin1(a), call.Meter.CopyLatin1(b));
         }
         if (!BytesLike.CanRead(left) && !BytesLike.CanRead(right))
-            throw ProgramErrors.Type("unsupported operand types(s) or combination of types: " +
-                $"'{Classes.Of(left).FullName}' and '{Classes.Of(right).FullName}'");
+            throw ProgramErrors.Type(
+                "unsupported operand types(s) or combination of types: "
+                    + $"'{Classes.Of(left).FullName}' and '{Classes.Of(right).FullName}'"
+            );
         if (left.Ref is string != right.Ref is string || !BytesLike.CanRead(left) || !BytesLike.CanRead(right))
         {
             Value wrong = left.Ref is string || !BytesLike.CanRead(left) ? left : right;
-            return call.Raise(ErrorKind.TypeError, $"a bytes-like object is required, not '{Classes.Of(wrong).FullName}'");
+            return call.Raise(
+                ErrorKind.TypeError,
+                $"a bytes-like object is required, not '{Classes.Of(wrong).FullName}'"
+            );
         }
         call.Work(BytesLike.Read(left).Length / 4);
         return CryptographicOperations.FixedTimeEquals(BytesLike.Read(left), BytesLike.Read(right));

@@ -11,23 +11,32 @@ internal sealed class HashObject(ClassObject type, DigestState? state, int size)
     private DigestState _state = state!;
     private int _size = size;
 
-    public static ClassObject Type { get; } = new("HASH", "_hashlib", Classes.Object, () => new HashObject(Type!, null, 0));
+    public static ClassObject Type { get; } =
+        new("HASH", "_hashlib", Classes.Object, () => new HashObject(Type!, null, 0));
 
-    public static ClassObject HmacType { get; } = new("HMAC", "hmac", Classes.Object, () => new HashObject(HmacType!, null, 0));
+    public static ClassObject HmacType { get; } =
+        new("HMAC", "hmac", Classes.Object, () => new HashObject(HmacType!, null, 0));
 
-    public static NativeFunction Continue { get; } = new("_continue_hash", "hash, data, offset, result, /",
-        static (ref call) => Self(ref call).Add(ref call, call[1], call.Integer(2), call[3]));
+    public static NativeFunction Continue { get; } =
+        new("_continue_hash", "hash, data, offset, result, /", static (ref call) =>
+            Self(ref call).Add(ref call, call[1], call.Integer(2), call[3])
+        );
 
-    public static MemberTable Table { get; } = new()
-    {
-        { "update", "self, data, /", static (ref call) => Self(ref call).Add(ref call, call[1], 0, Value.None) },
-        { "digest", "self, length=None", static (ref call) => new BytesObject(Finish(ref call)) },
-        { "hexdigest", "self, length=None", Hexadecimal },
-        { "copy", "self, /", Copy },
-        { "name", static (ref call) => (Self(ref call).Class == HmacType ? "hmac-" : "") + Self(ref call)._state.Digest.Name },
-        { "digest_size", static (ref call) => Self(ref call)._size },
-        { "block_size", static (ref call) => Self(ref call)._state.Digest.BlockSize },
-    };
+    public static MemberTable Table { get; } =
+        new()
+        {
+            { "update", "self, data, /", static (ref call) => Self(ref call).Add(ref call, call[1], 0, Value.None) },
+            { "digest", "self, length=None", static (ref call) => new BytesObject(Finish(ref call)) },
+            { "hexdigest", "self, length=None", Hexadecimal },
+            { "copy", "self, /", Copy },
+            {
+                "name",
+                static (ref call) =>
+                    (Self(ref call).Class == HmacType ? "hmac-" : "") + Self(ref call)._state.Digest.Name
+            },
+            { "digest_size", static (ref call) => Self(ref call)._size },
+            { "block_size", static (ref call) => Self(ref call)._state.Digest.BlockSize },
+        };
 
     public override long Bytes => 64 + DigestState.Bytes;
 
@@ -44,7 +53,8 @@ internal sealed class HashObject(ClassObject type, DigestState? state, int size)
         string? name = _state?.Digest.Name;
         fields.Visit(ref name);
         fields.Visit(ref _size);
-        if (fields.IsReading) _state = new DigestState(Digest.All[name!]);
+        if (fields.IsReading)
+            _state = new DigestState(Digest.All[name!]);
         _state!.Visit(fields);
     }
 
@@ -52,8 +62,10 @@ internal sealed class HashObject(ClassObject type, DigestState? state, int size)
 
     private Value Add(ref NativeCall call, Value data, long offset, Value result)
     {
-        if (PlainData.Unwrap(data).Ref is string) throw ProgramErrors.Type("Strings must be encoded before hashing");
-        if (!BytesLike.CanRead(data)) throw ProgramErrors.Type("object supporting the buffer API required");
+        if (PlainData.Unwrap(data).Ref is string)
+            throw ProgramErrors.Type("Strings must be encoded before hashing");
+        if (!BytesLike.CanRead(data))
+            throw ProgramErrors.Type("object supporting the buffer API required");
         ReadOnlySpan<byte> rest = BytesLike.Read(data);
         rest = rest[(int)Math.Clamp(offset, 0, rest.Length)..];
         _state.Update(call.Meter, rest[..Math.Min(rest.Length, BytesAtOnce)]);
@@ -63,7 +75,9 @@ internal sealed class HashObject(ClassObject type, DigestState? state, int size)
     private static byte[] Finish(ref NativeCall call)
     {
         HashObject self = Self(ref call);
-        byte[] result = call.Meter.NewArray<byte>(self._size > 0 || self._state.IsKeyed ? self._size : Math.Max(0, call.Integer(1)));
+        byte[] result = call.Meter.NewArray<byte>(
+            self._size > 0 || self._state.IsKeyed ? self._size : Math.Max(0, call.Integer(1))
+        );
         self._state.Finish(call.Meter, result);
         return result;
     }

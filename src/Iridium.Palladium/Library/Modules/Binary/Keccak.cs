@@ -9,9 +9,7 @@ internal sealed class Keccak(string name, int size, int rate, byte suffix) : Dig
 {
     private static readonly ulong[] Rounds = MakeRounds();
 
-    public override void Begin(Span<ulong> words)
-    {
-    }
+    public override void Begin(Span<ulong> words) { }
 
     [ChargedByCaller("The length of the result.")]
     public override void Finish(Span<ulong> words, Span<byte> block, int used, long length, Span<byte> result)
@@ -26,7 +24,8 @@ internal sealed class Keccak(string name, int size, int rate, byte suffix) : Dig
         Absorb(words, block, length);
         for (int index = 0; index < result.Length; index++)
         {
-            if (index > 0 && index % BlockSize == 0) Permute(words);
+            if (index > 0 && index % BlockSize == 0)
+                Permute(words);
             result[index] = (byte)(words[index % BlockSize / 8] >> index % 8 * 8);
         }
     }
@@ -50,20 +49,24 @@ internal sealed class Keccak(string name, int size, int rate, byte suffix) : Dig
             for (int x = 0; x < 5; x++)
             {
                 ulong mix = column[(x + 4) % 5] ^ BitOperations.RotateLeft(column[(x + 1) % 5], 1);
-                for (int y = 0; y < 25; y += 5) state[x + y] ^= mix;
+                for (int y = 0; y < 25; y += 5)
+                    state[x + y] ^= mix;
             }
             (int i, int j) = (1, 0);
             ulong moved = state[1];
             for (int step = 1; step <= 24; step++)
             {
                 (i, j) = (j, (2 * i + 3 * j) % 5);
-                (moved, state[i + 5 * j]) =
-                    (state[i + 5 * j], BitOperations.RotateLeft(moved, step * (step + 1) / 2 % 64));
+                (moved, state[i + 5 * j]) = (
+                    state[i + 5 * j],
+                    BitOperations.RotateLeft(moved, step * (step + 1) / 2 % 64)
+                );
             }
             for (int y = 0; y < 25; y += 5)
             {
                 state.Slice(y, 5).CopyTo(column);
-                for (int x = 0; x < 5; x++) state[y + x] = column[x] ^ ~column[(x + 1) % 5] & column[(x + 2) % 5];
+                for (int x = 0; x < 5; x++)
+                    state[y + x] = column[x] ^ ~column[(x + 1) % 5] & column[(x + 2) % 5];
             }
             state[0] ^= constant;
         }
@@ -78,7 +81,8 @@ internal sealed class Keccak(string name, int size, int rate, byte suffix) : Dig
         {
             for (int bit = 0; bit < 7; bit++)
             {
-                if ((register & 1) != 0) rounds[round] |= 1UL << (1 << bit) - 1;
+                if ((register & 1) != 0)
+                    rounds[round] |= 1UL << (1 << bit) - 1;
                 register = (register << 1) ^ ((register >> 7) * 0x171);
             }
         }

@@ -12,11 +12,16 @@ namespace Iridium.Palladium.Library.Modules.Binary;
 internal abstract class PaddedDigest(string name, int size, int blockSize, int blockFuel, bool isBigEndian = true)
     : Digest(name, size, blockSize, blockFuel)
 {
-    private static readonly int[] Primes = [.. Enumerable.Range(2, 408).Where(n => Enumerable.Range(2, n - 2).All(factor => n % factor != 0))];
+    private static readonly int[] Primes =
+    [
+        .. Enumerable.Range(2, 408).Where(n => Enumerable.Range(2, n - 2).All(factor => n % factor != 0)),
+    ];
 
     /// <summary>The first 64 bits of the fractions of the square roots of the first 16 primes (FIPS 180-4).</summary>
     protected static readonly ulong[] SquareRoots =
-        [.. Primes.Take(16).Select(prime => (ulong)(IntegerFunctions.Root((BigInteger)prime << 128) & ulong.MaxValue))];
+    [
+        .. Primes.Take(16).Select(prime => (ulong)(IntegerFunctions.Root((BigInteger)prime << 128) & ulong.MaxValue)),
+    ];
 
     /// <summary>The fractional bits of the cube roots of the first 80 primes.</summary>
     protected static readonly ulong[] CubeRoots = [.. Primes.Select(CubeRootFraction)];
@@ -24,23 +29,30 @@ internal abstract class PaddedDigest(string name, int size, int blockSize, int b
     public sealed override void Finish(Span<ulong> words, Span<byte> block, int used, long length, Span<byte> result)
     {
         int wordSize = BlockSize / 16;
-        if (used < block.Length) block[used] = 0x80;
+        if (used < block.Length)
+            block[used] = 0x80;
         if (used >= block.Length - 2 * wordSize)
         {
             Absorb(words, block, length);
             block.Clear();
-            if (used == block.Length) block[0] = 0x80;
+            if (used == block.Length)
+                block[0] = 0x80;
         }
-        if (isBigEndian) BinaryPrimitives.WriteInt64BigEndian(block[^8..], 8 * length);
-        else BinaryPrimitives.WriteInt64LittleEndian(block[^8..], 8 * length);
+        if (isBigEndian)
+            BinaryPrimitives.WriteInt64BigEndian(block[^8..], 8 * length);
+        else
+            BinaryPrimitives.WriteInt64LittleEndian(block[^8..], 8 * length);
         Absorb(words, block, length);
         for (int index = 0; index < result.Length; index++)
-            result[index] = (byte)(words[index / wordSize] >> 8 * (isBigEndian ? wordSize - 1 - index % wordSize : index % wordSize));
+            result[index] = (byte)(
+                words[index / wordSize] >> 8 * (isBigEndian ? wordSize - 1 - index % wordSize : index % wordSize)
+            );
     }
 
     protected static void Add(Span<ulong> words, params ReadOnlySpan<ulong> more)
     {
-        for (int index = 0; index < more.Length; index++) words[index] += more[index];
+        for (int index = 0; index < more.Length; index++)
+            words[index] += more[index];
     }
 
     private static ulong CubeRootFraction(int prime)
@@ -49,7 +61,8 @@ internal abstract class PaddedDigest(string name, int size, int blockSize, int b
         for (int bit = 67; bit >= 0; bit--)
         {
             BigInteger larger = root | BigInteger.One << bit;
-            if (larger * larger * larger <= (BigInteger)prime << 192) root = larger;
+            if (larger * larger * larger <= (BigInteger)prime << 192)
+                root = larger;
         }
         return (ulong)(root & ulong.MaxValue);
     }
@@ -59,7 +72,9 @@ internal abstract class PaddedDigest(string name, int size, int blockSize, int b
 internal sealed class Md5() : PaddedDigest("md5", 16, 64, blockFuel: 5, isBigEndian: false)
 {
     private static readonly uint[] Sines =
-        [.. Enumerable.Range(1, 64).Select(step => (uint)(Math.Abs(Trigonometry.Sin(step)) * 4294967296.0))];
+    [
+        .. Enumerable.Range(1, 64).Select(step => (uint)(Math.Abs(Trigonometry.Sin(step)) * 4294967296.0)),
+    ];
 
     private static ReadOnlySpan<byte> Turns => [7, 12, 17, 22, 5, 9, 14, 20, 4, 11, 16, 23, 6, 10, 15, 21];
 
@@ -87,15 +102,25 @@ internal sealed class Md5() : PaddedDigest("md5", 16, 64, blockFuel: 5, isBigEnd
 /// <summary>FIPS 180-4, section 6.1.</summary>
 internal sealed class Sha1() : PaddedDigest("sha1", 20, 64, blockFuel: 5)
 {
-    public override void Begin(Span<ulong> words) => Add(words, 0x67452301, 0xEFCDAB89, 0x98BADCFE, 0x10325476, 0xC3D2E1F0);
+    public override void Begin(Span<ulong> words) =>
+        Add(words, 0x67452301, 0xEFCDAB89, 0x98BADCFE, 0x10325476, 0xC3D2E1F0);
 
     public override void Absorb(Span<ulong> words, ReadOnlySpan<byte> block, long length)
     {
         Span<uint> w = stackalloc uint[80];
-        (uint a, uint b, uint c, uint d, uint e) = ((uint)words[0], (uint)words[1], (uint)words[2], (uint)words[3], (uint)words[4]);
+        (uint a, uint b, uint c, uint d, uint e) = (
+            (uint)words[0],
+            (uint)words[1],
+            (uint)words[2],
+            (uint)words[3],
+            (uint)words[4]
+        );
         for (int t = 0; t < w.Length; t++)
         {
-            w[t] = t < 16 ? BinaryPrimitives.ReadUInt32BigEndian(block[(4 * t)..]) : RotateLeft(w[t - 3] ^ w[t - 8] ^ w[t - 14] ^ w[t - 16], 1);
+            w[t] =
+                t < 16
+                    ? BinaryPrimitives.ReadUInt32BigEndian(block[(4 * t)..])
+                    : RotateLeft(w[t - 3] ^ w[t - 8] ^ w[t - 14] ^ w[t - 16], 1);
             uint mix = t switch
             {
                 < 20 => (b & c | ~b & d) + 0x5A827999,
@@ -114,7 +139,8 @@ internal sealed class Sha256(string name, int size) : PaddedDigest(name, size, 6
 {
     public override void Begin(Span<ulong> words)
     {
-        for (int index = 0; index < 8; index++) words[index] = Size == 32 ? SquareRoots[index] >> 32 : (uint)SquareRoots[8 + index];
+        for (int index = 0; index < 8; index++)
+            words[index] = Size == 32 ? SquareRoots[index] >> 32 : (uint)SquareRoots[8 + index];
     }
 
     public override void Absorb(Span<ulong> words, ReadOnlySpan<byte> block, long length)
@@ -124,11 +150,19 @@ internal sealed class Sha256(string name, int size) : PaddedDigest(name, size, 6
         (uint e, uint f, uint g, uint h) = ((uint)words[4], (uint)words[5], (uint)words[6], (uint)words[7]);
         for (int t = 0; t < w.Length; t++)
         {
-            w[t] = t < 16
-                ? BinaryPrimitives.ReadUInt32BigEndian(block[(4 * t)..])
-                : w[t - 16] + (RotateRight(w[t - 15], 7) ^ RotateRight(w[t - 15], 18) ^ w[t - 15] >> 3)
-                    + w[t - 7] + (RotateRight(w[t - 2], 17) ^ RotateRight(w[t - 2], 19) ^ w[t - 2] >> 10);
-            uint first = h + (RotateRight(e, 6) ^ RotateRight(e, 11) ^ RotateRight(e, 25)) + (e & f ^ ~e & g) + (uint)(CubeRoots[t] >> 32) + w[t];
+            w[t] =
+                t < 16
+                    ? BinaryPrimitives.ReadUInt32BigEndian(block[(4 * t)..])
+                    : w[t - 16]
+                        + (RotateRight(w[t - 15], 7) ^ RotateRight(w[t - 15], 18) ^ w[t - 15] >> 3)
+                        + w[t - 7]
+                        + (RotateRight(w[t - 2], 17) ^ RotateRight(w[t - 2], 19) ^ w[t - 2] >> 10);
+            uint first =
+                h
+                + (RotateRight(e, 6) ^ RotateRight(e, 11) ^ RotateRight(e, 25))
+                + (e & f ^ ~e & g)
+                + (uint)(CubeRoots[t] >> 32)
+                + w[t];
             uint second = (RotateRight(a, 2) ^ RotateRight(a, 13) ^ RotateRight(a, 22)) + (a & b ^ a & c ^ b & c);
             (h, g, f, e, d, c, b, a) = (g, f, e, d + first, c, b, a, first + second);
         }
@@ -149,11 +183,19 @@ internal sealed class Sha512(string name, int size) : PaddedDigest(name, size, 1
         (ulong e, ulong f, ulong g, ulong h) = (words[4], words[5], words[6], words[7]);
         for (int t = 0; t < w.Length; t++)
         {
-            w[t] = t < 16
-                ? BinaryPrimitives.ReadUInt64BigEndian(block[(8 * t)..])
-                : w[t - 16] + (RotateRight(w[t - 15], 1) ^ RotateRight(w[t - 15], 8) ^ w[t - 15] >> 7)
-                    + w[t - 7] + (RotateRight(w[t - 2], 19) ^ RotateRight(w[t - 2], 61) ^ w[t - 2] >> 6);
-            ulong first = h + (RotateRight(e, 14) ^ RotateRight(e, 18) ^ RotateRight(e, 41)) + (e & f ^ ~e & g) + CubeRoots[t] + w[t];
+            w[t] =
+                t < 16
+                    ? BinaryPrimitives.ReadUInt64BigEndian(block[(8 * t)..])
+                    : w[t - 16]
+                        + (RotateRight(w[t - 15], 1) ^ RotateRight(w[t - 15], 8) ^ w[t - 15] >> 7)
+                        + w[t - 7]
+                        + (RotateRight(w[t - 2], 19) ^ RotateRight(w[t - 2], 61) ^ w[t - 2] >> 6);
+            ulong first =
+                h
+                + (RotateRight(e, 14) ^ RotateRight(e, 18) ^ RotateRight(e, 41))
+                + (e & f ^ ~e & g)
+                + CubeRoots[t]
+                + w[t];
             ulong second = (RotateRight(a, 28) ^ RotateRight(a, 34) ^ RotateRight(a, 39)) + (a & b ^ a & c ^ b & c);
             (h, g, f, e, d, c, b, a) = (g, f, e, d + first, c, b, a, first + second);
         }

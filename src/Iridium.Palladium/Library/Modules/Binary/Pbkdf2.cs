@@ -3,13 +3,17 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Binary;
 
-/// <summary>A key derivation (RFC 8018) in progress. It works in steps, because programs ask for hundreds of thousands of rounds.</summary>
+/// <summary>
+/// A key derivation (RFC 8018) in progress. It works in steps, because programs ask for hundreds of thousands of
+/// rounds.
+/// </summary>
 internal sealed class Pbkdf2 : LibraryObject
 {
     private const int RoundsPerStep = 500;
 
     /// <summary>The HMAC with the password, and the same after the salt. Neither is hashed again in a round.</summary>
-    private DigestState _keyed = null!, _salted = null!;
+    private DigestState _keyed = null!,
+        _salted = null!;
 
     private byte[]? _last;
     private byte[]? _key;
@@ -18,24 +22,26 @@ internal sealed class Pbkdf2 : LibraryObject
     private long _round;
 
     private Pbkdf2()
-        : base(Type)
-    {
-    }
+        : base(Type) { }
 
     public static ClassObject Type { get; } = new("_PasswordKey", "hashlib", Classes.Object, () => new Pbkdf2());
 
-    public static NativeFunction Continue { get; } = new("_continue_key", "key, /", static (ref call) => call.Object<Pbkdf2>(0).Run(ref call));
+    public static NativeFunction Continue { get; } =
+        new("_continue_key", "key, /", static (ref call) => call.Object<Pbkdf2>(0).Run(ref call));
 
     public override long Bytes => 240 + 2 * DigestState.Bytes + _key!.Length;
 
     public static Value Begin(ref NativeCall call)
     {
         Digest digest = HashModule.Find(call.String(0));
-        if (digest.Size == 0) return call.Raise(ErrorKind.ValueError, $"unsupported hash type {digest.Name}");
+        if (digest.Size == 0)
+            return call.Raise(ErrorKind.ValueError, $"unsupported hash type {digest.Name}");
         long rounds = call.Integer(3);
-        if (rounds < 1) return call.Raise(ErrorKind.ValueError, "iteration value must be great than 0.");
+        if (rounds < 1)
+            return call.Raise(ErrorKind.ValueError, "iteration value must be great than 0.");
         long size = call[4].IsNone ? digest.Size : call.Integer(4);
-        if (size < 1) return call.Raise(ErrorKind.ValueError, "key length must be greater than 0.");
+        if (size < 1)
+            return call.Raise(ErrorKind.ValueError, "key length must be greater than 0.");
         call.Meter.Take(3 * DigestState.Bytes);
         var made = new Pbkdf2
         {
@@ -54,7 +60,8 @@ internal sealed class Pbkdf2 : LibraryObject
     {
         string? name = _keyed?.Digest.Name;
         fields.Visit(ref name);
-        if (fields.IsReading) (_keyed, _salted) = (new DigestState(Digest.All[name!]), new DigestState(Digest.All[name!]));
+        if (fields.IsReading)
+            (_keyed, _salted) = (new DigestState(Digest.All[name!]), new DigestState(Digest.All[name!]));
         _keyed!.Visit(fields);
         _salted.Visit(fields);
         fields.Visit(ref _last);
@@ -76,10 +83,13 @@ internal sealed class Pbkdf2 : LibraryObject
             state.Update(call.Meter, _round == 0 ? number : _last);
             state.Finish(call.Meter, _last);
             Span<byte> sum = _key.AsSpan(_done, Math.Min(_last.Length, _key!.Length - _done));
-            for (int index = 0; index < sum.Length; index++) sum[index] ^= _last[index];
-            if (++_round < _rounds) continue;
+            for (int index = 0; index < sum.Length; index++)
+                sum[index] ^= _last[index];
+            if (++_round < _rounds)
+                continue;
             (_done, _round) = (_done + sum.Length, 0);
-            if (_done == _key.Length) return new BytesObject(_key);
+            if (_done == _key.Length)
+                return new BytesObject(_key);
         }
         return call.Call(Continue, this);
     }

@@ -12,7 +12,8 @@ internal sealed class StructFormat
         IsBig = isBig;
         Fields = fields;
         Size = size;
-        foreach (Field field in fields) Count += field.Values;
+        foreach (Field field in fields)
+            Count += field.Values;
     }
 
     public static ClassObject Error { get; } = new("error", "struct", Classes.Of(ErrorKind.Exception));
@@ -51,31 +52,38 @@ internal sealed class StructFormat
             for (; index < format.Length && char.IsAsciiDigit(format[index]); index++)
             {
                 count = count * 10 + format[index] - '0';
-                if (count > int.MaxValue) throw Fail("total struct size too long");
+                if (count > int.MaxValue)
+                    throw Fail("total struct size too long");
             }
-            if (index == format.Length) throw Fail("repeat count given without format specifier");
-            if (index == start) count = 1;
+            if (index == format.Length)
+                throw Fail("repeat count given without format specifier");
+            if (index == start)
+                count = 1;
             char letter = format[index++];
             int width = WidthOf(letter, isAligned);
-            if (width == 0) throw Fail("bad char in struct format");
-            if (isAligned && size % width != 0) size += width - size % width;
+            if (width == 0)
+                throw Fail("bad char in struct format");
+            if (isAligned && size % width != 0)
+                size += width - size % width;
             fields.Add(new Field(letter, width, (int)count, size));
             size += width * count;
-            if (size > int.MaxValue || fields.Count > 100_000) throw Fail("total struct size too long");
+            if (size > int.MaxValue || fields.Count > 100_000)
+                throw Fail("total struct size too long");
         }
         return new StructFormat(order is '>' or '!', fields, size);
     }
 
-    private static int WidthOf(char letter, bool isNative) => letter switch
-    {
-        'x' or 'c' or 'b' or 'B' or '?' or 's' or 'p' => 1,
-        'h' or 'H' or 'e' => 2,
-        'i' or 'I' or 'f' => 4,
-        'l' or 'L' => isNative ? 8 : 4,
-        'q' or 'Q' or 'd' => 8,
-        'n' or 'N' or 'P' when isNative => 8,
-        _ => 0,
-    };
+    private static int WidthOf(char letter, bool isNative) =>
+        letter switch
+        {
+            'x' or 'c' or 'b' or 'B' or '?' or 's' or 'p' => 1,
+            'h' or 'H' or 'e' => 2,
+            'i' or 'I' or 'f' => 4,
+            'l' or 'L' => isNative ? 8 : 4,
+            'q' or 'Q' or 'd' => 8,
+            'n' or 'N' or 'P' when isNative => 8,
+            _ => 0,
+        };
 
     /// <param name="Letter">The format character.</param>
     /// <param name="Width">The size of one value, or of one character of a string.</param>
@@ -85,7 +93,10 @@ internal sealed class StructFormat
     {
         public bool IsString => Letter is 's' or 'p';
 
-        public long Values => Letter == 'x' ? 0 : IsString ? 1 : Repeats;
+        public long Values =>
+            Letter == 'x' ? 0
+            : IsString ? 1
+            : Repeats;
     }
 
     [ChargedByCaller("The size of the room.")]
@@ -98,33 +109,44 @@ internal sealed class StructFormat
             if (!BytesLike.Is(plain))
                 throw Fail(
                     letter == 'c'
-                    ? "char format requires a bytes object of length 1"
-                    : $"argument for '{letter}' must be a bytes object");
+                        ? "char format requires a bytes object of length 1"
+                        : $"argument for '{letter}' must be a bytes object"
+                );
             ReadOnlySpan<byte> bytes = PlainData.Bytes(plain);
-            if (letter == 'c' && bytes.Length != 1) throw Fail("char format requires a bytes object of length 1");
+            if (letter == 'c' && bytes.Length != 1)
+                throw Fail("char format requires a bytes object of length 1");
             int skipped = letter == 'p' ? 1 : 0;
             int length = Math.Min(bytes.Length, Math.Max(0, room.Length - skipped));
-            if (skipped > 0 && room.Length > 0) room[0] = (byte)Math.Min(length, 255);
-            if (length > 0) bytes[..length].CopyTo(room[skipped..]);
+            if (skipped > 0 && room.Length > 0)
+                room[0] = (byte)Math.Min(length, 255);
+            if (length > 0)
+                bytes[..length].CopyTo(room[skipped..]);
             return;
         }
-        if (letter == '?') room[0] = (byte)(ValueMachine.TryTruth(value, out bool truth) && truth ? 1 : 0);
-        else if (letter is 'f' or 'd' or 'e') WriteFloat(room, letter, plain);
-        else WriteInteger(room, letter, plain);
-        if (IsBig) room.Reverse();
+        if (letter == '?')
+            room[0] = (byte)(ValueMachine.TryTruth(value, out bool truth) && truth ? 1 : 0);
+        else if (letter is 'f' or 'd' or 'e')
+            WriteFloat(room, letter, plain);
+        else
+            WriteInteger(room, letter, plain);
+        if (IsBig)
+            room.Reverse();
     }
 
     private static Value Unsigned(Meter meter, ulong number)
     {
-        if (number > long.MaxValue) meter.Take(104);
+        if (number > long.MaxValue)
+            meter.Take(104);
         return Value.Of(number);
     }
 
     private static void WriteFloat(Span<byte> room, char letter, Value value)
     {
-        if (!value.IsFloat && !PlainData.IsNumber(value)) throw Fail("required argument is not a float");
+        if (!value.IsFloat && !PlainData.IsNumber(value))
+            throw Fail("required argument is not a float");
         double number = value.IsFloat ? value.Float : PlainData.ToFloat(PlainData.Integer(value));
-        if (letter == 'd') BitConverter.TryWriteBytes(room, number);
+        if (letter == 'd')
+            BitConverter.TryWriteBytes(room, number);
         else if (letter == 'f')
         {
             if (float.IsInfinity((float)number) && double.IsFinite(number))
@@ -142,12 +164,14 @@ internal sealed class StructFormat
     [Bounded("An integer has at most eight bytes; a longer one is only compared.")]
     private static void WriteInteger(Span<byte> room, char letter, Value value)
     {
-        if (value.IsFloat || !PlainData.IsNumber(value)) throw Fail("required argument is not an integer");
+        if (value.IsFloat || !PlainData.IsNumber(value))
+            throw Fail("required argument is not an integer");
         BigInteger number = PlainData.Integer(value);
         bool isUnsigned = char.IsUpper(letter);
         BigInteger max = (BigInteger.One << 8 * room.Length - (isUnsigned ? 0 : 1)) - 1;
         BigInteger least = isUnsigned ? 0 : -max - 1;
-        if (number < least || number > max) throw Fail($"'{letter}' format requires {least} <= number <= {max}");
+        if (number < least || number > max)
+            throw Fail($"'{letter}' format requires {least} <= number <= {max}");
         BitConverter.GetBytes(isUnsigned ? (long)(ulong)number : (long)number).AsSpan(0, room.Length).CopyTo(room);
     }
 
@@ -160,13 +184,16 @@ internal sealed class StructFormat
                 return new BytesObject(meter.Copy(bytes));
             case 'p':
                 meter.Take(64);
-                return new BytesObject(bytes.IsEmpty ? [] : meter.Copy(bytes.Slice(1, Math.Min(bytes[0], bytes.Length - 1))));
+                return new BytesObject(
+                    bytes.IsEmpty ? [] : meter.Copy(bytes.Slice(1, Math.Min(bytes[0], bytes.Length - 1)))
+                );
             case '?':
                 return bytes[0] != 0;
         }
         Span<byte> number = stackalloc byte[8];
         bytes.CopyTo(number);
-        if (IsBig) number[..bytes.Length].Reverse();
+        if (IsBig)
+            number[..bytes.Length].Reverse();
         return field.Letter switch
         {
             'd' => BitConverter.ToDouble(number),

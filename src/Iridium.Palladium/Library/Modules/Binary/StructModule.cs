@@ -5,28 +5,41 @@ namespace Iridium.Palladium.Library.Modules.Binary;
 /// <summary>The <c>struct</c> module.</summary>
 internal static class StructModule
 {
-    public static NativeModule Module { get; } = new("_struct", new MemberTable
-    {
-        { "error", StructFormat.Error },
-        { "calcsize", "format, /", (ref NativeCall call) => Format(ref call).Size },
-        { "pack", "format, /, *values", (ref NativeCall call) => Pack(ref call, call.Object<TupleObject>(1)) },
-        { "pack_into", "format, buffer, offset, /, *values", PackInto },
-        { "unpack", "format, buffer, /", Unpack },
-        { "unpack_from", "format, /, buffer, offset=0", UnpackFrom },
-        { "iter_unpack", "format, buffer, /", UnpackAll },
-    });
+    public static NativeModule Module { get; } =
+        new(
+            "_struct",
+            new MemberTable
+            {
+                { "error", StructFormat.Error },
+                { "calcsize", "format, /", (ref NativeCall call) => Format(ref call).Size },
+                { "pack", "format, /, *values", (ref NativeCall call) => Pack(ref call, call.Object<TupleObject>(1)) },
+                { "pack_into", "format, buffer, offset, /, *values", PackInto },
+                { "unpack", "format, buffer, /", Unpack },
+                { "unpack_from", "format, /, buffer, offset=0", UnpackFrom },
+                { "iter_unpack", "format, buffer, /", UnpackAll },
+            }
+        );
 
     private static StructFormat Format(ref NativeCall call)
     {
         Value format = PlainData.Unwrap(call[0]);
         string text = format.String
-            ?? (BytesLike.Is(format) ? call.Meter.ScratchLatin1(PlainData.Bytes(format))
-            : throw ProgramErrors.Type("Struct() argument 1 must be a str or bytes object, not " + Classes.Of(call[0]).Name));
+            ?? (
+                BytesLike.Is(format)
+                    ? call.Meter.ScratchLatin1(PlainData.Bytes(format))
+                    : throw ProgramErrors.Type(
+                        "Struct() argument 1 must be a str or bytes object, not " + Classes.Of(call[0]).Name
+                    )
+            );
         call.Work(1 + text.Length);
         return StructFormat.Parse(call.Meter, text);
     }
 
-    private static Value Pack(ref NativeCall call, TupleObject values, [Bounded("It is a literal.")] string name = "pack")
+    private static Value Pack(
+        ref NativeCall call,
+        TupleObject values,
+        [Bounded("It is a literal.")] string name = "pack"
+    )
     {
         StructFormat format = Format(ref call);
         if (values.Count != format.Count)
@@ -41,14 +54,17 @@ internal static class StructModule
         int next = 0;
         foreach (StructFormat.Field field in format.Fields)
         {
-            if (field.IsString) format.Write(bytes.AsSpan((int)field.Offset, field.Repeats), field, values[next++]);
+            if (field.IsString)
+                format.Write(bytes.AsSpan((int)field.Offset, field.Repeats), field, values[next++]);
             for (int index = 0; !field.IsString && index < field.Values; index++)
                 format.Write(bytes.AsSpan((int)field.Offset + index * field.Width, field.Width), field, values[next++]);
         }
         return new BytesObject(bytes);
     }
 
-    /// <summary>For each value, the type that a special method must convert it to first, or None. Null if no value needs that.</summary>
+    /// <summary>
+    /// For each value, the type that a special method must convert it to first, or None. Null if no value needs that.
+    /// </summary>
     private static TupleObject? Conversions(ref NativeCall call, StructFormat format, TupleObject values)
     {
         Value[]? kinds = null;
@@ -57,34 +73,40 @@ internal static class StructModule
         {
             for (long end = next + field.Values; next < end; next++)
             {
-                if (ConversionOf(call.Machine, field.Letter, values[next]) is not { } kind) continue;
-                if (kinds is null) Array.Fill(kinds = call.Meter.NewArray<Value>(values.Count), Value.None);
+                if (ConversionOf(call.Machine, field.Letter, values[next]) is not { } kind)
+                    continue;
+                if (kinds is null)
+                    Array.Fill(kinds = call.Meter.NewArray<Value>(values.Count), Value.None);
                 kinds[next] = kind;
             }
         }
         return kinds is null ? null : new TupleObject(kinds);
     }
 
-    private static ClassObject? ConversionOf(ValueMachine machine, char letter, Value value) => letter switch
-    {
-        '?' => ValueMachine.TryTruth(value, out _) ? null : Classes.Bool,
-        _ when letter is 's' or 'p' or 'c' || value.IsFloat || PlainData.IsNumber(PlainData.Unwrap(value)) => null,
-        'f' or 'd' or 'e' when machine.FindMember(value, "__float__").IsBound => Classes.Float,
-        _ => machine.FindMember(value, "__index__").IsBound ? Classes.Int : null,
-    };
+    private static ClassObject? ConversionOf(ValueMachine machine, char letter, Value value) =>
+        letter switch
+        {
+            '?' => ValueMachine.TryTruth(value, out _) ? null : Classes.Bool,
+            _ when letter is 's' or 'p' or 'c' || value.IsFloat || PlainData.IsNumber(PlainData.Unwrap(value)) => null,
+            'f' or 'd' or 'e' when machine.FindMember(value, "__float__").IsBound => Classes.Float,
+            _ => machine.FindMember(value, "__index__").IsBound ? Classes.Int : null,
+        };
 
     private static Value PackInto(ref NativeCall call)
     {
         Span<byte> buffer = BytesLike.Writable(call[1]);
-        if (Pack(ref call, call.Object<TupleObject>(3), "pack_into").Ref is not BytesObject packed) return default;
+        if (Pack(ref call, call.Object<TupleObject>(3), "pack_into").Ref is not BytesObject packed)
+            return default;
         ReadOnlySpan<byte> bytes = packed.Bytes;
         long offset = call.Integer(2);
-        if (offset < 0) offset += buffer.Length;
+        if (offset < 0)
+            offset += buffer.Length;
         if (offset < 0 || offset > buffer.Length - bytes.Length)
         {
             throw StructFormat.Fail(
-                $"pack_into requires a buffer of at least {offset + bytes.Length} bytes for packing " +
-                $"{bytes.Length} bytes at offset {offset} (actual buffer size is {buffer.Length})");
+                $"pack_into requires a buffer of at least {offset + bytes.Length} bytes for packing "
+                    + $"{bytes.Length} bytes at offset {offset} (actual buffer size is {buffer.Length})"
+            );
         }
         call.Meter.Scan<byte>(bytes.Length);
         bytes.CopyTo(buffer[(int)offset..]);
@@ -99,10 +121,14 @@ internal static class StructModule
         int next = 0;
         foreach (StructFormat.Field field in format.Fields)
         {
-            if (field.IsString) values[next++] = format.Read(meter, bytes.Slice((int)field.Offset, field.Repeats), field);
+            if (field.IsString)
+                values[next++] = format.Read(meter, bytes.Slice((int)field.Offset, field.Repeats), field);
             for (int index = 0; !field.IsString && index < field.Values; index++)
-                values[next++] =
-                    format.Read(meter, bytes.Slice((int)field.Offset + index * field.Width, field.Width), field);
+                values[next++] = format.Read(
+                    meter,
+                    bytes.Slice((int)field.Offset + index * field.Width, field.Width),
+                    field
+                );
         }
         return new TupleObject(values);
     }
@@ -111,7 +137,8 @@ internal static class StructModule
     {
         StructFormat format = Format(ref call);
         ReadOnlySpan<byte> bytes = BytesLike.Read(call[1]);
-        return bytes.Length == format.Size ? Read(call.Meter, format, bytes)
+        return bytes.Length == format.Size
+            ? Read(call.Meter, format, bytes)
             : throw StructFormat.Fail($"unpack requires a buffer of {format.Size} bytes");
     }
 
@@ -120,19 +147,22 @@ internal static class StructModule
         StructFormat format = Format(ref call);
         ReadOnlySpan<byte> bytes = BytesLike.Read(call[1]);
         long offset = call.Integer(2);
-        if (offset < 0) offset += bytes.Length;
+        if (offset < 0)
+            offset += bytes.Length;
         return offset >= 0 && offset <= bytes.Length - format.Size
             ? Read(call.Meter, format, bytes.Slice((int)offset, (int)format.Size))
             : throw StructFormat.Fail(
-                $"unpack_from requires a buffer of at least {offset + format.Size} bytes for unpacking " +
-                $"{format.Size} bytes at offset {offset} (actual buffer size is {bytes.Length})");
+                $"unpack_from requires a buffer of at least {offset + format.Size} bytes for unpacking "
+                    + $"{format.Size} bytes at offset {offset} (actual buffer size is {bytes.Length})"
+            );
     }
 
     private static Value UnpackAll(ref NativeCall call)
     {
         StructFormat format = Format(ref call);
         ReadOnlySpan<byte> bytes = BytesLike.Read(call[1]);
-        if (format.Size == 0) throw StructFormat.Fail("cannot iteratively unpack with a struct of length 0");
+        if (format.Size == 0)
+            throw StructFormat.Fail("cannot iteratively unpack with a struct of length 0");
         if (bytes.Length % format.Size != 0)
             throw StructFormat.Fail($"iterative unpacking requires a buffer of a multiple of {format.Size} bytes");
         call.Meter.Loop(bytes.Length / format.Size);

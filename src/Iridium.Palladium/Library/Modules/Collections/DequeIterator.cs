@@ -28,13 +28,18 @@ internal sealed class DequeIterator(DequeObject? source, bool isReversed) : Nati
 
     public override Value Next(ref NativeCall call)
     {
-        if (TakePlain(call.Meter) is { IsBound: true } item) return item;
-        if (_source is null) return default;
-        if (_source.Changes != _changes) return call.Raise(ErrorKind.RuntimeError, "deque mutated during iteration");
+        if (TakePlain(call.Meter) is { IsBound: true } item)
+            return item;
+        if (_source is null)
+            return default;
+        if (_source.Changes != _changes)
+            return call.Raise(ErrorKind.RuntimeError, "deque mutated during iteration");
         _source = null;
         return default;
     }
 
     internal override Value TakePlain(Meter meter) =>
-        _source is { } source && source.Changes == _changes && _next < source.Count ? source[_isReversed ? source.Count - 1 - _next++ : _next++] : default;
+        _source is { } source && source.Changes == _changes && _next < source.Count
+            ? source[_isReversed ? source.Count - 1 - _next++ : _next++]
+            : default;
 }

@@ -33,7 +33,15 @@ internal static class DequeMembers
             { "popleft", "self, /", PopLeft },
             { "extend", "self, iterable, /", static (ref call) => Extend(ref call, Value.None) },
             { "extendleft", "self, iterable, /", ExtendLeft },
-            { "clear", "self, /", static (ref call) => { Self(ref call).Clear(); return Value.None; } },
+            {
+                "clear",
+                "self, /",
+                static (ref call) =>
+                {
+                    Self(ref call).Clear();
+                    return Value.None;
+                }
+            },
             { "copy", "self, /", Copy },
             { "__copy__", "self, /", Copy },
             { "count", "self, value, /", Count },
@@ -48,8 +56,11 @@ internal static class DequeMembers
         return table;
     }
 
-    private static DequeObject Self(ref NativeCall call) => call[0].Ref as DequeObject
-        ?? throw ProgramErrors.Type($"descriptor requires a 'collections.deque' object but received a '{Classes.Of(call[0]).FullName}'");
+    private static DequeObject Self(ref NativeCall call) =>
+        call[0].Ref as DequeObject
+        ?? throw ProgramErrors.Type(
+            $"descriptor requires a 'collections.deque' object but received a '{Classes.Of(call[0]).FullName}'"
+        );
 
     private static Value New(ref NativeCall call)
     {
@@ -67,12 +78,16 @@ internal static class DequeMembers
         if (!call[2].IsNone)
         {
             deque.MaxLength = call.Integer(2);
-            if (deque.MaxLength < 0) return call.Raise(ErrorKind.ValueError, "maxlen must be non-negative");
+            if (deque.MaxLength < 0)
+                return call.Raise(ErrorKind.ValueError, "maxlen must be non-negative");
         }
-        if (!call.Has(1)) return deque;
-        if (!Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items)) return Iterables.Leave(ref call, 1);
+        if (!call.Has(1))
+            return deque;
+        if (!Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items))
+            return Iterables.Leave(ref call, 1);
         call.Work(items.Length / 8);
-        if (deque.MaxLength >= 0 && items.Length > deque.MaxLength) items = items[^(int)deque.MaxLength..];
+        if (deque.MaxLength >= 0 && items.Length > deque.MaxLength)
+            items = items[^(int)deque.MaxLength..];
         deque.Fill(call.Meter, items);
         return deque;
     }
@@ -86,7 +101,8 @@ internal static class DequeMembers
         int count = Self(ref call).Count;
         long index = key.Bits < 0 ? key.Bits + count : key.Bits;
         return key.IsIntegral && (ulong)index < (ulong)count
-            ? (int)index : throw new ProgramError(ErrorKind.IndexError, "deque index out of range");
+            ? (int)index
+            : throw new ProgramError(ErrorKind.IndexError, "deque index out of range");
     }
 
     private static Value SetItem(ref NativeCall call)
@@ -109,19 +125,24 @@ internal static class DequeMembers
         for (found = start; found < end; found++)
         {
             call.Work(1);
-            if (!PlainData.TryEquals(call.Meter, deque[found], call[1], out bool equal)) return false;
-            if (equal) return true;
+            if (!PlainData.TryEquals(call.Meter, deque[found], call[1], out bool equal))
+                return false;
+            if (equal)
+                return true;
         }
         found = -1;
         return true;
     }
 
     private static Value Contains(ref NativeCall call) =>
-        TryFind(ref call, 0, Self(ref call).Count, out int found) ? found >= 0 : call.Defer("items_contain", call[0], call[1]);
+        TryFind(ref call, 0, Self(ref call).Count, out int found)
+            ? found >= 0
+            : call.Defer("items_contain", call[0], call[1]);
 
     private static Value Count(ref NativeCall call) =>
         SequenceItems.TryCount(ref call, Self(ref call).ToArray(call.Meter), call[1], out int count)
-            ? count : call.Defer("items_count", call[0], call[1]);
+            ? count
+            : call.Defer("items_count", call[0], call[1]);
 
     private static Value Index(ref NativeCall call)
     {
@@ -129,7 +150,8 @@ internal static class DequeMembers
         (int start, int end) = SliceIndexes.Bounds(call[2], call[3], deque.Count);
         if (!TryFind(ref call, start, end, out int found))
             return call.Defer("deque_index", deque, call[1], start, end);
-        if (found >= 0) return found;
+        if (found >= 0)
+            return found;
         return call.Defer("deque_missing", call[1]);
     }
 
@@ -138,7 +160,8 @@ internal static class DequeMembers
         DequeObject deque = Self(ref call);
         if (!TryFind(ref call, 0, deque.Count, out int found))
             return call.Defer("deque_remove", deque, call[1]);
-        if (found < 0) return call.Defer("deque_missing", call[1]);
+        if (found < 0)
+            return call.Defer("deque_missing", call[1]);
         deque.RemoveAt(call.Meter, found);
         return Value.None;
     }
@@ -155,34 +178,45 @@ internal static class DequeMembers
         return Value.None;
     }
 
-    private static Value Pop(ref NativeCall call) => Self(ref call) is { Count: > 0 } deque
-        ? deque.RemoveLast() : call.Raise(ErrorKind.IndexError, "pop from an empty deque");
+    private static Value Pop(ref NativeCall call) =>
+        Self(ref call) is { Count: > 0 } deque
+            ? deque.RemoveLast()
+            : call.Raise(ErrorKind.IndexError, "pop from an empty deque");
 
-    private static Value PopLeft(ref NativeCall call) => Self(ref call) is { Count: > 0 } deque
-        ? deque.RemoveFirst() : call.Raise(ErrorKind.IndexError, "pop from an empty deque");
+    private static Value PopLeft(ref NativeCall call) =>
+        Self(ref call) is { Count: > 0 } deque
+            ? deque.RemoveFirst()
+            : call.Raise(ErrorKind.IndexError, "pop from an empty deque");
 
     private static Value Extend(ref NativeCall call, Value result)
     {
         DequeObject deque = Self(ref call);
-        if (!Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items)) return Iterables.Leave(ref call, 1);
+        if (!Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items))
+            return Iterables.Leave(ref call, 1);
         call.Work(items.Length / 4);
-        foreach (Value item in items) deque.AddLast(call.Meter, item);
+        foreach (Value item in items)
+            deque.AddLast(call.Meter, item);
         return result;
     }
 
     private static Value ExtendLeft(ref NativeCall call)
     {
         DequeObject deque = Self(ref call);
-        if (!Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items)) return Iterables.Leave(ref call, 1);
+        if (!Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items))
+            return Iterables.Leave(ref call, 1);
         call.Work(items.Length / 4);
-        foreach (Value item in items) deque.AddFirst(call.Meter, item);
+        foreach (Value item in items)
+            deque.AddFirst(call.Meter, item);
         return Value.None;
     }
 
     private static Value Add(ref NativeCall call)
     {
         if (call[1].Ref is not DequeObject other)
-            return call.Raise(ErrorKind.TypeError, $"can only concatenate deque (not \"{Classes.Of(call[1]).FullName}\") to deque");
+            return call.Raise(
+                ErrorKind.TypeError,
+                $"can only concatenate deque (not \"{Classes.Of(call[1]).FullName}\") to deque"
+            );
         Value[] items = call.Meter.Concat<Value>(Self(ref call).ToArray(call.Meter), other.ToArray(call.Meter));
         return CreateLike(ref call, items);
     }
@@ -190,19 +224,25 @@ internal static class DequeMembers
     private static Value Copy(ref NativeCall call)
     {
         DequeObject deque = Self(ref call);
-        return deque.Class.IsBuiltIn ? CreateLike(ref call, deque.ToArray(call.Meter)) : CreateSubclass(ref call, deque);
+        return deque.Class.IsBuiltIn
+            ? CreateLike(ref call, deque.ToArray(call.Meter))
+            : CreateSubclass(ref call, deque);
     }
 
     private static Value CreateSubclass(ref NativeCall call, DequeObject items) =>
-        items.MaxLength < 0 ? call.Call(Self(ref call).Class, items) : call.Call(Self(ref call).Class, items, items.MaxLength);
+        items.MaxLength < 0
+            ? call.Call(Self(ref call).Class, items)
+            : call.Call(Self(ref call).Class, items, items.MaxLength);
 
-    private static Value Multiply(ref NativeCall call) => Repetition.TryCount(call[1], out long count)
-        ? CreateLike(ref call, SequenceItems.Repeat(ref call, Self(ref call).ToArray(call.Meter), count))
-        : SingletonObject.NotImplemented;
+    private static Value Multiply(ref NativeCall call) =>
+        Repetition.TryCount(call[1], out long count)
+            ? CreateLike(ref call, SequenceItems.Repeat(ref call, Self(ref call).ToArray(call.Meter), count))
+            : SingletonObject.NotImplemented;
 
     private static Value MultiplyInPlace(ref NativeCall call)
     {
-        if (!Repetition.TryCount(call[1], out long count)) return SingletonObject.NotImplemented;
+        if (!Repetition.TryCount(call[1], out long count))
+            return SingletonObject.NotImplemented;
         DequeObject deque = Self(ref call);
         deque.Fill(call.Meter, Last(deque.MaxLength, SequenceItems.Repeat(ref call, deque.ToArray(call.Meter), count)));
         return deque;
@@ -223,7 +263,8 @@ internal static class DequeMembers
     private static Value Insert(ref NativeCall call)
     {
         DequeObject deque = Self(ref call);
-        if (deque.Count == deque.MaxLength) return call.Raise(ErrorKind.IndexError, "deque already at its maximum size");
+        if (deque.Count == deque.MaxLength)
+            return call.Raise(ErrorKind.IndexError, "deque already at its maximum size");
         long index = call.Integer(1);
         deque.Insert(call.Meter, (int)Math.Clamp(index < 0 ? index + deque.Count : index, 0, deque.Count), call[2]);
         return Value.None;
@@ -242,13 +283,18 @@ internal static class DequeMembers
     private static Value Rotate(ref NativeCall call)
     {
         DequeObject deque = Self(ref call);
-        if (deque.Count < 2) return Value.None;
+        if (deque.Count < 2)
+            return Value.None;
         long steps = call.Integer(1) % deque.Count;
-        if (steps > deque.Count / 2) steps -= deque.Count;
-        if (steps < -deque.Count / 2) steps += deque.Count;
+        if (steps > deque.Count / 2)
+            steps -= deque.Count;
+        if (steps < -deque.Count / 2)
+            steps += deque.Count;
         call.Work(Math.Abs(steps) / 4);
-        for (; steps > 0; steps--) deque.AddFirst(call.Meter, deque.RemoveLast());
-        for (; steps < 0; steps++) deque.AddLast(call.Meter, deque.RemoveFirst());
+        for (; steps > 0; steps--)
+            deque.AddFirst(call.Meter, deque.RemoveLast());
+        for (; steps < 0; steps++)
+            deque.AddLast(call.Meter, deque.RemoveFirst());
         return Value.None;
     }
 }

@@ -48,10 +48,13 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
         fields.Visit(ref items);
         fields.Visit(ref _maxLength);
         int capacity = _ring.Length;
-        if (fields.SnapshotFormat >= 5) fields.Visit(ref capacity);
-        if (!fields.IsReading) return;
+        if (fields.SnapshotFormat >= 5)
+            fields.Visit(ref capacity);
+        if (!fields.IsReading)
+            return;
         Fill(unmetered, items);
-        if (int.IsPow2(capacity) && capacity > _ring.Length) unmetered.Grow(ref _ring, fields.ValidateLength(capacity, Count));
+        if (int.IsPow2(capacity) && capacity > _ring.Length)
+            unmetered.Grow(ref _ring, fields.ValidateLength(capacity, Count));
         // An iterator that was restored earlier counts from zero.
         Changes = 0;
     }
@@ -62,12 +65,15 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
     public override bool TryEquals(Meter meter, Value other, out bool equal)
     {
         equal = false;
-        if (other.Ref is not DequeObject deque || deque.Count != Count) return true;
+        if (other.Ref is not DequeObject deque || deque.Count != Count)
+            return true;
         for (int index = 0; index < Count; index++)
         {
             meter.Work(1);
-            if (!PlainData.TryEquals(meter, this[index], deque[index], out bool same)) return false;
-            if (!same) return true;
+            if (!PlainData.TryEquals(meter, this[index], deque[index], out bool same))
+                return false;
+            if (!same)
+                return true;
         }
         equal = true;
         return true;
@@ -76,13 +82,17 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
     public override bool TryCompare(Meter meter, Value other, out int order)
     {
         order = 0;
-        if (other.Ref is not DequeObject deque) return false;
+        if (other.Ref is not DequeObject deque)
+            return false;
         for (int index = 0; index < Math.Min(Count, deque.Count); index++)
         {
             meter.Work(1);
-            if (!PlainData.TryEquals(meter, this[index], deque[index], out bool same)) return false;
-            if (same) continue;
-            if (!PlainData.TryLess(meter, this[index], deque[index], out bool less)) return false;
+            if (!PlainData.TryEquals(meter, this[index], deque[index], out bool same))
+                return false;
+            if (same)
+                continue;
+            if (!PlainData.TryLess(meter, this[index], deque[index], out bool less))
+                return false;
             order = less ? -1 : 1;
             return true;
         }
@@ -95,7 +105,8 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
         parts.Add($"{Class.Name}([");
         for (int index = 0; index < Count; index++)
         {
-            if (index > 0) parts.Add(", ");
+            if (index > 0)
+                parts.Add(", ");
             parts.Add(this[index]);
         }
         parts.Add(_maxLength < 0 ? "])" : $"], maxlen={_maxLength})");
@@ -108,10 +119,12 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
     {
         if (Count == _maxLength)
         {
-            if (Count == 0) return;
+            if (Count == 0)
+                return;
             RemoveFirst();
         }
-        if (Count == _ring.Length) Grow(meter);
+        if (Count == _ring.Length)
+            Grow(meter);
         this[Count++] = item;
         Changes++;
     }
@@ -120,10 +133,12 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
     {
         if (Count == _maxLength)
         {
-            if (Count == 0) return;
+            if (Count == 0)
+                return;
             RemoveLast();
         }
-        if (Count == _ring.Length) Grow(meter);
+        if (Count == _ring.Length)
+            Grow(meter);
         _first = (_first - 1) & (_ring.Length - 1);
         Count++;
         this[0] = item;
@@ -158,12 +173,14 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
         if (index < Count / 2)
         {
             AddFirst(meter, item);
-            for (int next = 0; next < index; next++) this[next] = this[next + 1];
+            for (int next = 0; next < index; next++)
+                this[next] = this[next + 1];
         }
         else
         {
             AddLast(meter, item);
-            for (int next = Count - 1; next > index; next--) this[next] = this[next - 1];
+            for (int next = Count - 1; next > index; next--)
+                this[next] = this[next - 1];
         }
         this[index] = item;
     }
@@ -174,11 +191,13 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
         meter.Loop(Math.Min(index, Count - index));
         if (index < Count / 2)
         {
-            for (; index > 0; index--) this[index] = this[index - 1];
+            for (; index > 0; index--)
+                this[index] = this[index - 1];
             RemoveFirst();
             return;
         }
-        for (; index < Count - 1; index++) this[index] = this[index + 1];
+        for (; index < Count - 1; index++)
+            this[index] = this[index + 1];
         RemoveLast();
     }
 

@@ -17,25 +17,35 @@ internal sealed class PlainCopy(Meter meter)
     private readonly Dictionary<HeapObject, HeapObject> _copies = new(ReferenceEqualityComparer.Instance);
     private long _items;
 
-    /// <summary><c>copy_plain(value, default)</c>: returns the copy, or the default if the value contains anything else.</summary>
-    public static Value Copy(ref NativeCall call) => IsImmutable(call[0]) ? call[0]
-        : new PlainCopy(call.Meter).Copy(call[0], 0) is { IsBound: true } copy ? copy : call[1];
+    /// <summary>
+    /// <c>copy_plain(value, default)</c>: returns the copy, or the default if the value contains anything else.
+    /// </summary>
+    public static Value Copy(ref NativeCall call) =>
+        IsImmutable(call[0]) ? call[0]
+        : new PlainCopy(call.Meter).Copy(call[0], 0) is { IsBound: true } copy ? copy
+        : call[1];
 
-    private static bool IsImmutable(Value value) => value.Ref is not HeapObject item
-        || item.Class.IsBuiltIn && item is BigIntegerObject or BytesObject or DecimalObject or DateObject or TimeDeltaObject;
+    private static bool IsImmutable(Value value) =>
+        value.Ref is not HeapObject item
+        || item.Class.IsBuiltIn
+            && item is BigIntegerObject or BytesObject or DecimalObject or DateObject or TimeDeltaObject;
 
     /// <returns>An unbound value if Python code must make the copy.</returns>
     private Value Copy(Value value, int depth)
     {
-        if (IsImmutable(value)) return value;
+        if (IsImmutable(value))
+            return value;
         var item = (HeapObject)value.Ref!;
-        if (_copies.TryGetValue(item, out HeapObject? known)) return known;
-        if (depth == MaxDepth) return default;
+        if (_copies.TryGetValue(item, out HeapObject? known))
+            return known;
+        if (depth == MaxDepth)
+            return default;
         return item switch
         {
             ListObject list when list.Class == Classes.List && Admit(list.Count) => CopyList(list, depth + 1),
             DictObject dict when dict.Class == Classes.Dict && Admit(dict.End) => CopyDict(dict, depth + 1),
-            TupleObject tuple when tuple.Class == Classes.Tuple && Admit(tuple.Count) && AreImmutable(tuple.Items) => tuple,
+            TupleObject tuple when tuple.Class == Classes.Tuple && Admit(tuple.Count) && AreImmutable(tuple.Items) =>
+                tuple,
             _ => default,
         };
     }
@@ -43,13 +53,15 @@ internal sealed class PlainCopy(Meter meter)
     private static bool AreImmutable(ReadOnlySpan<Value> items)
     {
         foreach (Value item in items)
-            if (!IsImmutable(item)) return false;
+            if (!IsImmutable(item))
+                return false;
         return true;
     }
 
     private bool Admit(int count)
     {
-        if ((_items += 4 + count) > MaxItems) return false;
+        if ((_items += 4 + count) > MaxItems)
+            return false;
         meter.Work(4 + count);
         return true;
     }
@@ -59,7 +71,8 @@ internal sealed class PlainCopy(Meter meter)
         var copy = new ListObject(meter, list.Items);
         _copies[list] = copy;
         foreach (ref Value item in copy.Items)
-            if (!(item = Copy(item, depth)).IsBound) return default;
+            if (!(item = Copy(item, depth)).IsBound)
+                return default;
         return copy;
     }
 
@@ -69,8 +82,10 @@ internal sealed class PlainCopy(Meter meter)
         _copies[dict] = copy;
         for (int index = dict.Start; index < dict.End; index++)
         {
-            if (!dict.IsAt(index)) continue;
-            if (!IsImmutable(dict.KeyAt(index)) || Copy(dict.ItemAt(index), depth) is not { IsBound: true } item) return default;
+            if (!dict.IsAt(index))
+                continue;
+            if (!IsImmutable(dict.KeyAt(index)) || Copy(dict.ItemAt(index), depth) is not { IsBound: true } item)
+                return default;
             copy.AddFrom(meter, dict, index, item);
         }
         return copy;

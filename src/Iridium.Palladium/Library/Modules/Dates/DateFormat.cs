@@ -8,12 +8,30 @@ internal static class DateFormat
 {
     public static readonly string[] Months =
     [
-        "January", "February", "March", "April", "May", "June", "July", "August", "September", "October", "November",
+        "January",
+        "February",
+        "March",
+        "April",
+        "May",
+        "June",
+        "July",
+        "August",
+        "September",
+        "October",
+        "November",
         "December",
     ];
 
     public static readonly string[] Weekdays =
-        ["Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday", "Sunday"];
+    [
+        "Monday",
+        "Tuesday",
+        "Wednesday",
+        "Thursday",
+        "Friday",
+        "Saturday",
+        "Sunday",
+    ];
 
     /// <param name="meter">The meter to charge.</param>
     /// <param name="format">The format. A <c>-</c> after the percent sign omits zero padding.</param>
@@ -31,34 +49,54 @@ internal static class DateFormat
                 continue;
             }
             int start = index++;
-            meter.Work(format[index] is 'c' or 'D' or 'x' or 'F' or 'r' or 'R' or 'T' or 'X' || !char.IsAsciiLetter(format[index]) ? 16 : 2);
+            meter.Work(
+                format[index] is 'c' or 'D' or 'x' or 'F' or 'r' or 'R' or 'T' or 'X'
+                || !char.IsAsciiLetter(format[index])
+                    ? 16
+                    : 2
+            );
             char flag = '\0';
-            if (format[index] is '-' or '_' or '0' or '^' or '#' && index + 1 < format.Length) flag = format[index++];
+            if (format[index] is '-' or '_' or '0' or '^' or '#' && index + 1 < format.Length)
+                flag = format[index++];
             int width = 0;
             for (; width < 100 && char.IsAsciiDigit(format[index]) && index + 1 < format.Length; index++)
                 width = 10 * width + format[index] - '0';
             bool hasColon = format[index] == ':' && index + 1 < format.Length && format[index + 1] == 'z';
-            if (hasColon) index++;
-            if (format[index] == 'z') meter.Work(4);
+            if (hasColon)
+                index++;
+            if (format[index] == 'z')
+                meter.Work(4);
             string? part = format[index] switch
             {
                 'z' => (clock is null ? moment.Offset : clock.Offset) is { } offset
-                    ? IsoText.Offset(offset, hasColon ? ":" : "") : "",
-                'Z' => (clock is null ? moment.Zone?.NameAt(moment.Microseconds, moment.IsSecond)
-                    : ZoneMembers.Name(clock.Zone, null).String) ?? "",
-                'f' when index == start + 1 =>
-                    (moment.Microseconds % TimeDeltaObject.Second).ToString("000000", CultureInfo.InvariantCulture),
+                    ? IsoText.Offset(offset, hasColon ? ":" : "")
+                    : "",
+                'Z' => (
+                    clock is null
+                        ? moment.Zone?.NameAt(moment.Microseconds, moment.IsSecond)
+                        : ZoneMembers.Name(clock.Zone, null).String
+                ) ?? "",
+                'f' when index == start + 1 => (moment.Microseconds % TimeDeltaObject.Second).ToString(
+                    "000000",
+                    CultureInfo.InvariantCulture
+                ),
                 _ => Part(format[index], flag, moment),
             };
-            if (width > part?.Length) result.Append(part is [>= '0' and <= '9', ..] && flag is not ('_' or '-') ? '0' : ' ', width - part.Length);
-            if (part is null) result.Append(format.AsSpan(start, index - start + 1));
+            if (width > part?.Length)
+                result.Append(
+                    part is [>= '0' and <= '9', ..] && flag is not ('_' or '-') ? '0' : ' ',
+                    width - part.Length
+                );
+            if (part is null)
+                result.Append(format.AsSpan(start, index - start + 1));
             else if (flag == '^' || flag == '#' && "aAbB".Contains(format[index]))
             {
                 // The name of a zone can have any length.
                 meter.Loop(part.Length);
                 part.AsSpan().ToUpperInvariant(result.Reserve(part.Length));
             }
-            else result.Append(part);
+            else
+                result.Append(part);
         }
         return result.Finish();
     }
@@ -92,7 +130,13 @@ internal static class DateFormat
             'm' => Number(date.Month, 2, flag),
             'M' => Number(second / 60 % 60, 2, flag),
             'n' => "\n",
-            'p' => flag == '#' ? hour < 12 ? "am" : "pm" : hour < 12 ? "AM" : "PM",
+            'p' => flag == '#'
+                ? hour < 12
+                    ? "am"
+                    : "pm"
+                : hour < 12
+                    ? "AM"
+                    : "PM",
             'P' => hour < 12 ? "am" : "pm",
             'r' => Several("%I:%M:%S %p", moment),
             'R' => Several("%H:%M", moment),
@@ -117,6 +161,8 @@ internal static class DateFormat
     private static string Number(long number, int width, char flag)
     {
         string digits = number.ToString(CultureInfo.InvariantCulture);
-        return flag == '-' || digits.Length >= width ? digits : (flag == '_' ? "  " : "00")[..(width - digits.Length)] + digits;
+        return flag == '-' || digits.Length >= width
+            ? digits
+            : (flag == '_' ? "  " : "00")[..(width - digits.Length)] + digits;
     }
 }

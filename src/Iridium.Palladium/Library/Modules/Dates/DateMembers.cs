@@ -23,13 +23,22 @@ internal static class DateMembers
             { "isocalendar", "self, /", (ref NativeCall call) => FieldTuple.WeekOf(Self(ref call)) },
             { "toordinal", "self, /", (ref NativeCall call) => Self(ref call).DayNumber + 1 },
             { "isoformat", "self, /", (ref NativeCall call) => call.NewString(Self(ref call).Text) },
-            { "ctime", "self, /", (ref NativeCall call) =>
-                DateFormat.Write(call.Meter, "%a %b %e %H:%M:%S %Y", Moment(ref call)) },
+            {
+                "ctime",
+                "self, /",
+                (ref NativeCall call) => DateFormat.Write(call.Meter, "%a %b %e %H:%M:%S %Y", Moment(ref call))
+            },
             { "timetuple", "self, /", (ref NativeCall call) => FieldTuple.Of(call.Meter, Moment(ref call), -1) },
             { "strftime", "self, format", Format },
             { "__format__", "self, format, /", DateClasses.Format },
-            { "__str__", "self, /", (ref NativeCall call) =>
-                Self(ref call).Class.IsBuiltIn ? call.NewString(Self(ref call).Text) : DateClasses.CallIsoFormat(ref call) },
+            {
+                "__str__",
+                "self, /",
+                (ref NativeCall call) =>
+                    Self(ref call).Class.IsBuiltIn
+                        ? call.NewString(Self(ref call).Text)
+                        : DateClasses.CallIsoFormat(ref call)
+            },
             { "__repr__", "self, /", Describe },
             { "replace", "self, year=, month=, day=", Replace },
             { "__replace__", "self, year=, month=, day=", Replace },
@@ -37,14 +46,16 @@ internal static class DateMembers
             { "__radd__", "self, other, /", (ref NativeCall call) => Add(ref call, 1) },
             { "__sub__", "self, other, /", Subtract },
         };
-        table.AddClassMethod(
-            "today", "cls, /", (ref NativeCall call) => call.Defer("date_from_clock", call[0], TimeModule.Clock));
+        table.AddClassMethod("today", "cls, /", (ref NativeCall call) =>
+            call.Defer("date_from_clock", call[0], TimeModule.Clock)
+        );
         table.AddClassMethod("fromtimestamp", "cls, timestamp, /", FromTimestamp);
-        table.AddClassMethod(
-            "fromordinal", "cls, ordinal, /", (ref NativeCall call) =>
-            FromDay(ref call, OrdinalToDay(call.Integer(1))));
+        table.AddClassMethod("fromordinal", "cls, ordinal, /", (ref NativeCall call) =>
+            FromDay(ref call, OrdinalToDay(call.Integer(1)))
+        );
         table.AddClassMethod("fromisocalendar", "cls, year, week, day", (ref NativeCall call) =>
-            FromDay(ref call, DayObject.DayOfIsoWeek(call.Integer(1), call.Integer(2), call.Integer(3))));
+            FromDay(ref call, DayObject.DayOfIsoWeek(call.Integer(1), call.Integer(2), call.Integer(3)))
+        );
         table.AddClassMethod("fromisoformat", "cls, date_string, /", FromIso);
         return table;
     }
@@ -55,16 +66,25 @@ internal static class DateMembers
     private static DateTimeObject Moment(ref NativeCall call) =>
         Self(ref call) as DateTimeObject ?? new DateTimeObject(Self(ref call).DayNumber * TimeDeltaObject.Day);
 
-    private static Value New(ref NativeCall call) => TimeDeltaMembers.WithClass(
-        ref call, new DateObject(DayObject.DayOf(call.Integer(1), call.Integer(2), call.Integer(3))));
+    private static Value New(ref NativeCall call) =>
+        TimeDeltaMembers.WithClass(
+            ref call,
+            new DateObject(DayObject.DayOf(call.Integer(1), call.Integer(2), call.Integer(3)))
+        );
 
     /// <summary>Returns a date, or its midnight if called on <c>datetime</c>.</summary>
-    private static Value FromDay(ref NativeCall call, int day) => DateClasses.CompleteAsSubclass(
-        ref call, call.Object<ClassObject>(0).IsSubclassOf(DateTimeObject.Type)
-            ? new DateTimeObject(day * TimeDeltaObject.Day) : new DateObject(day));
+    private static Value FromDay(ref NativeCall call, int day) =>
+        DateClasses.CompleteAsSubclass(
+            ref call,
+            call.Object<ClassObject>(0).IsSubclassOf(DateTimeObject.Type)
+                ? new DateTimeObject(day * TimeDeltaObject.Day)
+                : new DateObject(day)
+        );
 
-    private static int OrdinalToDay(long ordinal) => ordinal < 1 ? throw ProgramErrors.Value("ordinal must be >= 1")
-        : ordinal > DayObject.MaxDays ? throw ProgramErrors.Value("year is out of range") : (int)ordinal - 1;
+    private static int OrdinalToDay(long ordinal) =>
+        ordinal < 1 ? throw ProgramErrors.Value("ordinal must be >= 1")
+        : ordinal > DayObject.MaxDays ? throw ProgramErrors.Value("year is out of range")
+        : (int)ordinal - 1;
 
     private static Value FromTimestamp(ref NativeCall call) =>
         FromDay(ref call, new DateTimeObject(DateTimeMembers.FromTimestamp(call[1])).DayNumber);
@@ -73,7 +93,8 @@ internal static class DateMembers
     {
         if (PlainData.Unwrap(call[1]).Ref is not string text)
             return call.Raise(ErrorKind.TypeError, "fromisoformat: argument must be str");
-        return IsoText.TryParseDate(text, out int day) ? FromDay(ref call, day)
+        return IsoText.TryParseDate(text, out int day)
+            ? FromDay(ref call, day)
             : call.Raise(ErrorKind.ValueError, $"Invalid isoformat string: {DateClasses.Quote(call.Meter, text)}");
     }
 
@@ -93,20 +114,30 @@ internal static class DateMembers
     private static Value Replace(ref NativeCall call)
     {
         DateOnly date = Self(ref call).Date;
-        return DateClasses.CompleteAsSubclass(ref call, new DateObject(DayObject.DayOf(
-            !call.Has(1) ? date.Year : call.Integer(1), !call.Has(2) ? date.Month : call.Integer(2),
-            !call.Has(3) ? date.Day : call.Integer(3))));
+        return DateClasses.CompleteAsSubclass(
+            ref call,
+            new DateObject(
+                DayObject.DayOf(
+                    !call.Has(1) ? date.Year : call.Integer(1),
+                    !call.Has(2) ? date.Month : call.Integer(2),
+                    !call.Has(3) ? date.Day : call.Integer(3)
+                )
+            )
+        );
     }
 
     private static Value Add(ref NativeCall call, int sign)
     {
         if (call[1].Ref is not TimeDeltaObject duration || call[0].Ref is not DateObject date)
             return SingletonObject.NotImplemented;
-        return DateClasses.CompleteAsSubclass(ref call, new DateObject(DayObject.CheckDay(date.DayNumber + sign * duration.Days)));
+        return DateClasses.CompleteAsSubclass(
+            ref call,
+            new DateObject(DayObject.CheckDay(date.DayNumber + sign * duration.Days))
+        );
     }
 
     private static Value Subtract(ref NativeCall call) =>
         call[1].Ref is DateObject other && call[0].Ref is DateObject date
-        ? TimeDeltaObject.Of(date.DayNumber - other.DayNumber, 0)
-        : Add(ref call, -1);
+            ? TimeDeltaObject.Of(date.DayNumber - other.DayNumber, 0)
+            : Add(ref call, -1);
 }

@@ -23,7 +23,8 @@ internal abstract class DayObject(ClassObject type) : LibraryObject(type)
     {
         if (year is < 1 or > 9999)
             throw ProgramErrors.Value(string.Create(CultureInfo.InvariantCulture, $"year {year} is out of range"));
-        if (month is < 1 or > 12) throw ProgramErrors.Value("month must be in 1..12");
+        if (month is < 1 or > 12)
+            throw ProgramErrors.Value("month must be in 1..12");
         if (day < 1 || day > DateTime.DaysInMonth((int)year, (int)month))
             throw ProgramErrors.Value("day is out of range for month");
         return new DateOnly((int)year, (int)month, (int)day).DayNumber;
@@ -51,12 +52,15 @@ internal abstract class DayObject(ClassObject type) : LibraryObject(type)
             throw ProgramErrors.Value(string.Create(CultureInfo.InvariantCulture, $"Invalid week: {week}"));
         if (weekday is < 1 or > 7)
             throw ProgramErrors.Value(
-                string.Create(CultureInfo.InvariantCulture, $"Invalid weekday: {weekday} (range is [1, 7])"));
+                string.Create(CultureInfo.InvariantCulture, $"Invalid weekday: {weekday} (range is [1, 7])")
+            );
         return CheckDay(monday + (week - 1) * 7 + weekday - 1);
     }
 
-    public static int CheckDay(long dayNumber) => dayNumber >= 0 && dayNumber < MaxDays ? (int)dayNumber
-        : throw ProgramErrors.Overflow("date value out of range");
+    public static int CheckDay(long dayNumber) =>
+        dayNumber >= 0 && dayNumber < MaxDays
+            ? (int)dayNumber
+            : throw ProgramErrors.Overflow("date value out of range");
 }
 
 /// <summary>A <c>date</c>.</summary>
@@ -65,9 +69,7 @@ internal sealed class DateObject : DayObject
     private int _day;
 
     private DateObject()
-        : base(Type)
-    {
-    }
+        : base(Type) { }
 
     public DateObject(int dayNumber)
         : base(Type) => _day = dayNumber;
@@ -92,7 +94,8 @@ internal sealed class DateObject : DayObject
         return true;
     }
 
-    internal override int CompareFreely(HeapObject other) => other is DateObject date ? _day.CompareTo(date._day) : Unordered;
+    internal override int CompareFreely(HeapObject other) =>
+        other is DateObject date ? _day.CompareTo(date._day) : Unordered;
 
     public override bool TryCompare(Meter meter, Value other, out int order)
     {

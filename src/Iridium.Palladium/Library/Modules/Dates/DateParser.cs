@@ -53,17 +53,27 @@ internal sealed class DateParser
         MatchState state = MatchState.Rent();
         state.Begin(program, 0);
         long steps = Steps;
-        MatchOutcome outcome = subject.Search(program, state, MatchKind.Prefix, subject.Decode(machine), subject.Length(meter), meter, ref steps);
+        MatchOutcome outcome = subject.Search(
+            program,
+            state,
+            MatchKind.Prefix,
+            subject.Decode(machine),
+            subject.Length(meter),
+            meter,
+            ref steps
+        );
         meter.Work(20 + Steps - steps);
         if (outcome != MatchOutcome.Matched)
             throw ProgramErrors.Value($"time data {Literals.Of(text)} does not match format {Literals.Of(format)}");
         if (state.Registers[1] != subject.Length(meter))
             throw ProgramErrors.Value(
-                $"unconverted data remains: {subject.Slice(meter, state.Registers[1], subject.Length(meter)).String}");
+                $"unconverted data remains: {subject.Slice(meter, state.Registers[1], subject.Length(meter)).String}"
+            );
         foreach ((string name, int group) in program.Names)
         {
             // Among equivalent directives, the last one wins.
-            foreach (char same in Array.Find(EquivalentDirectives, letters => letters.Contains(name[0])) ?? "") _found.Remove(same);
+            foreach (char same in Array.Find(EquivalentDirectives, letters => letters.Contains(name[0])) ?? "")
+                _found.Remove(same);
             _found[name[0]] = subject.Slice(meter, state.Registers[2 * group], state.Registers[2 * group + 1]).String!;
         }
         if (_found.TryGetValue('z', out string? zone) && !Ascii.IsValid(zone))
@@ -84,40 +94,53 @@ internal sealed class DateParser
         long clock = parser.ReadClock();
         parser.ReadZone();
         zoneName = parser.ZoneName;
-        ZoneObject? zone = parser.Offset is not { } offset ? null
-            : offset == 0 && parser.ZoneName is null ? FixedZone.Utc : new FixedZone(offset, parser.ZoneName);
+        ZoneObject? zone =
+            parser.Offset is not { } offset ? null
+            : offset == 0 && parser.ZoneName is null ? FixedZone.Utc
+            : new FixedZone(offset, parser.ZoneName);
         return new DateTimeObject(day * TimeDeltaObject.Day + clock, zone);
     }
 
     [Bounded("The pattern of an offset matches at most 16 characters.")]
     private static string WithAsciiDigits(string offset) =>
-        string.Concat(offset.EnumerateRunes().Select(one => (char)(one.IsAscii ? one.Value : '0' + (int)Rune.GetNumericValue(one))));
+        string.Concat(
+            offset
+                .EnumerateRunes()
+                .Select(one => (char)(one.IsAscii ? one.Value : '0' + (int)Rune.GetNumericValue(one)))
+        );
 
     [Prepaid("Expanding the directives makes the format at most ten times as long.")]
     private static string MakePattern(Meter meter, string format)
     {
         meter.TakeScratch(32L * format.Length);
         var pattern = new Formatting.TextBuffer(meter);
-        string expanded =
-            format.Replace("%c", "%a %b %d %H:%M:%S %Y").Replace("%x", "%m/%d/%y").Replace("%X", "%H:%M:%S");
+        string expanded = format
+            .Replace("%c", "%a %b %d %H:%M:%S %Y")
+            .Replace("%x", "%m/%d/%y")
+            .Replace("%X", "%H:%M:%S");
         for (int index = 0; index < expanded.Length; index++)
         {
             char character = expanded[index];
             if (char.IsWhiteSpace(character))
             {
-                while (index + 1 < expanded.Length && char.IsWhiteSpace(expanded[index + 1])) index++;
+                while (index + 1 < expanded.Length && char.IsWhiteSpace(expanded[index + 1]))
+                    index++;
                 pattern.Append(@"\s+");
             }
             else if (character != '%')
             {
-                if (@"\.^$*+?(){}[]|".Contains(character)) pattern.Append('\\');
+                if (@"\.^$*+?(){}[]|".Contains(character))
+                    pattern.Append('\\');
                 pattern.Append(character);
             }
-            else if (++index == expanded.Length) throw ProgramErrors.Value($"stray % in format {Literals.Of(format)}");
-            else if (expanded[index] == '%') pattern.Append('%');
+            else if (++index == expanded.Length)
+                throw ProgramErrors.Value($"stray % in format {Literals.Of(format)}");
+            else if (expanded[index] == '%')
+                pattern.Append('%');
             else if (Patterns.TryGetValue(expanded[index], out string? part))
                 pattern.Append($"(?P<{expanded[index]}>{part})");
-            else throw ProgramErrors.Value($"'{expanded[index]}' is a bad directive in format {Literals.Of(format)}");
+            else
+                throw ProgramErrors.Value($"'{expanded[index]}' is a bad directive in format {Literals.Of(format)}");
         }
         return pattern.Finish();
     }
@@ -125,22 +148,28 @@ internal sealed class DateParser
     [Bounded("No pattern of a directive matches more than 16 characters.")]
     private int Number(char letter, int otherwise) =>
         _found.TryGetValue(letter, out string? text)
-            ? text.TrimStart().EnumerateRunes().Aggregate(0, (number, digit) => 10 * number + (int)Rune.GetNumericValue(digit))
+            ? text.TrimStart()
+                .EnumerateRunes()
+                .Aggregate(0, (number, digit) => 10 * number + (int)Rune.GetNumericValue(digit))
             : otherwise;
 
     private int ReadDay()
     {
         int year = Number('Y', -1);
-        if (year < 0 && _found.ContainsKey('y')) year = Number('y', 0) + (Number('y', 0) <= 68 ? 2000 : 1900);
+        if (year < 0 && _found.ContainsKey('y'))
+            year = Number('y', 0) + (Number('y', 0) <= 68 ? 2000 : 1900);
         int weekday = ReadWeekday();
         CheckIsoWeek(year, weekday);
         if (_found.ContainsKey('V') && !_found.ContainsKey('U') && !_found.ContainsKey('W'))
             return DayObject.DayOfIsoWeek(Number('G', 0), Number('V', 0), weekday + 1);
         int month = Number('m', FindName('B', DateFormat.Months, FindName('b', DateFormat.Months, 0)) + 1);
-        if (year < 0) year = 1900;
-        if (_found.ContainsKey('j')) return DayObject.CheckDay(DayObject.DayOf(year, 1, 1) + Number('j', 1) - 1);
+        if (year < 0)
+            year = 1900;
+        if (_found.ContainsKey('j'))
+            return DayObject.CheckDay(DayObject.DayOf(year, 1, 1) + Number('j', 1) - 1);
         char weeks = _found.ContainsKey('U') ? 'U' : 'W';
-        if (!_found.ContainsKey(weeks) || weekday < 0) return DayObject.DayOf(year, month, Number('d', 1));
+        if (!_found.ContainsKey(weeks) || weekday < 0)
+            return DayObject.DayOf(year, month, Number('d', 1));
         // Weeks are counted from the first Sunday or Monday.
         int first = DayObject.DayOf(year, 1, 1);
         int shift = weeks == 'U' ? 1 : 0;
@@ -156,26 +185,35 @@ internal sealed class DateParser
         if (_found.ContainsKey('G'))
         {
             if (_found.ContainsKey('j'))
-                throw ProgramErrors.Value("Day of the year directive '%j' is not compatible with ISO year directive '%G'. Use '%Y' instead.");
+                throw ProgramErrors.Value(
+                    "Day of the year directive '%j' is not compatible with ISO year directive '%G'. Use '%Y' instead."
+                );
             if (!hasWeek || weekday < 0)
-                throw ProgramErrors.Value($"ISO year directive '%G' must be used with the ISO week directive '%V' {Weekday}");
+                throw ProgramErrors.Value(
+                    $"ISO year directive '%G' must be used with the ISO week directive '%V' {Weekday}"
+                );
         }
         else if (hasWeek)
         {
-            throw ProgramErrors.Value(year < 0 || weekday < 0
-                ? $"ISO week directive '%V' must be used with the ISO year directive '%G' {Weekday}"
-                : "ISO week directive '%V' is incompatible with the year directive '%Y'. Use the ISO year '%G' instead.");
+            throw ProgramErrors.Value(
+                year < 0 || weekday < 0
+                    ? $"ISO week directive '%V' must be used with the ISO year directive '%G' {Weekday}"
+                    : "ISO week directive '%V' is incompatible with the year directive '%Y'. "
+                        + "Use the ISO year '%G' instead."
+            );
         }
     }
 
-    private int ReadWeekday() => _found.ContainsKey('u') ? Number('u', 1) - 1
+    private int ReadWeekday() =>
+        _found.ContainsKey('u') ? Number('u', 1) - 1
         : _found.ContainsKey('w') ? (Number('w', 0) + 6) % 7
         : FindName('A', DateFormat.Weekdays, FindName('a', DateFormat.Weekdays, -1));
 
     [Bounded("No pattern of a directive matches more than 16 characters.")]
     private int FindName(char letter, string[] names, int otherwise) =>
-        !_found.TryGetValue(letter, out string? text) ? otherwise
-        : Array.FindIndex(names, name => name.StartsWith(text, StringComparison.OrdinalIgnoreCase));
+        !_found.TryGetValue(letter, out string? text)
+            ? otherwise
+            : Array.FindIndex(names, name => name.StartsWith(text, StringComparison.OrdinalIgnoreCase));
 
     [Bounded("No pattern of a directive matches more than 16 characters.")]
     private long ReadClock()
@@ -184,7 +222,8 @@ internal sealed class DateParser
         if (_found.ContainsKey('I'))
         {
             hour = Number('I', 0) % 12;
-            if (_found.TryGetValue('p', out string? half) && half.StartsWith('p') | half.StartsWith('P')) hour += 12;
+            if (_found.TryGetValue('p', out string? half) && half.StartsWith('p') | half.StartsWith('P'))
+                hour += 12;
         }
         int fraction = _found.TryGetValue('f', out string? digits)
             ? int.Parse((digits + "000000")[..6], CultureInfo.InvariantCulture)
@@ -195,16 +234,21 @@ internal sealed class DateParser
     [Bounded("No pattern of a directive matches more than 16 characters.")]
     private void ReadZone()
     {
-        if (_found.TryGetValue('Z', out string? name)) ZoneName = name.ToUpperInvariant();
-        if (!_found.TryGetValue('z', out string? text)) return;
+        if (_found.TryGetValue('Z', out string? name))
+            ZoneName = name.ToUpperInvariant();
+        if (!_found.TryGetValue('z', out string? text))
+            return;
         Offset = 0;
-        if (text == "Z") return;
+        if (text == "Z")
+            return;
         string digits = text[1..].Replace(":", "").Replace(".", "") + "00000000";
-        long seconds = int.Parse(digits[..2], CultureInfo.InvariantCulture) * 3600L
+        long seconds =
+            int.Parse(digits[..2], CultureInfo.InvariantCulture) * 3600L
             + int.Parse(digits[2..4], CultureInfo.InvariantCulture) * 60
-                + int.Parse(digits[4..6], CultureInfo.InvariantCulture);
+            + int.Parse(digits[4..6], CultureInfo.InvariantCulture);
         long offset = seconds * TimeDeltaObject.Second + int.Parse(digits[6..12], CultureInfo.InvariantCulture);
         Offset = text[0] == '-' ? -offset : offset;
-        if (offset >= TimeDeltaObject.Day) throw DateTimeModule.InvalidOffset(TimeDeltaObject.Of(0, Offset.Value));
+        if (offset >= TimeDeltaObject.Day)
+            throw DateTimeModule.InvalidOffset(TimeDeltaObject.Of(0, Offset.Value));
     }
 }

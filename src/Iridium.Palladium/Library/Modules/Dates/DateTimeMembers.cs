@@ -5,7 +5,8 @@ namespace Iridium.Palladium.Library.Modules.Dates;
 /// <summary>The members that <c>datetime</c> adds to or overrides from <c>date</c>.</summary>
 internal static class DateTimeMembers
 {
-    private const string Changes = "self, year=, month=, day=, hour=, minute=, second=, microsecond=, tzinfo=, *, fold=";
+    private const string Changes =
+        "self, year=, month=, day=, hour=, minute=, second=, microsecond=, tzinfo=, *, fold=";
 
     public static MemberTable Table { get; } = Make();
 
@@ -15,7 +16,8 @@ internal static class DateTimeMembers
         {
             {
                 "__new__",
-                "cls, year, month, day, hour=0, minute=0, second=0, microsecond=0, tzinfo=None, *, fold=0", New
+                "cls, year, month, day, hour=0, minute=0, second=0, microsecond=0, tzinfo=None, *, fold=0",
+                New
             },
             { "min", new DateTimeObject(0) },
             { "max", new DateTimeObject(DateTimeObject.MaxMicroseconds - 1) },
@@ -27,15 +29,28 @@ internal static class DateTimeMembers
             { "tzinfo", (ref NativeCall call) => ZoneMembers.Of(Self(ref call).Zone) },
             { "fold", (ref NativeCall call) => Self(ref call).IsSecond ? 1 : 0 },
             { "date", "self, /", (ref NativeCall call) => new DateObject(Self(ref call).DayNumber) },
-            { "time", "self, /", (ref NativeCall call) =>
-                new TimeObject(Self(ref call).OfDay, null, Self(ref call).IsSecond) },
+            {
+                "time",
+                "self, /",
+                (ref NativeCall call) => new TimeObject(Self(ref call).OfDay, null, Self(ref call).IsSecond)
+            },
             { "timetz", "self, /", (ref NativeCall call) => DateClasses.Complete(ref call, Self(ref call).Clock) },
-            { "isoformat", "self, sep='T', timespec='auto'", (ref NativeCall call) =>
-                call.NewString(IsoText.Of(Self(ref call), Separator(ref call), call.String(2))) },
-            { "timetuple", "self, /", (ref NativeCall call) =>
-                FieldTuple.Of(call.Meter, Self(ref call), DstFlagOf(Self(ref call))) },
-            { "utctimetuple", "self, /", (ref NativeCall call) =>
-                FieldTuple.Of(call.Meter, new DateTimeObject(DateTimeObject.Check(Self(ref call).Utc)), 0) },
+            {
+                "isoformat",
+                "self, sep='T', timespec='auto'",
+                (ref NativeCall call) => call.NewString(IsoText.Of(Self(ref call), Separator(ref call), call.String(2)))
+            },
+            {
+                "timetuple",
+                "self, /",
+                (ref NativeCall call) => FieldTuple.Of(call.Meter, Self(ref call), DstFlagOf(Self(ref call)))
+            },
+            {
+                "utctimetuple",
+                "self, /",
+                (ref NativeCall call) =>
+                    FieldTuple.Of(call.Meter, new DateTimeObject(DateTimeObject.Check(Self(ref call).Utc)), 0)
+            },
             { "timestamp", "self, /", Timestamp },
             { "utcoffset", "self, /", (ref NativeCall call) => DateTimeModule.Duration(Self(ref call).Offset) },
             { "dst", "self, /", (ref NativeCall call) => ZoneMembers.Saving(Self(ref call).Zone, Self(ref call)) },
@@ -54,16 +69,20 @@ internal static class DateTimeMembers
             return call.Defer("datetime_from_clock", call[0], TimeModule.Clock, call[1]);
         });
         table.AddClassMethod("utcnow", "cls, /", (ref NativeCall call) =>
-            call.Defer("datetime_from_clock", call[0], TimeModule.Clock, Value.None));
+            call.Defer("datetime_from_clock", call[0], TimeModule.Clock, Value.None)
+        );
         table.AddClassMethod("today", "cls, /", (ref NativeCall call) =>
-            call.Defer("datetime_from_clock", call[0], TimeModule.Clock, Value.None));
+            call.Defer("datetime_from_clock", call[0], TimeModule.Clock, Value.None)
+        );
         table.AddClassMethod("fromtimestamp", "cls, timestamp, tz=None", FromTimestamp);
         table.AddClassMethod("utcfromtimestamp", "cls, timestamp, /", (ref NativeCall call) =>
-            DateClasses.CompleteAsSubclass(ref call, new DateTimeObject(FromTimestamp(call[1]))));
+            DateClasses.CompleteAsSubclass(ref call, new DateTimeObject(FromTimestamp(call[1])))
+        );
         table.AddClassMethod("combine", "cls, date, time, tzinfo=", Combine);
         table.AddClassMethod("fromisoformat", "cls, date_string, /", FromIso);
         table.AddClassMethod("strptime", "cls, date_string, format, /", (ref NativeCall call) =>
-            DateClasses.CompleteAsSubclass(ref call, DateParser.Parse(ref call, 1, out _)));
+            DateClasses.CompleteAsSubclass(ref call, DateParser.Parse(ref call, 1, out _))
+        );
         return table;
     }
 
@@ -74,63 +93,79 @@ internal static class DateTimeMembers
         if (seconds.IsIntegral)
         {
             return seconds.Bits is > -400_000_000_000 and < 400_000_000_000
-                ? CheckTimestamp((Int128)seconds.Bits * TimeDeltaObject.Second) : throw OutOfRange(seconds.Bits);
+                ? CheckTimestamp((Int128)seconds.Bits * TimeDeltaObject.Second)
+                : throw OutOfRange(seconds.Bits);
         }
         if (!seconds.IsFloat)
         {
-            throw seconds.Ref is BigIntegerObject ? ProgramErrors.Overflow("timestamp out of range for platform time_t")
+            throw seconds.Ref is BigIntegerObject
+                ? ProgramErrors.Overflow("timestamp out of range for platform time_t")
                 : ProgramErrors.NotAnInteger(timestamp);
         }
         double number = seconds.Float;
-        if (double.IsNaN(number)) throw ProgramErrors.Value("Invalid value NaN (not a number)");
-        if (Math.Abs(number) > 4e11) throw OutOfRange(number);
+        if (double.IsNaN(number))
+            throw ProgramErrors.Value("Invalid value NaN (not a number)");
+        if (Math.Abs(number) > 4e11)
+            throw OutOfRange(number);
         double whole = Math.Floor(number);
-        return CheckTimestamp((Int128)whole * TimeDeltaObject.Second
-            + (long)Math.Round((number - whole) * TimeDeltaObject.Second, MidpointRounding.ToEven));
+        return CheckTimestamp(
+            (Int128)whole * TimeDeltaObject.Second
+                + (long)Math.Round((number - whole) * TimeDeltaObject.Second, MidpointRounding.ToEven)
+        );
     }
 
     private static ProgramError OutOfRange(double seconds) =>
         Math.Abs(seconds) >= long.MaxValue ? ProgramErrors.Overflow("timestamp out of range for platform time_t")
         : Math.Abs(seconds / 31_556_952) > int.MaxValue
-            ? new ProgramError(new ExceptionObject(Classes.Of(ErrorKind.OSError), 75, "Value too large for defined data type"))
+            ? new ProgramError(
+                new ExceptionObject(Classes.Of(ErrorKind.OSError), 75, "Value too large for defined data type")
+            )
         : ProgramErrors.Value($"year {1970 + (long)Math.Floor(seconds / 31_556_952)} is out of range");
 
     private static long CheckTimestamp(Int128 microseconds)
     {
         Int128 local = microseconds + DateTimeObject.Epoch;
-        return local >= 0 && local < DateTimeObject.MaxMicroseconds ? (long)local
+        return local >= 0 && local < DateTimeObject.MaxMicroseconds
+            ? (long)local
             : throw OutOfRange((double)microseconds / TimeDeltaObject.Second);
     }
 
     private static DateTimeObject Self(ref NativeCall call) => call.Object<DateTimeObject>(0);
 
-    private static string Separator(ref NativeCall call) => call.Meter.CodePoints.Length(call.String(1)) == 1 ? call.String(1)
-        : throw ProgramErrors.Type("isoformat() argument 1 must be a unicode character, not str");
+    private static string Separator(ref NativeCall call) =>
+        call.Meter.CodePoints.Length(call.String(1)) == 1
+            ? call.String(1)
+            : throw ProgramErrors.Type("isoformat() argument 1 must be a unicode character, not str");
 
     private static int DstFlagOf(DateTimeObject moment) =>
         moment.Zone?.SavingAt(moment.Microseconds, moment.IsSecond) switch
-    {
-        null => -1,
-        0 => 0,
-        _ => 1,
-    };
+        {
+            null => -1,
+            0 => 0,
+            _ => 1,
+        };
 
     private static Value New(ref NativeCall call)
     {
         int day = DayObject.DayOf(call.Integer(1), call.Integer(2), call.Integer(3));
         long clock = TimeObject.Of(call.Integer(4), call.Integer(5), call.Integer(6), call.Integer(7));
-        return DateClasses.Complete(ref call, new DateTimeObject(
-            day * TimeDeltaObject.Day + clock, ZoneMembers.Read(call[8]), ReadFold(ref call, 9)));
+        return DateClasses.Complete(
+            ref call,
+            new DateTimeObject(day * TimeDeltaObject.Day + clock, ZoneMembers.Read(call[8]), ReadFold(ref call, 9))
+        );
     }
 
     public static bool ReadFold(ref NativeCall call, int index) =>
-        (ulong)call.Integer(index) <= 1 ? call.Integer(index) == 1 : throw ProgramErrors.Value("fold must be either 0 or 1");
+        (ulong)call.Integer(index) <= 1
+            ? call.Integer(index) == 1
+            : throw ProgramErrors.Value("fold must be either 0 or 1");
 
     private static Value Timestamp(ref NativeCall call)
     {
         DateTimeObject moment = Self(ref call);
         long since = moment.Utc - DateTimeObject.Epoch;
-        if (moment.Offset.HasValue) return TimeDeltaMembers.ToSeconds(call.Meter, since);
+        if (moment.Offset.HasValue)
+            return TimeDeltaMembers.ToSeconds(call.Meter, since);
         long fraction = (since % TimeDeltaObject.Second + TimeDeltaObject.Second) % TimeDeltaObject.Second;
         return (since - fraction) / TimeDeltaObject.Second + fraction / 1e6;
     }
@@ -151,9 +186,12 @@ internal static class DateTimeMembers
         long second = moment.OfDay / TimeDeltaObject.Second;
         long fraction = moment.OfDay % TimeDeltaObject.Second;
         string text = $"{date.Year}, {date.Month}, {date.Day}, {second / 3600}, {second / 60 % 60}";
-        if (second % 60 != 0 || fraction != 0) text += $", {second % 60}";
-        if (fraction != 0) text += $", {fraction}";
-        if (moment.IsSecond) text += ", fold=1";
+        if (second % 60 != 0 || fraction != 0)
+            text += $", {second % 60}";
+        if (fraction != 0)
+            text += $", {fraction}";
+        if (moment.IsSecond)
+            text += ", fold=1";
         return DateClasses.Describe(ref call, text, moment.Zone);
     }
 
@@ -163,13 +201,22 @@ internal static class DateTimeMembers
         DateOnly date = moment.Date;
         long second = moment.OfDay / TimeDeltaObject.Second;
         int day = DayObject.DayOf(
-            Given(ref call, 1, date.Year), Given(ref call, 2, date.Month), Given(ref call, 3, date.Day));
+            Given(ref call, 1, date.Year),
+            Given(ref call, 2, date.Month),
+            Given(ref call, 3, date.Day)
+        );
         long clock = TimeObject.Of(
-            Given(ref call, 4, second / 3600), Given(ref call, 5, second / 60 % 60), Given(ref call, 6, second % 60),
-            Given(ref call, 7, moment.OfDay % TimeDeltaObject.Second));
+            Given(ref call, 4, second / 3600),
+            Given(ref call, 5, second / 60 % 60),
+            Given(ref call, 6, second % 60),
+            Given(ref call, 7, moment.OfDay % TimeDeltaObject.Second)
+        );
         ZoneObject? zone = call.Has(8) ? ZoneMembers.Read(call[8]) : moment.Zone;
         bool isSecond = call.Has(9) ? ReadFold(ref call, 9) : moment.IsSecond;
-        return DateClasses.CompleteAsSubclass(ref call, new DateTimeObject(day * TimeDeltaObject.Day + clock, zone, isSecond));
+        return DateClasses.CompleteAsSubclass(
+            ref call,
+            new DateTimeObject(day * TimeDeltaObject.Day + clock, zone, isSecond)
+        );
     }
 
     private static long Given(ref NativeCall call, int index, long otherwise) =>
@@ -177,19 +224,29 @@ internal static class DateTimeMembers
 
     private static Value Add(ref NativeCall call, int sign)
     {
-        if (call[1].Ref is not TimeDeltaObject duration) return SingletonObject.NotImplemented;
+        if (call[1].Ref is not TimeDeltaObject duration)
+            return SingletonObject.NotImplemented;
         DateTimeObject moment = Self(ref call);
-        long sum = DateTimeObject.Check(moment.Microseconds + sign * (Math.Clamp(duration.Days, -2 * DayObject.MaxDays, 2 * DayObject.MaxDays) * TimeDeltaObject.Day + duration.OfDay));
+        long sum = DateTimeObject.Check(
+            moment.Microseconds
+                + sign
+                    * (
+                        Math.Clamp(duration.Days, -2 * DayObject.MaxDays, 2 * DayObject.MaxDays) * TimeDeltaObject.Day
+                        + duration.OfDay
+                    )
+        );
         return DateClasses.CompleteAsSubclass(ref call, new DateTimeObject(sum, moment.Zone));
     }
 
     private static Value Subtract(ref NativeCall call)
     {
-        if (call[1].Ref is not DateTimeObject other) return Add(ref call, -1);
+        if (call[1].Ref is not DateTimeObject other)
+            return Add(ref call, -1);
         DateTimeObject moment = Self(ref call);
         if (ZoneObject.AreSame(moment.Zone, other.Zone))
             return TimeDeltaObject.Of(0, moment.Microseconds - other.Microseconds);
-        return moment.Offset.HasValue == other.Offset.HasValue ? TimeDeltaObject.Of(0, moment.Utc - other.Utc)
+        return moment.Offset.HasValue == other.Offset.HasValue
+            ? TimeDeltaObject.Of(0, moment.Utc - other.Utc)
             : call.Raise(ErrorKind.TypeError, "can't subtract offset-naive and offset-aware datetimes");
     }
 
@@ -197,28 +254,36 @@ internal static class DateTimeMembers
     {
         ZoneObject? zone = ZoneMembers.Read(call[2]);
         long utc = FromTimestamp(call[1]);
-        return zone is null ? DateClasses.CompleteAsSubclass(ref call, new DateTimeObject(utc)) : DateClasses.InZone(ref call, utc, zone);
+        return zone is null
+            ? DateClasses.CompleteAsSubclass(ref call, new DateTimeObject(utc))
+            : DateClasses.InZone(ref call, utc, zone);
     }
 
     private static Value Combine(ref NativeCall call)
     {
         if (call[1].Ref is not DayObject day)
             return call.Raise(
-                ErrorKind.TypeError, $"combine() argument 1 must be datetime.date, not {Classes.Of(call[1]).FullName}");
+                ErrorKind.TypeError,
+                $"combine() argument 1 must be datetime.date, not {Classes.Of(call[1]).FullName}"
+            );
         if (call[2].Ref is not TimeObject clock)
             return call.Raise(
-                ErrorKind.TypeError, $"combine() argument 2 must be datetime.time, not {Classes.Of(call[2]).FullName}");
+                ErrorKind.TypeError,
+                $"combine() argument 2 must be datetime.time, not {Classes.Of(call[2]).FullName}"
+            );
         ZoneObject? zone = call.Has(3) ? ZoneMembers.Read(call[3]) : clock.Zone;
         return DateClasses.CompleteAsSubclass(
             ref call,
-                new DateTimeObject(day.DayNumber * TimeDeltaObject.Day + clock.Microseconds, zone, clock.IsSecond));
+            new DateTimeObject(day.DayNumber * TimeDeltaObject.Day + clock.Microseconds, zone, clock.IsSecond)
+        );
     }
 
     private static Value FromIso(ref NativeCall call)
     {
         if (PlainData.Unwrap(call[1]).Ref is not string text)
             return call.Raise(ErrorKind.TypeError, "fromisoformat: argument must be str");
-        return IsoText.TryParse(text, out DateTimeObject? moment) ? DateClasses.CompleteAsSubclass(ref call, moment!)
+        return IsoText.TryParse(text, out DateTimeObject? moment)
+            ? DateClasses.CompleteAsSubclass(ref call, moment!)
             : call.Raise(ErrorKind.ValueError, $"Invalid isoformat string: {DateClasses.Quote(call.Meter, text)}");
     }
 }

@@ -15,9 +15,7 @@ internal sealed class DateTimeObject : DayObject
     private bool _isSecond;
 
     private DateTimeObject()
-        : base(Type)
-    {
-    }
+        : base(Type) { }
 
     /// <param name="microseconds">The local time since the start of year 1.</param>
     /// <param name="zone">The time zone, or null for a naive time.</param>
@@ -57,8 +55,10 @@ internal sealed class DateTimeObject : DayObject
     /// </summary>
     private bool IsAmbiguous => _zone?.OffsetOfOtherFold(_microseconds, _isSecond) != Offset;
 
-    public static long Check(long microseconds) => microseconds is >= 0 and < MaxMicroseconds ? microseconds
-        : throw ProgramErrors.Overflow("date value out of range");
+    public static long Check(long microseconds) =>
+        microseconds is >= 0 and < MaxMicroseconds
+            ? microseconds
+            : throw ProgramErrors.Overflow("date value out of range");
 
     /// <summary>Converts a UTC instant to a time zone.</summary>
     public static DateTimeObject FromUtc(long utc, ZoneObject zone)
@@ -84,24 +84,30 @@ internal sealed class DateTimeObject : DayObject
     public override bool TryEquals(Meter meter, Value other, out bool equal)
     {
         equal = false;
-        if (other.Ref is not DateTimeObject moment) return true;
-        if (ZoneObject.AreSame(_zone, moment._zone)) equal = moment._microseconds == _microseconds;
+        if (other.Ref is not DateTimeObject moment)
+            return true;
+        if (ZoneObject.AreSame(_zone, moment._zone))
+            equal = moment._microseconds == _microseconds;
         else
         {
             ChargeForOffsets(meter, 2);
             moment.ChargeForOffsets(meter, 2);
-            equal = moment.Offset.HasValue == Offset.HasValue && moment.Utc == Utc && !IsAmbiguous && !moment.IsAmbiguous;
+            equal =
+                moment.Offset.HasValue == Offset.HasValue && moment.Utc == Utc && !IsAmbiguous && !moment.IsAmbiguous;
         }
         return true;
     }
 
     internal override int CompareFreely(HeapObject other) =>
-        other is DateTimeObject moment && moment._zone == _zone ? _microseconds.CompareTo(moment._microseconds) : Unordered;
+        other is DateTimeObject moment && moment._zone == _zone
+            ? _microseconds.CompareTo(moment._microseconds)
+            : Unordered;
 
     public override bool TryCompare(Meter meter, Value other, out int order)
     {
         order = 0;
-        if (other.Ref is not DateTimeObject moment) return false;
+        if (other.Ref is not DateTimeObject moment)
+            return false;
         bool isSameZone = ZoneObject.AreSame(_zone, moment._zone);
         ChargeForOffsets(meter, isSameZone ? 0 : 1);
         moment.ChargeForOffsets(meter, isSameZone ? 0 : 1);

@@ -13,9 +13,20 @@ internal static class FieldTuple
 
     public static ClassObject WeekType { get; } = new("IsoCalendarDate", "datetime", Classes.Tuple);
 
-    public static MemberTable TimeTable { get; } = Make(
-        TimeType, "time.struct_time",
-        "tm_year", "tm_mon", "tm_mday", "tm_hour", "tm_min", "tm_sec", "tm_wday", "tm_yday", "tm_isdst");
+    public static MemberTable TimeTable { get; } =
+        Make(
+            TimeType,
+            "time.struct_time",
+            "tm_year",
+            "tm_mon",
+            "tm_mday",
+            "tm_hour",
+            "tm_min",
+            "tm_sec",
+            "tm_wday",
+            "tm_yday",
+            "tm_isdst"
+        );
 
     public static MemberTable WeekTable { get; } =
         Make(WeekType, "datetime.IsoCalendarDate", "year", "week", "weekday");
@@ -29,11 +40,18 @@ internal static class FieldTuple
         long second = moment.OfDay / TimeDeltaObject.Second;
         return new TupleObject(
             [
-                date.Year, date.Month, date.Day, second / 3600, second / 60 % 60, second % 60, moment.Weekday,
-                    date.DayOfYear,
+                date.Year,
+                date.Month,
+                date.Day,
+                second / 3600,
+                second / 60 % 60,
+                second % 60,
+                moment.Weekday,
+                date.DayOfYear,
                 isSummer,
             ],
-            TimeType);
+            TimeType
+        );
     }
 
     public static TupleObject WeekOf(DayObject day)
@@ -42,35 +60,55 @@ internal static class FieldTuple
         return new TupleObject([year, week, weekday], WeekType);
     }
 
-    /// <summary>Gets a field of the receiver. A descriptor's <c>__get__</c> can be given any tuple, also a shorter one.</summary>
+    /// <summary>
+    /// Gets a field of the receiver. A descriptor's <c>__get__</c> can be given any tuple, also a shorter one.
+    /// </summary>
     public static Value Field(ref NativeCall call, ClassObject type, int index) =>
-        call[0].Ref is TupleObject tuple && index < tuple.Count ? tuple[index]
-            : call.Raise(ErrorKind.TypeError, $"descriptor for '{type.Name}' objects doesn't apply to a '{call.TypeNameAt(0)}' object");
+        call[0].Ref is TupleObject tuple && index < tuple.Count
+            ? tuple[index]
+            : call.Raise(
+                ErrorKind.TypeError,
+                $"descriptor for '{type.Name}' objects doesn't apply to a '{call.TypeNameAt(0)}' object"
+            );
 
     /// <summary>Appends a short description of an item, which a program can set to any value.</summary>
     public static void AppendItem(ref TextBuffer text, string prefix, Value item)
     {
         text.Append(prefix);
-        text.Append(item.Ref is BigIntegerObject { Size: <= MaxShownBytes } big ? NumberText.Of(text.Meter, big.Number) : item.ToString());
+        text.Append(
+            item.Ref is BigIntegerObject { Size: <= MaxShownBytes } big
+                ? NumberText.Of(text.Meter, big.Number)
+                : item.ToString()
+        );
     }
 
     private static MemberTable Make(
-        ClassObject type, [Bounded("A literal.")] string fullName, [Bounded("Literals.")] params string[] names)
+        ClassObject type,
+        [Bounded("A literal.")] string fullName,
+        [Bounded("Literals.")] params string[] names
+    )
     {
         var table = new MemberTable
         {
             {
-                "__new__", "cls, sequence, /", (ref NativeCall call) =>
+                "__new__",
+                "cls, sequence, /",
+                (ref NativeCall call) =>
                 {
                     if (!Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> items))
                         return Iterables.Leave(ref call, 1);
-                    return items.Length >= names.Length ? new TupleObject(call.Meter.Copy(items[..names.Length]), type)
-                        : call.Raise(ErrorKind.TypeError,
-                            $"{fullName}() takes an at least {names.Length}-sequence ({items.Length}-sequence given)");
+                    return items.Length >= names.Length
+                        ? new TupleObject(call.Meter.Copy(items[..names.Length]), type)
+                        : call.Raise(
+                            ErrorKind.TypeError,
+                            $"{fullName}() takes an at least {names.Length}-sequence ({items.Length}-sequence given)"
+                        );
                 }
             },
             {
-                "__repr__", "self, /", (ref NativeCall call) =>
+                "__repr__",
+                "self, /",
+                (ref NativeCall call) =>
                 {
                     ReadOnlySpan<Value> items = call.Object<TupleObject>(0).Items;
                     var text = new TextBuffer(call.Meter);
@@ -93,7 +131,8 @@ internal static class FieldTuple
         }
         foreach (string name in type == TimeType ? ["tm_zone", "tm_gmtoff"] : Array.Empty<string>())
             table.Add(name, (ref NativeCall call) =>
-                call.Object<TupleObject>(0).Attributes?.Get(name) is { IsBound: true } known ? known : Value.None);
+                call.Object<TupleObject>(0).Attributes?.Get(name) is { IsBound: true } known ? known : Value.None
+            );
         return table;
     }
 }

@@ -7,9 +7,13 @@ namespace Iridium.Palladium.Library.Modules.Dates;
 internal static class IsoText
 {
     [Bounded("The separator is one code point.")]
-    public static string Of(DateTimeObject moment, string separator, string precision) => string.Concat(
-        moment.Date.ToString("O", CultureInfo.InvariantCulture), separator,
-        Time(moment.OfDay, precision), moment.Offset is { } offset ? Offset(offset) : "");
+    public static string Of(DateTimeObject moment, string separator, string precision) =>
+        string.Concat(
+            moment.Date.ToString("O", CultureInfo.InvariantCulture),
+            separator,
+            Time(moment.OfDay, precision),
+            moment.Offset is { } offset ? Offset(offset) : ""
+        );
 
     public static string Of(DateTimeObject moment, char separator, string precision) =>
         Of(moment, separator.ToString(), precision);
@@ -22,17 +26,27 @@ internal static class IsoText
     {
         // The round-trip format is HH:mm:ss.fffffff, and far faster than any custom one.
         Span<char> text = stackalloc char[16];
-        new TimeOnly(microseconds * TimeSpan.TicksPerMicrosecond).TryFormat(text, out _, "O", CultureInfo.InvariantCulture);
-        return text[..(precision switch
-        {
-            "auto" => microseconds % TimeDeltaObject.Second == 0 ? 8 : 15,
-            "hours" => 2,
-            "minutes" => 5,
-            "seconds" => 8,
-            "milliseconds" => 12,
-            "microseconds" => 15,
-            _ => throw ProgramErrors.Value("Unknown timespec value"),
-        })].ToString();
+        new TimeOnly(microseconds * TimeSpan.TicksPerMicrosecond).TryFormat(
+            text,
+            out _,
+            "O",
+            CultureInfo.InvariantCulture
+        );
+        return text[
+            ..(
+                precision switch
+                {
+                    "auto" => microseconds % TimeDeltaObject.Second == 0 ? 8 : 15,
+                    "hours" => 2,
+                    "minutes" => 5,
+                    "seconds" => 8,
+                    "milliseconds" => 12,
+                    "microseconds" => 15,
+                    _ => throw ProgramErrors.Value("Unknown timespec value"),
+                }
+            )
+        ]
+            .ToString();
     }
 
     /// <summary>Formats an offset such as <c>+01:00</c>, with seconds only if they are nonzero.</summary>
@@ -43,7 +57,8 @@ internal static class IsoText
         long second = size / TimeDeltaObject.Second;
         string text = string.Create(
             CultureInfo.InvariantCulture,
-                $"{(offset < 0 ? '-' : '+')}{second / 3600:00}{separator}{second / 60 % 60:00}");
+            $"{(offset < 0 ? '-' : '+')}{second / 3600:00}{separator}{second / 60 % 60:00}"
+        );
         long fraction = size % TimeDeltaObject.Second;
         if (second % 60 != 0 || fraction != 0)
             text += string.Create(CultureInfo.InvariantCulture, $"{separator}{second % 60:00}");
@@ -55,23 +70,34 @@ internal static class IsoText
     public static bool TryParseDate(ReadOnlySpan<char> text, out int dayNumber)
     {
         dayNumber = 0;
-        if (text.Length < 7 || !TryRead(text, 0, 4, out int year)) return false;
+        if (text.Length < 7 || !TryRead(text, 0, 4, out int year))
+            return false;
         int dash = text[4] == '-' ? 1 : 0;
         if (text[4 + dash] == 'W')
         {
             int start = 5 + dash;
-            if (!TryRead(text, start, 2, out int week) || week is 0 or > 53) return false;
+            if (!TryRead(text, start, 2, out int week) || week is 0 or > 53)
+                return false;
             int weekday = 1;
             if (text.Length > start + 2)
             {
-                if (dash == 1 && text[start + 2] != '-' || text.Length != start + 3 + dash
-                    || !TryRead(text, start + 2 + dash, 1, out weekday)) return false;
+                if (
+                    dash == 1 && text[start + 2] != '-'
+                    || text.Length != start + 3 + dash
+                    || !TryRead(text, start + 2 + dash, 1, out weekday)
+                )
+                    return false;
             }
             dayNumber = DayObject.DayOfIsoWeek(year, week, weekday);
             return true;
         }
-        if (text.Length != 8 + 2 * dash || !TryRead(text, 4 + dash, 2, out int month)
-            || dash == 1 && text[7] != '-' || !TryRead(text, 6 + 2 * dash, 2, out int day)) return false;
+        if (
+            text.Length != 8 + 2 * dash
+            || !TryRead(text, 4 + dash, 2, out int month)
+            || dash == 1 && text[7] != '-'
+            || !TryRead(text, 6 + 2 * dash, 2, out int day)
+        )
+            return false;
         dayNumber = DayObject.DayOf(year, month, day);
         return true;
     }
@@ -84,24 +110,34 @@ internal static class IsoText
         zone = null;
         const int maxLength = 1000;
         microseconds = 0;
-        if (text.Length > maxLength) return false;
+        if (text.Length > maxLength)
+            return false;
         int sign = text.IndexOfAny('+', '-', 'Z');
         ReadOnlySpan<char> clock = sign < 0 ? text : text[..sign];
         // CPython skips a space before the zone, as git writes it, except after a fraction of fewer than six digits.
-        if (sign > 0 && clock[^1] == ' ' && clock.IndexOfAny('.', ',') is var point && (point < 0 || clock.Length - point > 7))
+        if (
+            sign > 0
+            && clock[^1] == ' '
+            && clock.IndexOfAny('.', ',') is var point
+            && (point < 0 || clock.Length - point > 7)
+        )
             clock = clock[..^1];
-        if (!TryParseParts(clock, out microseconds, out int hour, out int minute, out int second)) return false;
+        if (!TryParseParts(clock, out microseconds, out int hour, out int minute, out int second))
+            return false;
         long fraction = microseconds;
         microseconds = TimeObject.Of(hour, minute, second, fraction);
-        if (sign < 0) return true;
+        if (sign < 0)
+            return true;
         if (text[sign] == 'Z')
         {
             zone = FixedZone.Utc;
             return text.Length == sign + 1;
         }
-        if (!TryParseParts(text[(sign + 1)..], out fraction, out hour, out minute, out second)) return false;
+        if (!TryParseParts(text[(sign + 1)..], out fraction, out hour, out minute, out second))
+            return false;
         long offset = ((hour * 60L + minute) * 60 + second) * TimeDeltaObject.Second + fraction;
-        if (offset >= TimeDeltaObject.Day) throw DateTimeModule.InvalidOffset(TimeDeltaObject.Of(0, offset));
+        if (offset >= TimeDeltaObject.Day)
+            throw DateTimeModule.InvalidOffset(TimeDeltaObject.Of(0, offset));
         zone = offset == 0 ? FixedZone.Utc : new FixedZone(text[sign] == '-' ? -offset : offset, null);
         return true;
     }
@@ -111,42 +147,65 @@ internal static class IsoText
     {
         moment = null;
         int end = DateLength(text);
-        if (end > text.Length) return false;
+        if (end > text.Length)
+            return false;
         long microseconds = 0;
         ZoneObject? zone = null;
         // Any single character can separate the date and the time.
         int start = end + (end + 1 < text.Length && char.IsSurrogatePair(text[end], text[end + 1]) ? 2 : 1);
-        if (end < text.Length && !TryParseTime(text[start..], out microseconds, out zone)) return false;
-        if (!TryParseDate(text[..end], out int day)) return false;
+        if (end < text.Length && !TryParseTime(text[start..], out microseconds, out zone))
+            return false;
+        if (!TryParseDate(text[..end], out int day))
+            return false;
         moment = new DateTimeObject(day * TimeDeltaObject.Day + microseconds, zone);
         return true;
     }
 
     private static int DateLength(ReadOnlySpan<char> text)
     {
-        if (text.Length < 7) return int.MaxValue;
-        if (text[4] != '-') return text[4] != 'W' ? 8 : text.Length > 7 && char.IsAsciiDigit(text[7]) ? 8 : 7;
-        return text[5] != 'W' ? 10 : text.Length > 9 && text[8] == '-' && char.IsAsciiDigit(text[9]) ? 10 : 8;
+        if (text.Length < 7)
+            return int.MaxValue;
+        if (text[4] != '-')
+            return text[4] != 'W' ? 8
+                : text.Length > 7 && char.IsAsciiDigit(text[7]) ? 8
+                : 7;
+        return text[5] != 'W' ? 10
+            : text.Length > 9 && text[8] == '-' && char.IsAsciiDigit(text[9]) ? 10
+            : 8;
     }
 
     [Bounded("TryParseTime limits the length.")]
     private static bool TryParseParts(
-        ReadOnlySpan<char> text, out long fraction, out int hour, out int minute, out int second)
+        ReadOnlySpan<char> text,
+        out long fraction,
+        out int hour,
+        out int minute,
+        out int second
+    )
     {
         (fraction, minute, second) = (0, 0, 0);
-        if (!TryRead(text, 0, 2, out hour)) return false;
+        if (!TryRead(text, 0, 2, out hour))
+            return false;
         int at = 2;
-        if (at == text.Length) return true;
+        if (at == text.Length)
+            return true;
         int colon = text[at] == ':' ? 1 : 0;
-        if (!TryRead(text, at + colon, 2, out minute)) return false;
+        if (!TryRead(text, at + colon, 2, out minute))
+            return false;
         at += 2 + colon;
-        if (at == text.Length) return true;
-        if (colon == 1 && text[at] != ':' || !TryRead(text, at + colon, 2, out second)) return false;
+        if (at == text.Length)
+            return true;
+        if (colon == 1 && text[at] != ':' || !TryRead(text, at + colon, 2, out second))
+            return false;
         at += 2 + colon;
-        if (at == text.Length) return true;
-        if (text[at] is not ('.' or ',') && (colon == 0 || text[at] != ':') || at + 1 == text.Length) return false;
-        if (text[++at..].ContainsAnyExceptInRange('0', '9')) return false;
-        for (long unit = 100_000; at < text.Length && unit > 0; at++, unit /= 10) fraction += (text[at] - '0') * unit;
+        if (at == text.Length)
+            return true;
+        if (text[at] is not ('.' or ',') && (colon == 0 || text[at] != ':') || at + 1 == text.Length)
+            return false;
+        if (text[++at..].ContainsAnyExceptInRange('0', '9'))
+            return false;
+        for (long unit = 100_000; at < text.Length && unit > 0; at++, unit /= 10)
+            fraction += (text[at] - '0') * unit;
         return true;
     }
 
@@ -154,10 +213,12 @@ internal static class IsoText
     private static bool TryRead(ReadOnlySpan<char> text, int start, int count, out int number)
     {
         number = 0;
-        if (start + count > text.Length) return false;
+        if (start + count > text.Length)
+            return false;
         foreach (char digit in text.Slice(start, count))
         {
-            if (!char.IsAsciiDigit(digit)) return false;
+            if (!char.IsAsciiDigit(digit))
+                return false;
             number = number * 10 + digit - '0';
         }
         return true;

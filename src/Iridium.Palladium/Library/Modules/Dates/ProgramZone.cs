@@ -16,7 +16,8 @@ internal sealed class ProgramZone(Value owner) : ZoneObject(Type)
     /// </summary>
     private ListObject? _results;
 
-    public static ClassObject Type { get; } = new("zone_results", "datetime", Classes.Object, () => new ProgramZone(Value.None));
+    public static ClassObject Type { get; } =
+        new("zone_results", "datetime", Classes.Object, () => new ProgramZone(Value.None));
 
     public override Value Visible => _owner;
 
@@ -26,9 +27,16 @@ internal sealed class ProgramZone(Value owner) : ZoneObject(Type)
     /// <summary>Creates a zone whose results were obtained in another program.</summary>
     public static ProgramZone WithResults(Value owner, ListObject results) => new(owner) { _results = results };
 
-    /// <summary>The result of <c>utcoffset</c> or <c>dst</c> at an index of the results, or null if there is none or the method failed.</summary>
+    /// <summary>
+    /// The result of <c>utcoffset</c> or <c>dst</c> at an index of the results, or null if there is none or the method
+    /// failed.
+    /// </summary>
     public long? KnownDuration(int index) =>
-        _results?.Count > index && _results[index].Ref is TimeDeltaObject duration && Int128.Abs(duration.Total) < TimeDeltaObject.Day ? (long)duration.Total : null;
+        _results?.Count > index
+        && _results[index].Ref is TimeDeltaObject duration
+        && Int128.Abs(duration.Total) < TimeDeltaObject.Day
+            ? (long)duration.Total
+            : null;
 
     /// <summary>Completes a call with a new time after querying its zone.</summary>
     public Value QueryZone(ref NativeCall call, LibraryObject made)
@@ -42,12 +50,18 @@ internal sealed class ProgramZone(Value owner) : ZoneObject(Type)
 
     public override long? OffsetAt(long local, bool isSecond) => Duration(0, "utcoffset");
 
-    public override long? OffsetOfOtherFold(long local, bool isSecond) => Duration(_results?.Count > 3 ? 3 : 0, "utcoffset");
+    public override long? OffsetOfOtherFold(long local, bool isSecond) =>
+        Duration(_results?.Count > 3 ? 3 : 0, "utcoffset");
 
     public override long? SavingAt(long local, bool isSecond) => Duration(1, "dst");
 
-    public override string? NameAt(long local, bool isSecond) => ResultAt(2).IsNone ? null : PlainData.Unwrap(ResultAt(2)).String
-        ?? throw ProgramErrors.Type($"tzinfo.tzname() must return None or a string, not '{Classes.Of(ResultAt(2)).FullName}'");
+    public override string? NameAt(long local, bool isSecond) =>
+        ResultAt(2).IsNone
+            ? null
+            : PlainData.Unwrap(ResultAt(2)).String
+                ?? throw ProgramErrors.Type(
+                    $"tzinfo.tzname() must return None or a string, not '{Classes.Of(ResultAt(2)).FullName}'"
+                );
 
     public override long OffsetAtUtc(long utc, out bool isSecond) =>
         throw new InvalidOperationException("This conversion needs the user-defined fromutc.");
@@ -61,18 +75,26 @@ internal sealed class ProgramZone(Value owner) : ZoneObject(Type)
     private Value ResultAt(int index)
     {
         if (_results is null || index >= _results.Count)
-            throw new ProgramError(ErrorKind.NotImplementedError,
-                "tzinfo methods cannot query a time's offset in Iridium: use dt.replace(tzinfo=None)");
+            throw new ProgramError(
+                ErrorKind.NotImplementedError,
+                "tzinfo methods cannot query a time's offset in Iridium: use dt.replace(tzinfo=None)"
+            );
         return _results[index].Ref is ExceptionObject raised ? throw new ProgramError(raised) : _results[index];
     }
 
     private long? Duration(int index, string method)
     {
         Value reply = ResultAt(index);
-        if (reply.IsNone) return null;
+        if (reply.IsNone)
+            return null;
         if (reply.Ref is not TimeDeltaObject duration)
-            throw ProgramErrors.Type($"tzinfo.{method}() must return None or timedelta, not '{Classes.Of(reply).FullName}'");
-        return Int128.Abs(duration.Total) < TimeDeltaObject.Day ? (long)duration.Total
-            : throw ProgramErrors.Value("offset must be a timedelta strictly between -timedelta(hours=24) and timedelta(hours=24).");
+            throw ProgramErrors.Type(
+                $"tzinfo.{method}() must return None or timedelta, not '{Classes.Of(reply).FullName}'"
+            );
+        return Int128.Abs(duration.Total) < TimeDeltaObject.Day
+            ? (long)duration.Total
+            : throw ProgramErrors.Value(
+                "offset must be a timedelta strictly between -timedelta(hours=24) and timedelta(hours=24)."
+            );
     }
 }

@@ -9,42 +9,61 @@ internal static class TimeDeltaMembers
 {
     private static readonly (string Name, long Microseconds)[] Units =
     [
-        ("days", TimeDeltaObject.Day), ("seconds", TimeDeltaObject.Second), ("microseconds", 1), ("milliseconds", 1000),
-        ("minutes", 60 * TimeDeltaObject.Second), ("hours", 3600 * TimeDeltaObject.Second),
-            ("weeks", 7 * TimeDeltaObject.Day),
+        ("days", TimeDeltaObject.Day),
+        ("seconds", TimeDeltaObject.Second),
+        ("microseconds", 1),
+        ("milliseconds", 1000),
+        ("minutes", 60 * TimeDeltaObject.Second),
+        ("hours", 3600 * TimeDeltaObject.Second),
+        ("weeks", 7 * TimeDeltaObject.Day),
     ];
 
-    public static MemberTable Table { get; } = new()
-    {
+    public static MemberTable Table { get; } =
+        new()
         {
-            "__new__", "cls, days=0, seconds=0, microseconds=0, milliseconds=0, minutes=0, hours=0, weeks=0", Make
-        },
-        { "min", TimeDeltaObject.Of(-999_999_999, 0) },
-        { "max", TimeDeltaObject.Of(999_999_999, TimeDeltaObject.Day - 1) },
-        { "resolution", TimeDeltaObject.Of(0, 1) },
-        { "days", (ref NativeCall call) => Self(ref call).Days },
-        { "seconds", (ref NativeCall call) => Self(ref call).Seconds },
-        { "microseconds", (ref NativeCall call) => Self(ref call).Microseconds },
-        { "total_seconds", "self, /", (ref NativeCall call) =>
-            Self(ref call).ShortTotal is { } total ? (double)total / TimeDeltaObject.Second : ToSeconds(call.Meter, Self(ref call)) },
-        { "__repr__", "self, /", (ref NativeCall call) => call.NewString(Self(ref call).Describe()) },
-        { "__str__", "self, /", (ref NativeCall call) => call.NewString(Self(ref call).ToString()) },
-        { "__bool__", "self, /", (ref NativeCall call) => Self(ref call) is not { Days: 0, OfDay: 0 } },
-        { "__neg__", "self, /", (ref NativeCall call) => TimeDeltaObject.Of(-Self(ref call).Days, -Self(ref call).OfDay) },
-        { "__pos__", "self, /", (ref NativeCall call) => call[0] },
-        { "__abs__", "self, /", (ref NativeCall call) => TimeDeltaObject.Of(Int128.Abs(Self(ref call).Total)) },
-        { "__add__", "self, other, /", (ref NativeCall call) => Add(ref call, 1) },
-        { "__radd__", "self, other, /", (ref NativeCall call) => Add(ref call, 1) },
-        { "__sub__", "self, other, /", (ref NativeCall call) => Add(ref call, -1) },
-        { "__rsub__", "self, other, /", (ref NativeCall call) => call[1].Ref is TimeDeltaObject other
-            ? TimeDeltaObject.Of(other.Total - Self(ref call).Total) : SingletonObject.NotImplemented },
-        { "__mul__", "self, other, /", Multiply },
-        { "__rmul__", "self, other, /", Multiply },
-        { "__truediv__", "self, other, /", Divide },
-        { "__floordiv__", "self, other, /", FloorDivide },
-        { "__mod__", "self, other, /", Remainder },
-        { "__divmod__", "self, other, /", DivMod },
-    };
+            { "__new__", "cls, days=0, seconds=0, microseconds=0, milliseconds=0, minutes=0, hours=0, weeks=0", Make },
+            { "min", TimeDeltaObject.Of(-999_999_999, 0) },
+            { "max", TimeDeltaObject.Of(999_999_999, TimeDeltaObject.Day - 1) },
+            { "resolution", TimeDeltaObject.Of(0, 1) },
+            { "days", (ref NativeCall call) => Self(ref call).Days },
+            { "seconds", (ref NativeCall call) => Self(ref call).Seconds },
+            { "microseconds", (ref NativeCall call) => Self(ref call).Microseconds },
+            {
+                "total_seconds",
+                "self, /",
+                (ref NativeCall call) =>
+                    Self(ref call).ShortTotal is { } total
+                        ? (double)total / TimeDeltaObject.Second
+                        : ToSeconds(call.Meter, Self(ref call))
+            },
+            { "__repr__", "self, /", (ref NativeCall call) => call.NewString(Self(ref call).Describe()) },
+            { "__str__", "self, /", (ref NativeCall call) => call.NewString(Self(ref call).ToString()) },
+            { "__bool__", "self, /", (ref NativeCall call) => Self(ref call) is not { Days: 0, OfDay: 0 } },
+            {
+                "__neg__",
+                "self, /",
+                (ref NativeCall call) => TimeDeltaObject.Of(-Self(ref call).Days, -Self(ref call).OfDay)
+            },
+            { "__pos__", "self, /", (ref NativeCall call) => call[0] },
+            { "__abs__", "self, /", (ref NativeCall call) => TimeDeltaObject.Of(Int128.Abs(Self(ref call).Total)) },
+            { "__add__", "self, other, /", (ref NativeCall call) => Add(ref call, 1) },
+            { "__radd__", "self, other, /", (ref NativeCall call) => Add(ref call, 1) },
+            { "__sub__", "self, other, /", (ref NativeCall call) => Add(ref call, -1) },
+            {
+                "__rsub__",
+                "self, other, /",
+                (ref NativeCall call) =>
+                    call[1].Ref is TimeDeltaObject other
+                        ? TimeDeltaObject.Of(other.Total - Self(ref call).Total)
+                        : SingletonObject.NotImplemented
+            },
+            { "__mul__", "self, other, /", Multiply },
+            { "__rmul__", "self, other, /", Multiply },
+            { "__truediv__", "self, other, /", Divide },
+            { "__floordiv__", "self, other, /", FloorDivide },
+            { "__mod__", "self, other, /", Remainder },
+            { "__divmod__", "self, other, /", DivMod },
+        };
 
     public static double ToSeconds(Meter meter, Int128 microseconds) =>
         IntegerArithmetic.TrueDivide(meter, (BigInteger)microseconds, TimeDeltaObject.Second);
@@ -56,7 +75,8 @@ internal static class TimeDeltaMembers
     [ChargedByCaller("The division.")]
     public static BigInteger DivideRounded(BigInteger left, BigInteger right)
     {
-        if (right.Sign < 0) (left, right) = (-left, -right);
+        if (right.Sign < 0)
+            (left, right) = (-left, -right);
         BigInteger quotient = BigInteger.DivRem(left, right, out BigInteger rest);
         int order = (2 * BigInteger.Abs(rest)).CompareTo(right);
         return order > 0 || order == 0 && !quotient.IsEven ? quotient + left.Sign : quotient;
@@ -67,13 +87,15 @@ internal static class TimeDeltaMembers
     private static void ChargeForLargeIntegers(ref NativeCall call)
     {
         for (int index = 1; index < call.Count; index++)
-            if (PlainData.Unwrap(call[index]).Ref is BigIntegerObject big) call.Work(big.Size);
+            if (PlainData.Unwrap(call[index]).Ref is BigIntegerObject big)
+                call.Work(big.Size);
     }
 
     [Prepaid("Each argument is multiplied by one word, and a float has at most 1,024 bits.")]
     private static Value Make(ref NativeCall call)
     {
-        if (SumOfSmallIntegers(ref call) is { } duration) return WithClass(ref call, duration);
+        if (SumOfSmallIntegers(ref call) is { } duration)
+            return WithClass(ref call, duration);
         ChargeForLargeIntegers(ref call);
         BigInteger sum = 0;
         double fraction = 0;
@@ -84,14 +106,19 @@ internal static class TimeDeltaMembers
             if (value.IsFloat)
             {
                 double whole = Math.Truncate(value.Float);
-                if (!double.IsFinite(whole)) Formatting.NumberText.ToInteger(whole);
+                if (!double.IsFinite(whole))
+                    Formatting.NumberText.ToInteger(whole);
                 sum += new BigInteger(whole) * unit;
                 double part = (value.Float - whole) * unit;
                 sum += (long)part;
                 fraction += part - Math.Truncate(part);
             }
-            else if (PlainData.IsNumber(value)) sum += PlainData.Integer(value) * unit;
-            else throw ProgramErrors.Type($"unsupported type for timedelta {name} component: {Classes.Of(value).FullName}");
+            else if (PlainData.IsNumber(value))
+                sum += PlainData.Integer(value) * unit;
+            else
+                throw ProgramErrors.Type(
+                    $"unsupported type for timedelta {name} component: {Classes.Of(value).FullName}"
+                );
         }
         // Ties round the total number of microseconds to even.
         int odd = sum.IsEven ? 0 : 1;
@@ -107,11 +134,15 @@ internal static class TimeDeltaMembers
         (long days, long microseconds) = (0, 0);
         for (int index = 0; index < Units.Length; index++)
         {
-            if (call[index + 1] is not { IsInteger: true, Bits: >= int.MinValue and <= int.MaxValue } count) return null;
-            if (count.Bits == 0) continue;
+            if (call[index + 1] is not { IsInteger: true, Bits: >= int.MinValue and <= int.MaxValue } count)
+                return null;
+            if (count.Bits == 0)
+                continue;
             long unit = Units[index].Item2;
-            if (unit >= TimeDeltaObject.Day) days += count.Bits * (unit / TimeDeltaObject.Day);
-            else microseconds += count.Bits * unit;
+            if (unit >= TimeDeltaObject.Day)
+                days += count.Bits * (unit / TimeDeltaObject.Day);
+            else
+                microseconds += count.Bits * unit;
         }
         return TimeDeltaObject.Of(days, microseconds);
     }
@@ -120,13 +151,15 @@ internal static class TimeDeltaMembers
     public static Value WithClass(ref NativeCall call, LibraryObject made)
     {
         call.Meter.Take(made.Bytes);
-        if (call[0].Ref is ClassObject { IsBuiltIn: false } type) made.Shape = type.EmptyShape;
+        if (call[0].Ref is ClassObject { IsBuiltIn: false } type)
+            made.Shape = type.EmptyShape;
         return made;
     }
 
     private static Value Add(ref NativeCall call, int sign)
     {
-        if (call[1].Ref is not TimeDeltaObject other) return SingletonObject.NotImplemented;
+        if (call[1].Ref is not TimeDeltaObject other)
+            return SingletonObject.NotImplemented;
         call.Meter.Take(64);
         return TimeDeltaObject.Of(Self(ref call).Days + sign * other.Days, Self(ref call).OfDay + sign * other.OfDay);
     }
@@ -152,20 +185,25 @@ internal static class TimeDeltaMembers
     [Prepaid("A duration has at most 67 bits, so the work is linear.")]
     private static Value Divide(ref NativeCall call)
     {
-        if (call[1].Ref is TimeDeltaObject { ShortTotal: not 0 and { } unit } && Self(ref call).ShortTotal is { } duration) return (double)duration / unit;
+        if (
+            call[1].Ref is TimeDeltaObject { ShortTotal: not 0 and { } unit }
+            && Self(ref call).ShortTotal is { } duration
+        )
+            return (double)duration / unit;
         Value divisor = PlainData.Unwrap(call[1]);
         ChargeForLargeIntegers(ref call);
         BigInteger total = (BigInteger)Self(ref call).Total;
         if (divisor.Ref is TimeDeltaObject other)
             return IntegerArithmetic.TrueDivide(call.Meter, total, (BigInteger)other.Total);
-        if (!PlainData.IsNumber(divisor)) return SingletonObject.NotImplemented;
+        if (!PlainData.IsNumber(divisor))
+            return SingletonObject.NotImplemented;
         (BigInteger above, BigInteger below) = divisor.IsFloat ? Ratio(divisor.Float) : (PlainData.Integer(divisor), 1);
         if (above.IsZero)
         {
             return call.Raise(
-                ErrorKind.ZeroDivisionError, divisor.IsFloat
-                    ? "division by zero"
-                    : "integer division or modulo by zero");
+                ErrorKind.ZeroDivisionError,
+                divisor.IsFloat ? "division by zero" : "integer division or modulo by zero"
+            );
         }
         return TimeDeltaObject.Of(DivideRounded(total * below, above));
     }
@@ -177,20 +215,29 @@ internal static class TimeDeltaMembers
         Value divisor = PlainData.Unwrap(call[1]);
         if (divisor.Ref is TimeDeltaObject other)
             return Value.Of(IntegerArithmetic.Divide(call.Meter, total, (BigInteger)other.Total).Quotient);
-        return divisor.IsFloat || !PlainData.IsNumber(divisor) ? SingletonObject.NotImplemented
+        return divisor.IsFloat || !PlainData.IsNumber(divisor)
+            ? SingletonObject.NotImplemented
             : TimeDeltaObject.Of(IntegerArithmetic.Divide(call.Meter, total, PlainData.Integer(divisor)).Quotient);
     }
 
     private static Value Remainder(ref NativeCall call) =>
-        call[1].Ref is not TimeDeltaObject other ? SingletonObject.NotImplemented
-        : TimeDeltaObject.Of(IntegerArithmetic.Divide(
-            call.Meter, (BigInteger)Self(ref call).Total, (BigInteger)other.Total).Remainder);
+        call[1].Ref is not TimeDeltaObject other
+            ? SingletonObject.NotImplemented
+            : TimeDeltaObject.Of(
+                IntegerArithmetic
+                    .Divide(call.Meter, (BigInteger)Self(ref call).Total, (BigInteger)other.Total)
+                    .Remainder
+            );
 
     private static Value DivMod(ref NativeCall call)
     {
-        if (call[1].Ref is not TimeDeltaObject other) return SingletonObject.NotImplemented;
+        if (call[1].Ref is not TimeDeltaObject other)
+            return SingletonObject.NotImplemented;
         (BigInteger quotient, BigInteger rest) = IntegerArithmetic.Divide(
-            call.Meter, (BigInteger)Self(ref call).Total, (BigInteger)other.Total);
+            call.Meter,
+            (BigInteger)Self(ref call).Total,
+            (BigInteger)other.Total
+        );
         return new TupleObject(Value.Of(quotient), TimeDeltaObject.Of(rest));
     }
 
@@ -198,9 +245,12 @@ internal static class TimeDeltaMembers
     [Bounded("The terms of a float have at most 1,127 bits.")]
     private static (BigInteger Above, BigInteger Below) Ratio(double number)
     {
-        if (double.IsNaN(number)) throw ProgramErrors.Value("cannot convert NaN to integer ratio");
-        if (double.IsInfinity(number)) throw ProgramErrors.Overflow("cannot convert Infinity to integer ratio");
-        if (number == 0) return (0, 1);
+        if (double.IsNaN(number))
+            throw ProgramErrors.Value("cannot convert NaN to integer ratio");
+        if (double.IsInfinity(number))
+            throw ProgramErrors.Overflow("cannot convert Infinity to integer ratio");
+        if (number == 0)
+            return (0, 1);
         int power = Math.ILogB(number) - 52;
         var digits = new BigInteger(Math.ScaleB(number, -power));
         return power >= 0 ? (digits << power, 1) : (digits, BigInteger.One << -power);

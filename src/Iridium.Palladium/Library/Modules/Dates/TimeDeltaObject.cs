@@ -17,9 +17,7 @@ internal sealed class TimeDeltaObject : LibraryObject
     private long _microseconds;
 
     private TimeDeltaObject()
-        : base(Type)
-    {
-    }
+        : base(Type) { }
 
     private TimeDeltaObject(long days, long microseconds)
         : base(Type)
@@ -43,7 +41,9 @@ internal sealed class TimeDeltaObject : LibraryObject
     public Int128 Total => (Int128)_days * Day + _microseconds;
 
     /// <summary>The total duration if it is exact as a float, which covers 270 years; otherwise null.</summary>
-    /// <remarks>Methods that use <see cref="Int128"/> cannot be precompiled, so the common operations avoid it.</remarks>
+    /// <remarks>
+    /// Methods that use <see cref="Int128"/> cannot be precompiled, so the common operations avoid it.
+    /// </remarks>
     public long? ShortTotal => Math.Abs(_days) < 100_000 ? _days * Day + _microseconds : null;
 
     /// <exception cref="ProgramError">The duration exceeds 999,999,999 days.</exception>
@@ -51,8 +51,11 @@ internal sealed class TimeDeltaObject : LibraryObject
     {
         (long more, long rest) = Math.DivRem(microseconds, Day);
         (days, rest) = rest < 0 ? (days + more - 1, rest + Day) : (days + more, rest);
-        if (days != (int)days) throw ProgramErrors.Overflow("Python int too large to convert to C int");
-        return days is <= MaxDays and >= -MaxDays ? new TimeDeltaObject(days, rest) : throw ProgramErrors.Overflow($"days={days}; must have magnitude <= {MaxDays}");
+        if (days != (int)days)
+            throw ProgramErrors.Overflow("Python int too large to convert to C int");
+        return days is <= MaxDays and >= -MaxDays
+            ? new TimeDeltaObject(days, rest)
+            : throw ProgramErrors.Overflow($"days={days}; must have magnitude <= {MaxDays}");
     }
 
     /// <inheritdoc cref="Of(long, long)"/>
@@ -61,7 +64,8 @@ internal sealed class TimeDeltaObject : LibraryObject
 
     /// <inheritdoc cref="Of(Int128)"/>
     public static TimeDeltaObject Of(BigInteger microseconds) =>
-        BigInteger.Abs(microseconds) < (BigInteger)Int128.MaxValue ? Of((Int128)microseconds)
+        BigInteger.Abs(microseconds) < (BigInteger)Int128.MaxValue
+            ? Of((Int128)microseconds)
             : throw ProgramErrors.Overflow("Python int too large to convert to C int");
 
     public override void VisitFields(IFieldVisitor fields)
@@ -78,16 +82,22 @@ internal sealed class TimeDeltaObject : LibraryObject
 
     /// <summary>It starts from the hash of the integer, which is its remainder by a prime.</summary>
     public static long HashCode(Int128 microseconds) =>
-        PlainData.HashInteger((long)(microseconds == (long)microseconds ? microseconds : microseconds % ((1L << 61) - 1))) * 31 + 17;
+        PlainData.HashInteger(
+            (long)(microseconds == (long)microseconds ? microseconds : microseconds % ((1L << 61) - 1))
+        ) * 31
+        + 17;
 
     public override bool TryEquals(Meter meter, Value other, out bool equal)
     {
-        equal = other.Ref is TimeDeltaObject duration && duration._days == _days && duration._microseconds == _microseconds;
+        equal =
+            other.Ref is TimeDeltaObject duration && duration._days == _days && duration._microseconds == _microseconds;
         return true;
     }
 
-    internal override int CompareFreely(HeapObject other) => other is not TimeDeltaObject duration ? Unordered
-        : _days != duration._days ? _days.CompareTo(duration._days) : _microseconds.CompareTo(duration._microseconds);
+    internal override int CompareFreely(HeapObject other) =>
+        other is not TimeDeltaObject duration ? Unordered
+        : _days != duration._days ? _days.CompareTo(duration._days)
+        : _microseconds.CompareTo(duration._microseconds);
 
     public override bool TryCompare(Meter meter, Value other, out int order)
     {
@@ -100,9 +110,12 @@ internal sealed class TimeDeltaObject : LibraryObject
     public string Describe()
     {
         var parts = new List<string>();
-        if (_days != 0) parts.Add($"days={_days}");
-        if (Seconds != 0) parts.Add($"seconds={Seconds}");
-        if (Microseconds != 0) parts.Add($"microseconds={Microseconds}");
+        if (_days != 0)
+            parts.Add($"days={_days}");
+        if (Seconds != 0)
+            parts.Add($"seconds={Seconds}");
+        if (Microseconds != 0)
+            parts.Add($"microseconds={Microseconds}");
         return $"{(Class.IsBuiltIn ? Class.FullName : Class.Name)}({(parts.Count == 0 ? "0" : string.Join(", ", parts))})";
     }
 
@@ -110,10 +123,11 @@ internal sealed class TimeDeltaObject : LibraryObject
     public override string ToString()
     {
         string days = _days == 0 ? "" : $"{_days} day{(Math.Abs(_days) == 1 ? "" : "s")}, ";
-        string fraction = Microseconds == 0
-            ? ""
-            : string.Create(CultureInfo.InvariantCulture, $".{Microseconds:000000}");
+        string fraction =
+            Microseconds == 0 ? "" : string.Create(CultureInfo.InvariantCulture, $".{Microseconds:000000}");
         return string.Create(
-            CultureInfo.InvariantCulture, $"{days}{Seconds / 3600}:{Seconds / 60 % 60:00}:{Seconds % 60:00}{fraction}");
+            CultureInfo.InvariantCulture,
+            $"{days}{Seconds / 3600}:{Seconds / 60 % 60:00}:{Seconds % 60:00}{fraction}"
+        );
     }
 }

@@ -23,10 +23,19 @@ internal static class TimeMembers
             { "microsecond", (ref NativeCall call) => Self(ref call).Microseconds % TimeDeltaObject.Second },
             { "tzinfo", (ref NativeCall call) => ZoneMembers.Of(Self(ref call).Zone) },
             { "fold", (ref NativeCall call) => Self(ref call).IsSecond ? 1 : 0 },
-            { "isoformat", "self, timespec='auto'", (ref NativeCall call) =>
-                call.NewString(Text(Self(ref call), call.String(1))) },
-            { "__str__", "self, /", (ref NativeCall call) =>
-                Self(ref call).Class.IsBuiltIn ? call.NewString(Text(Self(ref call), "auto")) : DateClasses.CallIsoFormat(ref call) },
+            {
+                "isoformat",
+                "self, timespec='auto'",
+                (ref NativeCall call) => call.NewString(Text(Self(ref call), call.String(1)))
+            },
+            {
+                "__str__",
+                "self, /",
+                (ref NativeCall call) =>
+                    Self(ref call).Class.IsBuiltIn
+                        ? call.NewString(Text(Self(ref call), "auto"))
+                        : DateClasses.CallIsoFormat(ref call)
+            },
             { "__repr__", "self, /", Describe },
             { "strftime", "self, format", Format },
             { "__format__", "self, format, /", DateClasses.Format },
@@ -45,9 +54,15 @@ internal static class TimeMembers
     private static string Text(TimeObject clock, string precision) =>
         IsoText.Time(clock.Microseconds, precision) + (clock.Offset is { } offset ? IsoText.Offset(offset) : "");
 
-    private static Value New(ref NativeCall call) => DateClasses.Complete(ref call, new TimeObject(
-        TimeObject.Of(call.Integer(1), call.Integer(2), call.Integer(3), call.Integer(4)),
-        ZoneMembers.Read(call[5]), DateTimeMembers.ReadFold(ref call, 6)));
+    private static Value New(ref NativeCall call) =>
+        DateClasses.Complete(
+            ref call,
+            new TimeObject(
+                TimeObject.Of(call.Integer(1), call.Integer(2), call.Integer(3), call.Integer(4)),
+                ZoneMembers.Read(call[5]),
+                DateTimeMembers.ReadFold(ref call, 6)
+            )
+        );
 
     [Bounded("Four numbers.")]
     private static Value Describe(ref NativeCall call)
@@ -56,8 +71,10 @@ internal static class TimeMembers
         long second = clock.Microseconds / TimeDeltaObject.Second;
         long fraction = clock.Microseconds % TimeDeltaObject.Second;
         string text = $"{second / 3600}, {second / 60 % 60}";
-        if (second % 60 != 0 || fraction != 0) text += $", {second % 60}";
-        if (fraction != 0) text += $", {fraction}";
+        if (second % 60 != 0 || fraction != 0)
+            text += $", {second % 60}";
+        if (fraction != 0)
+            text += $", {fraction}";
         return DateClasses.Describe(ref call, text, clock.Zone, clock.IsSecond ? ", fold=1" : "");
     }
 
@@ -75,12 +92,19 @@ internal static class TimeMembers
         TimeObject clock = Self(ref call);
         long second = clock.Microseconds / TimeDeltaObject.Second;
         long microseconds = TimeObject.Of(
-            !call.Has(1) ? second / 3600 : call.Integer(1), !call.Has(2) ? second / 60 % 60 : call.Integer(2),
+            !call.Has(1) ? second / 3600 : call.Integer(1),
+            !call.Has(2) ? second / 60 % 60 : call.Integer(2),
             !call.Has(3) ? second % 60 : call.Integer(3),
-            !call.Has(4) ? clock.Microseconds % TimeDeltaObject.Second : call.Integer(4));
-        return DateClasses.CompleteAsSubclass(ref call, new TimeObject(
-            microseconds, call.Has(5) ? ZoneMembers.Read(call[5]) : clock.Zone,
-            !call.Has(6) ? clock.IsSecond : DateTimeMembers.ReadFold(ref call, 6)));
+            !call.Has(4) ? clock.Microseconds % TimeDeltaObject.Second : call.Integer(4)
+        );
+        return DateClasses.CompleteAsSubclass(
+            ref call,
+            new TimeObject(
+                microseconds,
+                call.Has(5) ? ZoneMembers.Read(call[5]) : clock.Zone,
+                !call.Has(6) ? clock.IsSecond : DateTimeMembers.ReadFold(ref call, 6)
+            )
+        );
     }
 
     private static Value FromIso(ref NativeCall call)
@@ -88,7 +112,10 @@ internal static class TimeMembers
         if (PlainData.Unwrap(call[1]).Ref is not string text)
             return call.Raise(ErrorKind.TypeError, "fromisoformat: argument must be str");
         return IsoText.TryParseTime(
-            text.AsSpan(text.StartsWith('T') ? 1 : 0), out long microseconds, out ZoneObject? zone)
+            text.AsSpan(text.StartsWith('T') ? 1 : 0),
+            out long microseconds,
+            out ZoneObject? zone
+        )
             ? DateClasses.CompleteAsSubclass(ref call, new TimeObject(microseconds, zone))
             : call.Raise(ErrorKind.ValueError, $"Invalid isoformat string: {DateClasses.Quote(call.Meter, text)}");
     }

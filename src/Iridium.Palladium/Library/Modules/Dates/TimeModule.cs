@@ -17,56 +17,74 @@ internal static class TimeModule
     private static NativeFunction MonotonicClock { get; } =
         new("_monotonic_clock", "", (ref NativeCall call) => call.RequestFromHost(HostRequestKind.Clock, 1));
 
-    public static NativeModule Module { get; } = new("time", new MemberTable
-    {
-        { "_clock", Clock },
-        { "_monotonic_clock", MonotonicClock },
-        { "time", "", (ref NativeCall call) => call.Defer("time_seconds", Clock) },
-        { "monotonic", "", (ref NativeCall call) => call.Defer("time_seconds", MonotonicClock) },
-        { "perf_counter", "", (ref NativeCall call) => call.Defer("time_seconds", MonotonicClock) },
-        { "process_time", "", (ref NativeCall call) => call.Defer("time_seconds", MonotonicClock) },
-        { "time_ns", "", (ref NativeCall call) => call.Defer("time_nanoseconds", Clock) },
-        { "monotonic_ns", "", (ref NativeCall call) => call.Defer("time_nanoseconds", MonotonicClock) },
-        { "perf_counter_ns", "", (ref NativeCall call) => call.Defer("time_nanoseconds", MonotonicClock) },
-        { "process_time_ns", "", (ref NativeCall call) => call.Defer("time_nanoseconds", MonotonicClock) },
-        { "sleep", "seconds, /", Sleep },
-        { "gmtime", "seconds=None, /", (ref NativeCall call) => Split(ref call, "GMT") },
-        { "localtime", "seconds=None, /", (ref NativeCall call) => Split(ref call, "UTC") },
-        { "mktime", "t, /", ToSeconds },
-        { "strftime", "format, t=None, /", Format },
-        { "strptime", "string, format='%a %b %d %H:%M:%S %Y', /", Parse },
-        { "asctime", "t=None, /", (ref NativeCall call) =>
-            call[0].IsNone ? call.Defer("time_with_now", call.Function!, Clock)
-            : DateFormat.Write(call.Meter, "%a %b %e %H:%M:%S %Y", Read(ref call, 0)) },
-        { "ctime", "seconds=None, /", (ref NativeCall call) =>
-            call[0].IsNone ? call.Defer("time_with_clock", call.Function!, Clock)
-            : DateFormat.Write(
-                call.Meter, "%a %b %e %H:%M:%S %Y", WholeSeconds(call[0])) },
-        { "struct_time", FieldTuple.TimeType },
-        { "timezone", 0 },
-        { "altzone", 0 },
-        { "daylight", 0 },
-        { "tzname", new TupleObject("UTC", "UTC") },
-    })
-    {
-        Price = 6,
-        Types = new Dictionary<ClassObject, MemberTable> { [FieldTuple.TimeType] = FieldTuple.TimeTable },
-    };
+    public static NativeModule Module { get; } =
+        new(
+            "time",
+            new MemberTable
+            {
+                { "_clock", Clock },
+                { "_monotonic_clock", MonotonicClock },
+                { "time", "", (ref NativeCall call) => call.Defer("time_seconds", Clock) },
+                { "monotonic", "", (ref NativeCall call) => call.Defer("time_seconds", MonotonicClock) },
+                { "perf_counter", "", (ref NativeCall call) => call.Defer("time_seconds", MonotonicClock) },
+                { "process_time", "", (ref NativeCall call) => call.Defer("time_seconds", MonotonicClock) },
+                { "time_ns", "", (ref NativeCall call) => call.Defer("time_nanoseconds", Clock) },
+                { "monotonic_ns", "", (ref NativeCall call) => call.Defer("time_nanoseconds", MonotonicClock) },
+                { "perf_counter_ns", "", (ref NativeCall call) => call.Defer("time_nanoseconds", MonotonicClock) },
+                { "process_time_ns", "", (ref NativeCall call) => call.Defer("time_nanoseconds", MonotonicClock) },
+                { "sleep", "seconds, /", Sleep },
+                { "gmtime", "seconds=None, /", (ref NativeCall call) => Split(ref call, "GMT") },
+                { "localtime", "seconds=None, /", (ref NativeCall call) => Split(ref call, "UTC") },
+                { "mktime", "t, /", ToSeconds },
+                { "strftime", "format, t=None, /", Format },
+                { "strptime", "string, format='%a %b %d %H:%M:%S %Y', /", Parse },
+                {
+                    "asctime",
+                    "t=None, /",
+                    (ref NativeCall call) =>
+                        call[0].IsNone
+                            ? call.Defer("time_with_now", call.Function!, Clock)
+                            : DateFormat.Write(call.Meter, "%a %b %e %H:%M:%S %Y", Read(ref call, 0))
+                },
+                {
+                    "ctime",
+                    "seconds=None, /",
+                    (ref NativeCall call) =>
+                        call[0].IsNone
+                            ? call.Defer("time_with_clock", call.Function!, Clock)
+                            : DateFormat.Write(call.Meter, "%a %b %e %H:%M:%S %Y", WholeSeconds(call[0]))
+                },
+                { "struct_time", FieldTuple.TimeType },
+                { "timezone", 0 },
+                { "altzone", 0 },
+                { "daylight", 0 },
+                { "tzname", new TupleObject("UTC", "UTC") },
+            }
+        )
+        {
+            Price = 6,
+            Types = new Dictionary<ClassObject, MemberTable> { [FieldTuple.TimeType] = FieldTuple.TimeTable },
+        };
 
     private static Value Sleep(ref NativeCall call)
     {
         double seconds = call.Float(0);
-        if (seconds < 0) return call.Raise(ErrorKind.ValueError, "sleep length must be non-negative");
-        if (double.IsNaN(seconds)) return call.Raise(ErrorKind.ValueError, "Invalid value NaN (not a number)");
+        if (seconds < 0)
+            return call.Raise(ErrorKind.ValueError, "sleep length must be non-negative");
+        if (double.IsNaN(seconds))
+            return call.Raise(ErrorKind.ValueError, "Invalid value NaN (not a number)");
         // CPython counts nanoseconds in 64 bits.
         if (seconds > long.MaxValue / 1e9)
             return call.Raise(ErrorKind.OverflowError, "timestamp out of range for platform time_t");
-        return seconds == 0 ? Value.None : call.RequestFromHost(new TupleObject(SleepFunction, new TupleObject([(Value)seconds])));
+        return seconds == 0
+            ? Value.None
+            : call.RequestFromHost(new TupleObject(SleepFunction, new TupleObject([(Value)seconds])));
     }
 
     private static Value Split(ref NativeCall call, string zone) =>
-        call[0].IsNone ? call.Defer("time_with_clock", call.Function!, Clock)
-        : InZone(call.Meter, FieldTuple.Of(call.Meter, WholeSeconds(call[0]), 0), zone, 0);
+        call[0].IsNone
+            ? call.Defer("time_with_clock", call.Function!, Clock)
+            : InZone(call.Meter, FieldTuple.Of(call.Meter, WholeSeconds(call[0]), 0), zone, 0);
 
     private static DateTimeObject WholeSeconds(Value timestamp) =>
         new(DateTimeMembers.FromTimestamp(timestamp.IsFloat ? Math.Floor(timestamp.Float) : timestamp));
@@ -74,24 +92,35 @@ internal static class TimeModule
     private static Value Parse(ref NativeCall call)
     {
         DateTimeObject moment = DateParser.Parse(ref call, 0, out string? zone);
-        return InZone(call.Meter, FieldTuple.Of(call.Meter, moment, zone is null ? -1 : 0), zone, moment.Offset / TimeDeltaObject.Second);
+        return InZone(
+            call.Meter,
+            FieldTuple.Of(call.Meter, moment, zone is null ? -1 : 0),
+            zone,
+            moment.Offset / TimeDeltaObject.Second
+        );
     }
 
     /// <summary>Two fields of a <c>struct_time</c> are not among its items.</summary>
     private static TupleObject InZone(Meter meter, TupleObject parts, string? zone, long? offset)
     {
         parts.Attributes = new DictObject(meter);
-        if (zone is not null) parts.Attributes.Set(meter, "tm_zone", zone);
-        if (offset is not null) parts.Attributes.Set(meter, "tm_gmtoff", offset.Value);
+        if (zone is not null)
+            parts.Attributes.Set(meter, "tm_zone", zone);
+        if (offset is not null)
+            parts.Attributes.Set(meter, "tm_gmtoff", offset.Value);
         return parts;
     }
 
     [Bounded("It accepts only nine items.")]
-    private static long[] Fields(Value given) => given.Ref is TupleObject { Count: 9 } parts
-        ? Array.ConvertAll((Value[])[.. parts.Items], part => PlainData.Unwrap(part) is { IsIntegral: true, Bits: var number }
-            ? number == (int)number ? number : throw ProgramErrors.Overflow("signed integer is greater than maximum")
-            : throw ProgramErrors.NotAnInteger(part))
-        : throw ProgramErrors.Type("Tuple or struct_time argument required");
+    private static long[] Fields(Value given) =>
+        given.Ref is TupleObject { Count: 9 } parts
+            ? Array.ConvertAll((Value[])[.. parts.Items], part => PlainData.Unwrap(part)
+                    is { IsIntegral: true, Bits: var number }
+                    ? number == (int)number
+                        ? number
+                        : throw ProgramErrors.Overflow("signed integer is greater than maximum")
+                    : throw ProgramErrors.NotAnInteger(part))
+            : throw ProgramErrors.Type("Tuple or struct_time argument required");
 
     /// <summary>Out-of-range fields carry over: January 32 is February 1.</summary>
     private static Value ToSeconds(ref NativeCall call)
@@ -111,7 +140,8 @@ internal static class TimeModule
         return new DateTimeObject(day * TimeDeltaObject.Day + clock, fields[8] < 0 ? null : new FixedZone(0, name));
     }
 
-    private static Value Format(ref NativeCall call) => call[1].IsNone
-        ? call.Defer("time_format_now", call.Function!, Clock, call[0])
-        : DateFormat.Write(call.Meter, call.String(0), Read(ref call, 1));
+    private static Value Format(ref NativeCall call) =>
+        call[1].IsNone
+            ? call.Defer("time_format_now", call.Function!, Clock, call[0])
+            : DateFormat.Write(call.Meter, call.String(0), Read(ref call, 1));
 }

@@ -10,9 +10,7 @@ internal sealed class TimeObject : LibraryObject
     private bool _isSecond;
 
     private TimeObject()
-        : base(Type)
-    {
-    }
+        : base(Type) { }
 
     public TimeObject(long microseconds, ZoneObject? zone = null, bool isSecond = false)
         : base(Type)
@@ -37,10 +35,14 @@ internal sealed class TimeObject : LibraryObject
     /// <exception cref="ProgramError">A part is out of its range.</exception>
     public static long Of(long hour, long minute, long second, long microsecond)
     {
-        if (hour is < 0 or > 23) throw ProgramErrors.Value("hour must be in 0..23");
-        if (minute is < 0 or > 59) throw ProgramErrors.Value("minute must be in 0..59");
-        if (second is < 0 or > 59) throw ProgramErrors.Value("second must be in 0..59");
-        if (microsecond is < 0 or > 999_999) throw ProgramErrors.Value("microsecond must be in 0..999999");
+        if (hour is < 0 or > 23)
+            throw ProgramErrors.Value("hour must be in 0..23");
+        if (minute is < 0 or > 59)
+            throw ProgramErrors.Value("minute must be in 0..59");
+        if (second is < 0 or > 59)
+            throw ProgramErrors.Value("second must be in 0..59");
+        if (microsecond is < 0 or > 999_999)
+            throw ProgramErrors.Value("microsecond must be in 0..999999");
         return ((hour * 60 + minute) * 60 + second) * TimeDeltaObject.Second + microsecond;
     }
 
@@ -59,19 +61,25 @@ internal sealed class TimeObject : LibraryObject
 
     public override bool TryEquals(Meter meter, Value other, out bool equal)
     {
-        equal = other.Ref is TimeObject clock && (ZoneObject.AreSame(_zone, clock._zone)
-            ? clock._microseconds == _microseconds
-            : clock.Offset.HasValue == Offset.HasValue
-                && clock._microseconds - (clock.Offset ?? 0) == _microseconds - (Offset ?? 0));
+        equal =
+            other.Ref is TimeObject clock
+            && (
+                ZoneObject.AreSame(_zone, clock._zone)
+                    ? clock._microseconds == _microseconds
+                    : clock.Offset.HasValue == Offset.HasValue
+                        && clock._microseconds - (clock.Offset ?? 0) == _microseconds - (Offset ?? 0)
+            );
         return true;
     }
 
     public override bool TryCompare(Meter meter, Value other, out int order)
     {
         order = 0;
-        if (other.Ref is not TimeObject clock) return false;
+        if (other.Ref is not TimeObject clock)
+            return false;
         order = _microseconds.CompareTo(clock._microseconds);
-        if (ZoneObject.AreSame(_zone, clock._zone)) return true;
+        if (ZoneObject.AreSame(_zone, clock._zone))
+            return true;
         if (clock.Offset.HasValue != Offset.HasValue)
             throw ProgramErrors.Type("can't compare offset-naive and offset-aware times");
         order = (_microseconds - (Offset ?? 0)).CompareTo(clock._microseconds - (clock.Offset ?? 0));

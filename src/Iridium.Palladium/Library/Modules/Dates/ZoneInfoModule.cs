@@ -9,22 +9,27 @@ internal static class ZoneInfoModule
     public static ClassObject NotFound { get; } =
         new("ZoneInfoNotFoundError", "zoneinfo", Classes.Of(ErrorKind.KeyError));
 
-    public static NativeModule Module { get; } = new("zoneinfo", new MemberTable
-    {
-        { "ZoneInfo", RegionZone.Type },
-        { "ZoneInfoNotFoundError", NotFound },
-        { "available_timezones", "", FindAll },
-    })
-    {
-        Price = 20,
-        Types = new Dictionary<ClassObject, MemberTable> { [RegionZone.Type] = ZoneMembers.Region },
-    };
+    public static NativeModule Module { get; } =
+        new(
+            "zoneinfo",
+            new MemberTable
+            {
+                { "ZoneInfo", RegionZone.Type },
+                { "ZoneInfoNotFoundError", NotFound },
+                { "available_timezones", "", FindAll },
+            }
+        )
+        {
+            Price = 20,
+            Types = new Dictionary<ClassObject, MemberTable> { [RegionZone.Type] = ZoneMembers.Region },
+        };
 
     private static Value FindAll(ref NativeCall call)
     {
         var names = new SetObject(call.Meter);
         call.Work(2 * DateTimeZoneProviders.Tzdb.Ids.Count);
-        foreach (string name in DateTimeZoneProviders.Tzdb.Ids) names.TryAdd(call.Meter, name);
+        foreach (string name in DateTimeZoneProviders.Tzdb.Ids)
+            names.TryAdd(call.Meter, name);
         return names;
     }
 }

@@ -15,7 +15,8 @@ internal abstract class ZoneObject(ClassObject type) : LibraryObject(type)
     public virtual bool NeedsDate => false;
 
     /// <summary>Times in the same zone are compared by local time. CPython has one object per region.</summary>
-    public static bool AreSame(ZoneObject? left, ZoneObject? right) => ReferenceEquals(left?.Visible.Ref, right?.Visible.Ref)
+    public static bool AreSame(ZoneObject? left, ZoneObject? right) =>
+        ReferenceEquals(left?.Visible.Ref, right?.Visible.Ref)
         || left is RegionZone one && right is RegionZone other && one.Key == other.Key;
 
     public virtual ZoneObject ForAnotherMoment() => this;
@@ -44,9 +45,7 @@ internal sealed class FixedZone : ZoneObject
     private string? _name;
 
     private FixedZone()
-        : base(Type)
-    {
-    }
+        : base(Type) { }
 
     public FixedZone(long offset, string? name)
         : base(Type)
@@ -104,9 +103,7 @@ internal sealed class RegionZone : ZoneObject
     private ZoneTable? _table;
 
     private RegionZone()
-        : base(Type)
-    {
-    }
+        : base(Type) { }
 
     private RegionZone(string key)
         : base(Type)

@@ -10,20 +10,36 @@ internal static class ContextMembers
     /// <summary><c>MAX_PREC</c> and <c>MAX_EMAX</c> of CPython.</summary>
     private const long MaxSetting = 999_999_999_999_999_999;
 
-    private static readonly string[] Settings = ["prec", "rounding", "Emin", "Emax", "capitals", "clamp", "flags", "traps"];
+    private static readonly string[] Settings =
+    [
+        "prec",
+        "rounding",
+        "Emin",
+        "Emax",
+        "capitals",
+        "clamp",
+        "flags",
+        "traps",
+    ];
 
     /// <summary>
     /// Context methods that map to the <c>Decimal</c> method of the same name, or of the name after the colon.
     /// </summary>
     private static readonly (string Parameters, string Names)[] Operations =
     [
-        ("self, a, /",
-            "plus:__pos__ minus:__neg__ abs:__abs__ to_sci_string:__str__ copy_decimal:__copy__ sqrt exp ln log10 logb " +
-            "to_integral to_integral_value to_integral_exact to_eng_string copy_abs copy_negate canonical next_plus next_minus " +
-            "normalize number_class is_finite is_infinite is_nan is_qnan is_snan is_normal is_signed is_zero"),
-        ("self, a, b, /",
-            "add:__add__ subtract:__sub__ multiply:__mul__ divide:__truediv__ remainder:__mod__ divide_int:__floordiv__ " +
-            "divmod:__divmod__ quantize compare max min copy_sign remainder_near same_quantum scaleb"),
+        (
+            "self, a, /",
+            "plus:__pos__ minus:__neg__ abs:__abs__ to_sci_string:__str__ copy_decimal:__copy__ sqrt exp ln log10 logb "
+                + "to_integral to_integral_value to_integral_exact to_eng_string copy_abs copy_negate canonical "
+                + "next_plus next_minus "
+                + "normalize number_class is_finite is_infinite is_nan is_qnan is_snan is_normal is_signed is_zero"
+        ),
+        (
+            "self, a, b, /",
+            "add:__add__ subtract:__sub__ multiply:__mul__ divide:__truediv__ remainder:__mod__ "
+                + "divide_int:__floordiv__ "
+                + "divmod:__divmod__ quantize compare max min copy_sign remainder_near same_quantum scaleb"
+        ),
         ("self, a, b, modulo=", "power:__pow__"),
         ("self, a, b, c, /", "fma"),
     ];
@@ -36,9 +52,13 @@ internal static class ContextMembers
         if (name == "rounding")
         {
             int rounding = DecimalContext.FindRounding(plain.String);
-            context.Rounding = rounding >= 0 ? (DecimalRounding)rounding : throw ProgramErrors.Type(
-                "valid values for rounding are:\n  [ROUND_CEILING, ROUND_FLOOR, ROUND_UP, ROUND_DOWN,\n" +
-                "   ROUND_HALF_UP, ROUND_HALF_DOWN, ROUND_HALF_EVEN,\n   ROUND_05UP]");
+            context.Rounding =
+                rounding >= 0
+                    ? (DecimalRounding)rounding
+                    : throw ProgramErrors.Type(
+                        "valid values for rounding are:\n  [ROUND_CEILING, ROUND_FLOOR, ROUND_UP, ROUND_DOWN,\n"
+                            + "   ROUND_HALF_UP, ROUND_HALF_DOWN, ROUND_HALF_EVEN,\n   ROUND_05UP]"
+                    );
             return;
         }
         if (name is "flags" or "traps")
@@ -68,8 +88,10 @@ internal static class ContextMembers
                 break;
             case "capitals" or "clamp":
                 if (plain.Bits != Get(context, name).Bits)
-                    throw new ProgramError(ErrorKind.NotImplementedError,
-                        $"{name} of a decimal context cannot be changed in Iridium");
+                    throw new ProgramError(
+                        ErrorKind.NotImplementedError,
+                        $"{name} of a decimal context cannot be changed in Iridium"
+                    );
                 break;
             default:
                 throw ProgramErrors.Type($"'{name}' is an invalid keyword argument for this function");
@@ -82,12 +104,21 @@ internal static class ContextMembers
         {
             {
                 "__new__",
-                "cls, prec=None, rounding=None, Emin=None, Emax=None, capitals=None, clamp=None, flags=None, traps=None", New
+                "cls, prec=None, rounding=None, Emin=None, Emax=None, capitals=None, clamp=None, flags=None, "
+                    + "traps=None",
+                New
             },
             { "__repr__", "self, /", (ref NativeCall call) => call.NewString(Self(ref call).Describe()) },
             { "create_decimal", "self, a='0', /", Create },
-            { "create_decimal_from_float", "self, f, /", (ref NativeCall call) =>
-                DecimalMembers.Charged(ref call, Self(ref call).Finish(DecimalObject.Of(call.Float(1)).Charge(call.Meter))) },
+            {
+                "create_decimal_from_float",
+                "self, f, /",
+                (ref NativeCall call) =>
+                    DecimalMembers.Charged(
+                        ref call,
+                        Self(ref call).Finish(DecimalObject.Of(call.Float(1)).Charge(call.Meter))
+                    )
+            },
             { "Etiny", "self, /", (ref NativeCall call) => Self(ref call).Emin - Self(ref call).Precision + 1 },
             { "Etop", "self, /", (ref NativeCall call) => Self(ref call).Emax - Self(ref call).Precision + 1 },
             { "__copy__", "self, /", (ref NativeCall call) => Self(ref call).Copy(call.Meter) },
@@ -97,11 +128,15 @@ internal static class ContextMembers
         };
         foreach (string name in Settings)
         {
-            table.Add(name, (ref NativeCall call) => Get(Self(ref call), name), (ref NativeCall call) =>
-            {
-                Set(Self(ref call), name, call[1]);
-                return Value.None;
-            });
+            table.Add(
+                name,
+                (ref NativeCall call) => Get(Self(ref call), name),
+                (ref NativeCall call) =>
+                {
+                    Set(Self(ref call), name, call[1]);
+                    return Value.None;
+                }
+            );
         }
         AddOperations(table);
         return table;
@@ -111,8 +146,8 @@ internal static class ContextMembers
     private static void AddOperations(MemberTable table)
     {
         foreach ((string parameters, string names) in Operations)
-            foreach (string[] name in names.Split(' ').Select(name => name.Split(':')))
-                table.Add(name[0], parameters, (ref NativeCall call) => Apply(ref call, name[^1]));
+        foreach (string[] name in names.Split(' ').Select(name => name.Split(':')))
+            table.Add(name[0], parameters, (ref NativeCall call) => Apply(ref call, name[^1]));
     }
 
     /// <summary>Runs a <c>Decimal</c> method with this context as the current one.</summary>
@@ -121,7 +156,8 @@ internal static class ContextMembers
         var method = (NativeFunction)DecimalMembers.Table.Members[name].Ref!;
         Value[] arguments = call.Meter.Scratch<Value>(method.Parameters.Count);
         for (int index = 1; index <= arguments.Length; index++)
-            arguments[index - 1] = index < call.Count && call.Has(index) ? DecimalMembers.Other(ref call, index) : Value.None;
+            arguments[index - 1] =
+                index < call.Count && call.Has(index) ? DecimalMembers.Other(ref call, index) : Value.None;
         var inner = new NativeCall(call.Machine, arguments, method);
         DecimalContext outer = DecimalMembers.Context(ref call);
         call.Meter.ArithmeticContext = Self(ref call);
@@ -138,8 +174,12 @@ internal static class ContextMembers
     private static Value Create(ref NativeCall call)
     {
         // Converting a float exactly and rounding it takes several microseconds, even for a short result.
-        if (PlainData.Unwrap(call[1]).IsFloat) call.Work(50);
-        return DecimalMembers.Charged(ref call, Self(ref call).Finish(DecimalMembers.Read(ref call, Self(ref call)).Charge(call.Meter)));
+        if (PlainData.Unwrap(call[1]).IsFloat)
+            call.Work(50);
+        return DecimalMembers.Charged(
+            ref call,
+            Self(ref call).Finish(DecimalMembers.Read(ref call, Self(ref call)).Charge(call.Meter))
+        );
     }
 
     private static DecimalContext Self(ref NativeCall call) => call.Object<DecimalContext>(0);
@@ -148,25 +188,28 @@ internal static class ContextMembers
     {
         DecimalContext context = DecimalModule.NewContext(call.Machine);
         for (int index = 0; index < Settings.Length; index++)
-            if (!call[index + 1].IsNone) Set(context, Settings[index], call[index + 1]);
+            if (!call[index + 1].IsNone)
+                Set(context, Settings[index], call[index + 1]);
         return context;
     }
 
-    private static Value Get(DecimalContext context, string name) => name switch
-    {
-        "prec" => context.Precision,
-        "rounding" => DecimalContext.RoundingNames[(int)context.Rounding],
-        "Emin" => context.Emin,
-        "Emax" => context.Emax,
-        "flags" => context.Flags,
-        "traps" => context.Traps,
-        "capitals" => context.IsLower ? 0 : 1,
-        _ => context.IsClamped ? 1 : 0,
-    };
+    private static Value Get(DecimalContext context, string name) =>
+        name switch
+        {
+            "prec" => context.Precision,
+            "rounding" => DecimalContext.RoundingNames[(int)context.Rounding],
+            "Emin" => context.Emin,
+            "Emax" => context.Emax,
+            "flags" => context.Flags,
+            "traps" => context.Traps,
+            "capitals" => context.IsLower ? 0 : 1,
+            _ => context.IsClamped ? 1 : 0,
+        };
 
     private static Value Clear(DictObject signals)
     {
-        foreach (string name in DecimalSignals.Names) DecimalContext.Set(signals, name, false);
+        foreach (string name in DecimalSignals.Names)
+            DecimalContext.Set(signals, name, false);
         return Value.None;
     }
 
@@ -178,7 +221,8 @@ internal static class ContextMembers
         foreach (string name in DecimalSignals.Names)
         {
             bool isSet = given.Ref is DictObject dict && DecimalContext.IsSet(dict, name);
-            foreach (Value item in items) isSet |= item.Ref == DecimalSignals.Types[name];
+            foreach (Value item in items)
+                isSet |= item.Ref == DecimalSignals.Types[name];
             DecimalContext.Set(signals, name, isSet);
         }
     }

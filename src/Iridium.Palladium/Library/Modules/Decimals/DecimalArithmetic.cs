@@ -11,18 +11,23 @@ internal static class DecimalArithmetic
     [ChargedByCaller("The operands, with DecimalObject.Charge.")]
     public static DecimalObject Add(DecimalContext context, DecimalObject left, DecimalObject right)
     {
-        if (SmallDecimals.Add(left, right, subtracts: false) is { } exact) return context.Finish(exact);
-        if (WideDecimals.Add(context, left, right) is { } wide) return wide;
-        if (FindSpecial(context, left, right) is { } special) return special;
+        if (SmallDecimals.Add(left, right, subtracts: false) is { } exact)
+            return context.Finish(exact);
+        if (WideDecimals.Add(context, left, right) is { } wide)
+            return wide;
+        if (FindSpecial(context, left, right) is { } special)
+            return special;
         if (!left.IsFinite || !right.IsFinite)
         {
             return !left.IsFinite && !right.IsFinite && left.IsNegative != right.IsNegative ? context.Invalid()
-                : left.IsFinite ? right : left;
+                : left.IsFinite ? right
+                : left;
         }
         long exponent = Math.Min(left.Exponent, right.Exponent);
         if (left.IsZero && right.IsZero)
         {
-            bool isNegative = left.IsNegative && right.IsNegative
+            bool isNegative =
+                left.IsNegative && right.IsNegative
                 || left.IsNegative != right.IsNegative && context.Rounding == DecimalRounding.Floor;
             return context.Finish(new DecimalObject(isNegative, 0, exponent));
         }
@@ -31,16 +36,27 @@ internal static class DecimalArithmetic
             // A zero contributes its exponent, as far as the precision allows.
             DecimalObject other = left.IsZero ? right : left;
             long lowest = Math.Max(exponent, other.Adjusted - context.Precision);
-            return context.Finish(lowest >= other.Exponent ? other
-                : new DecimalObject(other.IsNegative, other.Digits * PowersOfTen.Of(context.Meter, other.Exponent - lowest), lowest));
+            return context.Finish(
+                lowest >= other.Exponent
+                    ? other
+                    : new DecimalObject(
+                        other.IsNegative,
+                        other.Digits * PowersOfTen.Of(context.Meter, other.Exponent - lowest),
+                        lowest
+                    )
+            );
         }
         (DecimalObject high, DecimalObject low) = left.Exponent > right.Exponent ? (left, right) : (right, left);
         // An operand far below the last digit affects only the rounding.
         long limit =
-            high.Adjusted - context.Precision - 2 - Math.Max(
-            0, PowersOfTen.CountDigits(high.Digits) - context.Precision);
-        if (low.Adjusted < limit) low = new DecimalObject(low.IsNegative, 1, limit - 1);
-        BigInteger digits = high.Digits * PowersOfTen.Of(context.Meter, high.Exponent - Math.Min(high.Exponent, low.Exponent));
+            high.Adjusted
+            - context.Precision
+            - 2
+            - Math.Max(0, PowersOfTen.CountDigits(high.Digits) - context.Precision);
+        if (low.Adjusted < limit)
+            low = new DecimalObject(low.IsNegative, 1, limit - 1);
+        BigInteger digits =
+            high.Digits * PowersOfTen.Of(context.Meter, high.Exponent - Math.Min(high.Exponent, low.Exponent));
         BigInteger others = low.Digits * PowersOfTen.Of(Math.Max(0, low.Exponent - high.Exponent));
         BigInteger sum = (high.IsNegative ? -digits : digits) + (low.IsNegative ? -others : others);
         bool isBelow = sum.IsZero ? context.Rounding == DecimalRounding.Floor : sum.Sign < 0;
@@ -49,30 +65,42 @@ internal static class DecimalArithmetic
 
     [ChargedByCaller("The operands, with DecimalObject.Charge.")]
     public static DecimalObject Subtract(DecimalContext context, DecimalObject left, DecimalObject right) =>
-        SmallDecimals.Add(left, right, subtracts: true) is { } exact ? context.Finish(exact)
-        : Add(context, left, right.IsNan ? right : right.WithSign(!right.IsNegative));
+        SmallDecimals.Add(left, right, subtracts: true) is { } exact
+            ? context.Finish(exact)
+            : Add(context, left, right.IsNan ? right : right.WithSign(!right.IsNegative));
 
     [ChargedByCaller("The operands, with DecimalObject.Charge.")]
     public static DecimalObject Multiply(Meter meter, DecimalContext context, DecimalObject left, DecimalObject right)
     {
-        if (SmallDecimals.Multiply(left, right) is { } exact) return context.Finish(exact);
-        if (WideDecimals.Multiply(context, left, right) is { } wide) return wide;
-        if (FindSpecial(context, left, right) is { } special) return special;
+        if (SmallDecimals.Multiply(left, right) is { } exact)
+            return context.Finish(exact);
+        if (WideDecimals.Multiply(context, left, right) is { } wide)
+            return wide;
+        if (FindSpecial(context, left, right) is { } special)
+            return special;
         bool isNegative = left.IsNegative != right.IsNegative;
         if (!left.IsFinite || !right.IsFinite)
             return left.IsZero || right.IsZero
                 ? context.Invalid()
                 : new DecimalObject(isNegative, 0, 0, DecimalKind.Infinite);
-        return context.Finish(new DecimalObject(
-            isNegative, IntegerArithmetic.Multiply(meter, left.Digits, right.Digits), left.Exponent + right.Exponent));
+        return context.Finish(
+            new DecimalObject(
+                isNegative,
+                IntegerArithmetic.Multiply(meter, left.Digits, right.Digits),
+                left.Exponent + right.Exponent
+            )
+        );
     }
 
     [ChargedByCaller("The operands, with DecimalObject.Charge.")]
     public static DecimalObject Divide(Meter meter, DecimalContext context, DecimalObject left, DecimalObject right)
     {
-        if (SmallDecimals.Divide(left, right) is { } exact) return context.Finish(exact);
-        if (WideDecimals.Divide(context, left, right) is { } wide) return wide;
-        if (FindSpecial(context, left, right) is { } special) return special;
+        if (SmallDecimals.Divide(left, right) is { } exact)
+            return context.Finish(exact);
+        if (WideDecimals.Divide(context, left, right) is { } wide)
+            return wide;
+        if (FindSpecial(context, left, right) is { } special)
+            return special;
         bool isNegative = left.IsNegative != right.IsNegative;
         if (!left.IsFinite)
             return !right.IsFinite ? context.Invalid() : new DecimalObject(isNegative, 0, 0, DecimalKind.Infinite);
@@ -80,14 +108,16 @@ internal static class DecimalArithmetic
             return context.Finish(new DecimalObject(isNegative, 0, context.Emin - context.Precision + 1));
         if (right.IsZero)
         {
-            if (left.IsZero) return context.Invalid("DivisionUndefined");
+            if (left.IsZero)
+                return context.Invalid("DivisionUndefined");
             context.Signal("DivisionByZero");
             return new DecimalObject(isNegative, 0, 0, DecimalKind.Infinite);
         }
         long ideal = left.Exponent - right.Exponent;
-        if (left.IsZero) return context.Finish(new DecimalObject(isNegative, 0, ideal));
-        long shift = PowersOfTen.CountDigits(right.Digits) - PowersOfTen.CountDigits(left.Digits) + context.Precision
-            + 1;
+        if (left.IsZero)
+            return context.Finish(new DecimalObject(isNegative, 0, ideal));
+        long shift =
+            PowersOfTen.CountDigits(right.Digits) - PowersOfTen.CountDigits(left.Digits) + context.Precision + 1;
         PowersOfTen.Charge(meter, context.Precision);
         BigInteger above = shift > 0 ? left.Digits * PowersOfTen.Of(shift) : left.Digits;
         BigInteger below = shift < 0 ? right.Digits * PowersOfTen.Of(-shift) : right.Digits;
@@ -96,9 +126,11 @@ internal static class DecimalArithmetic
         if (!rest.IsZero)
         {
             // The extra digit is a sticky digit for everything that follows.
-            if (quotient % 5 == 0) quotient++;
+            if (quotient % 5 == 0)
+                quotient++;
         }
-        else (quotient, exponent) = Strip(quotient, exponent, ideal);
+        else
+            (quotient, exponent) = Strip(quotient, exponent, ideal);
         return context.Finish(new DecimalObject(isNegative, quotient, exponent));
     }
 
@@ -107,12 +139,16 @@ internal static class DecimalArithmetic
     public static (BigInteger Digits, long Exponent) Strip(BigInteger digits, long exponent, long max)
     {
         // Each trailing zero is also a factor of two. Removing a million zeros one at a time would take minutes.
-        long left = digits.IsZero ? 0 : (long)Int128.Min((long)BigInteger.TrailingZeroCount(digits), (Int128)max - exponent);
+        long left = digits.IsZero
+            ? 0
+            : (long)Int128.Min((long)BigInteger.TrailingZeroCount(digits), (Int128)max - exponent);
         for (long step = left; step > 0; step = Math.Min((step + 1) / 2, left))
         {
             BigInteger shorter = BigInteger.DivRem(digits, PowersOfTen.Of(step), out BigInteger rest);
-            if (rest.IsZero) (digits, exponent, left) = (shorter, exponent + step, left - step);
-            else left = step - 1;
+            if (rest.IsZero)
+                (digits, exponent, left) = (shorter, exponent + step, left - step);
+            else
+                left = step - 1;
         }
         return (digits, exponent);
     }
@@ -120,14 +156,23 @@ internal static class DecimalArithmetic
     /// <summary>Returns the integer quotient and the remainder, which has the sign of the dividend.</summary>
     [ChargedByCaller("The operands, with DecimalObject.Charge.")]
     public static (DecimalObject Quotient, DecimalObject Remainder) IntegerDivide(
-        Meter meter, DecimalContext context, DecimalObject left, DecimalObject right, bool wantsQuotient = true, bool wantsRest = true)
+        Meter meter,
+        DecimalContext context,
+        DecimalObject left,
+        DecimalObject right,
+        bool wantsQuotient = true,
+        bool wantsRest = true
+    )
     {
-        if (FindSpecial(context, left, right) is { } special) return (special, special);
+        if (FindSpecial(context, left, right) is { } special)
+            return (special, special);
         bool isNegative = left.IsNegative != right.IsNegative;
         if (!left.IsFinite)
         {
-            DecimalObject quotient = !right.IsFinite || !wantsQuotient ? context.Invalid()
-                : new DecimalObject(isNegative, 0, 0, DecimalKind.Infinite);
+            DecimalObject quotient =
+                !right.IsFinite || !wantsQuotient
+                    ? context.Invalid()
+                    : new DecimalObject(isNegative, 0, 0, DecimalKind.Infinite);
             return (quotient, wantsRest ? context.Invalid() : quotient);
         }
         if (right.IsZero)
@@ -141,7 +186,8 @@ internal static class DecimalArithmetic
             context.Signal("DivisionByZero");
             return (new DecimalObject(isNegative, 0, 0, DecimalKind.Infinite), none);
         }
-        if (!right.IsFinite) return (new DecimalObject(isNegative, 0, 0), context.Finish(left));
+        if (!right.IsFinite)
+            return (new DecimalObject(isNegative, 0, 0), context.Finish(left));
         long exponent = Math.Min(left.Exponent, right.Exponent);
         if (!left.IsZero && left.Adjusted - right.Adjusted > context.Precision)
         {
@@ -152,8 +198,10 @@ internal static class DecimalArithmetic
             return (new DecimalObject(isNegative, 0, 0), context.Finish(Rescale(left, exponent, context.Rounding)));
         PowersOfTen.Charge(meter, Math.Abs(left.Exponent - right.Exponent));
         (BigInteger whole, BigInteger rest) = IntegerArithmetic.Divide(
-            meter, left.Digits * PowersOfTen.Of(left.Exponent - exponent),
-                right.Digits * PowersOfTen.Of(right.Exponent - exponent));
+            meter,
+            left.Digits * PowersOfTen.Of(left.Exponent - exponent),
+            right.Digits * PowersOfTen.Of(right.Exponent - exponent)
+        );
         if (PowersOfTen.CountDigits(whole) > context.Precision)
         {
             DecimalObject impossible = context.Invalid("DivisionImpossible");
@@ -161,37 +209,53 @@ internal static class DecimalArithmetic
         }
         return (
             new DecimalObject(isNegative, whole, 0),
-            context.Finish(new DecimalObject(left.IsNegative, rest, exponent)));
+            context.Finish(new DecimalObject(left.IsNegative, rest, exponent))
+        );
     }
 
     /// <summary>Changes a number's exponent by rounding or by padding with zeros.</summary>
     [ChargedByCaller("The operand, and any zeros that are appended.")]
     public static DecimalObject Rescale(DecimalObject number, long exponent, DecimalRounding rounding)
     {
-        if ((SmallDecimals.Rescale(number, exponent, rounding) ?? WideDecimals.Rescale(number, exponent, rounding)) is { } fast) return fast;
-        if (number.IsZero) return new DecimalObject(number.IsNegative, 0, exponent);
+        if (
+            (SmallDecimals.Rescale(number, exponent, rounding) ?? WideDecimals.Rescale(number, exponent, rounding)) is
+            { } fast
+        )
+            return fast;
+        if (number.IsZero)
+            return new DecimalObject(number.IsNegative, 0, exponent);
         return exponent <= number.Exponent
             ? new DecimalObject(number.IsNegative, number.Digits * PowersOfTen.Of(number.Exponent - exponent), exponent)
             : new DecimalObject(
                 number.IsNegative,
                 DecimalContext.Round(number.Digits, exponent - number.Exponent, number.IsNegative, rounding, out _),
-                    exponent);
+                exponent
+            );
     }
 
     [ChargedByCaller("The operands, with DecimalObject.Charge.")]
     public static DecimalObject Quantize(
-        DecimalContext context, DecimalObject number, DecimalObject pattern, DecimalRounding rounding)
+        DecimalContext context,
+        DecimalObject number,
+        DecimalObject pattern,
+        DecimalRounding rounding
+    )
     {
-        if (FindSpecial(context, number, pattern) is { } special) return special;
+        if (FindSpecial(context, number, pattern) is { } special)
+            return special;
         if (!number.IsFinite || !pattern.IsFinite)
             return number.IsFinite == pattern.IsFinite ? number : context.Invalid();
         long exponent = pattern.Exponent;
-        if (exponent > context.Emax || exponent < context.Emin - context.Precision + 1) return context.Invalid();
-        if (!number.IsZero && number.Adjusted - exponent + 1 > context.Precision) return context.Invalid();
-        if (!number.IsZero) PowersOfTen.Charge(context.Meter, number.Exponent - exponent);
+        if (exponent > context.Emax || exponent < context.Emin - context.Precision + 1)
+            return context.Invalid();
+        if (!number.IsZero && number.Adjusted - exponent + 1 > context.Precision)
+            return context.Invalid();
+        if (!number.IsZero)
+            PowersOfTen.Charge(context.Meter, number.Exponent - exponent);
         DecimalObject result = Rescale(number, exponent, rounding);
         return result.DigitCount > context.Precision || result.Adjusted > context.Emax
-            ? context.Invalid() : Signaled(context, number, result);
+            ? context.Invalid()
+            : Signaled(context, number, result);
     }
 
     /// <summary>Signals any loss of digits from <see cref="Rescale"/> and returns its result.</summary>
@@ -205,12 +269,16 @@ internal static class DecimalArithmetic
 
     /// <summary>Returns the result if an operand is NaN; otherwise null.</summary>
     public static DecimalObject? FindSpecial(
-        DecimalContext context, [Bounded("The operands of one operation.")] params ReadOnlySpan<DecimalObject> numbers)
+        DecimalContext context,
+        [Bounded("The operands of one operation.")] params ReadOnlySpan<DecimalObject> numbers
+    )
     {
         foreach (DecimalObject number in numbers)
-            if (number.Kind == DecimalKind.SignalingNan) return context.Invalid();
+            if (number.Kind == DecimalKind.SignalingNan)
+                return context.Invalid();
         foreach (DecimalObject number in numbers)
-            if (number.IsNan) return number;
+            if (number.IsNan)
+                return number;
         return null;
     }
 }

@@ -32,9 +32,7 @@ internal sealed class DecimalContext : LibraryObject
     private DictObject? _traps;
 
     public DecimalContext()
-        : base(Type)
-    {
-    }
+        : base(Type) { }
 
     public DecimalContext(Meter meter)
         : base(Type)
@@ -48,7 +46,10 @@ internal sealed class DecimalContext : LibraryObject
         {
             _flags.TrySet(meter, DecimalSignals.Types[name], false);
             _traps.TrySet(
-                meter, DecimalSignals.Types[name], name is "InvalidOperation" or "DivisionByZero" or "Overflow");
+                meter,
+                DecimalSignals.Types[name],
+                name is "InvalidOperation" or "DivisionByZero" or "Overflow"
+            );
         }
     }
 
@@ -56,21 +57,51 @@ internal sealed class DecimalContext : LibraryObject
 
     public static string[] RoundingNames { get; } =
     [
-        "ROUND_HALF_EVEN", "ROUND_HALF_UP", "ROUND_HALF_DOWN", "ROUND_UP", "ROUND_DOWN", "ROUND_CEILING", "ROUND_FLOOR",
+        "ROUND_HALF_EVEN",
+        "ROUND_HALF_UP",
+        "ROUND_HALF_DOWN",
+        "ROUND_UP",
+        "ROUND_DOWN",
+        "ROUND_CEILING",
+        "ROUND_FLOOR",
         "ROUND_05UP",
     ];
 
-    public long Precision { get => _precision; set => _precision = value; }
+    public long Precision
+    {
+        get => _precision;
+        set => _precision = value;
+    }
 
-    public DecimalRounding Rounding { get => (DecimalRounding)_rounding; set => _rounding = (int)value; }
+    public DecimalRounding Rounding
+    {
+        get => (DecimalRounding)_rounding;
+        set => _rounding = (int)value;
+    }
 
-    public long Emin { get => _emin; set => _emin = value; }
+    public long Emin
+    {
+        get => _emin;
+        set => _emin = value;
+    }
 
-    public long Emax { get => _emax; set => _emax = value; }
+    public long Emax
+    {
+        get => _emax;
+        set => _emax = value;
+    }
 
-    public bool IsClamped { get => _isClamped; set => _isClamped = value; }
+    public bool IsClamped
+    {
+        get => _isClamped;
+        set => _isClamped = value;
+    }
 
-    public bool IsLower { get => _isLower; set => _isLower = value; }
+    public bool IsLower
+    {
+        get => _isLower;
+        set => _isLower = value;
+    }
 
     /// <summary>
     /// The meter of the program that owns the context. It is charged when the precision, rather than an operand,
@@ -86,7 +117,8 @@ internal sealed class DecimalContext : LibraryObject
 
     public override void VisitFields(IFieldVisitor fields)
     {
-        if (fields.IsReading) Meter = fields.Meter;
+        if (fields.IsReading)
+            Meter = fields.Meter;
         fields.Visit(ref _precision);
         fields.Visit(ref _rounding);
         fields.Visit(ref _emin);
@@ -101,8 +133,12 @@ internal sealed class DecimalContext : LibraryObject
     {
         var copy = new DecimalContext(meter)
         {
-            Precision = _precision, Rounding = Rounding, Emin = _emin, Emax = _emax, IsClamped = _isClamped,
-                IsLower = _isLower,
+            Precision = _precision,
+            Rounding = Rounding,
+            Emin = _emin,
+            Emax = _emax,
+            IsClamped = _isClamped,
+            IsLower = _isLower,
         };
         foreach (string name in DecimalSignals.Names)
         {
@@ -117,13 +153,16 @@ internal sealed class DecimalContext : LibraryObject
     public static int FindRounding(string? name) => Array.IndexOf(RoundingNames, name);
 
     public static bool IsSet(DictObject signals, string name) =>
-        IndexOf(signals, name) is >= 0 and int index && signals.ItemAt(index) is { IsNone: false } value && value.Bits != 0;
+        IndexOf(signals, name) is >= 0 and int index
+        && signals.ItemAt(index) is { IsNone: false } value
+        && value.Bits != 0;
 
     /// <summary>Sets or clears an existing signal.</summary>
     public static void Set(DictObject signals, string name, bool isSet)
     {
         int index = IndexOf(signals, name);
-        if (index >= 0) signals.ItemAt(index) = isSet;
+        if (index >= 0)
+            signals.ItemAt(index) = isSet;
     }
 
     /// <summary>Searches linearly, because each program hashes types differently and there are only a few.</summary>
@@ -134,7 +173,8 @@ internal sealed class DecimalContext : LibraryObject
     {
         const int maxEntries = 32;
         for (int index = 0; index < Math.Min(signals.End, maxEntries); index++)
-            if (signals.IsAt(index) && signals.KeyAt(index).Ref == signal) return index;
+            if (signals.IsAt(index) && signals.KeyAt(index).Ref == signal)
+                return index;
         return -1;
     }
 
@@ -144,7 +184,8 @@ internal sealed class DecimalContext : LibraryObject
     public void Signal(string signal, string? condition = null)
     {
         Set(Flags, signal, true);
-        if (IsSet(Traps, signal)) throw DecimalSignals.Error(signal, condition ?? signal);
+        if (IsSet(Traps, signal))
+            throw DecimalSignals.Error(signal, condition ?? signal);
     }
 
     /// <summary>Signals an invalid operation and returns NaN if it is not trapped.</summary>
@@ -158,15 +199,19 @@ internal sealed class DecimalContext : LibraryObject
     [ChargedByCaller("The operand, with DecimalObject.Charge.")]
     public DecimalObject Finish(DecimalObject number)
     {
-        if (!number.Class.IsBuiltIn) number = number.WithSign(number.IsNegative);
-        if (!number.IsFinite) return number;
+        if (!number.Class.IsBuiltIn)
+            number = number.WithSign(number.IsNegative);
+        if (!number.IsFinite)
+            return number;
         int digits = number.DigitCount;
         long adjusted = number.Exponent + digits - 1;
-        if (digits <= _precision && adjusted <= _emax && adjusted >= _emin) return number;
+        if (digits <= _precision && adjusted <= _emax && adjusted >= _emin)
+            return number;
         if (number.IsZero)
         {
             long exponent = Math.Clamp(number.Exponent, _emin - _precision + 1, _emax);
-            if (exponent != number.Exponent) Signal("Clamped");
+            if (exponent != number.Exponent)
+                Signal("Clamped");
             return exponent == number.Exponent ? number : new DecimalObject(number.IsNegative, 0, exponent);
         }
         long dropped = Math.Max(digits - _precision, _emin - _precision + 1 - number.Exponent);
@@ -180,15 +225,20 @@ internal sealed class DecimalContext : LibraryObject
             }
             number = new DecimalObject(number.IsNegative, rounded, number.Exponent + dropped);
             SignalRounding(isExact);
-            if (adjusted < _emin && !isExact) Signal("Underflow");
-            if (number.IsZero) Signal("Clamped");
+            if (adjusted < _emin && !isExact)
+                Signal("Underflow");
+            if (number.IsZero)
+                Signal("Clamped");
         }
-        if (adjusted < _emin) Signal("Subnormal");
-        if (number.Adjusted <= _emax) return number;
+        if (adjusted < _emin)
+            Signal("Subnormal");
+        if (number.Adjusted <= _emax)
+            return number;
         Signal("Overflow");
         SignalRounding(isExact: false);
         bool roundsTowardZero = Round(19, 1, number.IsNegative, Rounding, out _).IsOne;
-        return roundsTowardZero ? Largest(number.IsNegative)
+        return roundsTowardZero
+            ? Largest(number.IsNegative)
             : new DecimalObject(number.IsNegative, 0, 0, DecimalKind.Infinite);
     }
 
@@ -201,23 +251,35 @@ internal sealed class DecimalContext : LibraryObject
     public void SignalRounding(bool isExact)
     {
         // Nearly every rounding finds its flags already set.
-        if (!isExact && !IsQuietlySet(DecimalSignals.Inexact)) Signal("Inexact");
-        if (!IsQuietlySet(DecimalSignals.Rounded)) Signal("Rounded");
+        if (!isExact && !IsQuietlySet(DecimalSignals.Inexact))
+            Signal("Inexact");
+        if (!IsQuietlySet(DecimalSignals.Rounded))
+            Signal("Rounded");
 
-        bool IsQuietlySet(ClassObject signal) => IndexOf(Flags, signal) is >= 0 and var flag && Flags.ItemAt(flag) is { IsBoolean: true, Bits: 1 }
-            && IndexOf(Traps, signal) is >= 0 and var trap && Traps.ItemAt(trap).Bits == 0;
+        bool IsQuietlySet(ClassObject signal) =>
+            IndexOf(Flags, signal) is >= 0 and var flag
+            && Flags.ItemAt(flag) is { IsBoolean: true, Bits: 1 }
+            && IndexOf(Traps, signal) is >= 0 and var trap
+            && Traps.ItemAt(trap).Bits == 0;
     }
 
     /// <summary>Drops the last digits of a number.</summary>
     [ChargedByCaller("The digits, with PowersOfTen.Charge.")]
     public static BigInteger Round(
-        BigInteger digits, long dropped, bool isNegative, DecimalRounding rounding, out bool isExact)
+        BigInteger digits,
+        long dropped,
+        bool isNegative,
+        DecimalRounding rounding,
+        out bool isExact
+    )
     {
-        if (dropped > PowersOfTen.CountDigits(digits) + 1) dropped = PowersOfTen.CountDigits(digits) + 1;
+        if (dropped > PowersOfTen.CountDigits(digits) + 1)
+            dropped = PowersOfTen.CountDigits(digits) + 1;
         BigInteger unit = PowersOfTen.Of(dropped);
         BigInteger kept = BigInteger.DivRem(digits, unit, out BigInteger rest);
         isExact = rest.IsZero;
-        if (isExact) return kept;
+        if (isExact)
+            return kept;
         return RoundsUp(rounding, (2 * rest).CompareTo(unit), (int)(kept % 10), isNegative) ? kept + 1 : kept;
     }
 
@@ -226,23 +288,24 @@ internal sealed class DecimalContext : LibraryObject
     /// <param name="half">How the dropped digits compare with half a unit.</param>
     /// <param name="lastDigit">The last digit that is kept.</param>
     /// <param name="isNegative">The sign of the number.</param>
-    public static bool RoundsUp(DecimalRounding rounding, int half, int lastDigit, bool isNegative) => rounding switch
-    {
-        DecimalRounding.HalfEven => half > 0 || half == 0 && lastDigit % 2 == 1,
-        DecimalRounding.HalfUp => half >= 0,
-        DecimalRounding.HalfDown => half > 0,
-        DecimalRounding.Up => true,
-        DecimalRounding.Down => false,
-        DecimalRounding.Ceiling => !isNegative,
-        DecimalRounding.Floor => isNegative,
-        _ => lastDigit % 5 == 0,
-    };
+    public static bool RoundsUp(DecimalRounding rounding, int half, int lastDigit, bool isNegative) =>
+        rounding switch
+        {
+            DecimalRounding.HalfEven => half > 0 || half == 0 && lastDigit % 2 == 1,
+            DecimalRounding.HalfUp => half >= 0,
+            DecimalRounding.HalfDown => half > 0,
+            DecimalRounding.Up => true,
+            DecimalRounding.Down => false,
+            DecimalRounding.Ceiling => !isNegative,
+            DecimalRounding.Floor => isNegative,
+            _ => lastDigit % 5 == 0,
+        };
 
     public string Describe()
     {
         string flags = string.Join(", ", DecimalSignals.Names.Where(name => IsSet(Flags, name)));
         string traps = string.Join(", ", DecimalSignals.Names.Where(name => IsSet(Traps, name)));
-        return $"Context(prec={_precision}, rounding={RoundingNames[_rounding]}, Emin={_emin}, Emax={_emax}, " +
-            $"capitals={(_isLower ? 0 : 1)}, clamp={(_isClamped ? 1 : 0)}, flags=[{flags}], traps=[{traps}])";
+        return $"Context(prec={_precision}, rounding={RoundingNames[_rounding]}, Emin={_emin}, Emax={_emax}, "
+            + $"capitals={(_isLower ? 0 : 1)}, clamp={(_isClamped ? 1 : 0)}, flags=[{flags}], traps=[{traps}])";
     }
 }

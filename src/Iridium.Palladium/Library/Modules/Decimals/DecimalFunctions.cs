@@ -14,10 +14,14 @@ internal static class DecimalFunctions
     [ChargedByCaller("The operand, with DecimalObject.Charge.")]
     public static DecimalObject Sqrt(Meter meter, DecimalContext context, DecimalObject number)
     {
-        if (DecimalArithmetic.FindSpecial(context, number) is { } special) return special;
-        if (number.IsZero) return context.Finish(new DecimalObject(number.IsNegative, 0, number.Exponent >> 1));
-        if (number.IsNegative) return context.Invalid();
-        if (!number.IsFinite) return number;
+        if (DecimalArithmetic.FindSpecial(context, number) is { } special)
+            return special;
+        if (number.IsZero)
+            return context.Finish(new DecimalObject(number.IsNegative, 0, number.Exponent >> 1));
+        if (number.IsNegative)
+            return context.Invalid();
+        if (!number.IsFinite)
+            return number;
         long precision = ChargePrecision(meter, context.Precision);
         long ideal = number.Exponent >> 1;
         long exponent = ideal - precision - 1;
@@ -26,22 +30,31 @@ internal static class DecimalFunctions
         BigInteger root = Mathematics.IntegerFunctions.Root(scaled);
         if (root * root != scaled)
         {
-            if (root % 5 == 0) root++;
+            if (root % 5 == 0)
+                root++;
         }
-        else (root, exponent) = DecimalArithmetic.Strip(root, exponent, ideal);
+        else
+            (root, exponent) = DecimalArithmetic.Strip(root, exponent, ideal);
         return FinishHalfEven(context, new DecimalObject(false, root, exponent));
     }
 
     [ChargedByCaller("The operand, with DecimalObject.Charge.")]
     public static DecimalObject Exp(Meter meter, DecimalContext context, DecimalObject number)
     {
-        if (DecimalArithmetic.FindSpecial(context, number) is { } special) return special;
-        if (!number.IsFinite) return number.IsNegative ? new DecimalObject(false, 0, 0) : number;
-        if (number.IsZero) return new DecimalObject(false, 1, 0);
+        if (DecimalArithmetic.FindSpecial(context, number) is { } special)
+            return special;
+        if (!number.IsFinite)
+            return number.IsNegative ? new DecimalObject(false, 0, 0) : number;
+        if (number.IsZero)
+            return new DecimalObject(false, 1, 0);
         if (number.Adjusted > 7)
         {
-            return FinishHalfEven(context, number.IsNegative ? new DecimalObject(false, 1, -10 * DecimalContext.MaxExponent)
-                : new DecimalObject(false, 1, 10 * DecimalContext.MaxExponent));
+            return FinishHalfEven(
+                context,
+                number.IsNegative
+                    ? new DecimalObject(false, 1, -10 * DecimalContext.MaxExponent)
+                    : new DecimalObject(false, 1, 10 * DecimalContext.MaxExponent)
+            );
         }
         int places = (int)ChargeSeries(meter, context.Precision) + Guard;
         return FinishHalfEven(context, ExpFixed(ToFixed(number, places + 10), places + 10, places));
@@ -50,8 +63,10 @@ internal static class DecimalFunctions
     [ChargedByCaller("The operand, with DecimalObject.Charge.")]
     public static DecimalObject Ln(Meter meter, DecimalContext context, DecimalObject number)
     {
-        if (FindLogarithm(context, number) is { } special) return special;
-        if (DecimalObject.Compare(number, new DecimalObject(false, 1, 0)) == 0) return new DecimalObject(false, 0, 0);
+        if (FindLogarithm(context, number) is { } special)
+            return special;
+        if (DecimalObject.Compare(number, new DecimalObject(false, 1, 0)) == 0)
+            return new DecimalObject(false, 0, 0);
         int places = LogarithmPlaces(meter, context, number);
         return FinishHalfEven(context, FromFixed(LnFixed(number, places), places));
     }
@@ -59,9 +74,11 @@ internal static class DecimalFunctions
     [ChargedByCaller("The operand, with DecimalObject.Charge.")]
     public static DecimalObject Log10(Meter meter, DecimalContext context, DecimalObject number)
     {
-        if (FindLogarithm(context, number) is { } special) return special;
+        if (FindLogarithm(context, number) is { } special)
+            return special;
         (BigInteger digits, long exponent) = DecimalArithmetic.Strip(number.Digits, number.Exponent, long.MaxValue);
-        if (digits.IsOne) return context.Finish(new DecimalObject(exponent < 0, Math.Abs(exponent), 0));
+        if (digits.IsOne)
+            return context.Finish(new DecimalObject(exponent < 0, Math.Abs(exponent), 0));
         int places = LogarithmPlaces(meter, context, number);
         BigInteger result =
             LnFixed(number, places) * PowersOfTen.Of(places) / LnFixed(new DecimalObject(false, 10, 0), places);
@@ -71,33 +88,41 @@ internal static class DecimalFunctions
     [ChargedByCaller("The operands, with DecimalObject.Charge.")]
     public static DecimalObject Power(Meter meter, DecimalContext context, DecimalObject number, DecimalObject exponent)
     {
-        if (DecimalArithmetic.FindSpecial(context, number, exponent) is { } special) return special;
-        if (exponent.IsZero) return number.IsZero ? context.Invalid() : new DecimalObject(false, 1, 0);
-        bool isInteger = exponent.IsFinite
+        if (DecimalArithmetic.FindSpecial(context, number, exponent) is { } special)
+            return special;
+        if (exponent.IsZero)
+            return number.IsZero ? context.Invalid() : new DecimalObject(false, 1, 0);
+        bool isInteger =
+            exponent.IsFinite
             && (exponent.Exponent >= 0 || DecimalArithmetic.Strip(exponent.Digits, exponent.Exponent, 0).Exponent == 0);
-        BigInteger whole = !isInteger || exponent.Adjusted > 18 ? 0
+        BigInteger whole =
+            !isInteger || exponent.Adjusted > 18 ? 0
             : exponent.Exponent >= 0 ? exponent.Digits * PowersOfTen.Of(exponent.Exponent)
             : exponent.Digits / PowersOfTen.Of(meter, -exponent.Exponent);
         bool isNegative = number.IsNegative && isInteger && !whole.IsEven;
-        if (number.IsNegative && !isInteger && !number.IsZero) return context.Invalid();
+        if (number.IsNegative && !isInteger && !number.IsZero)
+            return context.Invalid();
         if (number.IsZero || !number.IsFinite)
         {
-            return number.IsZero != exponent.IsNegative ? new DecimalObject(isNegative, 0, 0)
+            return number.IsZero != exponent.IsNegative
+                ? new DecimalObject(isNegative, 0, 0)
                 : new DecimalObject(isNegative, 0, 0, DecimalKind.Infinite);
         }
         DecimalObject size = number.WithSign(false);
         int order = DecimalObject.Compare(size, new DecimalObject(false, 1, 0));
         if (!exponent.IsFinite)
-            return order == 0
-                ? new DecimalObject(false, 1, 0) : order > 0 != exponent.IsNegative ? exponent.WithSign(false)
+            return order == 0 ? new DecimalObject(false, 1, 0)
+                : order > 0 != exponent.IsNegative ? exponent.WithSign(false)
                 : new DecimalObject(false, 0, 0);
         if (isInteger && (order == 0 && size.Exponent == 0 || exponent.Adjusted < 6))
             return PowerOfInteger(meter, context, number, (int)(whole % 1_000_000), exponent.IsNegative);
         int places = (int)ChargeSeries(meter, context.Precision) + Guard;
         int more = places + (int)Math.Clamp(exponent.Adjusted, 0, 30) + 10;
         BigInteger product = LnFixed(size, more) * (exponent.IsNegative ? -exponent.Digits : exponent.Digits);
-        product = exponent.Exponent >= 0 ? product * PowersOfTen.Of(Math.Min(exponent.Exponent, 40))
-            : product / PowersOfTen.Of(meter, -exponent.Exponent);
+        product =
+            exponent.Exponent >= 0
+                ? product * PowersOfTen.Of(Math.Min(exponent.Exponent, 40))
+                : product / PowersOfTen.Of(meter, -exponent.Exponent);
         if (BigInteger.Abs(product) > PowersOfTen.Of(more + 8))
             return context.Finish(new DecimalObject(isNegative, 1, product.Sign * 10 * DecimalContext.MaxExponent));
         // Without the last guard digits, so that an exact result such as 4 ** 0.5 is not rounded down from just below.
@@ -112,31 +137,50 @@ internal static class DecimalFunctions
     /// </summary>
     [ChargedByCaller("The operands, with DecimalObject.Charge.")]
     private static DecimalObject PowerOfInteger(
-        Meter meter, DecimalContext context, DecimalObject number, int exponent, bool isInverse)
+        Meter meter,
+        DecimalContext context,
+        DecimalObject number,
+        int exponent,
+        bool isInverse
+    )
     {
         const int maxExactDigits = 300;
-        if (!isInverse && number.SmallDigits > 0 && (long)number.DigitCount * exponent <= maxExactDigits
-            && Math.Abs(number.Exponent) <= DecimalObject.MaxExponent)
+        if (
+            !isInverse
+            && number.SmallDigits > 0
+            && (long)number.DigitCount * exponent <= maxExactDigits
+            && Math.Abs(number.Exponent) <= DecimalObject.MaxExponent
+        )
         {
             meter.Work(8);
-            return context.Finish(new DecimalObject(
-                number.IsNegative && exponent % 2 == 1, IntegerArithmetic.Power(meter, number.SmallDigits, exponent), number.Exponent * exponent));
+            return context.Finish(
+                new DecimalObject(
+                    number.IsNegative && exponent % 2 == 1,
+                    IntegerArithmetic.Power(meter, number.SmallDigits, exponent),
+                    number.Exponent * exponent
+                )
+            );
         }
         var work = new DecimalContext(meter)
         {
-            Precision = ChargePrecision(meter, context.Precision)
-                + Guard, Emin = -10 * DecimalContext.MaxExponent, Emax = 10 * DecimalContext.MaxExponent,
+            Precision = ChargePrecision(meter, context.Precision) + Guard,
+            Emin = -10 * DecimalContext.MaxExponent,
+            Emax = 10 * DecimalContext.MaxExponent,
         };
         foreach (string name in DecimalSignals.Names)
             DecimalContext.Set(work.Traps, name, false);
         var result = new DecimalObject(false, 1, 0);
         for (DecimalObject power = number; exponent > 0; exponent >>= 1)
         {
-            if ((exponent & 1) != 0) result = DecimalArithmetic.Multiply(meter, work, result, power);
-            if (exponent > 1) power = DecimalArithmetic.Multiply(meter, work, power, power);
+            if ((exponent & 1) != 0)
+                result = DecimalArithmetic.Multiply(meter, work, result, power);
+            if (exponent > 1)
+                power = DecimalArithmetic.Multiply(meter, work, power, power);
         }
-        if (!result.IsFinite) result = new DecimalObject(result.IsNegative, 1, work.Emax);
-        if (isInverse) return DecimalArithmetic.Divide(meter, context, new DecimalObject(false, 1, 0), result);
+        if (!result.IsFinite)
+            result = new DecimalObject(result.IsNegative, 1, work.Emax);
+        if (isInverse)
+            return DecimalArithmetic.Divide(meter, context, new DecimalObject(false, 1, 0), result);
         return context.Finish(result);
     }
 
@@ -158,12 +202,15 @@ internal static class DecimalFunctions
     /// <summary>The work grows faster than the square of the digits.</summary>
     private static long ChargePrecision(Meter meter, long precision)
     {
-        if (precision > 20_000) throw ProgramErrors.Memory();
+        if (precision > 20_000)
+            throw ProgramErrors.Memory();
         meter.Work(1000 + 40 * precision + precision * precision / 50 * (1 + precision / 500));
         return precision;
     }
 
-    /// <summary>A logarithm or exponential sums a few terms for each digit, and each term is a multiplication and a division.</summary>
+    /// <summary>
+    /// A logarithm or exponential sums a few terms for each digit, and each term is a multiplication and a division.
+    /// </summary>
     private static long ChargeSeries(Meter meter, long precision)
     {
         meter.Work(ChargePrecision(meter, precision) * precision / 2 * (1000 + precision) / 1000);
@@ -172,9 +219,12 @@ internal static class DecimalFunctions
 
     private static DecimalObject? FindLogarithm(DecimalContext context, DecimalObject number)
     {
-        if (DecimalArithmetic.FindSpecial(context, number) is { } special) return special;
-        if (number.IsZero) return new DecimalObject(true, 0, 0, DecimalKind.Infinite);
-        if (number.IsNegative) return context.Invalid();
+        if (DecimalArithmetic.FindSpecial(context, number) is { } special)
+            return special;
+        if (number.IsZero)
+            return new DecimalObject(true, 0, 0, DecimalKind.Infinite);
+        if (number.IsNegative)
+            return context.Invalid();
         return number.IsFinite ? null : number;
     }
 
@@ -183,15 +233,19 @@ internal static class DecimalFunctions
     private static int LogarithmPlaces(Meter meter, DecimalContext context, DecimalObject number)
     {
         int places = (int)ChargeSeries(meter, context.Precision) + Guard;
-        return number.Adjusted is 0 or -1 ? (int)ChargeSeries(meter, places + PowersOfTen.CountDigits(number.Digits)) : places;
+        return number.Adjusted is 0 or -1
+            ? (int)ChargeSeries(meter, places + PowersOfTen.CountDigits(number.Digits))
+            : places;
     }
 
     [ChargedByCaller("The operand and the places.")]
     private static BigInteger ToFixed(DecimalObject number, int places)
     {
         long shift = number.Exponent + places;
-        BigInteger digits = shift >= 0 ? number.Digits * PowersOfTen.Of(shift)
-            : -shift > PowersOfTen.CountDigits(number.Digits) ? 0 : number.Digits / PowersOfTen.Of(-shift);
+        BigInteger digits =
+            shift >= 0 ? number.Digits * PowersOfTen.Of(shift)
+            : -shift > PowersOfTen.CountDigits(number.Digits) ? 0
+            : number.Digits / PowersOfTen.Of(-shift);
         return number.IsNegative ? -digits : digits;
     }
 
@@ -218,9 +272,13 @@ internal static class DecimalFunctions
             term = term * rest / one / index;
             sum += term;
         }
-        for (int index = 0; index < Halvings; index++) sum = sum * sum / one;
+        for (int index = 0; index < Halvings; index++)
+            sum = sum * sum / one;
         return new DecimalObject(
-            false, sum / PowersOfTen.Of(Math.Max(0, places - digits)), (long)power - Math.Min(places, digits));
+            false,
+            sum / PowersOfTen.Of(Math.Max(0, places - digits)),
+            (long)power - Math.Min(places, digits)
+        );
     }
 
     /// <summary>
@@ -242,7 +300,8 @@ internal static class DecimalFunctions
             halves++;
         }
         BigInteger result = LogarithmNearOne(part, one) + halves * LogarithmNearOne(2 * one, one);
-        if (power != 0) result += power * (LogarithmNearOne(10 * one >> 3, one) + 3 * LogarithmNearOne(2 * one, one));
+        if (power != 0)
+            result += power * (LogarithmNearOne(10 * one >> 3, one) + 3 * LogarithmNearOne(2 * one, one));
         return result / PowersOfTen.Of(10);
     }
 

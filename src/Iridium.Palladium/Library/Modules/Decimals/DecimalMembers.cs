@@ -8,7 +8,11 @@ namespace Iridium.Palladium.Library.Modules.Decimals;
 internal static class DecimalMembers
 {
     private delegate DecimalObject Operation(
-        Meter meter, DecimalContext context, DecimalObject left, DecimalObject right);
+        Meter meter,
+        DecimalContext context,
+        DecimalObject left,
+        DecimalObject right
+    );
 
     private delegate DecimalObject Function(Meter meter, DecimalContext context, DecimalObject number);
 
@@ -19,25 +23,58 @@ internal static class DecimalMembers
         var table = new MemberTable
         {
             { "__new__", "cls, value='0', context=None", New },
-            { "__repr__", "self, /", (ref NativeCall call) =>
-                call.Meter.Interpolate($"Decimal('{DecimalText.Of(call.Meter, ChargedSelf(ref call))}')") },
-            { "__str__", "self, /", (ref NativeCall call) => call.NewString(DecimalText.Of(call.Meter, ChargedSelf(ref call))) },
-            { "__format__", "self, format_spec, /", (ref NativeCall call) =>
-                DecimalText.Format(call.Meter, Context(ref call), ChargedSelf(ref call), call.String(1)) },
-            { "to_eng_string", "self, context=None", (ref NativeCall call) =>
-                call.NewString(DecimalText.Of(call.Meter, ChargedSelf(ref call), true)) },
+            {
+                "__repr__",
+                "self, /",
+                (ref NativeCall call) =>
+                    call.Meter.Interpolate($"Decimal('{DecimalText.Of(call.Meter, ChargedSelf(ref call))}')")
+            },
+            {
+                "__str__",
+                "self, /",
+                (ref NativeCall call) => call.NewString(DecimalText.Of(call.Meter, ChargedSelf(ref call)))
+            },
+            {
+                "__format__",
+                "self, format_spec, /",
+                (ref NativeCall call) =>
+                    DecimalText.Format(call.Meter, Context(ref call), ChargedSelf(ref call), call.String(1))
+            },
+            {
+                "to_eng_string",
+                "self, context=None",
+                (ref NativeCall call) => call.NewString(DecimalText.Of(call.Meter, ChargedSelf(ref call), true))
+            },
             { "__bool__", "self, /", (ref NativeCall call) => !ChargedSelf(ref call).IsZero },
-            { "__int__", "self, /", (ref NativeCall call) => ToInteger(ChargedExpansion(ref call), DecimalRounding.Down) },
-            { "__trunc__", "self, /", (ref NativeCall call) => ToInteger(ChargedExpansion(ref call), DecimalRounding.Down) },
-            { "__floor__", "self, /", (ref NativeCall call) => ToInteger(ChargedExpansion(ref call), DecimalRounding.Floor) },
-            { "__ceil__", "self, /", (ref NativeCall call) => ToInteger(ChargedExpansion(ref call), DecimalRounding.Ceiling) },
+            {
+                "__int__",
+                "self, /",
+                (ref NativeCall call) => ToInteger(ChargedExpansion(ref call), DecimalRounding.Down)
+            },
+            {
+                "__trunc__",
+                "self, /",
+                (ref NativeCall call) => ToInteger(ChargedExpansion(ref call), DecimalRounding.Down)
+            },
+            {
+                "__floor__",
+                "self, /",
+                (ref NativeCall call) => ToInteger(ChargedExpansion(ref call), DecimalRounding.Floor)
+            },
+            {
+                "__ceil__",
+                "self, /",
+                (ref NativeCall call) => ToInteger(ChargedExpansion(ref call), DecimalRounding.Ceiling)
+            },
             { "__round__", "self, n=None, /", Round },
             { "__float__", "self, /", (ref NativeCall call) => ToFloat(call.Meter, ChargedSelf(ref call)) },
-            { "__complex__", "self, /", (ref NativeCall call) =>
-                new ComplexObject(ToFloat(call.Meter, ChargedSelf(ref call))) },
+            {
+                "__complex__",
+                "self, /",
+                (ref NativeCall call) => new ComplexObject(ToFloat(call.Meter, ChargedSelf(ref call)))
+            },
             { "__neg__", "self, /", Of((_, context, number) => Signed(context, number, !number.IsNegative)) },
-            { "__pos__", "self, /",
-                Of((_, context, number) => Signed(context, number, number.IsNegative)) },
+            { "__pos__", "self, /", Of((_, context, number) => Signed(context, number, number.IsNegative)) },
             { "__abs__", "self, /", Of((_, context, number) => context.Finish(number.WithSign(false))) },
             { "__divmod__", "self, other, /", (ref NativeCall call) => DivMod(ref call, false) },
             { "__rdivmod__", "self, other, /", (ref NativeCall call) => DivMod(ref call, true) },
@@ -57,25 +94,63 @@ internal static class DecimalMembers
             { "next_minus", "self, context=None", Of((_, context, number) => Next(context, number, true)) },
             { "as_tuple", "self, /", (ref NativeCall call) => DecimalTuple.Of(call.Meter, ChargedSelf(ref call)) },
             { "as_integer_ratio", "self, /", Ratio },
-            { "adjusted", "self, /", (ref NativeCall call) => ChargedSelf(ref call).IsFinite ? ChargedSelf(ref call).Adjusted : 0 },
-            { "compare", "self, other, context=None", Between((_, context, left, right) =>
-                DecimalArithmetic.FindSpecial(context, left, right)
-                ?? new DecimalObject(
-                    DecimalObject.Compare(left, right) < 0, Math.Abs(DecimalObject.Compare(left, right)), 0)) },
-            { "max", "self, other, context=None",
-                Between((_, context, left, right) => Choose(context, left, right, 1)) },
-            { "min", "self, other, context=None",
-                Between((_, context, left, right) => Choose(context, left, right, -1)) },
+            {
+                "adjusted",
+                "self, /",
+                (ref NativeCall call) => ChargedSelf(ref call).IsFinite ? ChargedSelf(ref call).Adjusted : 0
+            },
+            {
+                "compare",
+                "self, other, context=None",
+                Between(
+                    (_, context, left, right) =>
+                        DecimalArithmetic.FindSpecial(context, left, right)
+                        ?? new DecimalObject(
+                            DecimalObject.Compare(left, right) < 0,
+                            Math.Abs(DecimalObject.Compare(left, right)),
+                            0
+                        )
+                )
+            },
+            {
+                "max",
+                "self, other, context=None",
+                Between((_, context, left, right) => Choose(context, left, right, 1))
+            },
+            {
+                "min",
+                "self, other, context=None",
+                Between((_, context, left, right) => Choose(context, left, right, -1))
+            },
             { "remainder_near", "self, other, context=None", Between(RemainderNear) },
             { "scaleb", "self, other, context=None", Between(Scale) },
-            { "same_quantum", "self, other, context=None", (ref NativeCall call) =>
-                Other(ref call, 1) is { } other && (ChargedSelf(ref call).IsFinite && other.IsFinite
-                    ? other.Exponent == ChargedSelf(ref call).Exponent : other.Kind == ChargedSelf(ref call).Kind) },
-            { "fma", "self, other, third, context=None", (ref NativeCall call) => Charged(ref call, MultiplyAndAdd(ref call)) },
+            {
+                "same_quantum",
+                "self, other, context=None",
+                (ref NativeCall call) =>
+                    Other(ref call, 1) is { } other
+                    && (
+                        ChargedSelf(ref call).IsFinite && other.IsFinite
+                            ? other.Exponent == ChargedSelf(ref call).Exponent
+                            : other.Kind == ChargedSelf(ref call).Kind
+                    )
+            },
+            {
+                "fma",
+                "self, other, third, context=None",
+                (ref NativeCall call) => Charged(ref call, MultiplyAndAdd(ref call))
+            },
             { "copy_abs", "self, /", (ref NativeCall call) => ChargedSelf(ref call).WithSign(false) },
-            { "copy_negate", "self, /", (ref NativeCall call) => ChargedSelf(ref call).WithSign(!ChargedSelf(ref call).IsNegative) },
-            { "copy_sign", "self, other, context=None",
-                Between((_, _, left, right) => left.WithSign(right.IsNegative)) },
+            {
+                "copy_negate",
+                "self, /",
+                (ref NativeCall call) => ChargedSelf(ref call).WithSign(!ChargedSelf(ref call).IsNegative)
+            },
+            {
+                "copy_sign",
+                "self, other, context=None",
+                Between((_, _, left, right) => left.WithSign(right.IsNegative))
+            },
             { "conjugate", "self, /", (ref NativeCall call) => call[0] },
             { "canonical", "self, /", (ref NativeCall call) => call[0] },
             { "real", (ref NativeCall call) => call[0] },
@@ -87,11 +162,18 @@ internal static class DecimalMembers
             { "is_finite", "self, /", (ref NativeCall call) => ChargedSelf(ref call).IsFinite },
             { "is_zero", "self, /", (ref NativeCall call) => ChargedSelf(ref call).IsZero },
             { "is_signed", "self, /", (ref NativeCall call) => ChargedSelf(ref call).IsNegative },
-            { "is_normal", "self, context=None", (ref NativeCall call) =>
-                ChargedSelf(ref call) is { IsFinite: true, IsZero: false } number
-                && number.Adjusted >= Context(ref call).Emin },
-            { "number_class", "self, context=None", (ref NativeCall call) =>
-                ClassOf(Context(ref call), ChargedSelf(ref call)) },
+            {
+                "is_normal",
+                "self, context=None",
+                (ref NativeCall call) =>
+                    ChargedSelf(ref call) is { IsFinite: true, IsZero: false } number
+                    && number.Adjusted >= Context(ref call).Emin
+            },
+            {
+                "number_class",
+                "self, context=None",
+                (ref NativeCall call) => ClassOf(Context(ref call), ChargedSelf(ref call))
+            },
             { "__copy__", "self, /", (ref NativeCall call) => call[0] },
             { "__deepcopy__", "self, memo, /", (ref NativeCall call) => call[0] },
         };
@@ -100,32 +182,41 @@ internal static class DecimalMembers
         AddOperator(table, "mul", DecimalArithmetic.Multiply);
         AddOperator(table, "truediv", DecimalArithmetic.Divide);
         AddOperator(table, "floordiv", (meter, context, left, right) =>
-            DecimalArithmetic.IntegerDivide(meter, context, left, right, wantsRest: false).Quotient);
+            DecimalArithmetic.IntegerDivide(meter, context, left, right, wantsRest: false).Quotient
+        );
         AddOperator(table, "mod", (meter, context, left, right) =>
-            DecimalArithmetic.IntegerDivide(meter, context, left, right, wantsQuotient: false).Remainder);
+            DecimalArithmetic.IntegerDivide(meter, context, left, right, wantsQuotient: false).Remainder
+        );
         table.AddClassMethod("from_float", "cls, f, /", (ref NativeCall call) => DecimalObject.Of(call[1]) is { } number
-            ? call[0].Ref == number.Class ? Charged(ref call, number) : call.Call(call[0], Charged(ref call, number))
-            : throw ProgramErrors.Type("argument must be int or float"));
+                ? call[0].Ref == number.Class
+                    ? Charged(ref call, number)
+                    : call.Call(call[0], Charged(ref call, number))
+                : throw ProgramErrors.Type("argument must be int or float"));
         return table;
     }
 
     /// <summary>Returns the program's current context.</summary>
     public static DecimalContext Context(ref NativeCall call) =>
-        call.Meter.ArithmeticContext as DecimalContext ?? (DecimalContext)(call.Meter.ArithmeticContext = DecimalModule.NewContext(call.Machine));
+        call.Meter.ArithmeticContext as DecimalContext
+        ?? (DecimalContext)(call.Meter.ArithmeticContext = DecimalModule.NewContext(call.Machine));
 
     private static DecimalObject ChargedSelf(ref NativeCall call) => call.Object<DecimalObject>(0).Charge(call.Meter);
 
     private static void AddOperator(MemberTable table, [Bounded("A literal.")] string name, Operation operation)
     {
-        table.Add($"__{name}__", "self, other, /", (ref NativeCall call) => Operand(call.Meter, call[1]) is { } other
-            ? Charged(ref call, operation(call.Meter, Context(ref call), ChargedSelf(ref call), other))
-                : SingletonObject.NotImplemented);
+        table.Add($"__{name}__", "self, other, /", (ref NativeCall call) =>
+            Operand(call.Meter, call[1]) is { } other
+                ? Charged(ref call, operation(call.Meter, Context(ref call), ChargedSelf(ref call), other))
+                : SingletonObject.NotImplemented
+        );
         table.Add($"__r{name}__", "self, other, /", Reflected(operation));
     }
 
-    private static Native Reflected(Operation operation) => (ref NativeCall call) => Operand(call.Meter, call[1]) is { } other
-        ? Charged(ref call, operation(call.Meter, Context(ref call), other, ChargedSelf(ref call)))
-            : SingletonObject.NotImplemented;
+    private static Native Reflected(Operation operation) =>
+        (ref NativeCall call) =>
+            Operand(call.Meter, call[1]) is { } other
+                ? Charged(ref call, operation(call.Meter, Context(ref call), other, ChargedSelf(ref call)))
+                : SingletonObject.NotImplemented;
 
     /// <summary>Charges for a new number, and for the object that holds its digits.</summary>
     public static Value Charged(ref NativeCall call, DecimalObject result)
@@ -135,7 +226,9 @@ internal static class DecimalMembers
         return result.Charge(call.Meter);
     }
 
-    /// <summary>Charges for the memory of a new coefficient, which the charge for a native function's result does not cover.</summary>
+    /// <summary>
+    /// Charges for the memory of a new coefficient, which the charge for a native function's result does not cover.
+    /// </summary>
     private static DecimalObject WithDigitsTaken(Meter meter, DecimalObject result)
     {
         meter.TakeWithoutFuel(result.DigitsBytes);
@@ -146,14 +239,20 @@ internal static class DecimalMembers
     private static DecimalObject? Operand(Meter meter, Value value) =>
         PlainData.Unwrap(value).IsFloat ? null : DecimalObject.Of(value)?.Charge(meter);
 
-    public static DecimalObject Other(ref NativeCall call, int index) => Operand(call.Meter, call[index])
+    public static DecimalObject Other(ref NativeCall call, int index) =>
+        Operand(call.Meter, call[index])
         ?? throw ProgramErrors.Type($"conversion from {Classes.Of(call[index]).FullName} to Decimal is not supported");
 
-    private static Native Of(Function function) => (ref NativeCall call) =>
-        Charged(ref call, function(call.Meter, ContextArgument(ref call, call.Count - 1), ChargedSelf(ref call)));
+    private static Native Of(Function function) =>
+        (ref NativeCall call) =>
+            Charged(ref call, function(call.Meter, ContextArgument(ref call, call.Count - 1), ChargedSelf(ref call)));
 
-    private static Native Between(Operation operation) => (ref NativeCall call) =>
-        Charged(ref call, operation(call.Meter, ContextArgument(ref call, 2), ChargedSelf(ref call), Other(ref call, 1)));
+    private static Native Between(Operation operation) =>
+        (ref NativeCall call) =>
+            Charged(
+                ref call,
+                operation(call.Meter, ContextArgument(ref call, 2), ChargedSelf(ref call), Other(ref call, 1))
+            );
 
     /// <summary>Returns the context argument, or the current context.</summary>
     private static DecimalContext ContextArgument(ref NativeCall call, int index) =>
@@ -162,10 +261,13 @@ internal static class DecimalMembers
     private static Value New(ref NativeCall call)
     {
         DecimalContext context = ContextArgument(ref call, 2);
-        if (call[1].Ref is not string text) return TimeDeltaMembers.WithClass(ref call, Read(ref call, context));
-        if (DecimalText.Parse(call.Meter, text) is { } number) return TimeDeltaMembers.WithClass(ref call, number);
+        if (call[1].Ref is not string text)
+            return TimeDeltaMembers.WithClass(ref call, Read(ref call, context));
+        if (DecimalText.Parse(call.Meter, text) is { } number)
+            return TimeDeltaMembers.WithClass(ref call, number);
         // Programs validate input by catching this error, and a .NET exception takes microseconds.
-        if (!DecimalContext.IsSet(context.Traps, "InvalidOperation")) return TimeDeltaMembers.WithClass(ref call, context.Invalid());
+        if (!DecimalContext.IsSet(context.Traps, "InvalidOperation"))
+            return TimeDeltaMembers.WithClass(ref call, context.Invalid());
         DecimalContext.Set(context.Flags, "InvalidOperation", true);
         return call.Raise(DecimalSignals.Error("InvalidOperation", "ConversionSyntax").Raised!);
     }
@@ -202,8 +304,10 @@ internal static class DecimalMembers
     [ChargedByCaller("The operand, and the zeros that its exponent stands for.")]
     public static Value ToInteger(DecimalObject number, DecimalRounding rounding)
     {
-        if (number.IsNan) throw ProgramErrors.Value("cannot convert NaN to integer");
-        if (!number.IsFinite) throw ProgramErrors.Overflow("cannot convert Infinity to integer");
+        if (number.IsNan)
+            throw ProgramErrors.Value("cannot convert NaN to integer");
+        if (!number.IsFinite)
+            throw ProgramErrors.Overflow("cannot convert Infinity to integer");
         BigInteger digits = DecimalArithmetic.Rescale(number, 0, rounding).Digits;
         return Value.Of(number.IsNegative ? -digits : digits);
     }
@@ -211,17 +315,23 @@ internal static class DecimalMembers
     [ChargedByCaller("The operand, with DecimalObject.Charge.")]
     private static double ToFloat(Meter meter, DecimalObject number)
     {
-        if (SmallDecimals.HasExactDigits(number)) return SmallDecimals.ToFloat(number);
-        if (number.Kind == DecimalKind.SignalingNan) throw ProgramErrors.Value("cannot convert signaling NaN to float");
-        if (number.IsNan) return Math.CopySign(double.NaN, number.IsNegative ? -1 : 1);
+        if (SmallDecimals.HasExactDigits(number))
+            return SmallDecimals.ToFloat(number);
+        if (number.Kind == DecimalKind.SignalingNan)
+            throw ProgramErrors.Value("cannot convert signaling NaN to float");
+        if (number.IsNan)
+            return Math.CopySign(double.NaN, number.IsNegative ? -1 : 1);
         return double.Parse(
             DecimalText.Of(meter, number).Replace("Infinity", "∞"),
-            System.Globalization.NumberStyles.Float, Numbers);
+            System.Globalization.NumberStyles.Float,
+            Numbers
+        );
     }
 
     private static readonly System.Globalization.NumberFormatInfo Numbers = new()
     {
-        PositiveInfinitySymbol = "∞", NegativeInfinitySymbol = "-∞",
+        PositiveInfinitySymbol = "∞",
+        NegativeInfinitySymbol = "-∞",
     };
 
     [ChargedByCaller("The operand, with DecimalObject.Charge.")]
@@ -232,14 +342,18 @@ internal static class DecimalMembers
     [ChargedByCaller("The operand, with DecimalObject.Charge.")]
     private static DecimalObject Magnitude(Meter meter, DecimalContext context, DecimalObject number)
     {
-        if (number.IsZero) return DecimalArithmetic.Divide(meter, context, new DecimalObject(true, 1, 0), number.WithSign(false));
-        return number.IsFinite ? new DecimalObject(number.Adjusted < 0, Math.Abs(number.Adjusted), 0) : number.WithSign(false);
+        if (number.IsZero)
+            return DecimalArithmetic.Divide(meter, context, new DecimalObject(true, 1, 0), number.WithSign(false));
+        return number.IsFinite
+            ? new DecimalObject(number.Adjusted < 0, Math.Abs(number.Adjusted), 0)
+            : number.WithSign(false);
     }
 
     [ChargedByCaller("The operands, with DecimalObject.Charge.")]
     private static DecimalObject Scale(Meter meter, DecimalContext context, DecimalObject number, DecimalObject power)
     {
-        if (DecimalArithmetic.FindSpecial(context, number, power) is { } special) return special;
+        if (DecimalArithmetic.FindSpecial(context, number, power) is { } special)
+            return special;
         if (!power.IsFinite || power.Exponent != 0 || power.Digits > 2 * (context.Emax + context.Precision))
             return context.Invalid();
         long exponent = number.Exponent + (power.IsNegative ? -1 : 1) * (long)power.Digits;
@@ -249,19 +363,28 @@ internal static class DecimalMembers
     private static Value Round(ref NativeCall call)
     {
         DecimalObject number = ChargedSelf(ref call);
-        if (call[1].IsNone) return ToInteger(ChargedExpansion(ref call), DecimalRounding.HalfEven);
+        if (call[1].IsNone)
+            return ToInteger(ChargedExpansion(ref call), DecimalRounding.HalfEven);
         long places = call.Integer(1);
-        return WithDigitsTaken(call.Meter, DecimalArithmetic.Quantize(
-            Context(ref call), number, new DecimalObject(false, 1, -places), Context(ref call).Rounding).Charge(call.Meter));
+        return WithDigitsTaken(
+            call.Meter,
+            DecimalArithmetic
+                .Quantize(Context(ref call), number, new DecimalObject(false, 1, -places), Context(ref call).Rounding)
+                .Charge(call.Meter)
+        );
     }
 
     private static DecimalRounding ReadRounding(ref NativeCall call, int index, DecimalContext context)
     {
-        if (call[index].IsNone) return context.Rounding;
+        if (call[index].IsNone)
+            return context.Rounding;
         int rounding = DecimalContext.FindRounding(call[index].String);
-        return rounding >= 0 ? (DecimalRounding)rounding : throw ProgramErrors.Type(
-            "valid values for rounding are:\n  [ROUND_CEILING, ROUND_FLOOR, ROUND_UP, ROUND_DOWN,\n" +
-            "   ROUND_HALF_UP, ROUND_HALF_DOWN, ROUND_HALF_EVEN,\n   ROUND_05UP]");
+        return rounding >= 0
+            ? (DecimalRounding)rounding
+            : throw ProgramErrors.Type(
+                "valid values for rounding are:\n  [ROUND_CEILING, ROUND_FLOOR, ROUND_UP, ROUND_DOWN,\n"
+                    + "   ROUND_HALF_UP, ROUND_HALF_DOWN, ROUND_HALF_EVEN,\n   ROUND_05UP]"
+            );
     }
 
     private static Value Quantize(ref NativeCall call)
@@ -269,15 +392,21 @@ internal static class DecimalMembers
         DecimalContext context = ContextArgument(ref call, 3);
         DecimalObject pattern = Other(ref call, 1);
         return Charged(
-            ref call, DecimalArithmetic.Quantize(context, ChargedSelf(ref call), pattern, ReadRounding(ref call, 2, context)));
+            ref call,
+            DecimalArithmetic.Quantize(context, ChargedSelf(ref call), pattern, ReadRounding(ref call, 2, context))
+        );
     }
 
     private static Value ToIntegral(ref NativeCall call)
     {
         DecimalObject number = ChargedSelf(ref call);
-        if (!number.IsFinite || number.Exponent >= 0) return number;
+        if (!number.IsFinite || number.Exponent >= 0)
+            return number;
         DecimalContext context = ContextArgument(ref call, 2);
-        DecimalObject whole = WithDigitsTaken(call.Meter, DecimalArithmetic.Rescale(number, 0, ReadRounding(ref call, 1, context)));
+        DecimalObject whole = WithDigitsTaken(
+            call.Meter,
+            DecimalArithmetic.Rescale(number, 0, ReadRounding(ref call, 1, context))
+        );
         return call.Function!.Name == "to_integral_exact" ? DecimalArithmetic.Signaled(context, number, whole) : whole;
     }
 
@@ -285,27 +414,39 @@ internal static class DecimalMembers
     private static DecimalObject Normalize(Meter meter, DecimalContext context, DecimalObject number)
     {
         number = context.Finish(number);
-        if (!number.IsFinite) return number;
-        if (number.IsZero) return new DecimalObject(number.IsNegative, 0, 0);
+        if (!number.IsFinite)
+            return number;
+        if (number.IsZero)
+            return new DecimalObject(number.IsNegative, 0, 0);
         (BigInteger digits, long exponent) = DecimalArithmetic.Strip(number.Digits, number.Exponent, context.Emax);
         return new DecimalObject(number.IsNegative, digits, exponent);
     }
 
     private static Value DivMod(ref NativeCall call, bool isReflected)
     {
-        if (Operand(call.Meter, call[1]) is not { } other) return SingletonObject.NotImplemented;
+        if (Operand(call.Meter, call[1]) is not { } other)
+            return SingletonObject.NotImplemented;
         DecimalObject self = ChargedSelf(ref call);
         (DecimalObject quotient, DecimalObject rest) = DecimalArithmetic.IntegerDivide(
-            call.Meter, Context(ref call), isReflected ? other : self, isReflected ? self : other);
+            call.Meter,
+            Context(ref call),
+            isReflected ? other : self,
+            isReflected ? self : other
+        );
         return new TupleObject(WithDigitsTaken(call.Meter, quotient), WithDigitsTaken(call.Meter, rest));
     }
 
     private static Value PowerModulo(ref NativeCall call)
     {
-        if (Operand(call.Meter, call[1]) is not { } exponent) return SingletonObject.NotImplemented;
+        if (Operand(call.Meter, call[1]) is not { } exponent)
+            return SingletonObject.NotImplemented;
         if (call[2].IsNone)
-            return Charged(ref call, DecimalFunctions.Power(call.Meter, Context(ref call), ChargedSelf(ref call), exponent));
-        if (Operand(call.Meter, call[2]) is not { } modulus) return SingletonObject.NotImplemented;
+            return Charged(
+                ref call,
+                DecimalFunctions.Power(call.Meter, Context(ref call), ChargedSelf(ref call), exponent)
+            );
+        if (Operand(call.Meter, call[2]) is not { } modulus)
+            return SingletonObject.NotImplemented;
         if (exponent.IsNegative || modulus.IsZero || modulus.Adjusted >= Context(ref call).Precision)
             return Context(ref call).Invalid();
         PowersOfTen.Charge(call.Meter, Math.Abs(exponent.Exponent) + Math.Abs(modulus.Exponent));
@@ -315,14 +456,16 @@ internal static class DecimalMembers
             call.Meter,
             BigInteger.Abs(value),
             PlainData.Integer(ToInteger(exponent, DecimalRounding.Down)),
-            BigInteger.Abs(PlainData.Integer(ToInteger(modulus, DecimalRounding.Down))));
+            BigInteger.Abs(PlainData.Integer(ToInteger(modulus, DecimalRounding.Down)))
+        );
         return new DecimalObject(isNegative && !result.IsZero, result, 0);
     }
 
     [ChargedByCaller("The operand, with DecimalObject.Charge.")]
     private static DecimalObject Next(DecimalContext context, DecimalObject number, bool isDown)
     {
-        if (!number.IsFinite) return number.IsNan || number.IsNegative == isDown ? number : context.Largest(number.IsNegative);
+        if (!number.IsFinite)
+            return number.IsNan || number.IsNegative == isDown ? number : context.Largest(number.IsNegative);
         DecimalRounding rounding = context.Rounding;
         context.Rounding = isDown ? DecimalRounding.Floor : DecimalRounding.Ceiling;
         var tiny = new DecimalObject(isDown, 1, context.Emin - context.Precision);
@@ -342,7 +485,8 @@ internal static class DecimalMembers
         DecimalObject number = ChargedExpansion(ref call);
         if (!number.IsFinite)
         {
-            return number.IsNan ? call.Raise(ErrorKind.ValueError, "cannot convert NaN to integer ratio")
+            return number.IsNan
+                ? call.Raise(ErrorKind.ValueError, "cannot convert NaN to integer ratio")
                 : call.Raise(ErrorKind.OverflowError, "cannot convert Infinity to integer ratio");
         }
         BigInteger above = number.Digits * PowersOfTen.Of(Math.Max(0, number.Exponent));
@@ -355,19 +499,30 @@ internal static class DecimalMembers
     [ChargedByCaller("The operands, with DecimalObject.Charge.")]
     private static DecimalObject Choose(DecimalContext context, DecimalObject left, DecimalObject right, int sign)
     {
-        if (left.IsNan || right.IsNan) return context.Finish(left.IsNan ? right : left);
+        if (left.IsNan || right.IsNan)
+            return context.Finish(left.IsNan ? right : left);
         int order = DecimalObject.Compare(left, right) * sign;
         return context.Finish(order > 0 || order == 0 && left.Exponent * sign >= right.Exponent * sign ? left : right);
     }
 
     [ChargedByCaller("The operands, with DecimalObject.Charge.")]
-    private static DecimalObject RemainderNear(Meter meter, DecimalContext context, DecimalObject left, DecimalObject right)
+    private static DecimalObject RemainderNear(
+        Meter meter,
+        DecimalContext context,
+        DecimalObject left,
+        DecimalObject right
+    )
     {
-        DecimalObject rest = DecimalArithmetic.IntegerDivide(meter, context, left, right, wantsQuotient: false).Remainder;
-        if (!rest.IsFinite || !right.IsFinite) return rest;
+        DecimalObject rest = DecimalArithmetic
+            .IntegerDivide(meter, context, left, right, wantsQuotient: false)
+            .Remainder;
+        if (!rest.IsFinite || !right.IsFinite)
+            return rest;
         DecimalObject size = right.WithSign(rest.IsNegative);
-        int half =
-            DecimalObject.Compare(DecimalArithmetic.Add(context, rest, rest).WithSign(false), size.WithSign(false));
+        int half = DecimalObject.Compare(
+            DecimalArithmetic.Add(context, rest, rest).WithSign(false),
+            size.WithSign(false)
+        );
         bool isOdd = half == 0 && !DecimalArithmetic.IntegerDivide(meter, context, left, right).Quotient.Digits.IsEven;
         return half > 0 || isOdd ? DecimalArithmetic.Subtract(context, rest, size) : rest;
     }
@@ -379,21 +534,28 @@ internal static class DecimalMembers
         if (!self.IsFinite || !other.IsFinite)
         {
             return DecimalArithmetic.Add(
-                ContextArgument(ref call, 3), DecimalArithmetic.Multiply(call.Meter, ContextArgument(ref call, 3), self, other),
-                    Other(ref call, 2));
+                ContextArgument(ref call, 3),
+                DecimalArithmetic.Multiply(call.Meter, ContextArgument(ref call, 3), self, other),
+                Other(ref call, 2)
+            );
         }
         var product = new DecimalObject(
-            self.IsNegative != other.IsNegative, IntegerArithmetic.Multiply(call.Meter, self.Digits, other.Digits),
-            self.Exponent + other.Exponent);
+            self.IsNegative != other.IsNegative,
+            IntegerArithmetic.Multiply(call.Meter, self.Digits, other.Digits),
+            self.Exponent + other.Exponent
+        );
         return DecimalArithmetic.Add(ContextArgument(ref call, 3), product, Other(ref call, 2));
     }
 
     [ChargedByCaller("The operand, with DecimalObject.Charge.")]
     private static string ClassOf(DecimalContext context, DecimalObject number)
     {
-        if (number.IsNan) return number.Kind == DecimalKind.Nan ? "NaN" : "sNaN";
-        string name = number.IsZero
-            ? "Zero" : !number.IsFinite ? "Infinity" : number.Adjusted < context.Emin ? "Subnormal"
+        if (number.IsNan)
+            return number.Kind == DecimalKind.Nan ? "NaN" : "sNaN";
+        string name =
+            number.IsZero ? "Zero"
+            : !number.IsFinite ? "Infinity"
+            : number.Adjusted < context.Emin ? "Subnormal"
             : "Normal";
         return (number.IsNegative ? "-" : "+") + name;
     }

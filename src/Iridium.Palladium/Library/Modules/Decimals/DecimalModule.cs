@@ -9,7 +9,8 @@ internal static class DecimalModule
 
     /// <summary>Creates a context from <c>DefaultContext</c>, which the program might have changed.</summary>
     public static DecimalContext NewContext(ValueMachine machine) =>
-        (machine.Singletons?.Get("DefaultContext").Ref as DecimalContext)?.Copy(machine.Meter) ?? new DecimalContext(machine.Meter);
+        (machine.Singletons?.Get("DefaultContext").Ref as DecimalContext)?.Copy(machine.Meter)
+        ?? new DecimalContext(machine.Meter);
 
     [Bounded("It builds a static table.")]
     private static NativeModule Make()
@@ -24,8 +25,19 @@ internal static class DecimalModule
             { "localcontext", "ctx=None, **kwargs", (ref NativeCall call) => LocalContext.Make(ref call) },
             { "DefaultContext", (ref NativeCall call) => new DecimalContext(call.Meter) },
             { "ExtendedContext", (ref NativeCall call) => NineDigits(call.Meter, DecimalRounding.HalfEven) },
-            { "BasicContext", (ref NativeCall call) => NineDigits(
-                call.Meter, DecimalRounding.HalfUp, "Clamped", "InvalidOperation", "DivisionByZero", "Overflow", "Underflow") },
+            {
+                "BasicContext",
+                (ref NativeCall call) =>
+                    NineDigits(
+                        call.Meter,
+                        DecimalRounding.HalfUp,
+                        "Clamped",
+                        "InvalidOperation",
+                        "DivisionByZero",
+                        "Overflow",
+                        "Underflow"
+                    )
+            },
             { "MAX_PREC", 999_999_999_999_999_999 },
             { "MAX_EMAX", 999_999_999_999_999_999 },
             { "MIN_EMIN", -999_999_999_999_999_999 },
@@ -33,8 +45,10 @@ internal static class DecimalModule
             { "HAVE_THREADS", true },
             { "HAVE_CONTEXTVAR", true },
         };
-        foreach (string name in DecimalContext.RoundingNames) members.Add(name, name);
-        foreach ((string name, ClassObject type) in DecimalSignals.Types) members.Add(name, type);
+        foreach (string name in DecimalContext.RoundingNames)
+            members.Add(name, name);
+        foreach ((string name, ClassObject type) in DecimalSignals.Types)
+            members.Add(name, type);
         return new NativeModule("decimal", members)
         {
             Price = 4,
@@ -52,7 +66,8 @@ internal static class DecimalModule
     private static DecimalContext NineDigits(Meter meter, DecimalRounding rounding, params string[] traps)
     {
         var context = new DecimalContext(meter) { Precision = 9, Rounding = rounding };
-        foreach (string name in DecimalSignals.Names) DecimalContext.Set(context.Traps, name, traps.Contains(name));
+        foreach (string name in DecimalSignals.Names)
+            DecimalContext.Set(context.Traps, name, traps.Contains(name));
         return context;
     }
 
@@ -60,7 +75,8 @@ internal static class DecimalModule
     {
         var context = call.Object<DecimalContext>(0);
         foreach (string template in (ReadOnlySpan<string>)["DefaultContext", "ExtendedContext", "BasicContext"])
-            if (call.Machine.Singletons?.Get(template).Ref == context) context = context.Copy(call.Meter);
+            if (call.Machine.Singletons?.Get(template).Ref == context)
+                context = context.Copy(call.Meter);
         call.Meter.ArithmeticContext = context;
         return Value.None;
     }

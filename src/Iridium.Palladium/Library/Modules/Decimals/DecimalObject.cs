@@ -22,7 +22,9 @@ internal enum DecimalKind
 /// </summary>
 internal sealed class DecimalObject : LibraryObject
 {
-    /// <summary>The largest exponent that a number can be created with. Sums and products of exponents then cannot overflow.</summary>
+    /// <summary>
+    /// The largest exponent that a number can be created with. Sums and products of exponents then cannot overflow.
+    /// </summary>
     public const long MaxExponent = 999_999_999_999;
 
     private static readonly BigInteger Modulus = (BigInteger.One << 61) - 1;
@@ -33,9 +35,7 @@ internal sealed class DecimalObject : LibraryObject
     private int _kind;
 
     private DecimalObject()
-        : base(Type)
-    {
-    }
+        : base(Type) { }
 
     /// <param name="isNegative">The sign, which zero also has.</param>
     /// <param name="digits">The nonnegative coefficient.</param>
@@ -52,7 +52,12 @@ internal sealed class DecimalObject : LibraryObject
 
     /// <summary>Creates a finite number from a nonnegative coefficient.</summary>
     public static DecimalObject Small(bool isNegative, long digits, long exponent) =>
-        new() { _isNegative = isNegative, _digits = digits, _exponent = exponent };
+        new()
+        {
+            _isNegative = isNegative,
+            _digits = digits,
+            _exponent = exponent,
+        };
 
     public static ClassObject Type { get; } = new("Decimal", "decimal", Classes.Object, () => new DecimalObject());
 
@@ -60,11 +65,16 @@ internal sealed class DecimalObject : LibraryObject
 
     public BigInteger Digits => PlainData.Integer(_digits);
 
-    /// <summary>The coefficient of a finite number if it has at most 18 digits; otherwise -1. See <see cref="SmallDecimals"/>.</summary>
+    /// <summary>
+    /// The coefficient of a finite number if it has at most 18 digits; otherwise -1. See <see cref="SmallDecimals"/>.
+    /// </summary>
     public long SmallDigits
     {
         [MethodImpl(MethodImplOptions.AggressiveInlining)]
-        get => _kind == (int)DecimalKind.Finite && _digits.IsInteger && _digits.Bits < SmallDecimals.Limit ? _digits.Bits : -1;
+        get =>
+            _kind == (int)DecimalKind.Finite && _digits.IsInteger && _digits.Bits < SmallDecimals.Limit
+                ? _digits.Bits
+                : -1;
     }
 
     public long Exponent => _exponent;
@@ -82,8 +92,10 @@ internal sealed class DecimalObject : LibraryObject
     public long Adjusted => _exponent + DigitCount - 1;
 
     [ChargedByCaller("The number, with Charge.")]
-    public int DigitCount => SmallDigits >= 0 ? SmallDecimals.CountDigits(SmallDigits)
-        : WideDecimals.TryGet(this, out UInt128 wide) ? WideDecimals.CountDigits(wide) : PowersOfTen.CountDigits(Digits);
+    public int DigitCount =>
+        SmallDigits >= 0 ? SmallDecimals.CountDigits(SmallDigits)
+        : WideDecimals.TryGet(this, out UInt128 wide) ? WideDecimals.CountDigits(wide)
+        : PowersOfTen.CountDigits(Digits);
 
     public override long Bytes => 96 + DigitsBytes;
 
@@ -101,20 +113,32 @@ internal sealed class DecimalObject : LibraryObject
     public DecimalObject Charge(Meter meter)
     {
         meter.Work(1);
-        if (_digits.Ref is BigIntegerObject big) PowersOfTen.Charge(meter, big.Number.GetBitLength() * 3 / 10);
+        if (_digits.Ref is BigIntegerObject big)
+            PowersOfTen.Charge(meter, big.Number.GetBitLength() * 3 / 10);
         return this;
     }
 
-    public DecimalObject WithSign(bool isNegative) => new() { _isNegative = isNegative, _digits = _digits, _exponent = _exponent, _kind = _kind };
+    public DecimalObject WithSign(bool isNegative) =>
+        new()
+        {
+            _isNegative = isNegative,
+            _digits = _digits,
+            _exponent = _exponent,
+            _kind = _kind,
+        };
 
     /// <summary>Converts any number exactly. Returns null for other values.</summary>
     public static DecimalObject? Of(Value value)
     {
         value = PlainData.Unwrap(value);
-        if (value.Ref is DecimalObject number) return number;
-        if (value.IsFloat) return Of(value.Float);
-        if (value.IsIntegral && value.Bits > long.MinValue) return Small(value.Bits < 0, Math.Abs(value.Bits), 0);
-        if (!PlainData.IsNumber(value)) return null;
+        if (value.Ref is DecimalObject number)
+            return number;
+        if (value.IsFloat)
+            return Of(value.Float);
+        if (value.IsIntegral && value.Bits > long.MinValue)
+            return Small(value.Bits < 0, Math.Abs(value.Bits), 0);
+        if (!PlainData.IsNumber(value))
+            return null;
         BigInteger integer = PlainData.Integer(value);
         return new DecimalObject(integer.Sign < 0, BigInteger.Abs(integer), 0);
     }
@@ -123,16 +147,20 @@ internal sealed class DecimalObject : LibraryObject
     public static DecimalObject Of(double number)
     {
         bool isNegative = double.IsNegative(number);
-        if (double.IsNaN(number)) return new DecimalObject(false, 0, 0, DecimalKind.Nan);
-        if (double.IsInfinity(number)) return new DecimalObject(isNegative, 0, 0, DecimalKind.Infinite);
-        if (number == 0) return new DecimalObject(isNegative, 0, 0);
+        if (double.IsNaN(number))
+            return new DecimalObject(false, 0, 0, DecimalKind.Nan);
+        if (double.IsInfinity(number))
+            return new DecimalObject(isNegative, 0, 0, DecimalKind.Infinite);
+        if (number == 0)
+            return new DecimalObject(isNegative, 0, 0);
         int power = Math.ILogB(number) - 52;
         var mantissa = (long)Math.Abs(Math.ScaleB(number, -power));
         int zeros = Math.Clamp(-power, 0, BitOperations.TrailingZeroCount(mantissa));
         BigInteger digits = mantissa >> zeros;
         power += zeros;
         // 1/2 is 5/10, so each fractional bit needs one decimal place.
-        return power >= 0 ? new DecimalObject(isNegative, digits << power, 0)
+        return power >= 0
+            ? new DecimalObject(isNegative, digits << power, 0)
             : new DecimalObject(isNegative, digits * (PowersOfTen.Of(-power) >> -power), power);
     }
 
@@ -140,40 +168,68 @@ internal sealed class DecimalObject : LibraryObject
     [ChargedByCaller("The operands, with Charge.")]
     public static int Compare(DecimalObject left, DecimalObject right)
     {
-        if (SmallDecimals.TryAlign(left, right, out long first, out long second)) return first.CompareTo(second);
-        if (WideDecimals.TryAlign(left, right, out Int128 wideFirst, out Int128 wideSecond)) return wideFirst.CompareTo(wideSecond);
-        if (left.IsNan || right.IsNan) return 2;
-        int a = left.IsZero ? 0 : left.IsNegative ? -1 : 1;
-        int b = right.IsZero ? 0 : right.IsNegative ? -1 : 1;
-        if (a != b) return a.CompareTo(b);
-        if (a == 0) return 0;
-        if (!left.IsFinite || !right.IsFinite) return left.IsFinite ? -a : right.IsFinite ? a : 0;
-        if (left.Adjusted != right.Adjusted) return a * left.Adjusted.CompareTo(right.Adjusted);
+        if (SmallDecimals.TryAlign(left, right, out long first, out long second))
+            return first.CompareTo(second);
+        if (WideDecimals.TryAlign(left, right, out Int128 wideFirst, out Int128 wideSecond))
+            return wideFirst.CompareTo(wideSecond);
+        if (left.IsNan || right.IsNan)
+            return 2;
+        int a =
+            left.IsZero ? 0
+            : left.IsNegative ? -1
+            : 1;
+        int b =
+            right.IsZero ? 0
+            : right.IsNegative ? -1
+            : 1;
+        if (a != b)
+            return a.CompareTo(b);
+        if (a == 0)
+            return 0;
+        if (!left.IsFinite || !right.IsFinite)
+            return left.IsFinite ? -a
+                : right.IsFinite ? a
+                : 0;
+        if (left.Adjusted != right.Adjusted)
+            return a * left.Adjusted.CompareTo(right.Adjusted);
         long least = Math.Min(left.Exponent, right.Exponent);
-        return a * (left.Digits * PowersOfTen.Of(left.Exponent - least))
-            .CompareTo(right.Digits * PowersOfTen.Of(right.Exponent - least));
+        return a
+            * (left.Digits * PowersOfTen.Of(left.Exponent - least)).CompareTo(
+                right.Digits * PowersOfTen.Of(right.Exponent - least)
+            );
     }
 
     [Prepaid("Charge covers one pass over the digits, and the other operands are single words.")]
     public override bool TryHash(Meter meter, int seed, out long hash)
     {
         // The same as that of an equal int or float.
-        if (Kind == DecimalKind.SignalingNan) throw ProgramErrors.Type("Cannot hash a signaling NaN value");
+        if (Kind == DecimalKind.SignalingNan)
+            throw ProgramErrors.Type("Cannot hash a signaling NaN value");
         if (!IsFinite)
         {
-            hash = IsNan ? PlainData.HashIdentity(meter, this) : IsNegative ? -314159 : 314159;
+            hash =
+                IsNan ? PlainData.HashIdentity(meter, this)
+                : IsNegative ? -314159
+                : 314159;
             return true;
         }
         if (SmallDigits >= 0 && Exponent is <= 0 and >= -18)
         {
-            const ulong modulus = (1UL << 61) - 1, tenth = 2_075_258_708_292_324_556;
+            const ulong modulus = (1UL << 61) - 1,
+                tenth = 2_075_258_708_292_324_556;
             meter.Work(1 - Exponent);
             ulong residue = (ulong)SmallDigits;
-            for (long place = Exponent; place < 0; place++) residue = (ulong)((UInt128)residue * tenth % modulus);
+            for (long place = Exponent; place < 0; place++)
+                residue = (ulong)((UInt128)residue * tenth % modulus);
             hash = PlainData.HashInteger(IsNegative ? -(long)residue : (long)residue);
             return true;
         }
-        BigInteger power = IntegerArithmetic.Power(meter, 10, Exponent >= 0 ? Exponent : Modulus - 1 - -Exponent % (Modulus - 1), Modulus);
+        BigInteger power = IntegerArithmetic.Power(
+            meter,
+            10,
+            Exponent >= 0 ? Exponent : Modulus - 1 - -Exponent % (Modulus - 1),
+            Modulus
+        );
         var result = (long)(Charge(meter).Digits % Modulus * power % Modulus);
         hash = PlainData.HashInteger(IsNegative ? -result : result);
         return true;
@@ -181,26 +237,38 @@ internal sealed class DecimalObject : LibraryObject
 
     public override bool TryEquals(Meter meter, Value other, out bool equal)
     {
-        if (other.Ref is ComplexObject { Number.Imaginary: 0 } complex) other = complex.Number.Real;
-        if (other.IsFloat) DecimalContext.Set(ContextOf(meter).Flags, "FloatOperation", true);
-        if (Kind == DecimalKind.SignalingNan && Of(other) is not null || other.Ref is DecimalObject { Kind: DecimalKind.SignalingNan })
+        if (other.Ref is ComplexObject { Number.Imaginary: 0 } complex)
+            other = complex.Number.Real;
+        if (other.IsFloat)
+            DecimalContext.Set(ContextOf(meter).Flags, "FloatOperation", true);
+        if (
+            Kind == DecimalKind.SignalingNan && Of(other) is not null
+            || other.Ref is DecimalObject { Kind: DecimalKind.SignalingNan }
+        )
             ContextOf(meter).Signal("InvalidOperation");
         equal = Of(other) is { } number && Compare(Charge(meter), number.Charge(meter)) == 0;
         return true;
     }
 
     internal override int CompareFreely(HeapObject other) =>
-        other is DecimalObject number && SmallDecimals.TryAlign(this, number, out long first, out long second) ? first.CompareTo(second) : Unordered;
+        other is DecimalObject number && SmallDecimals.TryAlign(this, number, out long first, out long second)
+            ? first.CompareTo(second)
+            : Unordered;
 
     public override bool TryCompare(Meter meter, Value other, out int order)
     {
         order = 0;
-        if (Of(other) is not { } number) return false;
+        if (Of(other) is not { } number)
+            return false;
         order = Compare(Charge(meter), number.Charge(meter));
-        if (other.IsFloat) ContextOf(meter).Signal("FloatOperation");
-        if (order == 2) ContextOf(meter).Signal("InvalidOperation");
+        if (other.IsFloat)
+            ContextOf(meter).Signal("FloatOperation");
+        if (order == 2)
+            ContextOf(meter).Signal("InvalidOperation");
         return true;
     }
 
-    private static DecimalContext ContextOf(Meter meter) => meter.ArithmeticContext as DecimalContext ?? (DecimalContext)(meter.ArithmeticContext = new DecimalContext(meter));
+    private static DecimalContext ContextOf(Meter meter) =>
+        meter.ArithmeticContext as DecimalContext
+        ?? (DecimalContext)(meter.ArithmeticContext = new DecimalContext(meter));
 }

@@ -5,8 +5,11 @@ namespace Iridium.Palladium.Library.Modules.Decimals;
 /// <summary>The decimal signals. Each is an exception type that a context either raises or only records.</summary>
 internal static class DecimalSignals
 {
-    private static readonly ClassObject Base =
-        new("DecimalException", "decimal", Classes.Of(ErrorKind.ArithmeticError));
+    private static readonly ClassObject Base = new(
+        "DecimalException",
+        "decimal",
+        Classes.Of(ErrorKind.ArithmeticError)
+    );
 
     /// <summary>
     /// The signal types by name. Those in the second line are conditions of the first and are not raised themselves.
@@ -20,26 +23,38 @@ internal static class DecimalSignals
     /// <summary>The signals that a context can raise, in the order of its repr.</summary>
     public static string[] Names { get; } =
     [
-        "Clamped", "InvalidOperation", "DivisionByZero", "Inexact", "FloatOperation", "Overflow", "Rounded", "Subnormal",
+        "Clamped",
+        "InvalidOperation",
+        "DivisionByZero",
+        "Inexact",
+        "FloatOperation",
+        "Overflow",
+        "Rounded",
+        "Subnormal",
         "Underflow",
     ];
 
-    public static ProgramError Error(string signal, string condition) => new(new ExceptionObject(
-        Types[signal], new ListObject(Meter.Unlimited(), [Types[condition]])));
+    public static ProgramError Error(string signal, string condition) =>
+        new(new ExceptionObject(Types[signal], new ListObject(Meter.Unlimited(), [Types[condition]])));
 
     [Bounded("It builds a static table.")]
     private static Dictionary<string, ClassObject> Make()
     {
         var classes = new Dictionary<string, ClassObject> { ["DecimalException"] = Base };
         foreach (
-            string name in new[] { "Clamped", "InvalidOperation", "Inexact", "Rounded", "Subnormal", "FloatOperation" })
+            string name in new[] { "Clamped", "InvalidOperation", "Inexact", "Rounded", "Subnormal", "FloatOperation" }
+        )
             classes[name] = new ClassObject(name, "decimal", Base);
-        classes["DivisionByZero"] =
-            new ClassObject("DivisionByZero", "decimal", Classes.Of(ErrorKind.ZeroDivisionError));
+        classes["DivisionByZero"] = new ClassObject(
+            "DivisionByZero",
+            "decimal",
+            Classes.Of(ErrorKind.ZeroDivisionError)
+        );
         classes["Overflow"] = new ClassObject("Overflow", "decimal", classes["Inexact"]);
         classes["Underflow"] = new ClassObject("Underflow", "decimal", classes["Inexact"]);
         foreach (
-            string name in new[] { "ConversionSyntax", "DivisionImpossible", "DivisionUndefined", "InvalidContext" })
+            string name in new[] { "ConversionSyntax", "DivisionImpossible", "DivisionUndefined", "InvalidContext" }
+        )
             classes[name] = new ClassObject(name, "decimal", classes["InvalidOperation"]);
         AddBase(classes["DivisionByZero"], Base);
         AddBase(classes["FloatOperation"], Classes.Of(ErrorKind.TypeError));

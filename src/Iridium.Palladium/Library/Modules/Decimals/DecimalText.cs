@@ -12,19 +12,25 @@ internal static class DecimalText
     public static DecimalObject? Parse(Meter meter, string text)
     {
         meter.Work(1 + text.Length);
-        if (SmallDecimals.Parse(text, out bool hasMinus, out int places) is >= 0 and var small) return DecimalObject.Small(hasMinus, small, -places);
+        if (SmallDecimals.Parse(text, out bool hasMinus, out int places) is >= 0 and var small)
+            return DecimalObject.Small(hasMinus, small, -places);
         ReadOnlySpan<char> rest = text.AsSpan().Trim();
-        if (rest.Contains('_') || !System.Text.Ascii.IsValid(rest)) rest = Normalize(meter, rest);
+        if (rest.Contains('_') || !System.Text.Ascii.IsValid(rest))
+            rest = Normalize(meter, rest);
         bool isNegative = rest.StartsWith('-');
-        if (isNegative || rest.StartsWith('+')) rest = rest[1..];
-        if (rest.Equals("inf", StringComparison.OrdinalIgnoreCase)
-            || rest.Equals("infinity", StringComparison.OrdinalIgnoreCase))
+        if (isNegative || rest.StartsWith('+'))
+            rest = rest[1..];
+        if (
+            rest.Equals("inf", StringComparison.OrdinalIgnoreCase)
+            || rest.Equals("infinity", StringComparison.OrdinalIgnoreCase)
+        )
             return new DecimalObject(isNegative, 0, 0, DecimalKind.Infinite);
         bool isSignaling = rest.StartsWith("s", StringComparison.OrdinalIgnoreCase);
         if (rest[(isSignaling ? 1 : 0)..].StartsWith("nan", StringComparison.OrdinalIgnoreCase))
         {
             ReadOnlySpan<char> payload = rest[(isSignaling ? 4 : 3)..];
-            if (payload.ContainsAnyExceptInRange('0', '9')) return null;
+            if (payload.ContainsAnyExceptInRange('0', '9'))
+                return null;
             BigInteger digits = payload.Length == 0 ? 0 : IntegerArithmetic.FromDecimal(meter, payload);
             return new DecimalObject(isNegative, digits, 0, isSignaling ? DecimalKind.SignalingNan : DecimalKind.Nan);
         }
@@ -37,7 +43,8 @@ internal static class DecimalText
         char[] plain = meter.Scratch<char>(text.Length);
         int length = 0;
         foreach (char unit in text)
-            if (unit != '_') plain[length++] = char.IsDigit(unit) ? (char)('0' + char.GetNumericValue(unit)) : unit;
+            if (unit != '_')
+                plain[length++] = char.IsDigit(unit) ? (char)('0' + char.GetNumericValue(unit)) : unit;
         return plain.AsSpan(0, length);
     }
 
@@ -48,25 +55,35 @@ internal static class DecimalText
         int mark = text.IndexOfAny('e', 'E');
         if (mark >= 0)
         {
-            if (!long.TryParse(
-                text[(mark + 1)..], NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out exponent)
-                || exponent is < -DecimalObject.MaxExponent or > DecimalObject.MaxExponent) return null;
+            if (
+                !long.TryParse(
+                    text[(mark + 1)..],
+                    NumberStyles.AllowLeadingSign,
+                    CultureInfo.InvariantCulture,
+                    out exponent
+                ) || exponent is < -DecimalObject.MaxExponent or > DecimalObject.MaxExponent
+            )
+                return null;
             text = text[..mark];
         }
         int point = text.IndexOf('.');
-        if (text.Length > PowersOfTen.MaxDigits) throw ProgramErrors.Memory();
+        if (text.Length > PowersOfTen.MaxDigits)
+            throw ProgramErrors.Memory();
         var digits = new MeteredList<char>(meter);
         for (int index = 0; index < text.Length; index++)
         {
-            if (index == point) continue;
+            if (index == point)
+                continue;
             int digit = CharUnicodeInfo.GetDecimalDigitValue(text[index]);
-            if (digit < 0) return null;
+            if (digit < 0)
+                return null;
             digits.Add((char)('0' + digit));
         }
-        if (digits.Count == 0) return null;
-        if (point >= 0) exponent -= text.Length - point - 1;
-        return new DecimalObject(
-            isNegative, IntegerArithmetic.FromDecimal(meter, digits.Items), exponent);
+        if (digits.Count == 0)
+            return null;
+        if (point >= 0)
+            exponent -= text.Length - point - 1;
+        return new DecimalObject(isNegative, IntegerArithmetic.FromDecimal(meter, digits.Items), exponent);
     }
 
     /// <summary>Implements <c>str</c>.</summary>
@@ -76,24 +93,38 @@ internal static class DecimalText
     [Prepaid("It makes a few copies of the digits, which cost far more to convert.")]
     public static string Of(Meter meter, DecimalObject number, bool isEngineering = false)
     {
-        if (number is { SmallDigits: >= 0, Exponent: <= 0 and >= -6 }) return FormatSmall(meter, number, new FormatSpecification());
+        if (number is { SmallDigits: >= 0, Exponent: <= 0 and >= -6 })
+            return FormatSmall(meter, number, new FormatSpecification());
         string sign = number.IsNegative ? "-" : "";
-        if (!number.IsFinite) return meter.Interpolate($"{sign}{Name(meter, number)}");
+        if (!number.IsFinite)
+            return meter.Interpolate($"{sign}{Name(meter, number)}");
         string digits = ChargedDigits(meter, number);
         long left = number.Exponent + digits.Length;
-        long point = number.Exponent <= 0 && left > -6 ? left
+        long point =
+            number.Exponent <= 0 && left > -6 ? left
             : !isEngineering ? 1
-            : number.IsZero ? Remainder(left + 1) - 1 : Remainder(left - 1) + 1;
-        string text = InsertPoint(meter, digits, point, out string fraction) + (fraction.Length > 0 ? "." + fraction : "");
-        return left == point ? sign + text
+            : number.IsZero ? Remainder(left + 1) - 1
+            : Remainder(left - 1) + 1;
+        string text =
+            InsertPoint(meter, digits, point, out string fraction) + (fraction.Length > 0 ? "." + fraction : "");
+        return left == point
+            ? sign + text
             : string.Create(
-                CultureInfo.InvariantCulture, $"{sign}{text}E{(left - point < 0 ? "" : "+")}{left - point}");
+                CultureInfo.InvariantCulture,
+                $"{sign}{text}E{(left - point < 0 ? "" : "+")}{left - point}"
+            );
     }
 
     private static string FormatSmall(Meter meter, DecimalObject number, in FormatSpecification specification)
     {
         var buffer = new TextBuffer(meter);
-        NumberText.AppendScaled(ref buffer, number.IsNegative, number.SmallDigits, (int)-number.Exponent, specification);
+        NumberText.AppendScaled(
+            ref buffer,
+            number.IsNegative,
+            number.SmallDigits,
+            (int)-number.Exponent,
+            specification
+        );
         return buffer.Finish();
     }
 
@@ -101,39 +132,60 @@ internal static class DecimalText
     [Prepaid("It makes a few copies of the digits and zeros, which cost far more to convert.")]
     public static Value Format(Meter meter, DecimalContext context, DecimalObject number, string format)
     {
-        if (format.Length == 0) return Of(meter, number);
+        if (format.Length == 0)
+            return Of(meter, number);
         // A rejected format is quoted in an error that is then replaced.
         meter.Work(format.Length / 4);
         FormatSpecification specification = Read(format);
         char type = specification.Type == 0 ? 'G' : specification.Type;
         int precision = specification.Precision;
-        if (specification is { Type: 'f', Precision: >= 0 and <= 18, DropsNegativeZero: false, IsAlternate: false }
-            && SmallDecimals.Rescale(number, -precision, context.Rounding) is { } small)
+        if (
+            specification is { Type: 'f', Precision: >= 0 and <= 18, DropsNegativeZero: false, IsAlternate: false }
+            && SmallDecimals.Rescale(number, -precision, context.Rounding) is { } small
+        )
             return FormatSmall(meter, small, specification);
         var buffer = new TextBuffer(meter);
         if (!number.IsFinite)
         {
             string name = Name(meter, number) + (type == '%' ? "%" : "");
             NumberText.AppendNumber(
-                ref buffer, number.IsNegative, "", name, 0, specification with { Grouping = '\0' }, 3);
+                ref buffer,
+                number.IsNegative,
+                "",
+                name,
+                0,
+                specification with
+                {
+                    Grouping = '\0',
+                },
+                3
+            );
             return buffer.Finish();
         }
-        if (type == '%') number = new DecimalObject(number.IsNegative, number.Digits, number.Exponent + 2);
+        if (type == '%')
+            number = new DecimalObject(number.IsNegative, number.Digits, number.Exponent + 2);
         bool isFixed = type is 'f' or 'F' or '%';
         PowersOfTen.Charge(meter, precision + (isFixed ? Math.Abs(number.Exponent) : 0));
-        if (precision >= 0 && isFixed) number = DecimalArithmetic.Rescale(number, -precision, context.Rounding);
+        if (precision >= 0 && isFixed)
+            number = DecimalArithmetic.Rescale(number, -precision, context.Rounding);
         else if (precision >= 0)
-            number =
-                Shorten(
-                number, type is 'e' or 'E'
-                ? precision + 1
-                : Math.Max(precision, 1), context.Rounding, type is 'e' or 'E');
-        if (number.IsZero && number.Exponent > 0 && isFixed) number = new DecimalObject(number.IsNegative, 0, 0);
+            number = Shorten(
+                number,
+                type is 'e' or 'E' ? precision + 1 : Math.Max(precision, 1),
+                context.Rounding,
+                type is 'e' or 'E'
+            );
+        if (number.IsZero && number.Exponent > 0 && isFixed)
+            number = new DecimalObject(number.IsNegative, 0, 0);
         string digits = ChargedDigits(meter, number);
         long left = number.Exponent + digits.Length;
-        long point = isFixed ? left
-            : type is 'e' or 'E' ? number.IsZero && precision >= 0 ? 1 - precision : 1
-            : number.Exponent <= 0 && left > -6 ? left : 1;
+        long point =
+            isFixed ? left
+            : type is 'e' or 'E'
+                ? number.IsZero && precision >= 0 ? 1 - precision
+                    : 1
+            : number.Exponent <= 0 && left > -6 ? left
+            : 1;
         string whole = InsertPoint(meter, digits, point, out string fraction);
         string text = whole + (fraction.Length > 0 || specification.IsAlternate ? "." + fraction : "");
         long exponent = left - point;
@@ -141,9 +193,11 @@ internal static class DecimalText
         {
             text += string.Create(
                 CultureInfo.InvariantCulture,
-                    $"{(type is 'e' or 'g' or 'n' ? 'e' : 'E')}{(exponent < 0 ? "" : "+")}{exponent}");
+                $"{(type is 'e' or 'g' or 'n' ? 'e' : 'E')}{(exponent < 0 ? "" : "+")}{exponent}"
+            );
         }
-        if (type == '%') text += "%";
+        if (type == '%')
+            text += "%";
         bool isNegative = number.IsNegative && !(number.IsZero && specification.DropsNegativeZero);
         NumberText.AppendNumber(ref buffer, isNegative, "", text, whole.Length, specification, 3);
         return buffer.Finish();
@@ -160,7 +214,8 @@ internal static class DecimalText
         {
             throw ProgramErrors.Value("invalid format string");
         }
-        return specification.Grouping != '_' && "\0eEfFgGn%".Contains(specification.Type) ? specification
+        return specification.Grouping != '_' && "\0eEfFgGn%".Contains(specification.Type)
+            ? specification
             : throw ProgramErrors.Value("invalid format string");
     }
 
@@ -168,16 +223,21 @@ internal static class DecimalText
     [ChargedByCaller("The operand and the count.")]
     private static DecimalObject Shorten(DecimalObject number, int count, DecimalRounding rounding, bool fills)
     {
-        if (number.IsZero) return number;
+        if (number.IsZero)
+            return number;
         int digits = PowersOfTen.CountDigits(number.Digits);
-        if (digits == count || digits < count && !fills) return number;
+        if (digits == count || digits < count && !fills)
+            return number;
         DecimalObject result = DecimalArithmetic.Rescale(number, number.Exponent + digits - count, rounding);
-        return PowersOfTen.CountDigits(result.Digits) <= count ? result
+        return PowersOfTen.CountDigits(result.Digits) <= count
+            ? result
             : new DecimalObject(result.IsNegative, result.Digits / 10, result.Exponent + 1);
     }
 
     private static string ChargedDigits(Meter meter, DecimalObject number) =>
-        number.SmallDigits >= 0 ? number.SmallDigits.ToString(CultureInfo.InvariantCulture) : IntegerArithmetic.ToDecimal(meter, number.Digits);
+        number.SmallDigits >= 0
+            ? number.SmallDigits.ToString(CultureInfo.InvariantCulture)
+            : IntegerArithmetic.ToDecimal(meter, number.Digits);
 
     private static string Zeros(Meter meter, long count) =>
         meter.NewString(count, '0', [ChargedByCaller("The length.")] static (text, zero) => text.Fill(zero));
@@ -187,13 +247,18 @@ internal static class DecimalText
     private static string InsertPoint(Meter meter, string digits, long point, out string fraction)
     {
         fraction = "";
-        if (point > digits.Length) return digits + Zeros(meter, point - digits.Length);
+        if (point > digits.Length)
+            return digits + Zeros(meter, point - digits.Length);
         fraction = point < 0 ? Zeros(meter, -point) + digits : digits[(int)point..];
         return point <= 0 ? "0" : digits[..(int)point];
     }
 
     private static long Remainder(long number) => (number % 3 + 3) % 3;
 
-    private static string Name(Meter meter, DecimalObject number) => number.Kind == DecimalKind.Infinite ? "Infinity"
-        : meter.Interpolate($"{(number.Kind == DecimalKind.Nan ? "NaN" : "sNaN")}{(number.Digits.IsZero ? "" : ChargedDigits(meter, number))}");
+    private static string Name(Meter meter, DecimalObject number) =>
+        number.Kind == DecimalKind.Infinite
+            ? "Infinity"
+            : meter.Interpolate(
+                $"{(number.Kind == DecimalKind.Nan ? "NaN" : "sNaN")}{(number.Digits.IsZero ? "" : ChargedDigits(meter, number))}"
+            );
 }

@@ -9,9 +9,7 @@ internal sealed class LocalContext : LibraryObject
     private DecimalContext? _outer;
 
     private LocalContext()
-        : base(Type)
-    {
-    }
+        : base(Type) { }
 
     public static ClassObject Type { get; } =
         new("ContextManager", "decimal", Classes.Object, () => new LocalContext());
@@ -22,11 +20,13 @@ internal sealed class LocalContext : LibraryObject
     [Bounded("There are eight settings, and any other keyword raises an error.")]
     public static Value Make(ref NativeCall call)
     {
-        DecimalContext context =
-            (call[0].IsNone ? DecimalMembers.Context(ref call) : call.Object<DecimalContext>(0)).Copy(call.Meter);
+        DecimalContext context = (
+            call[0].IsNone ? DecimalMembers.Context(ref call) : call.Object<DecimalContext>(0)
+        ).Copy(call.Meter);
         DictObject options = call.Object<DictObject>(1);
         for (int index = 0; index < options.End; index++)
-            if (options.IsAt(index)) ContextMembers.Set(context, options.KeyAt(index).String!, options.ItemAt(index));
+            if (options.IsAt(index))
+                ContextMembers.Set(context, options.KeyAt(index).String!, options.ItemAt(index));
         return new LocalContext { _inner = context };
     }
 

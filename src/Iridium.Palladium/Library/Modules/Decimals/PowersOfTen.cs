@@ -14,7 +14,8 @@ internal static class PowersOfTen
     [ChargedByCaller("That many digits, unless a charged operand has as many.")]
     public static BigInteger Of(long power)
     {
-        if (power < Known.Length) return Known[power];
+        if (power < Known.Length)
+            return Known[power];
         return power <= MaxDigits ? BigInteger.Pow(10, (int)power) : throw ProgramErrors.Memory();
     }
 
@@ -33,19 +34,24 @@ internal static class PowersOfTen
     /// </summary>
     public static void Charge(Meter meter, long digits)
     {
-        if (digits > 2 * MaxDigits) throw ProgramErrors.Memory();
-        if (digits > 40) meter.Work(digits / 4 + digits * (long)Math.Sqrt(digits) / 16);
+        if (digits > 2 * MaxDigits)
+            throw ProgramErrors.Memory();
+        if (digits > 40)
+            meter.Work(digits / 4 + digits * (long)Math.Sqrt(digits) / 16);
     }
 
     /// <summary>At least 1, also for zero.</summary>
     [ChargedByCaller("The digits.")]
     public static int CountDigits(BigInteger number)
     {
-        if (number.IsZero) return 1;
+        if (number.IsZero)
+            return 1;
         // The number of bits times log10(2) is the count, or one too few.
         int count = (int)((number.GetBitLength() - 1) * 1233L / 4096);
-        if (number.GetBitLength() > 3000) count = (int)((number.GetBitLength() - 1) * 0.30102999566398114);
-        while (number >= Of(count)) count++;
+        if (number.GetBitLength() > 3000)
+            count = (int)((number.GetBitLength() - 1) * 0.30102999566398114);
+        while (number >= Of(count))
+            count++;
         return count;
     }
 
@@ -54,7 +60,8 @@ internal static class PowersOfTen
     {
         var known = new BigInteger[400];
         known[0] = 1;
-        for (int power = 1; power < known.Length; power++) known[power] = known[power - 1] * 10;
+        for (int power = 1; power < known.Length; power++)
+            known[power] = known[power - 1] * 10;
         return known;
     }
 }

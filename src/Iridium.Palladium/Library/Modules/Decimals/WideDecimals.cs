@@ -4,8 +4,8 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Decimals;
 
 /// <summary>
-/// Arithmetic in 128 bits for coefficients of up to 38 digits. A quotient has 28 digits by default, so this covers a division of money and
-/// what is then done with it. Each operation returns null for other operands.
+/// Arithmetic in 128 bits for coefficients of up to 38 digits. A quotient has 28 digits by default, so this covers a
+/// division of money and what is then done with it. Each operation returns null for other operands.
 /// </summary>
 internal static class WideDecimals
 {
@@ -17,9 +17,11 @@ internal static class WideDecimals
     public static bool TryGet(DecimalObject number, out UInt128 digits)
     {
         digits = (ulong)number.SmallDigits;
-        if (number.SmallDigits >= 0) return true;
+        if (number.SmallDigits >= 0)
+            return true;
         // Every number of 126 bits has at most 38 digits.
-        if (!number.IsFinite || number.Digits is var big && big.GetBitLength() > 126) return false;
+        if (!number.IsFinite || number.Digits is var big && big.GetBitLength() > 126)
+            return false;
         digits = (UInt128)big;
         return true;
     }
@@ -42,18 +44,28 @@ internal static class WideDecimals
     /// <summary>A zero is left to the general code, because its sign depends on the context.</summary>
     public static DecimalObject? Add(DecimalContext context, DecimalObject left, DecimalObject right) =>
         TryAlign(left, right, out Int128 first, out Int128 second) && first + second is var sum && sum != 0
-            ? Finish(context, sum < 0, (UInt128)Int128.Abs(sum), Math.Min(left.Exponent, right.Exponent)) : null;
+            ? Finish(context, sum < 0, (UInt128)Int128.Abs(sum), Math.Min(left.Exponent, right.Exponent))
+            : null;
 
     public static DecimalObject? Multiply(DecimalContext context, DecimalObject left, DecimalObject right) =>
-        TryGet(left, out UInt128 first) && TryGet(right, out UInt128 second) && CountDigits(first) + CountDigits(second) <= MaxDigits
-            ? Finish(context, left.IsNegative != right.IsNegative, first * second, left.Exponent + right.Exponent) : null;
+        TryGet(left, out UInt128 first)
+        && TryGet(right, out UInt128 second)
+        && CountDigits(first) + CountDigits(second) <= MaxDigits
+            ? Finish(context, left.IsNegative != right.IsNegative, first * second, left.Exponent + right.Exponent)
+            : null;
 
     /// <summary>Long division by a short divisor.</summary>
     [Bounded("A step yields 18 of at most 55 digits.")]
     public static DecimalObject? Divide(DecimalContext context, DecimalObject left, DecimalObject right)
     {
         const int digitsPerStep = 18;
-        if (right.SmallDigits <= 0 || context.Precision > MaxDigits - 2 || !TryGet(left, out UInt128 dividend) || dividend == 0) return null;
+        if (
+            right.SmallDigits <= 0
+            || context.Precision > MaxDigits - 2
+            || !TryGet(left, out UInt128 dividend)
+            || dividend == 0
+        )
+            return null;
         UInt128 divisor = (ulong)right.SmallDigits;
         int shift = (int)Math.Max(0, right.DigitCount - CountDigits(dividend) + context.Precision + 1);
         (UInt128 quotient, UInt128 rest) = UInt128.DivRem(dividend, divisor);
@@ -65,40 +77,57 @@ internal static class WideDecimals
             (quotient, done) = (quotient * Powers[step] + more, done + step);
         }
         // An exact quotient keeps only the digits that it needs. In another, the last digit stands for all that follow.
-        if (rest == 0) (quotient, done) = Strip(quotient, done);
-        else if (LastDigit(quotient) % 5 == 0) quotient++;
+        if (rest == 0)
+            (quotient, done) = Strip(quotient, done);
+        else if (LastDigit(quotient) % 5 == 0)
+            quotient++;
         return Finish(context, left.IsNegative != right.IsNegative, quotient, left.Exponent - right.Exponent - done);
     }
 
     /// <summary>Raises a number's exponent by rounding.</summary>
     public static DecimalObject? Rescale(DecimalObject number, long exponent, DecimalRounding rounding) =>
         exponent - number.Exponent is > 0 and < MaxDigits and var dropped && TryGet(number, out UInt128 digits)
-            ? Create(number.IsNegative, Round(digits, (int)dropped, number.IsNegative, rounding, out _), exponent) : null;
+            ? Create(number.IsNegative, Round(digits, (int)dropped, number.IsNegative, rounding, out _), exponent)
+            : null;
 
     private static DecimalObject? Finish(DecimalContext context, bool isNegative, UInt128 digits, long exponent)
     {
         int count = CountDigits(digits);
-        if (exponent + count > context.Emax || exponent + count <= context.Emin) return null;
-        if (count <= context.Precision) return Create(isNegative, digits, exponent);
+        if (exponent + count > context.Emax || exponent + count <= context.Emin)
+            return null;
+        if (count <= context.Precision)
+            return Create(isNegative, digits, exponent);
         int dropped = count - (int)context.Precision;
         digits = Round(digits, dropped, isNegative, context.Rounding, out bool isExact);
-        if (digits == Powers[context.Precision]) (digits, dropped) = (Powers[context.Precision - 1], dropped + 1);
+        if (digits == Powers[context.Precision])
+            (digits, dropped) = (Powers[context.Precision - 1], dropped + 1);
         context.SignalRounding(isExact);
         return Create(isNegative, digits, exponent + dropped);
     }
 
-    private static UInt128 Round(UInt128 digits, int dropped, bool isNegative, DecimalRounding rounding, out bool isExact)
+    private static UInt128 Round(
+        UInt128 digits,
+        int dropped,
+        bool isNegative,
+        DecimalRounding rounding,
+        out bool isExact
+    )
     {
         (UInt128 kept, UInt128 rest) = UInt128.DivRem(digits, Powers[dropped]);
         isExact = rest == 0;
-        return !isExact && DecimalContext.RoundsUp(rounding, rest.CompareTo(Powers[dropped] >> 1), LastDigit(kept), isNegative) ? kept + 1 : kept;
+        return
+            !isExact
+            && DecimalContext.RoundsUp(rounding, rest.CompareTo(Powers[dropped] >> 1), LastDigit(kept), isNegative)
+            ? kept + 1
+            : kept;
     }
 
     [Bounded("Five steps.")]
     private static (UInt128 Digits, int Places) Strip(UInt128 digits, int places)
     {
         for (int step = 16; step > 0; step /= 2)
-            if (step <= places && UInt128.DivRem(digits, Powers[step]) is var (shorter, rest) && rest == 0) (digits, places) = (shorter, places - step);
+            if (step <= places && UInt128.DivRem(digits, Powers[step]) is var (shorter, rest) && rest == 0)
+                (digits, places) = (shorter, places - step);
         return (digits, places);
     }
 
@@ -111,18 +140,22 @@ internal static class WideDecimals
         long places = number.Exponent - exponent;
         bool fits = TryGet(number, out UInt128 digits) && places + CountDigits(digits) < MaxDigits;
         shifted = fits ? (Int128)(digits * Powers[places]) : 0;
-        if (number.IsNegative) shifted = -shifted;
+        if (number.IsNegative)
+            shifted = -shifted;
         return fits;
     }
 
     private static DecimalObject Create(bool isNegative, UInt128 digits, long exponent) =>
-        digits <= long.MaxValue ? DecimalObject.Small(isNegative, (long)digits, exponent) : new DecimalObject(isNegative, (BigInteger)digits, exponent);
+        digits <= long.MaxValue
+            ? DecimalObject.Small(isNegative, (long)digits, exponent)
+            : new DecimalObject(isNegative, (BigInteger)digits, exponent);
 
     private static UInt128[] MakePowers()
     {
         var powers = new UInt128[MaxDigits + 1];
         powers[0] = 1;
-        for (int power = 1; power < powers.Length; power++) powers[power] = powers[power - 1] * 10;
+        for (int power = 1; power < powers.Length; power++)
+            powers[power] = powers[power - 1] * 10;
         return powers;
     }
 }

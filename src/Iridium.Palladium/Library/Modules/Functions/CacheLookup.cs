@@ -14,27 +14,36 @@ internal sealed class CacheLookup() : CallShortcut(Type)
     private bool _isLimited;
 
     /// <summary>
-    /// Takes the key and a tuple of the arguments, calls the function and stores its result. In a tuple of such functions, the others
-    /// take the key and one, two or three arguments.
+    /// Takes the key and a tuple of the arguments, calls the function and stores its result. In a tuple of such
+    /// functions, the others take the key and one, two or three arguments.
     /// </summary>
     private Value _compute;
 
-    public static ClassObject Type { get; } = new("cache_lookup", "_caching", Classes.Object, static () => new CacheLookup());
+    public static ClassObject Type { get; } =
+        new("cache_lookup", "_caching", Classes.Object, static () => new CacheLookup());
 
-    public static NativeModule Module { get; } = new("_caching", new MemberTable { { Type.Name, Type } })
-    {
-        Types = new Dictionary<ClassObject, MemberTable>
+    public static NativeModule Module { get; } =
+        new("_caching", new MemberTable { { Type.Name, Type } })
         {
-            [Type] = new()
+            Types = new Dictionary<ClassObject, MemberTable>
             {
-                { "__new__", "cls, results, counts, limited, compute, /", static (ref call) => new CacheLookup
+                [Type] = new()
+                {
                     {
-                        _results = call.Object<DictObject>(1), _counts = call.Object<ListObject>(2), _isLimited = call[3].Bits != 0, _compute = call[4],
-                    }
+                        "__new__",
+                        "cls, results, counts, limited, compute, /",
+                        static (ref call) =>
+                            new CacheLookup
+                            {
+                                _results = call.Object<DictObject>(1),
+                                _counts = call.Object<ListObject>(2),
+                                _isLimited = call[3].Bits != 0,
+                                _compute = call[4],
+                            }
+                    },
                 },
             },
-        },
-    };
+        };
 
     public override long Bytes => 96;
 
@@ -48,17 +57,20 @@ internal sealed class CacheLookup() : CallShortcut(Type)
 
     public override Value TryCall(ValueMachine machine, ReadOnlySpan<Value> arguments, ReadOnlySpan<Value> keywords)
     {
-        if (!keywords.IsEmpty || _counts!.Items is not [{ IsInteger: true } hits, { IsInteger: true } misses]) return default;
+        if (!keywords.IsEmpty || _counts!.Items is not [{ IsInteger: true } hits, { IsInteger: true } misses])
+            return default;
         Meter meter = machine.Meter;
         meter.Work(2);
         var computes = _compute.Ref as TupleObject;
         bool isOwnKey = arguments is [{ IsInteger: true }] || arguments is [{ Ref: string }] && computes is not null;
         Value key = isOwnKey ? arguments[0] : NewTuple(meter, arguments);
         int index = _results!.FindFast(ref key);
-        if (index < -1 && !_results.TryFind(meter, key, out index)) return default;
+        if (index < -1 && !_results.TryFind(meter, key, out index))
+            return default;
         if (index < 0)
         {
-            if (computes is not { Count: 4 }) return machine.Call(_compute, key, isOwnKey ? NewTuple(meter, arguments) : key);
+            if (computes is not { Count: 4 })
+                return machine.Call(_compute, key, isOwnKey ? NewTuple(meter, arguments) : key);
             _counts[1] = misses.Bits + 1;
             return arguments switch
             {
@@ -70,7 +82,8 @@ internal sealed class CacheLookup() : CallShortcut(Type)
         }
         Value result = _results.ItemAt(index);
         _counts[0] = hits.Bits + 1;
-        if (_isLimited) _results.MoveToEnd(meter, index);
+        if (_isLimited)
+            _results.MoveToEnd(meter, index);
         return result;
     }
 

@@ -6,24 +6,31 @@ namespace Iridium.Palladium.Library.Modules.Functions;
 /// <summary>The shortcut of <c>partial.__call__</c>, for calls with a few positional arguments.</summary>
 internal sealed class PartialCall() : CallShortcut(Type)
 {
-    public static ClassObject Type { get; } = new("partial_call", "_partial", Classes.Object, static () => new PartialCall());
+    public static ClassObject Type { get; } =
+        new("partial_call", "_partial", Classes.Object, static () => new PartialCall());
 
-    public static NativeModule Module { get; } = new("_partial", new MemberTable { { Type.Name, Type } })
-    {
-        Types = new Dictionary<ClassObject, MemberTable> { [Type] = new() { { "__new__", "cls, /", static (ref call) => new PartialCall() } } },
-    };
+    public static NativeModule Module { get; } =
+        new("_partial", new MemberTable { { Type.Name, Type } })
+        {
+            Types = new Dictionary<ClassObject, MemberTable>
+            {
+                [Type] = new() { { "__new__", "cls, /", static (ref call) => new PartialCall() } },
+            },
+        };
 
-    public override void VisitFields(IFieldVisitor fields)
-    {
-    }
+    public override void VisitFields(IFieldVisitor fields) { }
 
     public override Value TryCall(ValueMachine machine, ReadOnlySpan<Value> arguments, ReadOnlySpan<Value> keywords)
     {
         // A subclass might compute these attributes.
-        if (!keywords.IsEmpty || arguments is not [{ Ref: InstanceObject { Class.Mro.Length: 2 } partial }, .. var given]
+        if (
+            !keywords.IsEmpty
+            || arguments is not [{ Ref: InstanceObject { Class.Mro.Length: 2 } partial }, .. var given]
             || partial.GetAttribute("func") is not { IsBound: true } function
-            || partial.GetAttribute("args").Ref is not TupleObject stored || partial.GetAttribute("keywords").Ref is not DictObject named
-            || stored.Count + given.Length > FieldSlots.MaxFields)
+            || partial.GetAttribute("args").Ref is not TupleObject stored
+            || partial.GetAttribute("keywords").Ref is not DictObject named
+            || stored.Count + given.Length > FieldSlots.MaxFields
+        )
             return default;
         machine.Meter.Work(2);
         FieldValues all = default;

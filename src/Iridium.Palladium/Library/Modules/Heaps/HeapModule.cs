@@ -10,16 +10,21 @@ namespace Iridium.Palladium.Library.Modules.Heaps;
 /// </summary>
 internal static class HeapModule
 {
-    public static NativeModule Module { get; } = new("_heapq", new MemberTable
-    {
-        { "heappush", "heap, item, /", Push },
-        { "heappop", "heap, /", Pop },
-        { "heapreplace", "heap, item, /", Replace },
-        { "heappushpop", "heap, item, /", PushPop },
-        { "heapify", "heap, /", Heapify },
-    });
+    public static NativeModule Module { get; } =
+        new(
+            "_heapq",
+            new MemberTable
+            {
+                { "heappush", "heap, item, /", Push },
+                { "heappop", "heap, /", Pop },
+                { "heapreplace", "heap, item, /", Replace },
+                { "heappushpop", "heap, item, /", PushPop },
+                { "heapify", "heap, /", Heapify },
+            }
+        );
 
-    private static ListObject Heap(ref NativeCall call, string argument) => call[0].Ref as ListObject
+    private static ListObject Heap(ref NativeCall call, string argument) =>
+        call[0].Ref as ListObject
         ?? throw ProgramErrors.Type($"{argument} must be list, not {Classes.Of(call[0]).FullName}");
 
     private static Value Push(ref NativeCall call)
@@ -27,17 +32,20 @@ internal static class HeapModule
         ListObject heap = Heap(ref call, "heappush() argument 1");
         heap.Add(call.Meter, call[1]);
         return TrySiftUp(ref call, heap, 0, heap.Count - 1, out int place)
-            ? Value.None : call.Defer("heap_rise", heap, 0, place, Value.None);
+            ? Value.None
+            : call.Defer("heap_rise", heap, 0, place, Value.None);
     }
 
     private static Value Pop(ref NativeCall call)
     {
         ListObject heap = Heap(ref call, "heappop() argument");
-        if (heap.Count == 0) return call.Raise(ErrorKind.IndexError, "index out of range");
+        if (heap.Count == 0)
+            return call.Raise(ErrorKind.IndexError, "index out of range");
         Value last = heap[heap.Count - 1];
         heap[heap.Count - 1] = default;
         heap.Length--;
-        if (heap.Count == 0) return last;
+        if (heap.Count == 0)
+            return last;
         Value first = heap[0];
         heap[0] = last;
         return SiftDown(ref call, heap, first);
@@ -46,7 +54,8 @@ internal static class HeapModule
     private static Value Replace(ref NativeCall call)
     {
         ListObject heap = Heap(ref call, "heapreplace() argument 1");
-        if (heap.Count == 0) return call.Raise(ErrorKind.IndexError, "index out of range");
+        if (heap.Count == 0)
+            return call.Raise(ErrorKind.IndexError, "index out of range");
         Value first = heap[0];
         heap[0] = call[1];
         return SiftDown(ref call, heap, first);
@@ -55,8 +64,10 @@ internal static class HeapModule
     private static Value PushPop(ref NativeCall call)
     {
         ListObject heap = Heap(ref call, "heappushpop() argument 1");
-        if (heap.Count == 0) return call[1];
-        if (!PlainData.TryLess(call.Meter, heap[0], call[1], out bool less)) return call.Defer("heap_push_pop", heap, call[1]);
+        if (heap.Count == 0)
+            return call[1];
+        if (!PlainData.TryLess(call.Meter, heap[0], call[1], out bool less))
+            return call.Defer("heap_push_pop", heap, call[1]);
         return less ? Replace(ref call) : call[1];
     }
 
@@ -65,7 +76,8 @@ internal static class HeapModule
         ListObject heap = Heap(ref call, "heapify() argument");
         call.Meter.Loop(heap.Count / 2);
         for (int top = heap.Count / 2 - 1; top >= 0; top--)
-            if (!TrySiftDown(ref call, heap, top, out int place)) return call.Defer("heap_make", heap, top, place);
+            if (!TrySiftDown(ref call, heap, top, out int place))
+                return call.Defer("heap_make", heap, top, place);
         return Value.None;
     }
 
@@ -93,7 +105,8 @@ internal static class HeapModule
                 {
                     // A comparison can fail, and must then find every item in the heap.
                     items[place = hole] = item;
-                    if (!PlainData.TryLess(call.Meter, items[child], items[child + 1], out less)) return false;
+                    if (!PlainData.TryLess(call.Meter, items[child], items[child + 1], out less))
+                        return false;
                 }
                 child += less ? 0 : 1;
             }
@@ -112,8 +125,10 @@ internal static class HeapModule
         {
             call.Work(1);
             ref Value parent = ref items[(place - 1) / 2];
-            if (!TryLessFast(item, parent, out bool less) && !PlainData.TryLess(call.Meter, item, parent, out less)) return false;
-            if (!less) break;
+            if (!TryLessFast(item, parent, out bool less) && !PlainData.TryLess(call.Meter, item, parent, out less))
+                return false;
+            if (!less)
+                break;
             FastPaths.Copy(ref items[place], ref parent);
             FastPaths.Put(ref parent, item);
         }
@@ -124,10 +139,15 @@ internal static class HeapModule
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool TryLessFast(Value left, Value right, out bool less)
     {
-        if (left.Ref is TupleObject { Count: > 0 } first && right.Ref is TupleObject { Count: > 0 } second
-            && first.Shape == second.Shape && first.Shape == Classes.Tuple.EmptyShape)
+        if (
+            left.Ref is TupleObject { Count: > 0 } first
+            && right.Ref is TupleObject { Count: > 0 } second
+            && first.Shape == second.Shape
+            && first.Shape == Classes.Tuple.EmptyShape
+        )
             (left, right) = (first[0], second[0]);
         less = left.IsInteger ? left.Bits < right.Bits : left.Float < right.Float;
-        return left.Ref == right.Ref && (left.IsInteger ? left.Bits != right.Bits : left.IsFloat && (less || right.Float < left.Float));
+        return left.Ref == right.Ref
+            && (left.IsInteger ? left.Bits != right.Bits : left.IsFloat && (less || right.Float < left.Float));
     }
 }

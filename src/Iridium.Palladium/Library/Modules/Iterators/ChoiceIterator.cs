@@ -33,12 +33,15 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
     public static MemberTable TableOf(Choice choice)
     {
         var table = new MemberTable();
-        if (choice == Choice.Product) table.Add("__new__", "cls, *iterables, repeat=1", NewProduct);
+        if (choice == Choice.Product)
+            table.Add("__new__", "cls, *iterables, repeat=1", NewProduct);
         else
         {
             table.Add(
-                "__new__", choice == Choice.Permutations ? "cls, iterable, r=None" : "cls, iterable, r",
-                (ref call) => New(ref call, choice));
+                "__new__",
+                choice == Choice.Permutations ? "cls, iterable, r=None" : "cls, iterable, r",
+                (ref call) => New(ref call, choice)
+            );
         }
         return table;
     }
@@ -52,7 +55,8 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
 
     public override Value Next(ref NativeCall call)
     {
-        if (_indexes is null) return default;
+        if (_indexes is null)
+            return default;
         call.Meter.Take(TupleObject.BytesFor(0));
         Value[] row = call.Meter.NewArray<Value>(_indexes.Length);
         call.Meter.Loop(row.Length);
@@ -60,9 +64,11 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
         for (int index = 0; index < row.Length; index++)
         {
             row[index] = _items![first + _indexes[index].Bits];
-            if (choice == Choice.Product) first += _sizes![index].Bits;
+            if (choice == Choice.Product)
+                first += _sizes![index].Bits;
         }
-        if (!Advance(call.Meter, _indexes)) _indexes = null;
+        if (!Advance(call.Meter, _indexes))
+            _indexes = null;
         return new TupleObject(row);
     }
 
@@ -71,14 +77,17 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
 
     private static Value New(ref NativeCall call, Choice choice)
     {
-        if (!Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> items)) return Iterables.Leave(ref call, 1);
+        if (!Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> items))
+            return Iterables.Leave(ref call, 1);
         if (choice == Choice.Permutations && !call[2].IsNone && !PlainData.Unwrap(call[2]).IsIntegral)
             return call.Raise(ErrorKind.TypeError, "Expected int as r");
         long count = call[2].IsNone && choice == Choice.Permutations ? items.Length : call.Integer(2);
-        if (count < 0) return call.Raise(ErrorKind.ValueError, "r must be non-negative");
+        if (count < 0)
+            return call.Raise(ErrorKind.ValueError, "r must be non-negative");
         var made = new ChoiceIterator(choice) { _items = call.Meter.Copy(items) };
         call.Meter.Loop(items.Length);
-        bool isPossible = choice == Choice.CombinationsWithReplacement ? count == 0 || items.Length > 0 : count <= items.Length;
+        bool isPossible =
+            choice == Choice.CombinationsWithReplacement ? count == 0 || items.Length > 0 : count <= items.Length;
         if (isPossible)
         {
             made._indexes = call.Meter.NewArray<Value>(count);
@@ -92,7 +101,8 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
     {
         ReadOnlySpan<Value> iterables = call.Object<TupleObject>(1).Items;
         long repeat = call.Integer(2);
-        if (repeat < 0) return call.Raise(ErrorKind.ValueError, "repeat argument cannot be negative");
+        if (repeat < 0)
+            return call.Raise(ErrorKind.ValueError, "repeat argument cannot be negative");
         call.Work(iterables.Length);
         var items = new MeteredList<Value>(call.Meter);
         var sizes = new MeteredList<Value>(call.Meter);
@@ -101,7 +111,8 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
         {
             if (!Iterables.TryGet(ref call, iterable, out ReadOnlySpan<Value> pool))
                 return call.Machine.Outcome == NativeOutcome.Nothing
-                    ? call.Defer("product_of_lists", call.Object<ClassObject>(0), call[1], repeat) : default;
+                    ? call.Defer("product_of_lists", call.Object<ClassObject>(0), call[1], repeat)
+                    : default;
             items.AddRange(pool);
             sizes.Add(pool.Length);
             hasEmptyPool |= pool.IsEmpty;
@@ -116,7 +127,8 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
         Repetition.Fill(made._items, items.Items);
         Repetition.Fill(made._sizes, sizes.Items);
         Array.Fill(made._indexes, 0);
-        if (repeat > 0 && hasEmptyPool) made._indexes = null;
+        if (repeat > 0 && hasEmptyPool)
+            made._indexes = null;
         return made;
     }
 
@@ -130,13 +142,16 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
             {
                 case Choice.Product:
                     places[last] = next < _sizes![last].Bits ? next : 0;
-                    if (next < _sizes[last].Bits) return true;
+                    if (next < _sizes[last].Bits)
+                        return true;
                     break;
                 case Choice.Combinations when next <= _items!.Length - places.Length + last:
-                    for (; last < places.Length; last++) places[last] = next++;
+                    for (; last < places.Length; last++)
+                        places[last] = next++;
                     return true;
                 case Choice.CombinationsWithReplacement when next < _items!.Length:
-                    for (; last < places.Length; last++) places[last] = next;
+                    for (; last < places.Length; last++)
+                        places[last] = next;
                     return true;
                 case Choice.Permutations when TryRearrange(meter, places, last):
                     return true;
@@ -153,19 +168,23 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
     {
         meter.Work(places.Length / 8);
         // Of any run of items, no more are taken than there are places, so the number of items does not matter.
-        int width = places.Length, first = (int)places[from].Bits + 1;
+        int width = places.Length,
+            first = (int)places[from].Bits + 1;
         Span<bool> taken = width <= 256 ? stackalloc bool[width] : meter.Scratch<bool>(width);
         MarkTaken(taken, places.AsSpan(0, from), first);
         int next = first + taken.IndexOf(false);
-        if (next >= _items!.Length) return false;
+        if (next >= _items!.Length)
+            return false;
         places[from] = next;
-        if (from == width - 1) return true;
+        if (from == width - 1)
+            return true;
         taken.Clear();
         MarkTaken(taken, places.AsSpan(0, from + 1), 0);
         next = 0;
         for (int index = from + 1; index < places.Length; index++)
         {
-            while (taken[next]) next++;
+            while (taken[next])
+                next++;
             places[index] = next++;
         }
         return true;
@@ -175,6 +194,7 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
     private static void MarkTaken(Span<bool> taken, ReadOnlySpan<Value> places, int first)
     {
         foreach (Value place in places)
-            if ((ulong)(place.Bits - first) < (ulong)taken.Length) taken[(int)place.Bits - first] = true;
+            if ((ulong)(place.Bits - first) < (ulong)taken.Length)
+                taken[(int)place.Bits - first] = true;
     }
 }

@@ -3,8 +3,9 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Iterators;
 
 /// <summary>
-/// The base of <c>chain</c>, <c>islice</c> and <c>pairwise</c> over built-in containers. They run no user code, so native functions can
-/// consume them directly. Their factories return None for any other source, and the module <c>itertools</c> then uses a generator.
+/// The base of <c>chain</c>, <c>islice</c> and <c>pairwise</c> over built-in containers. They run no user code, so
+/// native functions can consume them directly. Their factories return None for any other source, and the module
+/// <c>itertools</c> then uses a generator.
 /// </summary>
 internal abstract class ContainerIterator(ClassObject type) : NativeIterator(type)
 {
@@ -12,7 +13,10 @@ internal abstract class ContainerIterator(ClassObject type) : NativeIterator(typ
 
     public override long Bytes => 96;
 
-    /// <summary>Native iterators are not accepted, because programs nest these without bound, as in <c>items = chain(items, more)</c>.</summary>
+    /// <summary>
+    /// Native iterators are not accepted, because programs nest these without bound, as in
+    /// <c>items = chain(items, more)</c>.
+    /// </summary>
     protected static bool TryOpen(ref NativeCall call, Value source, out Value iterator) =>
         (iterator = call.Machine.TryIterate(source)).Ref is IteratorObject;
 }
@@ -22,7 +26,8 @@ internal sealed class ChainIterator(Value[]? sources) : ContainerIterator(Type)
     private Value[]? _sources = sources;
     private int _current;
 
-    public static ClassObject Type { get; } = new("chain", "itertools", Classes.Object, static () => new ChainIterator([]));
+    public static ClassObject Type { get; } =
+        new("chain", "itertools", Classes.Object, static () => new ChainIterator([]));
 
     public override long Bytes => 96 + 16L * _sources!.Length;
 
@@ -32,8 +37,10 @@ internal sealed class ChainIterator(Value[]? sources) : ContainerIterator(Type)
         foreach (ref Value source in sources.AsSpan())
         {
             call.Work(1);
-            // A list may still grow before its turn comes, but an iterator over a dict or set rejects any change after its creation.
-            if (source.Ref is HashTable or DictViewObject || !TryOpen(ref call, source, out source)) return Value.None;
+            // A list may still grow before its turn comes, but an iterator over a dict or set rejects any change after
+            // its creation.
+            if (source.Ref is HashTable or DictViewObject || !TryOpen(ref call, source, out source))
+                return Value.None;
         }
         return new ChainIterator(sources);
     }
@@ -48,7 +55,8 @@ internal sealed class ChainIterator(Value[]? sources) : ContainerIterator(Type)
     {
         for (; _current < _sources!.Length; _sources[_current++] = Value.None)
         {
-            if (call.Machine.TryNext(_sources[_current], out Value item)) return item;
+            if (call.Machine.TryNext(_sources[_current], out Value item))
+                return item;
             call.Work(1);
         }
         return default;
@@ -67,13 +75,16 @@ internal sealed class SliceIterator(Value source, long skipped, long count) : Co
     private long _skipped = skipped;
     private long _count = count;
 
-    public static ClassObject Type { get; } = new("islice", "itertools", Classes.Object, static () => new SliceIterator(default, 0, 0));
+    public static ClassObject Type { get; } =
+        new("islice", "itertools", Classes.Object, static () => new SliceIterator(default, 0, 0));
 
     public static Value Create(ref NativeCall call)
     {
-        long start = call.Integer(1), stop = call[2].IsNone ? long.MaxValue : call.Integer(2);
+        long start = call.Integer(1),
+            stop = call[2].IsNone ? long.MaxValue : call.Integer(2);
         return start is >= 0 and <= MaxSkipped && stop >= start && TryOpen(ref call, call[0], out Value source)
-            ? new SliceIterator(source, start, stop - start) : Value.None;
+            ? new SliceIterator(source, start, stop - start)
+            : Value.None;
     }
 
     public override void VisitFields(IFieldVisitor fields)
@@ -88,9 +99,11 @@ internal sealed class SliceIterator(Value source, long skipped, long count) : Co
         for (; _skipped > 0; _skipped--)
         {
             call.Work(1);
-            if (!call.Machine.TryNext(_source, out _)) (_skipped, _count) = (1, 0);
+            if (!call.Machine.TryNext(_source, out _))
+                (_skipped, _count) = (1, 0);
         }
-        if (_count == 0 || !call.Machine.TryNext(_source, out Value item)) return default;
+        if (_count == 0 || !call.Machine.TryNext(_source, out Value item))
+            return default;
         _count--;
         return item;
     }
@@ -101,9 +114,11 @@ internal sealed class PairwiseIterator(Value source) : ContainerIterator(Type)
     private Value _source = source;
     private Value _previous;
 
-    public static ClassObject Type { get; } = new("pairwise", "itertools", Classes.Object, static () => new PairwiseIterator(default));
+    public static ClassObject Type { get; } =
+        new("pairwise", "itertools", Classes.Object, static () => new PairwiseIterator(default));
 
-    public static Value Create(ref NativeCall call) => TryOpen(ref call, call[0], out Value source) ? new PairwiseIterator(source) : Value.None;
+    public static Value Create(ref NativeCall call) =>
+        TryOpen(ref call, call[0], out Value source) ? new PairwiseIterator(source) : Value.None;
 
     public override void VisitFields(IFieldVisitor fields)
     {
@@ -113,7 +128,11 @@ internal sealed class PairwiseIterator(Value source) : ContainerIterator(Type)
 
     public override Value Next(ref NativeCall call)
     {
-        if (!_previous.IsBound && !call.Machine.TryNext(_source, out _previous) || !call.Machine.TryNext(_source, out Value item)) return default;
+        if (
+            !_previous.IsBound && !call.Machine.TryNext(_source, out _previous)
+            || !call.Machine.TryNext(_source, out Value item)
+        )
+            return default;
         call.Meter.Take(TupleObject.BytesFor(2));
         var pair = new TupleObject(_previous, item);
         _previous = item;
@@ -122,7 +141,8 @@ internal sealed class PairwiseIterator(Value source) : ContainerIterator(Type)
 
     internal override bool TryTakePair(Meter meter, ref Value first, ref Value second)
     {
-        if (!_previous.IsBound || _source.Ref is not IteratorObject items || !items.TryTakePlain(ref second)) return false;
+        if (!_previous.IsBound || _source.Ref is not IteratorObject items || !items.TryTakePlain(ref second))
+            return false;
         (first, _previous) = (_previous, second);
         return true;
     }

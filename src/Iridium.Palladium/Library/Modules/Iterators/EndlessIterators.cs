@@ -3,25 +3,32 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Iterators;
 
-/// <summary><c>itertools.count</c>. It is not plain, because native code that consumed it could not be interrupted.</summary>
+/// <summary>
+/// <c>itertools.count</c>. It is not plain, because native code that consumed it could not be interrupted.
+/// </summary>
 internal sealed class CountIterator(Value next, Value step) : NativeIterator(Type), ICompound
 {
     private Value _next = next;
     private Value _step = step;
 
-    public static ClassObject Type { get; } = new("count", "itertools", Classes.Object, static () => new CountIterator(0, 1));
+    public static ClassObject Type { get; } =
+        new("count", "itertools", Classes.Object, static () => new CountIterator(0, 1));
 
-    public static MemberTable Table { get; } = new()
-    {
-        { "__new__", "cls, start=0, step=1", New },
-        { "_replace_next", "self, number, /", static (ref call) =>
+    public static MemberTable Table { get; } =
+        new()
+        {
+            { "__new__", "cls, start=0, step=1", New },
             {
-                var self = call.Object<CountIterator>(0);
-                (Value current, self._next) = (self._next, call[1]);
-                return current;
-            }
-        },
-    };
+                "_replace_next",
+                "self, number, /",
+                static (ref call) =>
+                {
+                    var self = call.Object<CountIterator>(0);
+                    (Value current, self._next) = (self._next, call[1]);
+                    return current;
+                }
+            },
+        };
 
     public override long Bytes => 96;
 
@@ -44,7 +51,8 @@ internal sealed class CountIterator(Value next, Value step) : NativeIterator(Typ
     public void AddParts(Parts parts)
     {
         parts.Add(Class.Name).Add("(").Add(_next);
-        if (PlainData.Unwrap(_step) is not { IsIntegral: true, Bits: 1 }) parts.Add(", ").Add(_step);
+        if (PlainData.Unwrap(_step) is not { IsIntegral: true, Bits: 1 })
+            parts.Add(", ").Add(_step);
         parts.Add(")");
     }
 
@@ -52,7 +60,11 @@ internal sealed class CountIterator(Value next, Value step) : NativeIterator(Typ
     {
         for (int index = 1; index <= 2; index++)
         {
-            if (!PlainData.IsNumber(call[index]) && call[index].Ref is not ComplexObject && !call.Machine.FindMember(call[index], "__float__").IsBound)
+            if (
+                !PlainData.IsNumber(call[index])
+                && call[index].Ref is not ComplexObject
+                && !call.Machine.FindMember(call[index], "__float__").IsBound
+            )
                 return call.Raise(ErrorKind.TypeError, "a number is required");
         }
         return new CountIterator(call[1].IsBoolean ? call[1].Bits : call[1], call[2]);
@@ -67,14 +79,26 @@ internal sealed class RepeatIterator(Value item, long left) : NativeIterator(Typ
     private Value _item = item;
     private long _left = left;
 
-    public static ClassObject Type { get; } = new("repeat", "itertools", Classes.Object, static () => new RepeatIterator(default, 0));
+    public static ClassObject Type { get; } =
+        new("repeat", "itertools", Classes.Object, static () => new RepeatIterator(default, 0));
 
-    public static MemberTable Table { get; } = new()
-    {
-        { "__new__", "cls, object, times=", static (ref call) => new RepeatIterator(call[1], call.Has(2) ? Math.Max(0, call.Integer(2)) : -1) },
-        { "__length_hint__", "self, /", static (ref call) =>
-            call.Object<RepeatIterator>(0)._left is >= 0 and var left ? left : call.Raise(ErrorKind.TypeError, "len() of unsized object") },
-    };
+    public static MemberTable Table { get; } =
+        new()
+        {
+            {
+                "__new__",
+                "cls, object, times=",
+                static (ref call) => new RepeatIterator(call[1], call.Has(2) ? Math.Max(0, call.Integer(2)) : -1)
+            },
+            {
+                "__length_hint__",
+                "self, /",
+                static (ref call) =>
+                    call.Object<RepeatIterator>(0)._left is >= 0 and var left
+                        ? left
+                        : call.Raise(ErrorKind.TypeError, "len() of unsized object")
+            },
+        };
 
     public override long Bytes => 96;
 
@@ -86,15 +110,18 @@ internal sealed class RepeatIterator(Value item, long left) : NativeIterator(Typ
 
     public override Value Next(ref NativeCall call)
     {
-        if (_left == 0) return default;
-        if (_left > 0) _left--;
+        if (_left == 0)
+            return default;
+        if (_left > 0)
+            _left--;
         return _item;
     }
 
     public void AddParts(Parts parts)
     {
         parts.Add(Class.Name).Add("(").Add(_item);
-        if (_left >= 0) parts.Add(", ").Add((Value)_left);
+        if (_left >= 0)
+            parts.Add(", ").Add((Value)_left);
         parts.Add(")");
     }
 }

@@ -18,7 +18,11 @@ internal static class IteratorsModule
             { "count", CountIterator.Type },
             { "repeat", RepeatIterator.Type },
         };
-        var types = new Dictionary<ClassObject, MemberTable> { [CountIterator.Type] = CountIterator.Table, [RepeatIterator.Type] = RepeatIterator.Table };
+        var types = new Dictionary<ClassObject, MemberTable>
+        {
+            [CountIterator.Type] = CountIterator.Table,
+            [RepeatIterator.Type] = RepeatIterator.Table,
+        };
         foreach (Choice choice in Enum.GetValues<Choice>())
         {
             ClassObject type = ChoiceIterator.Types[(int)choice];

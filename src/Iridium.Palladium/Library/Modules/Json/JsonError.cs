@@ -19,7 +19,10 @@ internal static class JsonError
         int line = text.AsSpan(0, offset).Count('\n') + 1;
         int start = text.AsSpan(0, offset).LastIndexOf('\n');
         long column = position - (start < 0 ? -1 : meter.CodePoints.IndexOf(text, start));
-        var error = new ExceptionObject(Class, meter.Interpolate($"{message}: line {line} column {column} (char {position})"));
+        var error = new ExceptionObject(
+            Class,
+            meter.Interpolate($"{message}: line {line} column {column} (char {position})")
+        );
         var attributes = new DictObject(meter);
         attributes.Set(meter, "msg", message);
         attributes.Set(meter, "doc", text);

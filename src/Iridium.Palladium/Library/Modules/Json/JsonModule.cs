@@ -11,47 +11,55 @@ internal static class JsonModule
     private static readonly NativeFunction RunningReader = new("_run_reader", "reader, /", RunReader);
     private static readonly NativeFunction RunningWriter = new("_run_writer", "writer, /", RunWriter);
 
-    public static NativeModule Module { get; } = new("_json", new MemberTable
-    {
-        { "JSONDecodeError", JsonError.Class },
-        {
-            "loads", "s, *, cls=None, object_hook=None, parse_float=None, parse_int=None, parse_constant=None, " +
-            "object_pairs_hook=None, strict=True, **kw", Load
-        },
-        {
-            "dumps", "obj, *, skipkeys=False, ensure_ascii=True, check_circular=True, allow_nan=True, cls=None, " +
-            "indent=None, separators=None, default=None, sort_keys=False, **kw", Dump
-        },
-        { "read_at", "text, position, strict=True", ReadAt },
-        { "_continue_reading", ContinueReading },
-        { "_continue_writing", ContinueWriting },
-        { "_run_reader", RunningReader },
-        { "_run_writer", RunningWriter },
-    })
-    {
-        Price = 8,
-        Types = new Dictionary<ClassObject, MemberTable>
-        {
-            [JsonError.Class] = new()
+    public static NativeModule Module { get; } =
+        new(
+            "_json",
+            new MemberTable
             {
-                { "__new__", "cls, /, *args, **kwargs", NewError },
-                { "__init__", FillingError },
-            },
-            [JsonReader.Type] = new()
+                { "JSONDecodeError", JsonError.Class },
+                {
+                    "loads",
+                    "s, *, cls=None, object_hook=None, parse_float=None, parse_int=None, parse_constant=None, "
+                        + "object_pairs_hook=None, strict=True, **kw",
+                    Load
+                },
+                {
+                    "dumps",
+                    "obj, *, skipkeys=False, ensure_ascii=True, check_circular=True, allow_nan=True, cls=None, "
+                        + "indent=None, separators=None, default=None, sort_keys=False, **kw",
+                    Dump
+                },
+                { "read_at", "text, position, strict=True", ReadAt },
+                { "_continue_reading", ContinueReading },
+                { "_continue_writing", ContinueWriting },
+                { "_run_reader", RunningReader },
+                { "_run_writer", RunningWriter },
+            }
+        )
+        {
+            Price = 8,
+            Types = new Dictionary<ClassObject, MemberTable>
             {
-                { "run", RunningReader },
-                { "give", "self, value, /", ResumeReader },
-                { "value", (ref NativeCall call) => call.Object<JsonReader>(0).Value },
+                [JsonError.Class] = new()
+                {
+                    { "__new__", "cls, /, *args, **kwargs", NewError },
+                    { "__init__", FillingError },
+                },
+                [JsonReader.Type] = new()
+                {
+                    { "run", RunningReader },
+                    { "give", "self, value, /", ResumeReader },
+                    { "value", (ref NativeCall call) => call.Object<JsonReader>(0).Value },
+                },
+                [JsonWriter.Type] = new()
+                {
+                    { "run", RunningWriter },
+                    { "give", "self, value, /", ResumeWriter },
+                    { "value", (ref NativeCall call) => call.Object<JsonWriter>(0).Value },
+                    { "finish", "self, /", (ref NativeCall call) => call.Object<JsonWriter>(0).Finish() },
+                },
             },
-            [JsonWriter.Type] = new()
-            {
-                { "run", RunningWriter },
-                { "give", "self, value, /", ResumeWriter },
-                { "value", (ref NativeCall call) => call.Object<JsonWriter>(0).Value },
-                { "finish", "self, /", (ref NativeCall call) => call.Object<JsonWriter>(0).Finish() },
-            },
-        },
-    };
+        };
 
     /// <summary>
     /// <c>__init__</c> is called, with any arguments, for a user-defined class but not for a built-in one.
@@ -59,8 +67,13 @@ internal static class JsonModule
     private static Value NewError(ref NativeCall call)
     {
         var error = new ExceptionObject(call.Object<ClassObject>(0));
-        return !error.Class.IsBuiltIn ? error
-            : call.Machine.CallWith(FillingError, call.Object<DictObject>(2), call.Meter.Concat<Value>([error], call.Object<TupleObject>(1).Items));
+        return !error.Class.IsBuiltIn
+            ? error
+            : call.Machine.CallWith(
+                FillingError,
+                call.Object<DictObject>(2),
+                call.Meter.Concat<Value>([error], call.Object<TupleObject>(1).Items)
+            );
     }
 
     private static Value FillError(ref NativeCall call)
@@ -73,8 +86,11 @@ internal static class JsonModule
         var self = call.Object<ExceptionObject>(0);
         self.Arguments = made.Arguments;
         for (int index = 0; index < made.Attributes!.End; index++)
-            (self.Attributes ??= new DictObject(call.Meter))
-                .Set(call.Meter, made.Attributes.KeyAt(index).String!, made.Attributes.ItemAt(index));
+            (self.Attributes ??= new DictObject(call.Meter)).Set(
+                call.Meter,
+                made.Attributes.KeyAt(index).String!,
+                made.Attributes.ItemAt(index)
+            );
         return self.Class.IsBuiltIn ? self : Value.None;
     }
 
@@ -86,53 +102,69 @@ internal static class JsonModule
             DictObject options = call.Object<DictObject>(8);
             string[] names = ["object_hook", "parse_float", "parse_int", "parse_constant", "object_pairs_hook"];
             for (int index = 0; index < names.Length; index++)
-                if (!call[2 + index].IsNone) options.Set(call.Meter, names[index], call[2 + index]);
-            if (!call.Truth(7)) options.Set(call.Meter, "strict", false);
+                if (!call[2 + index].IsNone)
+                    options.Set(call.Meter, names[index], call[2 + index]);
+            if (!call.Truth(7))
+                options.Set(call.Meter, "strict", false);
             return call.Defer("json_load_by_class", call[0], call[1], options);
         }
         RejectOtherOptions(call.Object<DictObject>(8), "JSONDecoder");
         Value source = PlainData.Unwrap(call[0]);
         if (source.Ref is BytesObject or ByteArrayObject)
         {
-            source =
-                Encodings.Decode(ref call, PlainData.Bytes(source), FindEncoding(PlainData.Bytes(source)), "strict");
-            if (!source.IsBound) return default;
+            source = Encodings.Decode(
+                ref call,
+                PlainData.Bytes(source),
+                FindEncoding(PlainData.Bytes(source)),
+                "strict"
+            );
+            if (!source.IsBound)
+                return default;
         }
         else if (source.String?.StartsWith('\uFEFF') == true)
             throw JsonError.At(call.Meter, "Unexpected UTF-8 BOM (decode using utf-8-sig)", source.String, 0);
         if (source.Ref is not string text)
         {
             throw ProgramErrors.Type(
-                $"the JSON object must be str, bytes or bytearray, not {Classes.Of(call[0]).Name}");
+                $"the JSON object must be str, bytes or bytearray, not {Classes.Of(call[0]).Name}"
+            );
         }
-        JsonHooks hooks = (call[2].IsNone ? 0 : JsonHooks.Object) | (call[3].IsNone ? 0 : JsonHooks.Float)
-            | (call[4].IsNone ? 0 : JsonHooks.Integer) | (call[5].IsNone ? 0 : JsonHooks.Constant)
+        JsonHooks hooks =
+            (call[2].IsNone ? 0 : JsonHooks.Object)
+            | (call[3].IsNone ? 0 : JsonHooks.Float)
+            | (call[4].IsNone ? 0 : JsonHooks.Integer)
+            | (call[5].IsNone ? 0 : JsonHooks.Constant)
             | (call[6].IsNone ? 0 : JsonHooks.Pairs);
         bool isStrict = call.Truth(7);
-        if (hooks == JsonHooks.None && ShortJsonReader.TryRead(call.Meter, text) is { IsBound: true } value) return value;
+        if (hooks == JsonHooks.None && ShortJsonReader.TryRead(call.Meter, text) is { IsBound: true } value)
+            return value;
         var reader = new JsonReader(text, 0, hooks, isStrict);
         call.Meter.Take(reader.Bytes);
-        return hooks == JsonHooks.None ? Read(ref call, reader)
+        return hooks == JsonHooks.None
+            ? Read(ref call, reader)
             : call.Defer("json_load_with_hooks", reader, call[2], call[3], call[4], call[5], call[6]);
     }
 
     private static void RejectOtherOptions(DictObject options, string type)
     {
         if (options.Count > 0)
-            throw ProgramErrors.Type($"{type}.__init__() got an unexpected keyword argument '{options.KeyAt(0).String}'");
+            throw ProgramErrors.Type(
+                $"{type}.__init__() got an unexpected keyword argument '{options.KeyAt(0).String}'"
+            );
     }
 
-    private static string FindEncoding(ReadOnlySpan<byte> bytes) => bytes switch
-    {
-        [0xEF, 0xBB, 0xBF, ..] => "utf-8-sig",
-        [0xFF, 0xFE, 0, 0, ..] or [0, 0, 0xFE, 0xFF, ..] => "utf-32",
-        [0xFF, 0xFE, ..] or [0xFE, 0xFF, ..] => "utf-16",
-        [0, 0, _, _, ..] => "utf-32-be",
-        [0, _, ..] => "utf-16-be",
-        [_, 0, 0, 0, ..] => "utf-32-le",
-        [_, 0, ..] => "utf-16-le",
-        _ => "utf-8",
-    };
+    private static string FindEncoding(ReadOnlySpan<byte> bytes) =>
+        bytes switch
+        {
+            [0xEF, 0xBB, 0xBF, ..] => "utf-8-sig",
+            [0xFF, 0xFE, 0, 0, ..] or [0, 0, 0xFE, 0xFF, ..] => "utf-32",
+            [0xFF, 0xFE, ..] or [0xFE, 0xFF, ..] => "utf-16",
+            [0, 0, _, _, ..] => "utf-32-be",
+            [0, _, ..] => "utf-16-be",
+            [_, 0, 0, 0, ..] => "utf-32-le",
+            [_, 0, ..] => "utf-16-le",
+            _ => "utf-8",
+        };
 
     private static Value Read(ref NativeCall call) => Read(ref call, call.Object<JsonReader>(0));
 
@@ -143,11 +175,13 @@ internal static class JsonModule
     private static Value ReadAt(ref NativeCall call)
     {
         string text = call.String(0);
-        int start =
-            call.Meter.CodePoints.OffsetOf(
-            text, (int)Math.Clamp(call.Integer(1), 0, call.Meter.CodePoints.Length(text)));
+        int start = call.Meter.CodePoints.OffsetOf(
+            text,
+            (int)Math.Clamp(call.Integer(1), 0, call.Meter.CodePoints.Length(text))
+        );
         var reader = new JsonReader(text, start, JsonHooks.None, call.Truth(2), isWhole: false);
-        while (!reader.Step(call.Meter, out _)) call.Work(1);
+        while (!reader.Step(call.Meter, out _))
+            call.Work(1);
         return new TupleObject(reader.Value, call.Meter.CodePoints.IndexOf(text, reader.Position));
     }
 
@@ -162,7 +196,8 @@ internal static class JsonModule
 
     private static Value Dump(ref NativeCall call)
     {
-        if (!call[5].IsNone) return DumpByClass(ref call);
+        if (!call[5].IsNone)
+            return DumpByClass(ref call);
         RejectOtherOptions(call.Object<DictObject>(10), "JSONEncoder");
         Value separators = call[7];
         string? indent = PlainData.Unwrap(call[6]) switch
@@ -173,8 +208,12 @@ internal static class JsonModule
         };
         var style = new JsonStyle
         {
-            SkipsKeys = call.Truth(1), AsciiOnly = call.Truth(2), ChecksCycles = call.Truth(3),
-            AllowsNotFinite = call.Truth(4), Indent = indent, SortsKeys = call.Truth(9),
+            SkipsKeys = call.Truth(1),
+            AsciiOnly = call.Truth(2),
+            ChecksCycles = call.Truth(3),
+            AllowsNotFinite = call.Truth(4),
+            Indent = indent,
+            SortsKeys = call.Truth(9),
             ItemSeparator = Separator(separators, 0) ?? (indent is null ? ", " : ","),
             KeySeparator = Separator(separators, 1) ?? ": ",
         };
@@ -184,40 +223,57 @@ internal static class JsonModule
     }
 
     [Bounded("The count is clamped.")]
-    private static string Spaces(Meter meter, long count) => meter.NewString(Math.Clamp(count, 0, 1000), ' ', static (text, space) => text.Fill(space));
+    private static string Spaces(Meter meter, long count) =>
+        meter.NewString(Math.Clamp(count, 0, 1000), ' ', static (text, space) => text.Fill(space));
 
     private static Value DumpByClass(ref NativeCall call)
     {
         DictObject options = call.Object<DictObject>(10);
         string[] names =
         [
-            "skipkeys", "ensure_ascii", "check_circular", "allow_nan", "", "indent", "separators", "default",
-                "sort_keys",
+            "skipkeys",
+            "ensure_ascii",
+            "check_circular",
+            "allow_nan",
+            "",
+            "indent",
+            "separators",
+            "default",
+            "sort_keys",
         ];
         for (int index = 0; index < names.Length; index++)
-            if (names[index].Length > 0) options.Set(call.Meter, names[index], call[1 + index]);
+            if (names[index].Length > 0)
+                options.Set(call.Meter, names[index], call[1 + index]);
         return call.Defer("json_dump_by_class", call[0], call[5], options);
     }
 
-    private static string? Separator(Value separators, int index) => separators.Ref switch
-    {
-        TupleObject { Count: 2 } pair => StringOf(pair[index]),
-        ListObject { Count: 2 } pair => StringOf(pair[index]),
-        string { Length: 2 } pair => CodePoints.Of(pair[index]),
-        _ => separators.IsNone ? null : throw ProgramErrors.Value("separators must be a pair of strings"),
-    };
+    private static string? Separator(Value separators, int index) =>
+        separators.Ref switch
+        {
+            TupleObject { Count: 2 } pair => StringOf(pair[index]),
+            ListObject { Count: 2 } pair => StringOf(pair[index]),
+            string { Length: 2 } pair => CodePoints.Of(pair[index]),
+            _ => separators.IsNone ? null : throw ProgramErrors.Value("separators must be a pair of strings"),
+        };
 
     private static string StringOf(Value separator) =>
-        PlainData.Unwrap(separator).String ?? throw ProgramErrors.Type($"separators must be str, not {Classes.Of(separator).FullName}");
+        PlainData.Unwrap(separator).String
+        ?? throw ProgramErrors.Type($"separators must be str, not {Classes.Of(separator).FullName}");
 
     private static Value Write(ref NativeCall call) => Write(ref call, call.Object<JsonWriter>(0));
 
     private static Value Write(ref NativeCall call, JsonWriter writer)
     {
-        if (!writer.Step(call.Machine, out bool asks)) return call.Call(ContinueWriting, writer);
-        if (asks && writer.Value.Ref is DictObject or ListObject or TupleObject) return call.Defer("json_dump_rest", writer);
-        return !asks ? writer.Finish() : call.Raise(
-            ErrorKind.TypeError, $"Object of type {Classes.Of(writer.Value).Name} is not JSON serializable");
+        if (!writer.Step(call.Machine, out bool asks))
+            return call.Call(ContinueWriting, writer);
+        if (asks && writer.Value.Ref is DictObject or ListObject or TupleObject)
+            return call.Defer("json_dump_rest", writer);
+        return !asks
+            ? writer.Finish()
+            : call.Raise(
+                ErrorKind.TypeError,
+                $"Object of type {Classes.Of(writer.Value).Name} is not JSON serializable"
+            );
     }
 
     private static Value RunWriter(ref NativeCall call) =>

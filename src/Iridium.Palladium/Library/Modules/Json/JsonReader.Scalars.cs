@@ -15,25 +15,37 @@ internal sealed partial class JsonReader
         ReadOnlySpan<char> rest = text.AsSpan(start);
         // Most strings end before a vectorized search has started.
         int length = 0;
-        while (length < rest.Length && length < 24 && rest[length] is >= ' ' and not ('"' or '\\')) length++;
-        if (length == 24 || length == rest.Length) length = rest.IndexOfAny(EndsOfPlainText);
-        if (length < 0) throw Error(meter, "Unterminated string starting at", _position);
-        if (text[start + length] != '"') return ReadEscapedString(meter, start, length);
+        while (length < rest.Length && length < 24 && rest[length] is >= ' ' and not ('"' or '\\'))
+            length++;
+        if (length == 24 || length == rest.Length)
+            length = rest.IndexOfAny(EndsOfPlainText);
+        if (length < 0)
+            throw Error(meter, "Unterminated string starting at", _position);
+        if (text[start + length] != '"')
+            return ReadEscapedString(meter, start, length);
         _position = start + length + 1;
         ReadOnlySpan<char> found = text.AsSpan(start, length);
         // Short keys repeat often, so share one string object for each.
-        if (!isKey || length is 0 or > 24) return Make(meter, found);
+        if (!isKey || length is 0 or > 24)
+            return Make(meter, found);
         // Each hook ends a step, and a table would not last.
-        if (_hooks != 0) return KeyInPreviousObject() is { } known && found.SequenceEqual(known) ? known : Make(meter, found);
+        if (_hooks != 0)
+            return KeyInPreviousObject() is { } known && found.SequenceEqual(known) ? known : Make(meter, found);
         _keysSeen ??= new string?[text.Length < 4096 ? 32 : 256];
         ref string? seen = ref _keysSeen[(found[0] * 31 + found[^1] * 7 + length) & (_keysSeen.Length - 1)];
         return seen is not null && found.SequenceEqual(seen) ? seen : seen = Make(meter, found);
     }
 
-    /// <summary>The key that the previous object in the same array has in the place of the next member, or null.</summary>
-    private string? KeyInPreviousObject() => _depth > 1 && _open![2 * _depth - 2].Ref is DictObject dict
-        && _open[2 * _depth - 4].Ref is ListObject { Items: [.., { Ref: DictObject previous }] } && previous.IsAt(dict.Count)
-        ? previous.KeyAt(dict.Count).String : null;
+    /// <summary>
+    /// The key that the previous object in the same array has in the place of the next member, or null.
+    /// </summary>
+    private string? KeyInPreviousObject() =>
+        _depth > 1
+        && _open![2 * _depth - 2].Ref is DictObject dict
+        && _open[2 * _depth - 4].Ref is ListObject { Items: [.., { Ref: DictObject previous }] }
+        && previous.IsAt(dict.Count)
+            ? previous.KeyAt(dict.Count).String
+            : null;
 
     [Prepaid("It takes the size of the string.")]
     private static string Make(Meter meter, ReadOnlySpan<char> text)
@@ -60,24 +72,29 @@ internal sealed partial class JsonReader
             }
             if (stop != '\\')
             {
-                if (_isStrict) throw Error(meter, "Invalid control character at", at);
+                if (_isStrict)
+                    throw Error(meter, "Invalid control character at", at);
                 result.Append(stop);
                 start = at + 1;
             }
             else
             {
-                if (at + 1 >= text.Length) throw Error(meter, "Unterminated string starting at", begin);
+                if (at + 1 >= text.Length)
+                    throw Error(meter, "Unterminated string starting at", begin);
                 start = at + 2;
-                if (text[at + 1] == 'u') result.Append(ReadCode(meter, ref start));
+                if (text[at + 1] == 'u')
+                    result.Append(ReadCode(meter, ref start));
                 else
                 {
                     int index = "\"\\/bfnrt".IndexOf(text[at + 1]);
-                    if (index < 0) throw Error(meter, "Invalid \\escape", at);
+                    if (index < 0)
+                        throw Error(meter, "Invalid \\escape", at);
                     result.Append("\"\\/\b\f\n\r\t"[index]);
                 }
             }
             plain = text.AsSpan(start).IndexOfAny(EndsOfPlainText);
-            if (plain < 0) throw Error(meter, "Unterminated string starting at", begin);
+            if (plain < 0)
+                throw Error(meter, "Unterminated string starting at", begin);
         }
     }
 
@@ -106,11 +123,13 @@ internal sealed partial class JsonReader
         while (at < text.Length && char.IsAsciiDigit(text[at]))
         {
             number = unchecked(number * 10 + text[at++] - '0');
-            if (number == 0 && at == first + 1) break;
+            if (number == 0 && at == first + 1)
+                break;
         }
         if (at == first)
         {
-            if (text.AsSpan(start).StartsWith("-Infinity")) return Constant("-Infinity", double.NegativeInfinity);
+            if (text.AsSpan(start).StartsWith("-Infinity"))
+                return Constant("-Infinity", double.NegativeInfinity);
             throw Error(meter, "Expecting value", start);
         }
         int digits = at - first;
@@ -118,14 +137,22 @@ internal sealed partial class JsonReader
         if (end > at)
         {
             _position = end;
-            if ((_hooks & (int)JsonHooks.Float) != 0) return RequestHook(meter.CopyString(text.AsSpan(start..end)), JsonHooks.Float);
+            if ((_hooks & (int)JsonHooks.Float) != 0)
+                return RequestHook(meter.CopyString(text.AsSpan(start..end)), JsonHooks.Float);
             meter.Work((end - start) / 8 + (hasExponent ? 4 : 0));
             AcceptHookResult(ReadFloat(text.AsSpan(start, end - start), at - start, hasExponent));
             return JsonHooks.None;
         }
         _position = at;
-        if ((_hooks & (int)JsonHooks.Integer) != 0) return RequestHook(meter.CopyString(text.AsSpan(start..at)), JsonHooks.Integer);
-        AcceptHookResult(digits < 19 ? first > start ? -number : number : IntegerText.Parse(meter, meter.ScratchString(text.AsSpan(start..at)), 10));
+        if ((_hooks & (int)JsonHooks.Integer) != 0)
+            return RequestHook(meter.CopyString(text.AsSpan(start..at)), JsonHooks.Integer);
+        AcceptHookResult(
+            digits < 19
+                ? first > start
+                    ? -number
+                    : number
+                : IntegerText.Parse(meter, meter.ScratchString(text.AsSpan(start..at)), 10)
+        );
         return JsonHooks.None;
     }
 
@@ -140,13 +167,18 @@ internal sealed partial class JsonReader
         if (at + 1 < text.Length && text[at] == '.' && char.IsAsciiDigit(text[at + 1]))
         {
             end = at + 2;
-            while (end < text.Length && char.IsAsciiDigit(text[end])) end++;
+            while (end < text.Length && char.IsAsciiDigit(text[end]))
+                end++;
         }
-        if (end >= text.Length || text[end] is not ('e' or 'E')) return end;
+        if (end >= text.Length || text[end] is not ('e' or 'E'))
+            return end;
         int exponent = end + 1;
-        if (exponent < text.Length && text[exponent] is '+' or '-') exponent++;
-        if (exponent >= text.Length || !char.IsAsciiDigit(text[exponent])) return end;
-        while (exponent < text.Length && char.IsAsciiDigit(text[exponent])) exponent++;
+        if (exponent < text.Length && text[exponent] is '+' or '-')
+            exponent++;
+        if (exponent >= text.Length || !char.IsAsciiDigit(text[exponent]))
+            return end;
+        while (exponent < text.Length && char.IsAsciiDigit(text[exponent]))
+            exponent++;
         hasExponent = true;
         return exponent;
     }
@@ -159,7 +191,8 @@ internal sealed partial class JsonReader
             return double.Parse(text, NumberStyles.Float, CultureInfo.InvariantCulture);
         long digits = 0;
         foreach (char digit in text)
-            if (char.IsAsciiDigit(digit)) digits = digits * 10 + digit - '0';
+            if (char.IsAsciiDigit(digit))
+                digits = digits * 10 + digit - '0';
         double number = (double)digits / SmallDecimals.Powers[text.Length - point - 1];
         return text[0] == '-' ? -number : number;
     }

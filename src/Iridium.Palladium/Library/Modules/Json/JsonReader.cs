@@ -27,9 +27,13 @@ internal sealed partial class JsonReader : LibraryObject
     private const int ValuesPerStep = 20_000;
 
     private static readonly SearchValues<char> EndsOfPlainText = SearchValues.Create(
-        "\"\\\0\x01\x02\x03\x04\x05\x06\a\b\t\n\v\f\r\x0E\x0F\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1A\e\x1C\x1D\x1E\x1F");
+        "\"\\\0\x01\x02\x03\x04\x05\x06\a\b\t\n"
+            + "\v\f\r\x0E\x0F\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1A\e\x1C\x1D\x1E\x1F"
+    );
 
-    /// <summary>Keys that this step has read, by a hash. A short document has a small table, which takes less time to allocate.</summary>
+    /// <summary>
+    /// Keys that this step has read, by a hash. A short document has a small table, which takes less time to allocate.
+    /// </summary>
     private string?[]? _keysSeen;
     private string? _text;
     private int _position;
@@ -45,9 +49,7 @@ internal sealed partial class JsonReader : LibraryObject
     private bool _hasValue;
 
     private JsonReader()
-        : base(Type)
-    {
-    }
+        : base(Type) { }
 
     /// <param name="text">The document.</param>
     /// <param name="position">The start position.</param>
@@ -114,19 +116,23 @@ internal sealed partial class JsonReader : LibraryObject
             {
                 SkipBlank(meter);
                 hook = ReadValue(meter);
-                if (hook != JsonHooks.None) break;
-                if (!_hasValue) continue;
+                if (hook != JsonHooks.None)
+                    break;
+                if (!_hasValue)
+                    continue;
             }
             if (_depth == 0)
             {
                 Charge(meter, before);
-                if (!_isWhole) return true;
+                if (!_isWhole)
+                    return true;
                 SkipBlank(meter);
                 return _position == _text!.Length ? true : throw Error(meter, "Extra data", _position);
             }
             _hasValue = false;
             hook = AddToOpen(meter);
-            if (hook != JsonHooks.None) break;
+            if (hook != JsonHooks.None)
+                break;
         }
         Charge(meter, before);
         return hook != JsonHooks.None;
@@ -141,16 +147,21 @@ internal sealed partial class JsonReader : LibraryObject
     {
         string text = _text!;
         int position = _position;
-        while (position < text.Length && text[position] is <= ' ' and (' ' or '\n' or '\r' or '\t')) position++;
+        while (position < text.Length && text[position] is <= ' ' and (' ' or '\n' or '\r' or '\t'))
+            position++;
         // An error of another kind than invalid JSON can follow, and then the step is not charged for its distance.
-        if (position - _position >= 64) meter.Scan<char>(position - _position);
+        if (position - _position >= 64)
+            meter.Scan<char>(position - _position);
         _position = position;
     }
 
     private ProgramError Error(Meter meter, string message, int offset)
     {
         // Charge for the input that was read before the error.
-        meter.Work((_position + (message.StartsWith("Unterminated", StringComparison.Ordinal) ? _text!.Length : (long)offset)) / 16);
+        meter.Work(
+            (_position + (message.StartsWith("Unterminated", StringComparison.Ordinal) ? _text!.Length : (long)offset))
+                / 16
+        );
         return JsonError.At(meter, message, _text!, offset);
     }
 
@@ -167,14 +178,16 @@ internal sealed partial class JsonReader : LibraryObject
                 _position++;
                 SkipBlank(meter);
                 Open(meter, (_hooks & (int)JsonHooks.Pairs) != 0 ? new ListObject(meter) : NewDict(meter), "object");
-                if (Next == '}') return CloseObject();
+                if (Next == '}')
+                    return CloseObject();
                 ReadKey(meter);
                 return JsonHooks.None;
             case '[':
                 _position++;
                 SkipBlank(meter);
                 Open(meter, new ListObject(meter), "array");
-                if (Next == ']') Close();
+                if (Next == ']')
+                    Close();
                 return JsonHooks.None;
             case '-' or (>= '0' and <= '9'):
                 return ReadNumber(meter);
@@ -183,7 +196,9 @@ internal sealed partial class JsonReader : LibraryObject
         }
     }
 
-    /// <summary>The objects in an array usually have the same members, so each gets room for as many as the one before it.</summary>
+    /// <summary>
+    /// The objects in an array usually have the same members, so each gets room for as many as the one before it.
+    /// </summary>
     private DictObject NewDict(Meter meter)
     {
         var dict = new DictObject(meter);
@@ -196,10 +211,13 @@ internal sealed partial class JsonReader : LibraryObject
     {
         if (_depth >= MaxDepth)
         {
-            throw new ProgramError(ErrorKind.RecursionError,
-                $"maximum recursion depth exceeded while decoding a JSON {what} from a unicode string");
+            throw new ProgramError(
+                ErrorKind.RecursionError,
+                $"maximum recursion depth exceeded while decoding a JSON {what} from a unicode string"
+            );
         }
-        if (2 * _depth == _open!.Length) meter.Grow(ref _open, 2 * _open.Length);
+        if (2 * _depth == _open!.Length)
+            meter.Grow(ref _open, 2 * _open.Length);
         _open[2 * _depth] = container;
         _open[2 * _depth++ + 1] = default;
     }
@@ -215,7 +233,8 @@ internal sealed partial class JsonReader : LibraryObject
     {
         Close();
         JsonHooks hook = (JsonHooks)_hooks & (JsonHooks.Pairs | JsonHooks.Object);
-        if (hook == JsonHooks.None) return hook;
+        if (hook == JsonHooks.None)
+            return hook;
         _hasValue = false;
         return (hook & JsonHooks.Pairs) != 0 ? JsonHooks.Pairs : JsonHooks.Object;
     }
@@ -224,10 +243,12 @@ internal sealed partial class JsonReader : LibraryObject
     [ChargedByCaller("The distance that it advances.")]
     private void ReadKey(Meter meter)
     {
-        if (Next != '"') throw Error(meter, "Expecting property name enclosed in double quotes", _position);
+        if (Next != '"')
+            throw Error(meter, "Expecting property name enclosed in double quotes", _position);
         _open![2 * _depth - 1] = ReadString(meter, isKey: true);
         SkipBlank(meter);
-        if (Next != ':') throw Error(meter, "Expecting ':' delimiter", _position);
+        if (Next != ':')
+            throw Error(meter, "Expecting ':' delimiter", _position);
         _position++;
     }
 
@@ -237,8 +258,10 @@ internal sealed partial class JsonReader : LibraryObject
     {
         Value key = _open![2 * _depth - 1];
         object container = _open[2 * _depth - 2].Ref!;
-        if (container is DictObject dict) dict.Set(meter, (string)key.Ref!, _value);
-        else if (!key.IsBound) ((ListObject)container).Add(meter, _value);
+        if (container is DictObject dict)
+            dict.Set(meter, (string)key.Ref!, _value);
+        else if (!key.IsBound)
+            ((ListObject)container).Add(meter, _value);
         else
         {
             meter.Take(TupleObject.BytesFor(2));
@@ -251,12 +274,21 @@ internal sealed partial class JsonReader : LibraryObject
             int comma = _position++;
             SkipBlank(meter);
             if (Next == end)
-                throw Error(meter, key.IsBound ? "Illegal trailing comma before end of object" : "Illegal trailing comma before end of array", comma);
-            if (key.IsBound) ReadKey(meter);
+                throw Error(
+                    meter,
+                    key.IsBound
+                        ? "Illegal trailing comma before end of object"
+                        : "Illegal trailing comma before end of array",
+                    comma
+                );
+            if (key.IsBound)
+                ReadKey(meter);
             return JsonHooks.None;
         }
-        if (Next != end) throw Error(meter, "Expecting ',' delimiter", _position);
-        if (key.IsBound) return CloseObject();
+        if (Next != end)
+            throw Error(meter, "Expecting ',' delimiter", _position);
+        if (key.IsBound)
+            return CloseObject();
         Close();
         return JsonHooks.None;
     }
@@ -264,11 +296,16 @@ internal sealed partial class JsonReader : LibraryObject
     private JsonHooks ReadWord(Meter meter)
     {
         ReadOnlySpan<char> rest = _text.AsSpan(_position);
-        if (rest.StartsWith("true")) return Word(4, true);
-        if (rest.StartsWith("false")) return Word(5, false);
-        if (rest.StartsWith("null")) return Word(4, Value.None);
-        if (rest.StartsWith("NaN")) return Constant("NaN", double.NaN);
-        if (rest.StartsWith("Infinity")) return Constant("Infinity", double.PositiveInfinity);
+        if (rest.StartsWith("true"))
+            return Word(4, true);
+        if (rest.StartsWith("false"))
+            return Word(5, false);
+        if (rest.StartsWith("null"))
+            return Word(4, Value.None);
+        if (rest.StartsWith("NaN"))
+            return Constant("NaN", double.NaN);
+        if (rest.StartsWith("Infinity"))
+            return Constant("Infinity", double.PositiveInfinity);
         throw Error(meter, "Expecting value", _position);
     }
 
@@ -282,7 +319,8 @@ internal sealed partial class JsonReader : LibraryObject
     private JsonHooks Constant(string name, double number)
     {
         _position += name.Length;
-        if ((_hooks & (int)JsonHooks.Constant) != 0) return RequestHook(name, JsonHooks.Constant);
+        if ((_hooks & (int)JsonHooks.Constant) != 0)
+            return RequestHook(name, JsonHooks.Constant);
         AcceptHookResult(number);
         return JsonHooks.None;
     }

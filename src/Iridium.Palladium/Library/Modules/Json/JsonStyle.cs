@@ -26,20 +26,27 @@ internal sealed record JsonStyle
 
     /// <summary>Returns the options in their snapshot representation.</summary>
     public Value[] ToValues() =>
-    [
-        AsciiOnly, AllowsNotFinite, SkipsKeys, ChecksCycles, SortsKeys, Indent is null ? Value.None : Indent,
-        ItemSeparator, KeySeparator,
-    ];
+        [
+            AsciiOnly,
+            AllowsNotFinite,
+            SkipsKeys,
+            ChecksCycles,
+            SortsKeys,
+            Indent is null ? Value.None : Indent,
+            ItemSeparator,
+            KeySeparator,
+        ];
 
-    public static JsonStyle Of(Value[] values) => new()
-    {
-        AsciiOnly = values[0].Bits != 0,
-        AllowsNotFinite = values[1].Bits != 0,
-        SkipsKeys = values[2].Bits != 0,
-        ChecksCycles = values[3].Bits != 0,
-        SortsKeys = values[4].Bits != 0,
-        Indent = values[5].String,
-        ItemSeparator = values[6].String!,
-        KeySeparator = values[7].String!,
-    };
+    public static JsonStyle Of(Value[] values) =>
+        new()
+        {
+            AsciiOnly = values[0].Bits != 0,
+            AllowsNotFinite = values[1].Bits != 0,
+            SkipsKeys = values[2].Bits != 0,
+            ChecksCycles = values[3].Bits != 0,
+            SortsKeys = values[4].Bits != 0,
+            Indent = values[5].String,
+            ItemSeparator = values[6].String!,
+            KeySeparator = values[7].String!,
+        };
 }

@@ -8,12 +8,15 @@ namespace Iridium.Palladium.Library.Modules.Json;
 /// <summary>Strings, numbers and keys.</summary>
 internal sealed partial class JsonWriter
 {
-    private static readonly SearchValues<char> PlainAscii = SearchValues.Create(
-        [.. Enumerable.Range(0x20, 0x5F).Select(code => (char)code).Where(
-            character => character is not ('"' or '\\'))]);
+    private static readonly SearchValues<char> PlainAscii = SearchValues.Create([
+        .. Enumerable.Range(0x20, 0x5F).Select(code => (char)code).Where(character => character is not ('"' or '\\')),
+    ]);
 
-    private static readonly SearchValues<char> Escaped = SearchValues.Create(
-        [.. Enumerable.Range(0, 32).Select(code => (char)code), '"', '\\']);
+    private static readonly SearchValues<char> Escaped = SearchValues.Create([
+        .. Enumerable.Range(0, 32).Select(code => (char)code),
+        '"',
+        '\\',
+    ]);
 
     [ChargedByCaller("The length of the text that it writes.")]
     private void WriteText(ReadOnlySpan<char> text)
@@ -22,7 +25,8 @@ internal sealed partial class JsonWriter
         while (true)
         {
             int plain = _style.AsciiOnly ? text.IndexOfAnyExcept(PlainAscii) : text.IndexOfAny(Escaped);
-            if (plain < 0) break;
+            if (plain < 0)
+                break;
             _text.Meter.Work(1);
             _text.Append(text[..plain]);
             WriteEscaped(text[plain]);
@@ -49,7 +53,10 @@ internal sealed partial class JsonWriter
     {
         if (!double.IsFinite(number))
         {
-            string name = double.IsNaN(number) ? "NaN" : number > 0 ? "Infinity" : "-Infinity";
+            string name =
+                double.IsNaN(number) ? "NaN"
+                : number > 0 ? "Infinity"
+                : "-Infinity";
             if (!_style.AllowsNotFinite)
                 throw ProgramErrors.Value($"Out of range float values are not JSON compliant: {Literals.Of(number)}");
             _text.Append(name);
@@ -63,10 +70,12 @@ internal sealed partial class JsonWriter
             Span<char> room = stackalloc char[32];
             number.TryFormat(room, out int length, default, CultureInfo.InvariantCulture);
             _text.Append(room[..length]);
-            if (size == Math.Floor(size)) _text.Append(".0");
+            if (size == Math.Floor(size))
+                _text.Append(".0");
             return;
         }
-        if (double.IsNegative(number)) _text.Append('-');
+        if (double.IsNegative(number))
+            _text.Append('-');
         FloatText.AppendShortest(ref _text, number);
     }
 
@@ -76,16 +85,26 @@ internal sealed partial class JsonWriter
     private void WriteKey(Value key, bool hasItems)
     {
         Value plain = PlainData.Unwrap(key);
-        if (!IsKey(plain)) throw ProgramErrors.Type($"keys must be str, int, float, bool or None, not {Classes.Of(key).FullName}");
+        if (!IsKey(plain))
+            throw ProgramErrors.Type($"keys must be str, int, float, bool or None, not {Classes.Of(key).FullName}");
         Separate(hasItems);
-        if (plain.Ref is string text) WriteText(text);
+        if (plain.Ref is string text)
+            WriteText(text);
         else
         {
             _text.Append('"');
-            if (plain.Ref is BigIntegerObject big) _text.Append(NumberText.Of(_text.Meter, big.Number));
-            else if (plain.IsInteger) _text.Append(plain.Bits);
-            else if (plain.IsFloat) WriteFloat(plain.Float);
-            else _text.Append(plain.IsNone ? "null" : plain.Bits != 0 ? "true" : "false");
+            if (plain.Ref is BigIntegerObject big)
+                _text.Append(NumberText.Of(_text.Meter, big.Number));
+            else if (plain.IsInteger)
+                _text.Append(plain.Bits);
+            else if (plain.IsFloat)
+                WriteFloat(plain.Float);
+            else
+                _text.Append(
+                    plain.IsNone ? "null"
+                    : plain.Bits != 0 ? "true"
+                    : "false"
+                );
             _text.Append('"');
         }
         _text.Append(_style.KeySeparator);
@@ -98,12 +117,14 @@ internal sealed partial class JsonWriter
         Value[] places = meter.Scratch<Value>(dict.Count);
         dict.ChargeForDeletedEntries(meter);
         for (int index = 0, count = 0; index < dict.End; index++)
-            if (dict.IsAt(index)) (keys[count], places[count++]) = (dict.KeyAt(index), index);
+            if (dict.IsAt(index))
+                (keys[count], places[count++]) = (dict.KeyAt(index), index);
         if (!Sorting.TrySort(meter, keys, places, isReversed: false, raises: true))
             throw ProgramErrors.Type("keys that compare by code of the program cannot be sorted in Iridium");
         var sorted = new DictObject(meter);
         sorted.Reserve(meter, dict.Count);
-        foreach (Value place in places) sorted.AddFrom(meter, dict, (int)place.Bits, dict.ItemAt((int)place.Bits));
+        foreach (Value place in places)
+            sorted.AddFrom(meter, dict, (int)place.Bits, dict.ItemAt((int)place.Bits));
         return sorted;
     }
 }

@@ -31,9 +31,7 @@ internal sealed partial class JsonWriter : LibraryObject
     private bool _hasValue = true;
 
     private JsonWriter()
-        : base(Type)
-    {
-    }
+        : base(Type) { }
 
     public JsonWriter(Meter meter, Value value, JsonStyle style)
         : base(Type)
@@ -96,7 +94,8 @@ internal sealed partial class JsonWriter : LibraryObject
                     break;
                 }
             }
-            if (_depth == 0) break;
+            if (_depth == 0)
+                break;
             Continue(meter);
         }
         meter.Work(1 + (_text.Length - before) / 16);
@@ -114,7 +113,8 @@ internal sealed partial class JsonWriter : LibraryObject
             case string text:
                 WriteText(text);
                 return true;
-            case ListObject { Class.IsBuiltIn: false } or TupleObject { Class.IsBuiltIn: false } when Overrides(machine, value, "__iter__"):
+            case ListObject { Class.IsBuiltIn: false }
+            or TupleObject { Class.IsBuiltIn: false } when Overrides(machine, value, "__iter__"):
             case DictObject { Class.IsBuiltIn: false, Count: > 0 } when Overrides(machine, value, "items"):
                 return false;
             case ListObject list:
@@ -126,15 +126,22 @@ internal sealed partial class JsonWriter : LibraryObject
             case BigIntegerObject big:
                 _text.Append(NumberText.Of(_text.Meter, big.Number));
                 return true;
-            case InstanceObject { Payload: { IsBound: true } payload } when payload.Ref is string
-                || PlainData.IsNumber(payload):
+            case InstanceObject { Payload: { IsBound: true } payload }
+                when payload.Ref is string || PlainData.IsNumber(payload):
                 return Write(machine, payload);
             case HeapObject:
                 return false;
         }
-        if (value.IsInteger) _text.Append(value.Bits);
-        else if (value.IsFloat) WriteFloat(value.Float);
-        else _text.Append(value.IsNone ? "null" : value.Bits != 0 ? "true" : "false");
+        if (value.IsInteger)
+            _text.Append(value.Bits);
+        else if (value.IsFloat)
+            WriteFloat(value.Float);
+        else
+            _text.Append(
+                value.IsNone ? "null"
+                : value.Bits != 0 ? "true"
+                : "false"
+            );
         return true;
     }
 
@@ -144,8 +151,10 @@ internal sealed partial class JsonWriter : LibraryObject
     private bool Begin(Meter meter, Value value, HeapObject items, int count, char begin, char end)
     {
         _text.Append(begin);
-        if (count == 0) _text.Append(end);
-        else Open(meter, value, items);
+        if (count == 0)
+            _text.Append(end);
+        else
+            Open(meter, value, items);
         return true;
     }
 
@@ -154,7 +163,9 @@ internal sealed partial class JsonWriter : LibraryObject
         if (_depth >= MaxDepth)
         {
             throw new ProgramError(
-                ErrorKind.RecursionError, "maximum recursion depth exceeded while encoding a JSON object");
+                ErrorKind.RecursionError,
+                "maximum recursion depth exceeded while encoding a JSON object"
+            );
         }
         if (_style.ChecksCycles)
         {
@@ -164,7 +175,7 @@ internal sealed partial class JsonWriter : LibraryObject
                     throw ProgramErrors.Value("Circular reference detected");
         }
         if (Slots * _depth == _open!.Length)
-        meter.Grow(ref _open, 2 * _open.Length);
+            meter.Grow(ref _open, 2 * _open.Length);
         _open[Slots * _depth] = value;
         _open[Slots * _depth + 1] = items;
         _open[Slots * _depth++ + 2] = 0;
@@ -194,14 +205,19 @@ internal sealed partial class JsonWriter : LibraryObject
                 return;
             case DictObject dict:
                 int first = index;
-                while (index < dict.End && (!dict.IsAt(index) || _style.SkipsKeys && !IsKey(PlainData.Unwrap(dict.KeyAt(index))))) index++;
+                while (
+                    index < dict.End
+                    && (!dict.IsAt(index) || _style.SkipsKeys && !IsKey(PlainData.Unwrap(dict.KeyAt(index))))
+                )
+                    index++;
                 meter.Work((index - first) / 8);
                 if (index < dict.End)
                 {
                     WriteKey(dict.KeyAt(index), hasItems);
                     Take(dict.ItemAt(index), level, index);
                 }
-                else End('}');
+                else
+                    End('}');
                 return;
             default:
                 End(']');
@@ -218,14 +234,17 @@ internal sealed partial class JsonWriter : LibraryObject
 
     private void Separate(bool hasItems)
     {
-        if (hasItems) _text.Append(_style.ItemSeparator);
-        if (_style.Indent is not null) BeginLine(_depth - _results);
+        if (hasItems)
+            _text.Append(_style.ItemSeparator);
+        if (_style.Indent is not null)
+            BeginLine(_depth - _results);
     }
 
     private void End(char bracket)
     {
         _depth--;
-        if (_style.Indent is not null) BeginLine(_depth - _results);
+        if (_style.Indent is not null)
+            BeginLine(_depth - _results);
         _text.Append(bracket);
     }
 
@@ -233,6 +252,7 @@ internal sealed partial class JsonWriter : LibraryObject
     {
         _text.Meter.Loop(levels);
         _text.Append('\n');
-        for (int level = 0; level < levels; level++) _text.Append(_style.Indent);
+        for (int level = 0; level < levels; level++)
+            _text.Append(_style.Indent);
     }
 }

@@ -8,61 +8,75 @@ internal static class FloatFunctions
 {
     /// <param name="function">Returns NaN outside its domain.</param>
     /// <param name="mayOverflow">Whether an infinite result for a finite argument means overflow.</param>
-    public static Native Of(Func<double, double> function, bool mayOverflow = false) => (ref NativeCall call) =>
-    {
-        if (NeedsMethod(ref call, 0)) return RetriedCalls.After(ref call, "with_float", 0);
-        double number = call.Float(0);
-        double result = function(number);
-        return double.IsFinite(result)
-            ? result
-            : Check(ref call, result, double.IsFinite(number), double.IsNaN(number), mayOverflow);
-    };
+    public static Native Of(Func<double, double> function, bool mayOverflow = false) =>
+        (ref NativeCall call) =>
+        {
+            if (NeedsMethod(ref call, 0))
+                return RetriedCalls.After(ref call, "with_float", 0);
+            double number = call.Float(0);
+            double result = function(number);
+            return double.IsFinite(result)
+                ? result
+                : Check(ref call, result, double.IsFinite(number), double.IsNaN(number), mayOverflow);
+        };
 
     /// <inheritdoc cref="Of(Func{double, double}, bool)"/>
-    public static Native Of(Func<double, double, double> function, bool mayOverflow = false) => (ref NativeCall call) =>
-    {
-        for (int index = 0; index < 2; index++)
-            if (NeedsMethod(ref call, index)) return RetriedCalls.After(ref call, "with_float", index);
-        (double left, double right) = (call.Float(0), call.Float(1));
-        double result = function(left, right);
-        if (double.IsFinite(result)) return result;
-        bool isFinite = double.IsFinite(left) && double.IsFinite(right);
-        return Check(ref call, result, isFinite, double.IsNaN(left) || double.IsNaN(right), mayOverflow);
-    };
+    public static Native Of(Func<double, double, double> function, bool mayOverflow = false) =>
+        (ref NativeCall call) =>
+        {
+            for (int index = 0; index < 2; index++)
+                if (NeedsMethod(ref call, index))
+                    return RetriedCalls.After(ref call, "with_float", index);
+            (double left, double right) = (call.Float(0), call.Float(1));
+            double result = function(left, right);
+            if (double.IsFinite(result))
+                return result;
+            bool isFinite = double.IsFinite(left) && double.IsFinite(right);
+            return Check(ref call, result, isFinite, double.IsNaN(left) || double.IsNaN(right), mayOverflow);
+        };
 
     /// <summary>Adds a price to a function of floats. It is computed from the first and the last argument.</summary>
-    public static Native Priced(Func<double, double, int> price, Native function) => (ref NativeCall call) =>
-    {
-        if (!NeedsMethod(ref call, 0) && !NeedsMethod(ref call, call.Count - 1)) call.Work(price(call.Float(0), call.Float(call.Count - 1)));
-        return function(ref call);
-    };
+    public static Native Priced(Func<double, double, int> price, Native function) =>
+        (ref NativeCall call) =>
+        {
+            if (!NeedsMethod(ref call, 0) && !NeedsMethod(ref call, call.Count - 1))
+                call.Work(price(call.Float(0), call.Float(call.Count - 1)));
+            return function(ref call);
+        };
 
     /// <summary>Adds a fixed price to a function.</summary>
-    public static Native Priced(int price, Native function) => (ref NativeCall call) =>
-    {
-        call.Work(price);
-        return function(ref call);
-    };
+    public static Native Priced(int price, Native function) =>
+        (ref NativeCall call) =>
+        {
+            call.Work(price);
+            return function(ref call);
+        };
 
     /// <summary>Whether an argument must be converted to a float by a user-defined method.</summary>
     public static bool NeedsMethod(ref NativeCall call, int index) =>
         call[index].Object is LibraryObject or InstanceObject { Payload.IsBound: false }
-        && (call.Machine.FindMember(call[index], "__float__").IsBound
-            || call.Machine.FindMember(call[index], "__index__").IsBound);
+        && (
+            call.Machine.FindMember(call[index], "__float__").IsBound
+            || call.Machine.FindMember(call[index], "__index__").IsBound
+        );
 
     public static ProgramError DomainError() => ProgramErrors.Value("math domain error");
 
     private static Value Check(ref NativeCall call, double result, bool isFinite, bool hasNan, bool mayOverflow)
     {
-        if (double.IsNaN(result)) return hasNan ? result : call.Raise(ErrorKind.ValueError, "math domain error");
-        if (!isFinite) return result;
-        return mayOverflow ? call.Raise(ErrorKind.OverflowError, "math range error")
+        if (double.IsNaN(result))
+            return hasNan ? result : call.Raise(ErrorKind.ValueError, "math domain error");
+        if (!isFinite)
+            return result;
+        return mayOverflow
+            ? call.Raise(ErrorKind.OverflowError, "math range error")
             : call.Raise(ErrorKind.ValueError, "math domain error");
     }
 
     public static double Cbrt(double number)
     {
-        if (number == 0 || !double.IsFinite(number)) return number;
+        if (number == 0 || !double.IsFinite(number))
+            return number;
         double guess = Math.Cbrt(number);
         DoubleDouble cube = DoubleDouble.Product(guess, guess) * guess;
         return guess - (cube - number).High / (3 * guess * guess);
@@ -71,17 +85,22 @@ internal static class FloatFunctions
     public static double Asinh(double number)
     {
         double size = Math.Abs(number);
-        if (size < 1e-8 || !double.IsFinite(number)) return number;
-        double result = size > 1e8 ? Exponentials.Log(size) + 0.6931471805599453
-            : Exponentials.Log1p(size + size * size / (1 + Math.Sqrt(size * size + 1)));
+        if (size < 1e-8 || !double.IsFinite(number))
+            return number;
+        double result =
+            size > 1e8
+                ? Exponentials.Log(size) + 0.6931471805599453
+                : Exponentials.Log1p(size + size * size / (1 + Math.Sqrt(size * size + 1)));
         return Math.CopySign(result, number);
     }
 
-    public static double Acosh(double number) => number < 1 ? double.NaN
+    public static double Acosh(double number) =>
+        number < 1 ? double.NaN
         : number > 1e8 ? Exponentials.Log(number) + 0.6931471805599453
         : Exponentials.Log1p(number - 1 + Math.Sqrt((number - 1) * (number + 1)));
 
-    public static double Atanh(double number) => !(Math.Abs(number) < 1) ? double.NaN
+    public static double Atanh(double number) =>
+        !(Math.Abs(number) < 1) ? double.NaN
         : Math.Abs(number) < 1e-8 ? number
         : Exponentials.LogOfRatio(DoubleDouble.Sum(1, number), DoubleDouble.Sum(1, -number)) / 2;
 
@@ -89,6 +108,7 @@ internal static class FloatFunctions
     {
         number = Math.Abs(number);
         return !double.IsFinite(number) ? number
-            : number == double.MaxValue ? number - Math.BitDecrement(number) : Math.BitIncrement(number) - number;
+            : number == double.MaxValue ? number - Math.BitDecrement(number)
+            : Math.BitIncrement(number) - number;
     }
 }

@@ -9,7 +9,8 @@ internal static class IntegerFunctions
     public static Value Factorial(ref NativeCall call)
     {
         BigInteger number = Read(call[0]);
-        if (number.Sign < 0) return call.Raise(ErrorKind.ValueError, "factorial() not defined for negative values");
+        if (number.Sign < 0)
+            return call.Raise(ErrorKind.ValueError, "factorial() not defined for negative values");
         if (number > long.MaxValue)
             return call.Raise(ErrorKind.OverflowError, $"factorial() argument should not exceed {long.MaxValue}");
         return Product(call.Meter, 1, (long)number);
@@ -18,26 +19,36 @@ internal static class IntegerFunctions
     public static Value Combinations(ref NativeCall call)
     {
         (BigInteger all, BigInteger taken) = (Read(call[0]), Read(call[1]));
-        if (all.Sign < 0) return call.Raise(ErrorKind.ValueError, "n must be a non-negative integer");
-        if (taken.Sign < 0) return call.Raise(ErrorKind.ValueError, "k must be a non-negative integer");
+        if (all.Sign < 0)
+            return call.Raise(ErrorKind.ValueError, "n must be a non-negative integer");
+        if (taken.Sign < 0)
+            return call.Raise(ErrorKind.ValueError, "k must be a non-negative integer");
         call.Meter.Scan<byte>(all.GetBitLength() / 4);
-        if (taken > all) return 0;
+        if (taken > all)
+            return 0;
         taken = BigInteger.Min(taken, all - taken);
-        if (taken.IsZero) return 1;
+        if (taken.IsZero)
+            return 1;
         if (taken > int.MaxValue)
             return call.Raise(ErrorKind.OverflowError, $"min(n - k, k) must not exceed {long.MaxValue}");
         BigInteger above = ToInteger(Falling(call.Meter, all, (long)taken));
-        return Value.Of(IntegerArithmetic.Divide(call.Meter, above, ToInteger(Product(call.Meter, 1, (long)taken))).Quotient);
+        return Value.Of(
+            IntegerArithmetic.Divide(call.Meter, above, ToInteger(Product(call.Meter, 1, (long)taken))).Quotient
+        );
     }
 
     public static Value Permutations(ref NativeCall call)
     {
-        if (call[1].IsNone) return Factorial(ref call);
+        if (call[1].IsNone)
+            return Factorial(ref call);
         (BigInteger all, BigInteger taken) = (Read(call[0]), Read(call[1]));
-        if (all.Sign < 0) return call.Raise(ErrorKind.ValueError, "n must be a non-negative integer");
-        if (taken.Sign < 0) return call.Raise(ErrorKind.ValueError, "k must be a non-negative integer");
+        if (all.Sign < 0)
+            return call.Raise(ErrorKind.ValueError, "n must be a non-negative integer");
+        if (taken.Sign < 0)
+            return call.Raise(ErrorKind.ValueError, "k must be a non-negative integer");
         call.Meter.Scan<byte>(all.GetBitLength() / 4);
-        if (taken > all) return 0;
+        if (taken > all)
+            return 0;
         return taken > int.MaxValue
             ? call.Raise(ErrorKind.OverflowError, $"k must not exceed {long.MaxValue}")
             : Falling(call.Meter, all, (long)taken);
@@ -45,7 +56,10 @@ internal static class IntegerFunctions
 
     public static Value Gcd(ref NativeCall call)
     {
-        if (call.Object<TupleObject>(0).Items is [{ IsInteger: true, Bits: > long.MinValue } first, { IsInteger: true, Bits: > long.MinValue } second])
+        if (
+            call.Object<TupleObject>(0).Items
+            is [{ IsInteger: true, Bits: > long.MinValue } first, { IsInteger: true, Bits: > long.MinValue } second]
+        )
         {
             call.Work(2);
             return Gcd(Math.Abs(first.Bits), Math.Abs(second.Bits));
@@ -63,9 +77,10 @@ internal static class IntegerFunctions
     [Bounded("Each step removes one of at most 126 bits.")]
     private static long Gcd(long left, long right)
     {
-        if (left == 0 || right == 0) return left | right;
+        if (left == 0 || right == 0)
+            return left | right;
         int twos = BitOperations.TrailingZeroCount(left | right);
-        for (left >>= BitOperations.TrailingZeroCount(left); right != 0;)
+        for (left >>= BitOperations.TrailingZeroCount(left); right != 0; )
         {
             right >>= BitOperations.TrailingZeroCount(right);
             (left, right) = (Math.Min(left, right), Math.Abs(right - left));
@@ -87,7 +102,10 @@ internal static class IntegerFunctions
                 continue;
             }
             result = IntegerArithmetic.Multiply(
-                call.Meter, result, other / IntegerArithmetic.GreatestCommonDivisor(call.Meter, result, other));
+                call.Meter,
+                result,
+                other / IntegerArithmetic.GreatestCommonDivisor(call.Meter, result, other)
+            );
         }
         return Value.Of(result);
     }
@@ -95,10 +113,13 @@ internal static class IntegerFunctions
     public static Value Root(ref NativeCall call)
     {
         // A float's root is exact enough in this range.
-        if (call[0] is { IsInteger: true, Bits: >= 0 and < 1L << 50 }) return (long)Math.Sqrt(call[0].Bits);
+        if (call[0] is { IsInteger: true, Bits: >= 0 and < 1L << 50 })
+            return (long)Math.Sqrt(call[0].Bits);
         BigInteger number = Read(call[0]);
-        if (number.Sign < 0) return call.Raise(ErrorKind.ValueError, "isqrt() argument must be nonnegative");
-        if (number.IsZero) return 0;
+        if (number.Sign < 0)
+            return call.Raise(ErrorKind.ValueError, "isqrt() argument must be nonnegative");
+        if (number.IsZero)
+            return 0;
         call.Work(8 + 2 * IntegerArithmetic.GcdCost(number.GetBitLength(), number.GetBitLength()));
         return call.NewInteger(Root(number));
     }
@@ -114,7 +135,8 @@ internal static class IntegerFunctions
         while (true)
         {
             BigInteger next = root + number / root >> 1;
-            if (next >= root) return root;
+            if (next >= root)
+                return root;
             root = next;
         }
     }
@@ -123,7 +145,8 @@ internal static class IntegerFunctions
     private static BigInteger Read(Value value)
     {
         value = PlainData.Unwrap(value);
-        return value.IsIntegral || value.Ref is BigIntegerObject ? ToInteger(value)
+        return value.IsIntegral || value.Ref is BigIntegerObject
+            ? ToInteger(value)
             : throw ProgramErrors.NotAnInteger(value);
     }
 
@@ -146,7 +169,8 @@ internal static class IntegerFunctions
     /// <summary>Multiplies a range of integers by binary splitting, so that the factors have similar lengths.</summary>
     private static Value Product(Meter meter, long first, long last)
     {
-        if (last == long.MaxValue || last - first > 1L << 24) throw ProgramErrors.Memory();
+        if (last == long.MaxValue || last - first > 1L << 24)
+            throw ProgramErrors.Memory();
         return Value.Of(Multiply(meter, Math.Max(first, 1), last));
     }
 
@@ -157,7 +181,8 @@ internal static class IntegerFunctions
         {
             meter.Work(4);
             BigInteger result = 1;
-            for (long factor = first; factor <= last; factor++) result *= factor;
+            for (long factor = first; factor <= last; factor++)
+                result *= factor;
             return result;
         }
         long middle = first + (last - first) / 2;

@@ -8,88 +8,133 @@ namespace Iridium.Palladium.Library.Modules.Mathematics;
 /// <summary>The module <c>math</c>.</summary>
 internal static class MathModule
 {
-    public static NativeModule Module { get; } = new("math", new MemberTable
-    {
-        { "pi", Math.PI },
-        { "e", Math.E },
-        { "tau", Math.Tau },
-        { "inf", double.PositiveInfinity },
-        { "nan", Math.Abs(double.NaN) },
-        { "sqrt", "x, /", Of(Math.Sqrt) },
-        { "cbrt", "x, /", Priced(FloatPrices.Elementary, Of(Cbrt)) },
-        { "exp", "x, /", Priced(FloatPrices.Elementary, Of(Exponentials.Exp, mayOverflow: true)) },
-        { "exp2", "x, /", Priced(FloatPrices.Elementary, Of(static x => Exponentials.Pow(2, x), mayOverflow: true)) },
-        { "expm1", "x, /", Priced(static (x, _) => FloatPrices.OfSeries(x), Of(Exponentials.Expm1, mayOverflow: true)) },
-        { "log", "x, base=None, /", Priced(FloatPrices.Elementary, Log) },
-        { "log2", "x, /", Priced(FloatPrices.Elementary, (ref NativeCall call) => Log(ref call, Exponentials.Log2)) },
-        { "log10", "x, /", Priced(FloatPrices.Elementary, (ref NativeCall call) => Log(ref call, Exponentials.Log10)) },
-        { "log1p", "x, /", Priced(static (x, _) => FloatPrices.OfSeries(x), Of(Exponentials.Log1p)) },
-        { "sin", "x, /", Priced(static (x, _) => FloatPrices.OfAngle(x), Of(Trigonometry.Sin)) },
-        { "cos", "x, /", Priced(static (x, _) => FloatPrices.OfAngle(x), Of(Trigonometry.Cos)) },
-        { "tan", "x, /", Priced(static (x, _) => FloatPrices.OfAngle(x), Of(Trigonometry.Tan)) },
-        { "asin", "x, /", Priced(static (x, _) => FloatPrices.OfSeries(x), Of(Trigonometry.Asin)) },
-        { "acos", "x, /", Priced(static (x, _) => FloatPrices.OfSeries(x), Of(Trigonometry.Acos)) },
-        { "atan", "x, /", Priced(static (x, _) => FloatPrices.OfSeries(x), Of(Trigonometry.Atan)) },
-        { "sinh", "x, /", Priced(static (x, _) => FloatPrices.OfSeries(x), Of(Exponentials.Sinh, mayOverflow: true)) },
-        { "cosh", "x, /", Priced(FloatPrices.Elementary, Of(Exponentials.Cosh, mayOverflow: true)) },
-        { "tanh", "x, /", Priced(static (x, _) => FloatPrices.OfSeries(x), Of(Exponentials.Tanh)) },
-        { "asinh", "x, /", Priced(static (x, _) => FloatPrices.OfSeries(x), Of(Asinh)) },
-        { "acosh", "x, /", Priced(FloatPrices.Elementary, Of(Acosh)) },
-        { "atanh", "x, /", Priced(static (x, _) => FloatPrices.OfSeries(x), Of(Atanh)) },
-        { "gamma", "x, /", Priced(FloatPrices.Special, Of(SpecialFunctions.Gamma, mayOverflow: true)) },
-        { "lgamma", "x, /", Priced(FloatPrices.Special, (ref call) => Of(SpecialFunctions.Lgamma, mayOverflow: call.Float(0) > 0)(ref call)) },
-        { "erf", "x, /", Priced(static (x, _) => FloatPrices.OfError(x), Of(SpecialFunctions.Erf)) },
-        { "erfc", "x, /", Priced(static (x, _) => FloatPrices.OfError(x), Of(SpecialFunctions.Erfc)) },
-        { "fabs", "x, /", Of(Math.Abs) },
-        { "degrees", "x, /", Of(static x => x * (180 / Math.PI)) },
-        { "radians", "x, /", Of(static x => x * (Math.PI / 180)) },
-        { "ulp", "x, /", Of(Ulp) },
-        { "pow", "x, y, /",
-            Priced(FloatPrices.Elementary, Of(static (x, y) => x == 0 && y < 0 && double.IsFinite(y) ? double.NaN : Exponentials.Pow(x, y), mayOverflow: true)) },
-        { "atan2", "y, x, /", Priced(FloatPrices.Elementary, Of(Trigonometry.Atan2)) },
-        { "fmod", "x, y, /", Priced(FloatPrices.OfRemainder, Of(static (x, y) => x % y)) },
-        { "remainder", "x, y, /", Priced(FloatPrices.OfRemainder, Of(Math.IEEERemainder)) },
-        { "copysign", "x, y, /", Of(Math.CopySign) },
-        { "fma", "x, y, z, /", MultiplyAndAdd },
-        { "nextafter", "x, y, /, *, steps=None", NextAfter },
-        { "isnan", "x, /", (ref NativeCall call) => double.IsNaN(call.Float(0)) },
-        { "isinf", "x, /", (ref NativeCall call) => double.IsInfinity(call.Float(0)) },
-        { "isfinite", "x, /", (ref NativeCall call) => double.IsFinite(call.Float(0)) },
-        { "isclose", "a, b, *, rel_tol=, abs_tol=0", IsClose },
-        { "frexp", "x, /", SplitExponent },
-        { "ldexp", "x, i, /", AddExponent },
-        { "modf", "x, /", SplitFraction },
-        { "floor", "x, /", (ref NativeCall call) => Round(ref call, "__floor__", Math.Floor) },
-        { "ceil", "x, /", (ref NativeCall call) => Round(ref call, "__ceil__", Math.Ceiling) },
-        { "trunc", "x, /", (ref NativeCall call) => Round(ref call, "__trunc__", Math.Truncate) },
-        { "fsum", "seq, /", Sums.Exact },
-        { "sumprod", "p, q, /", Sums.OfProducts },
-        { "prod", "iterable, /, *, start=1", Sums.Product },
-        { "hypot", "*coordinates", Sums.Length },
-        { "dist", "p, q, /", Sums.Distance },
-        { "factorial", "n, /", IntegerFunctions.Factorial },
-        { "comb", "n, k, /", IntegerFunctions.Combinations },
-        { "perm", "n, k=None, /", IntegerFunctions.Permutations },
-        { "gcd", "*integers", IntegerFunctions.Gcd },
-        { "lcm", "*integers", IntegerFunctions.Lcm },
-        { "isqrt", "n, /", IntegerFunctions.Root },
-    });
+    public static NativeModule Module { get; } =
+        new(
+            "math",
+            new MemberTable
+            {
+                { "pi", Math.PI },
+                { "e", Math.E },
+                { "tau", Math.Tau },
+                { "inf", double.PositiveInfinity },
+                { "nan", Math.Abs(double.NaN) },
+                { "sqrt", "x, /", Of(Math.Sqrt) },
+                { "cbrt", "x, /", Priced(FloatPrices.Elementary, Of(Cbrt)) },
+                { "exp", "x, /", Priced(FloatPrices.Elementary, Of(Exponentials.Exp, mayOverflow: true)) },
+                {
+                    "exp2",
+                    "x, /",
+                    Priced(FloatPrices.Elementary, Of(static x => Exponentials.Pow(2, x), mayOverflow: true))
+                },
+                {
+                    "expm1",
+                    "x, /",
+                    Priced(static (x, _) => FloatPrices.OfSeries(x), Of(Exponentials.Expm1, mayOverflow: true))
+                },
+                { "log", "x, base=None, /", Priced(FloatPrices.Elementary, Log) },
+                {
+                    "log2",
+                    "x, /",
+                    Priced(FloatPrices.Elementary, (ref NativeCall call) => Log(ref call, Exponentials.Log2))
+                },
+                {
+                    "log10",
+                    "x, /",
+                    Priced(FloatPrices.Elementary, (ref NativeCall call) => Log(ref call, Exponentials.Log10))
+                },
+                { "log1p", "x, /", Priced(static (x, _) => FloatPrices.OfSeries(x), Of(Exponentials.Log1p)) },
+                { "sin", "x, /", Priced(static (x, _) => FloatPrices.OfAngle(x), Of(Trigonometry.Sin)) },
+                { "cos", "x, /", Priced(static (x, _) => FloatPrices.OfAngle(x), Of(Trigonometry.Cos)) },
+                { "tan", "x, /", Priced(static (x, _) => FloatPrices.OfAngle(x), Of(Trigonometry.Tan)) },
+                { "asin", "x, /", Priced(static (x, _) => FloatPrices.OfSeries(x), Of(Trigonometry.Asin)) },
+                { "acos", "x, /", Priced(static (x, _) => FloatPrices.OfSeries(x), Of(Trigonometry.Acos)) },
+                { "atan", "x, /", Priced(static (x, _) => FloatPrices.OfSeries(x), Of(Trigonometry.Atan)) },
+                {
+                    "sinh",
+                    "x, /",
+                    Priced(static (x, _) => FloatPrices.OfSeries(x), Of(Exponentials.Sinh, mayOverflow: true))
+                },
+                { "cosh", "x, /", Priced(FloatPrices.Elementary, Of(Exponentials.Cosh, mayOverflow: true)) },
+                { "tanh", "x, /", Priced(static (x, _) => FloatPrices.OfSeries(x), Of(Exponentials.Tanh)) },
+                { "asinh", "x, /", Priced(static (x, _) => FloatPrices.OfSeries(x), Of(Asinh)) },
+                { "acosh", "x, /", Priced(FloatPrices.Elementary, Of(Acosh)) },
+                { "atanh", "x, /", Priced(static (x, _) => FloatPrices.OfSeries(x), Of(Atanh)) },
+                { "gamma", "x, /", Priced(FloatPrices.Special, Of(SpecialFunctions.Gamma, mayOverflow: true)) },
+                {
+                    "lgamma",
+                    "x, /",
+                    Priced(FloatPrices.Special, (ref call) =>
+                        Of(SpecialFunctions.Lgamma, mayOverflow: call.Float(0) > 0)(ref call)
+                    )
+                },
+                { "erf", "x, /", Priced(static (x, _) => FloatPrices.OfError(x), Of(SpecialFunctions.Erf)) },
+                { "erfc", "x, /", Priced(static (x, _) => FloatPrices.OfError(x), Of(SpecialFunctions.Erfc)) },
+                { "fabs", "x, /", Of(Math.Abs) },
+                { "degrees", "x, /", Of(static x => x * (180 / Math.PI)) },
+                { "radians", "x, /", Of(static x => x * (Math.PI / 180)) },
+                { "ulp", "x, /", Of(Ulp) },
+                {
+                    "pow",
+                    "x, y, /",
+                    Priced(
+                        FloatPrices.Elementary,
+                        Of(
+                            static (x, y) =>
+                                x == 0 && y < 0 && double.IsFinite(y) ? double.NaN : Exponentials.Pow(x, y),
+                            mayOverflow: true
+                        )
+                    )
+                },
+                { "atan2", "y, x, /", Priced(FloatPrices.Elementary, Of(Trigonometry.Atan2)) },
+                { "fmod", "x, y, /", Priced(FloatPrices.OfRemainder, Of(static (x, y) => x % y)) },
+                { "remainder", "x, y, /", Priced(FloatPrices.OfRemainder, Of(Math.IEEERemainder)) },
+                { "copysign", "x, y, /", Of(Math.CopySign) },
+                { "fma", "x, y, z, /", MultiplyAndAdd },
+                { "nextafter", "x, y, /, *, steps=None", NextAfter },
+                { "isnan", "x, /", (ref NativeCall call) => double.IsNaN(call.Float(0)) },
+                { "isinf", "x, /", (ref NativeCall call) => double.IsInfinity(call.Float(0)) },
+                { "isfinite", "x, /", (ref NativeCall call) => double.IsFinite(call.Float(0)) },
+                { "isclose", "a, b, *, rel_tol=, abs_tol=0", IsClose },
+                { "frexp", "x, /", SplitExponent },
+                { "ldexp", "x, i, /", AddExponent },
+                { "modf", "x, /", SplitFraction },
+                { "floor", "x, /", (ref NativeCall call) => Round(ref call, "__floor__", Math.Floor) },
+                { "ceil", "x, /", (ref NativeCall call) => Round(ref call, "__ceil__", Math.Ceiling) },
+                { "trunc", "x, /", (ref NativeCall call) => Round(ref call, "__trunc__", Math.Truncate) },
+                { "fsum", "seq, /", Sums.Exact },
+                { "sumprod", "p, q, /", Sums.OfProducts },
+                { "prod", "iterable, /, *, start=1", Sums.Product },
+                { "hypot", "*coordinates", Sums.Length },
+                { "dist", "p, q, /", Sums.Distance },
+                { "factorial", "n, /", IntegerFunctions.Factorial },
+                { "comb", "n, k, /", IntegerFunctions.Combinations },
+                { "perm", "n, k=None, /", IntegerFunctions.Permutations },
+                { "gcd", "*integers", IntegerFunctions.Gcd },
+                { "lcm", "*integers", IntegerFunctions.Lcm },
+                { "isqrt", "n, /", IntegerFunctions.Root },
+            }
+        );
 
     private static Value Log(ref NativeCall call)
     {
         Value number = Log(ref call, Exponentials.Log);
-        if (!number.IsBound || call[1].IsNone) return number;
-        if (NeedsMethod(ref call, 1)) return RetriedCalls.After(ref call, "with_float", 1);
-        double @base = call[1].Ref is BigIntegerObject big ? LogOf(call.Meter, big.Number, Exponentials.Log) : call.Float(1);
-        if (call[1].Ref is not BigIntegerObject) @base = @base > 0 || double.IsNaN(@base) ? Exponentials.Log(@base) : throw DomainError();
-        return @base != 0 ? number.Float / @base
-            : call.Raise(ErrorKind.ZeroDivisionError, "float division by zero");
+        if (!number.IsBound || call[1].IsNone)
+            return number;
+        if (NeedsMethod(ref call, 1))
+            return RetriedCalls.After(ref call, "with_float", 1);
+        double @base = call[1].Ref is BigIntegerObject big
+            ? LogOf(call.Meter, big.Number, Exponentials.Log)
+            : call.Float(1);
+        if (call[1].Ref is not BigIntegerObject)
+            @base = @base > 0 || double.IsNaN(@base) ? Exponentials.Log(@base) : throw DomainError();
+        return @base != 0 ? number.Float / @base : call.Raise(ErrorKind.ZeroDivisionError, "float division by zero");
     }
 
     /// <summary>For an integer beyond the float range, the bit length also contributes.</summary>
     private static Value Log(ref NativeCall call, Func<double, double> function)
     {
-        if (NeedsMethod(ref call, 0)) return RetriedCalls.After(ref call, "with_float", 0);
+        if (NeedsMethod(ref call, 0))
+            return RetriedCalls.After(ref call, "with_float", 0);
         if (PlainData.Unwrap(call[0]).Ref is BigIntegerObject big)
             return big.Number.Sign > 0 ? LogOf(call.Meter, big.Number, function) : throw DomainError();
         double number = call.Float(0);
@@ -108,17 +153,25 @@ internal static class MathModule
 
     private static Value Round(ref NativeCall call, string method, Func<double, double> round)
     {
-        if (call[0].IsFloat && Math.Abs(call[0].Float) < 9e18) return (long)round(call[0].Float);
+        if (call[0].IsFloat && Math.Abs(call[0].Float) < 9e18)
+            return (long)round(call[0].Float);
         Value value = PlainData.Unwrap(call[0]);
         if (call[0].Ref is InstanceObject instance && call.Machine.FindUserMember(instance.Class, method).IsBound)
             return call.Call(call.Machine.FindMember(call[0], method), instance);
-        if (value.IsFloat) return Value.Of(Formatting.NumberText.ToInteger(round(value.Float)));
-        if (value.IsIntegral) return value.Bits;
-        if (value.Ref is BigIntegerObject) return value;
+        if (value.IsFloat)
+            return Value.Of(Formatting.NumberText.ToInteger(round(value.Float)));
+        if (value.IsIntegral)
+            return value.Bits;
+        if (value.Ref is BigIntegerObject)
+            return value;
         Value own = call.Machine.FindMember(value, method);
-        if (own.IsBound) return call.Call(own, value);
+        if (own.IsBound)
+            return call.Call(own, value);
         if (method == "__trunc__")
-            return call.Raise(ErrorKind.TypeError, $"type {Classes.Of(value).FullName} doesn't define __trunc__ method");
+            return call.Raise(
+                ErrorKind.TypeError,
+                $"type {Classes.Of(value).FullName} doesn't define __trunc__ method"
+            );
         return NeedsMethod(ref call, 0) ? RetriedCalls.After(ref call, "with_float", 0) : call.Float(0);
     }
 
@@ -126,21 +179,27 @@ internal static class MathModule
     {
         double[] given = [call.Float(0), call.Float(1), call.Float(2)];
         double result = Math.FusedMultiplyAdd(given[0], given[1], given[2]);
-        if (double.IsNaN(result) && !given.Any(double.IsNaN)) throw ProgramErrors.Value("invalid operation in fma");
-        return double.IsInfinity(result) && given.All(double.IsFinite) ? throw ProgramErrors.Overflow("overflow in fma") : result;
+        if (double.IsNaN(result) && !given.Any(double.IsNaN))
+            throw ProgramErrors.Value("invalid operation in fma");
+        return double.IsInfinity(result) && given.All(double.IsFinite)
+            ? throw ProgramErrors.Overflow("overflow in fma")
+            : result;
     }
 
     private static Value NextAfter(ref NativeCall call)
     {
         (double from, double to) = (call.Float(0), call.Float(1));
         long steps = call[2].IsNone ? 1 : call.Integer(2);
-        if (steps < 0) return call.Raise(ErrorKind.ValueError, "steps must be a non-negative integer");
-        if (double.IsNaN(from) || double.IsNaN(to)) return double.NaN;
+        if (steps < 0)
+            return call.Raise(ErrorKind.ValueError, "steps must be a non-negative integer");
+        if (double.IsNaN(from) || double.IsNaN(to))
+            return double.NaN;
         // Floats of the same sign are ordered like their bit patterns.
         long place = Order(from);
         long end = Order(to);
         Int128 next = place < end ? Int128.Min((Int128)place + steps, end) : Int128.Max((Int128)place - steps, end);
-        if (next == 0 && place != 0) return Math.CopySign(0, from);
+        if (next == 0 && place != 0)
+            return Math.CopySign(0, from);
         return next == end ? to : BitConverter.Int64BitsToDouble(next < 0 ? long.MinValue - (long)next : (long)next);
 
         static long Order(double number)
@@ -154,19 +213,24 @@ internal static class MathModule
     {
         double relative = call.Has(2) ? call.Float(2) : 1e-9;
         double absolute = call.Float(3);
-        if (relative < 0 || absolute < 0) return call.Raise(ErrorKind.ValueError, "tolerances must be non-negative");
+        if (relative < 0 || absolute < 0)
+            return call.Raise(ErrorKind.ValueError, "tolerances must be non-negative");
         (double left, double right) = (call.Float(0), call.Float(1));
-        if (left == right) return true;
-        if (double.IsInfinity(left) || double.IsInfinity(right)) return false;
+        if (left == right)
+            return true;
+        if (double.IsInfinity(left) || double.IsInfinity(right))
+            return false;
         double difference = Math.Abs(right - left);
-        return difference <= Math.Abs(relative * right) || difference <= Math.Abs(relative * left)
+        return difference <= Math.Abs(relative * right)
+            || difference <= Math.Abs(relative * left)
             || difference <= absolute;
     }
 
     private static Value SplitExponent(ref NativeCall call)
     {
         double number = call.Float(0);
-        if (number == 0 || !double.IsFinite(number)) return new TupleObject(number, 0);
+        if (number == 0 || !double.IsFinite(number))
+            return new TupleObject(number, 0);
         int power = Math.ILogB(number) + 1;
         return new TupleObject(Math.ScaleB(number, -power), power);
     }
@@ -175,7 +239,8 @@ internal static class MathModule
     {
         double number = call.Float(0);
         double result = Math.ScaleB(number, (int)Math.Clamp(call.Integer(1), -5000, 5000));
-        return double.IsFinite(result) || !double.IsFinite(number) ? result
+        return double.IsFinite(result) || !double.IsFinite(number)
+            ? result
             : call.Raise(ErrorKind.OverflowError, "math range error");
     }
 
@@ -184,6 +249,8 @@ internal static class MathModule
         double number = call.Float(0);
         double whole = Math.Truncate(number);
         return new TupleObject(
-            double.IsInfinity(number) ? Math.CopySign(0, number) : Math.CopySign(number - whole, number), whole);
+            double.IsInfinity(number) ? Math.CopySign(0, number) : Math.CopySign(number - whole, number),
+            whole
+        );
     }
 }

@@ -9,21 +9,28 @@ internal static class Sums
 {
     public static Value Exact(ref NativeCall call)
     {
-        if (!Iterables.TryGet(ref call, call[0], out ReadOnlySpan<Value> items)) return Iterables.Leave(ref call, 0);
+        if (!Iterables.TryGet(ref call, call[0], out ReadOnlySpan<Value> items))
+            return Iterables.Leave(ref call, 0);
         call.Work(4L * items.Length);
-        if (HasObjects(items)) return call.Defer("math_with_floats", call.Function!, false, call[0]);
+        if (HasObjects(items))
+            return call.Defer("math_with_floats", call.Function!, false, call[0]);
         var sum = new ExactSum();
-        foreach (Value item in items) sum.Add(ToFloat(item));
+        foreach (Value item in items)
+            sum.Add(ToFloat(item));
         return sum.Round();
     }
 
     public static Value OfProducts(ref NativeCall call)
     {
-        if (!Iterables.TryGet(ref call, call[0], out ReadOnlySpan<Value> left)) return Iterables.Leave(ref call, 0);
-        if (!Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> right)) return Iterables.Leave(ref call, 1);
+        if (!Iterables.TryGet(ref call, call[0], out ReadOnlySpan<Value> left))
+            return Iterables.Leave(ref call, 0);
+        if (!Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> right))
+            return Iterables.Leave(ref call, 1);
         call.Meter.Loop(left.Length);
-        if (left.Length != right.Length) return call.Raise(ErrorKind.ValueError, "Inputs are not the same length");
-        if (HasObjects(left) || HasObjects(right)) return call.Defer("math_sum_of_products", call[0], call[1]);
+        if (left.Length != right.Length)
+            return call.Raise(ErrorKind.ValueError, "Inputs are not the same length");
+        if (HasObjects(left) || HasObjects(right))
+            return call.Defer("math_sum_of_products", call[0], call[1]);
         call.Work(4 * left.Length);
         BigInteger integers = 0;
         var sum = new ExactSum();
@@ -34,34 +41,39 @@ internal static class Sums
             if (!a.IsFloat && !b.IsFloat && PlainData.IsNumber(a) && PlainData.IsNumber(b))
             {
                 // Each step copies the total, which can be far longer than the product.
-                if (integers.GetBitLength() is >= 1024 and var bits) IntegerArithmetic.Charge(call.Meter, bits);
+                if (integers.GetBitLength() is >= 1024 and var bits)
+                    IntegerArithmetic.Charge(call.Meter, bits);
                 integers += IntegerArithmetic.Multiply(call.Meter, PlainData.Integer(a), PlainData.Integer(b));
                 continue;
             }
             hasFloats = true;
             DoubleDouble product = DoubleDouble.Product(ToFloat(a), ToFloat(b));
             sum.Add(product.High);
-            if (double.IsFinite(product.Low)) sum.Add(product.Low);
+            if (double.IsFinite(product.Low))
+                sum.Add(product.Low);
         }
-        if (!hasFloats) return Value.Of(integers);
+        if (!hasFloats)
+            return Value.Of(integers);
         sum.Add(PlainData.ToFloat(integers));
         return sum.Round();
     }
 
     public static Value Product(ref NativeCall call)
     {
-        if (!Iterables.TryGet(ref call, call[0], out ReadOnlySpan<Value> items)) return Iterables.Leave(ref call, 0);
+        if (!Iterables.TryGet(ref call, call[0], out ReadOnlySpan<Value> items))
+            return Iterables.Leave(ref call, 0);
         call.Work(items.Length);
         Value product = call[1];
         foreach (Value item in items)
         {
             if (!PlainData.IsNumber(product) || !PlainData.IsNumber(item))
                 return call.Defer("math_product", call[0], call[1]);
-            if (product.IsFloat || item.IsFloat) product = ToFloat(product) * ToFloat(item);
+            if (product.IsFloat || item.IsFloat)
+                product = ToFloat(product) * ToFloat(item);
             else
-                product =
-                    Value.Of(
-                    IntegerArithmetic.Multiply(call.Meter, PlainData.Integer(product), PlainData.Integer(item)));
+                product = Value.Of(
+                    IntegerArithmetic.Multiply(call.Meter, PlainData.Integer(product), PlainData.Integer(item))
+                );
         }
         return product;
     }
@@ -70,20 +82,25 @@ internal static class Sums
     {
         ReadOnlySpan<Value> items = call.Object<TupleObject>(0).Items;
         call.Work(4 * items.Length);
-        if (HasObjects(items)) return call.Defer("math_with_floats", call.Function!, true, call[0]);
+        if (HasObjects(items))
+            return call.Defer("math_with_floats", call.Function!, true, call[0]);
         double[] lengths = call.Meter.Scratch<double>(items.Length);
-        for (int index = 0; index < lengths.Length; index++) lengths[index] = Math.Abs(ToFloat(items[index]));
+        for (int index = 0; index < lengths.Length; index++)
+            lengths[index] = Math.Abs(ToFloat(items[index]));
         return Length(lengths);
     }
 
     public static Value Distance(ref NativeCall call)
     {
-        if (!Iterables.TryGet(ref call, call[0], out ReadOnlySpan<Value> from)) return Iterables.Leave(ref call, 0);
-        if (!Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> to)) return Iterables.Leave(ref call, 1);
+        if (!Iterables.TryGet(ref call, call[0], out ReadOnlySpan<Value> from))
+            return Iterables.Leave(ref call, 0);
+        if (!Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> to))
+            return Iterables.Leave(ref call, 1);
         if (from.Length != to.Length)
             return call.Raise(ErrorKind.ValueError, "both points must have the same number of dimensions");
         call.Work(from.Length);
-        if (HasObjects(from) || HasObjects(to)) return call.Defer("math_with_floats", call.Function!, false, call[0], call[1]);
+        if (HasObjects(from) || HasObjects(to))
+            return call.Defer("math_with_floats", call.Function!, false, call[0], call[1]);
         double[] lengths = call.Meter.Scratch<double>(from.Length);
         for (int index = 0; index < lengths.Length; index++)
             lengths[index] = Math.Abs(ToFloat(from[index]) - ToFloat(to[index]));
@@ -95,14 +112,16 @@ internal static class Sums
     private static bool HasObjects(ReadOnlySpan<Value> items)
     {
         foreach (Value item in items)
-            if (item.Ref is LibraryObject or ComplexObject or InstanceObject { Payload.IsBound: false }) return true;
+            if (item.Ref is LibraryObject or ComplexObject or InstanceObject { Payload.IsBound: false })
+                return true;
         return false;
     }
 
     private static double ToFloat(Value value)
     {
         value = PlainData.Unwrap(value);
-        return value.IsFloat ? value.Float : value.IsIntegral ? value.Bits
+        return value.IsFloat ? value.Float
+            : value.IsIntegral ? value.Bits
             : value.Ref is BigIntegerObject big ? PlainData.ToFloat(big.Number)
             : throw ProgramErrors.Type($"must be real number, not {Classes.Of(value).FullName}");
     }
@@ -114,10 +133,12 @@ internal static class Sums
         double largest = 0;
         foreach (double length in lengths)
         {
-            if (double.IsInfinity(length)) return length;
+            if (double.IsInfinity(length))
+                return length;
             largest = double.IsNaN(length) || length > largest ? length : largest;
         }
-        if (largest == 0 || double.IsNaN(largest)) return largest;
+        if (largest == 0 || double.IsNaN(largest))
+            return largest;
         int power = Math.ILogB(largest);
         DoubleDouble sum = 0;
         foreach (double length in lengths)

@@ -11,13 +11,14 @@ internal sealed class AttributeGetter(TupleObject? names) : LibraryObject(Type),
     public static ClassObject Type { get; } =
         new("attrgetter", "operator", Classes.Object, static () => new AttributeGetter(null));
 
-    public static MemberTable Table { get; } = new()
-    {
-        { "__new__", "cls, /, *attrs", New },
-        { "__call__", "self, value, /", static (ref call) => Get(ref call, alwaysTuple: false) },
-        // For dataclasses, which compare all their fields at once.
-        { "_tuple", "self, value, /", static (ref call) => Get(ref call, alwaysTuple: true) },
-    };
+    public static MemberTable Table { get; } =
+        new()
+        {
+            { "__new__", "cls, /, *attrs", New },
+            { "__call__", "self, value, /", static (ref call) => Get(ref call, alwaysTuple: false) },
+            // For dataclasses, which compare all their fields at once.
+            { "_tuple", "self, value, /", static (ref call) => Get(ref call, alwaysTuple: true) },
+        };
 
     public override void VisitFields(IFieldVisitor fields) => fields.Visit(ref _names);
 
@@ -26,7 +27,8 @@ internal sealed class AttributeGetter(TupleObject? names) : LibraryObject(Type),
         parts.Add("operator.attrgetter(");
         for (int index = 0; index < _names!.Count; index++)
         {
-            if (index > 0) parts.Add(", ");
+            if (index > 0)
+                parts.Add(", ");
             parts.Add(_names[index]);
         }
         parts.Add(")");
@@ -35,10 +37,12 @@ internal sealed class AttributeGetter(TupleObject? names) : LibraryObject(Type),
     private static Value New(ref NativeCall call)
     {
         var names = call.Object<TupleObject>(1);
-        if (names.Count == 0) return call.Raise(ErrorKind.TypeError, "attrgetter expected 1 argument, got 0");
+        if (names.Count == 0)
+            return call.Raise(ErrorKind.TypeError, "attrgetter expected 1 argument, got 0");
         call.Meter.Loop(names.Count);
         foreach (Value name in names.Items)
-            if (name.String is null) return call.Raise(ErrorKind.TypeError, "attribute name must be a string");
+            if (name.String is null)
+                return call.Raise(ErrorKind.TypeError, "attribute name must be a string");
         return new AttributeGetter(names);
     }
 
@@ -48,16 +52,19 @@ internal sealed class AttributeGetter(TupleObject? names) : LibraryObject(Type),
     {
         var getter = call.Object<AttributeGetter>(0);
         return getter.TryGet(call.Machine, call[1], alwaysTuple) is { IsBound: true } found
-            ? found : call.Defer("attributes_of", call[1], getter._names!, alwaysTuple);
+            ? found
+            : call.Defer("attributes_of", call[1], getter._names!, alwaysTuple);
     }
 
     private Value TryGet(ValueMachine machine, Value source, bool alwaysTuple)
     {
-        if (_names!.Count == 1 && !alwaysTuple) return Find(machine, source, _names[0].String!);
+        if (_names!.Count == 1 && !alwaysTuple)
+            return Find(machine, source, _names[0].String!);
         machine.Meter.Take(TupleObject.BytesFor(0));
         Value[] items = machine.Meter.NewArray<Value>(_names.Count);
         for (int index = 0; index < items.Length; index++)
-            if (!(items[index] = Find(machine, source, _names[index].String!)).IsBound) return default;
+            if (!(items[index] = Find(machine, source, _names[index].String!)).IsBound)
+                return default;
         return new TupleObject(items);
     }
 

@@ -11,11 +11,8 @@ internal sealed class ItemGetter(TupleObject? keys) : LibraryObject(Type), IComp
     public static ClassObject Type { get; } =
         new("itemgetter", "operator", Classes.Object, static () => new ItemGetter(null));
 
-    public static MemberTable Table { get; } = new()
-    {
-        { "__new__", "cls, *items", New },
-        { "__call__", "self, value, /", Call },
-    };
+    public static MemberTable Table { get; } =
+        new() { { "__new__", "cls, *items", New }, { "__call__", "self, value, /", Call } };
 
     public override void VisitFields(IFieldVisitor fields) => fields.Visit(ref _keys);
 
@@ -24,7 +21,8 @@ internal sealed class ItemGetter(TupleObject? keys) : LibraryObject(Type), IComp
         parts.Add("operator.itemgetter(");
         for (int index = 0; index < _keys!.Count; index++)
         {
-            if (index > 0) parts.Add(", ");
+            if (index > 0)
+                parts.Add(", ");
             parts.Add(_keys[index]);
         }
         parts.Add(")");
@@ -33,24 +31,29 @@ internal sealed class ItemGetter(TupleObject? keys) : LibraryObject(Type), IComp
     private static Value New(ref NativeCall call)
     {
         var keys = call.Object<TupleObject>(1);
-        return keys.Count == 0 ? call.Raise(ErrorKind.TypeError, "itemgetter expected 1 argument, got 0") : new ItemGetter(keys);
+        return keys.Count == 0
+            ? call.Raise(ErrorKind.TypeError, "itemgetter expected 1 argument, got 0")
+            : new ItemGetter(keys);
     }
 
     private static Value Call(ref NativeCall call)
     {
         var getter = call.Object<ItemGetter>(0);
         return getter.TryGet(call.Machine, call[1]) is { IsBound: true } found ? found
-            : getter._keys!.Count == 1 ? call.Defer("item_of", call[1], getter._keys[0]) : call.Defer("items_of", call[1], getter._keys);
+            : getter._keys!.Count == 1 ? call.Defer("item_of", call[1], getter._keys[0])
+            : call.Defer("items_of", call[1], getter._keys);
     }
 
     public Value TryGet(ValueMachine machine, Value source)
     {
-        if (_keys!.Count == 1) return TryGet(machine.Meter, source, _keys[0], out Value only) ? only : default;
+        if (_keys!.Count == 1)
+            return TryGet(machine.Meter, source, _keys[0], out Value only) ? only : default;
         machine.Meter.Work(_keys.Count);
         machine.Meter.Take(TupleObject.BytesFor(0));
         Value[] items = machine.Meter.NewArray<Value>(_keys.Count);
         for (int index = 0; index < items.Length; index++)
-            if (!TryGet(machine.Meter, source, _keys[index], out items[index])) return default;
+            if (!TryGet(machine.Meter, source, _keys[index], out items[index]))
+                return default;
         return new TupleObject(items);
     }
 
@@ -74,7 +77,8 @@ internal sealed class ItemGetter(TupleObject? keys) : LibraryObject(Type), IComp
 
     private static bool TryGet(ReadOnlySpan<Value> items, long index, out Value item)
     {
-        if (index < 0) index += items.Length;
+        if (index < 0)
+            index += items.Length;
         bool isThere = (ulong)index < (ulong)items.Length;
         item = isThere ? items[(int)index] : default;
         return isThere;

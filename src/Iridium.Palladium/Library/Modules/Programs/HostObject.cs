@@ -4,7 +4,9 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Programs;
 
-/// <summary>A host object: a read-only copy of its fields, and methods that are host calls. A program cannot create one.</summary>
+/// <summary>
+/// A host object: a read-only copy of its fields, and methods that are host calls. A program cannot create one.
+/// </summary>
 /// <param name="kind">The name under which the host registered the class.</param>
 /// <param name="methods">The method names, each between spaces.</param>
 internal sealed class HostObject(string kind, string methods, DictObject? members) : LibraryObject(Type), ICompound
@@ -13,28 +15,41 @@ internal sealed class HostObject(string kind, string methods, DictObject? member
     private string? _methods = methods;
     private DictObject? _fields = members;
 
-    public static ClassObject Type { get; } = new(
-        "HostObject", "iridium", Classes.Object, static () => new HostObject("", "", null));
+    public static ClassObject Type { get; } =
+        new("HostObject", "iridium", Classes.Object, static () => new HostObject("", "", null));
 
-    public static MemberTable Table { get; } = new()
-    {
-        { "__getattr__", "self, name, /", Attribute },
-        { "__getitem__", "self, name, /", static (ref call) => call.Object<HostObject>(0).Fields.Get(call.Name(1)) is { IsBound: true } item
-            ? item : call.Raise(ErrorKind.KeyError, call.String(1)) },
-    };
+    public static MemberTable Table { get; } =
+        new()
+        {
+            { "__getattr__", "self, name, /", Attribute },
+            {
+                "__getitem__",
+                "self, name, /",
+                static (ref call) =>
+                    call.Object<HostObject>(0).Fields.Get(call.Name(1)) is { IsBound: true } item
+                        ? item
+                        : call.Raise(ErrorKind.KeyError, call.String(1))
+            },
+        };
 
     public string Kind => _kind!;
 
     public DictObject Fields => _fields!;
 
-    /// <summary>The .NET object that was copied; null after a snapshot is restored or the object is sent in a call.</summary>
+    /// <summary>
+    /// The .NET object that was copied; null after a snapshot is restored or the object is sent in a call.
+    /// </summary>
     public object? Original { get; init; }
 
-    /// <summary>Splits a method's reply into its result, which is returned, and the object's new fields, which are stored.</summary>
+    /// <summary>
+    /// Splits a method's reply into its result, which is returned, and the object's new fields, which are stored.
+    /// </summary>
     public static HostReply Settle(HostRequest request, HostReply reply)
     {
-        if (HostMethod.TargetOf(request) is not { } target
-            || reply is not HostReply.Result { Value.Ref: TupleObject both })
+        if (
+            HostMethod.TargetOf(request) is not { } target
+            || reply is not HostReply.Result { Value.Ref: TupleObject both }
+        )
             return reply;
         target._fields = ((HostObject)both[1].Ref!).Fields;
         return new HostReply.Result(both[0]);
@@ -52,7 +67,8 @@ internal sealed class HostObject(string kind, string methods, DictObject? member
     private static Value Attribute(ref NativeCall call)
     {
         (HostObject self, string name) = (call.Object<HostObject>(0), call.Name(1));
-        if (self.Fields.Get(name) is { IsBound: true } field) return field;
+        if (self.Fields.Get(name) is { IsBound: true } field)
+            return field;
         if (!self.HasMethod(name))
             return call.Raise(ErrorKind.AttributeError, $"'{self.Kind}' object has no attribute '{name}'");
         var method = new HostMethod(self, name);
@@ -61,7 +77,8 @@ internal sealed class HostObject(string kind, string methods, DictObject? member
     }
 
     [Bounded("The host decides the methods, and a longer name is not copied.")]
-    private bool HasMethod(string name) => name.Length < _methods!.Length && _methods.Contains($" {name} ", StringComparison.Ordinal);
+    private bool HasMethod(string name) =>
+        name.Length < _methods!.Length && _methods.Contains($" {name} ", StringComparison.Ordinal);
 }
 
 /// <summary>A method of a <see cref="HostObject"/>.</summary>
@@ -70,15 +87,23 @@ internal sealed class HostMethod(HostObject? target, string name) : LibraryObjec
     private HostObject? _target = target;
     private string? _name = name;
 
-    public static ClassObject Type { get; } = new(
-        "HostMethod", "iridium", Classes.Object, static () => new HostMethod(null, ""));
+    public static ClassObject Type { get; } =
+        new("HostMethod", "iridium", Classes.Object, static () => new HostMethod(null, ""));
 
-    public static MemberTable Table { get; } = new()
-    {
-        { "__call__", "self, /, *arguments, **named", static (ref call) => call.Object<HostMethod>(0) is var method
-            ? call.RequestFromHost(new TupleObject([(Value)method._name!, new TupleObject(call[1], call[2]), method._target!]))
-            : default },
-    };
+    public static MemberTable Table { get; } =
+        new()
+        {
+            {
+                "__call__",
+                "self, /, *arguments, **named",
+                static (ref call) =>
+                    call.Object<HostMethod>(0) is var method
+                        ? call.RequestFromHost(
+                            new TupleObject([(Value)method._name!, new TupleObject(call[1], call[2]), method._target!])
+                        )
+                        : default
+            },
+        };
 
     /// <summary>Returns the object whose method a request calls; null for a host function.</summary>
     public static HostObject? TargetOf(HostRequest request) =>

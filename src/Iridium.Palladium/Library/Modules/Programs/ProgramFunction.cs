@@ -9,14 +9,27 @@ internal sealed class ProgramFunction(string program, string name) : LibraryObje
     private string? _program = program;
     private string? _name = name;
 
-    public static ClassObject Type { get; } = new("ProgramFunction", "iridium", Classes.Object, static () => new ProgramFunction("", ""));
+    public static ClassObject Type { get; } =
+        new("ProgramFunction", "iridium", Classes.Object, static () => new ProgramFunction("", ""));
 
-    public static MemberTable Table { get; } = new()
-    {
-        { "__call__", "self, /, *arguments, **named", static (ref call) =>
-            call.Object<ProgramFunction>(0) is var function
-                ? ProgramsModule.Ask(ref call, "call", function.Program, function.Name, new TupleObject(call[1], call[2])) : default },
-    };
+    public static MemberTable Table { get; } =
+        new()
+        {
+            {
+                "__call__",
+                "self, /, *arguments, **named",
+                static (ref call) =>
+                    call.Object<ProgramFunction>(0) is var function
+                        ? ProgramsModule.Ask(
+                            ref call,
+                            "call",
+                            function.Program,
+                            function.Name,
+                            new TupleObject(call[1], call[2])
+                        )
+                        : default
+            },
+        };
 
     public string Program => _program!;
 

@@ -3,19 +3,28 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Programs;
 
-/// <summary>The address of a program that was started, wherever it runs: <c>counter.add(5)</c> calls its function.</summary>
+/// <summary>
+/// The address of a program that was started, wherever it runs: <c>counter.add(5)</c> calls its function.
+/// </summary>
 internal sealed class ProgramObject(string name) : LibraryObject(Type), ICompound
 {
     private string? _name = name;
 
-    public static ClassObject Type { get; } = new("Program", "iridium", Classes.Object, static () => new ProgramObject(""));
+    public static ClassObject Type { get; } =
+        new("Program", "iridium", Classes.Object, static () => new ProgramObject(""));
 
-    public static MemberTable Table { get; } = new()
-    {
-        { "__getattr__", "self, name, /", static (ref call) => call.String(1).StartsWith('_')
-            ? call.Raise(ErrorKind.AttributeError, $"a program's own '{call.String(1)}' cannot be called")
-            : new ProgramFunction(call.Object<ProgramObject>(0).Name, call.String(1)) },
-    };
+    public static MemberTable Table { get; } =
+        new()
+        {
+            {
+                "__getattr__",
+                "self, name, /",
+                static (ref call) =>
+                    call.String(1).StartsWith('_')
+                        ? call.Raise(ErrorKind.AttributeError, $"a program's own '{call.String(1)}' cannot be called")
+                        : new ProgramFunction(call.Object<ProgramObject>(0).Name, call.String(1))
+            },
+        };
 
     public string Name => _name!;
 
@@ -23,7 +32,8 @@ internal sealed class ProgramObject(string name) : LibraryObject(Type), ICompoun
 
     public void AddParts(Parts parts) => parts.Add("<program ").Add(Name).Add(">");
 
-    public override bool TryHash(Meter meter, int seed, out long hash) => PlainData.TryHash(meter, Name, seed, out hash);
+    public override bool TryHash(Meter meter, int seed, out long hash) =>
+        PlainData.TryHash(meter, Name, seed, out hash);
 
     public override bool TryEquals(Meter meter, Value other, out bool equal)
     {

@@ -3,23 +3,27 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Programs;
 
 /// <summary>
-/// The module <c>iridium</c>: programs that start, find and call one another. Its functions only make requests, which the program's host
-/// performs; see <see cref="Exchange.HostCallRequest"/>.
+/// The module <c>iridium</c>: programs that start, find and call one another. Its functions only make requests, which
+/// the program's host performs; see <see cref="Exchange.HostCallRequest"/>.
 /// </summary>
 internal static class ProgramsModule
 {
     /// <summary>The prefix of the host requests that this module makes.</summary>
     public const string Prefix = "iridium.";
 
-    /// <summary>The price of a request that addresses a program, which the host must find, perhaps in its store.</summary>
+    /// <summary>
+    /// The price of a request that addresses a program, which the host must find, perhaps in its store.
+    /// </summary>
     private const int MessageFuel = 1500;
 
-    /// <summary>Bounds what a reference can hold. The runtime applies the exact rules when the reference is used.</summary>
+    /// <summary>
+    /// Bounds what a reference can hold. The runtime applies the exact rules when the reference is used.
+    /// </summary>
     private const int MaxNameLength = 512;
 
     /// <summary>
-    /// For editors, and the source of docs/iridium-module.md. <c>start(counter)</c> has the type of the module, so that wrong calls of its
-    /// functions are found.
+    /// For editors, and the source of docs/iridium-module.md. <c>start(counter)</c> has the type of the module, so that
+    /// wrong calls of its functions are found.
     /// </summary>
     public const string Stub = """"
         from collections.abc import Awaitable, Callable
@@ -117,49 +121,79 @@ internal static class ProgramsModule
     public static ClassObject HostFailure { get; } = new("HostFailure", "iridium", HostError);
 
     /// <summary>The program has too many tasks, timers, host calls in flight or unclaimed results.</summary>
-    public static ClassObject LimitExceeded { get; } = new("LimitExceeded", "iridium", Classes.Of(ErrorKind.RuntimeError));
+    public static ClassObject LimitExceeded { get; } =
+        new("LimitExceeded", "iridium", Classes.Of(ErrorKind.RuntimeError));
 
     public static ClassObject Ended { get; } = new("Ended", "iridium", Classes.Of(ErrorKind.Exception));
 
-    public static NativeModule Module { get; } = new("iridium", new MemberTable
-    {
-        { "HostError", HostError },
-        { "HostTimeout", HostTimeout },
-        { "HostFailure", HostFailure },
-        { "LimitExceeded", LimitExceeded },
-        { "Ended", Ended },
-        { "call", "function, /, *arguments, **named", static (ref call) => TasksModule.InLoop(ref call, "call", call[0], call[1], call[2]) },
-        { "start", "module, name='', on='', durable=True", Start },
-        { "find", "name, /", static (ref call) => Ask(ref call, "find", call.String(0)) },
-        { "instance", "deployment, key=''", Instance },
-        { "migration", "function, /", MarkMigration },
-        { "upgrading", "", static (ref call) => call.Machine.IsUpgrading },
-        { "me", "", static (ref call) => Ask(ref call, "me") },
-        { "info", "", static (ref call) => Ask(ref call, "info") },
-        { "send", "function, /, *arguments, after=None, at=None, **named", Send },
-        { "schedule", "function, /, *arguments, cron, tz='UTC', **named", static (ref call) =>
-            Later(ref call, "schedule", default, call[0], call[1], call[4], call.String(2), TimerObject.ZoneOf(call[3])) },
-        { "Timer", TimerObject.Type },
-        { "testing", static (ref call) => call.Machine.ModuleOf(TestingModule.Name)! },
-        { "watch", "program, function, /, *arguments, **named", static (ref call) =>
-            Later(ref call, "watch", call.Object<ProgramObject>(0).Name, call[1], call[2], call[3]) },
-        { "end", "program, /", static (ref call) => Ask(ref call, "end", call.Object<ProgramObject>(0).Name) },
-    })
-    {
-        Types = new Dictionary<ClassObject, MemberTable>
+    public static NativeModule Module { get; } =
+        new(
+            "iridium",
+            new MemberTable
+            {
+                { "HostError", HostError },
+                { "HostTimeout", HostTimeout },
+                { "HostFailure", HostFailure },
+                { "LimitExceeded", LimitExceeded },
+                { "Ended", Ended },
+                {
+                    "call",
+                    "function, /, *arguments, **named",
+                    static (ref call) => TasksModule.InLoop(ref call, "call", call[0], call[1], call[2])
+                },
+                { "start", "module, name='', on='', durable=True", Start },
+                { "find", "name, /", static (ref call) => Ask(ref call, "find", call.String(0)) },
+                { "instance", "deployment, key=''", Instance },
+                { "migration", "function, /", MarkMigration },
+                { "upgrading", "", static (ref call) => call.Machine.IsUpgrading },
+                { "me", "", static (ref call) => Ask(ref call, "me") },
+                { "info", "", static (ref call) => Ask(ref call, "info") },
+                { "send", "function, /, *arguments, after=None, at=None, **named", Send },
+                {
+                    "schedule",
+                    "function, /, *arguments, cron, tz='UTC', **named",
+                    static (ref call) =>
+                        Later(
+                            ref call,
+                            "schedule",
+                            default,
+                            call[0],
+                            call[1],
+                            call[4],
+                            call.String(2),
+                            TimerObject.ZoneOf(call[3])
+                        )
+                },
+                { "Timer", TimerObject.Type },
+                { "testing", static (ref call) => call.Machine.ModuleOf(TestingModule.Name)! },
+                {
+                    "watch",
+                    "program, function, /, *arguments, **named",
+                    static (ref call) =>
+                        Later(ref call, "watch", call.Object<ProgramObject>(0).Name, call[1], call[2], call[3])
+                },
+                { "end", "program, /", static (ref call) => Ask(ref call, "end", call.Object<ProgramObject>(0).Name) },
+            }
+        )
         {
-            [ProgramObject.Type] = ProgramObject.Table,
-            [ProgramFunction.Type] = ProgramFunction.Table,
-            [TimerObject.Type] = TimerObject.Table,
-            [HostObject.Type] = HostObject.Table,
-            [HostMethod.Type] = HostMethod.Table,
-        },
-    };
+            Types = new Dictionary<ClassObject, MemberTable>
+            {
+                [ProgramObject.Type] = ProgramObject.Table,
+                [ProgramFunction.Type] = ProgramFunction.Table,
+                [TimerObject.Type] = TimerObject.Table,
+                [HostObject.Type] = HostObject.Table,
+                [HostMethod.Type] = HostMethod.Table,
+            },
+        };
 
     public static Value Ask(
-        ref NativeCall call, [Bounded("It is a literal.")] string what, [Bounded("Each caller lists them.")] params ReadOnlySpan<Value> arguments)
+        ref NativeCall call,
+        [Bounded("It is a literal.")] string what,
+        [Bounded("Each caller lists them.")] params ReadOnlySpan<Value> arguments
+    )
     {
-        if (what is "call" or "send" or "find" or "watch" or "end") call.Work(MessageFuel);
+        if (what is "call" or "send" or "find" or "watch" or "end")
+            call.Work(MessageFuel);
         return call.RequestFromHost(new TupleObject(Prefix + what, new TupleObject(arguments)));
     }
 
@@ -172,20 +206,37 @@ internal static class ProgramsModule
         return type;
     }
 
-    private static Value Send(ref NativeCall call) => call[2].IsNone || call[3].IsNone
-        ? Later(ref call, "send", default, call[0], call[1], call[4], TimerObject.DelayOf(ref call, 2, "send(): after="), TimerObject.TimeOf(call[3]))
-        : call.Raise(ErrorKind.TypeError, "send() takes after= or at=, not both");
+    private static Value Send(ref NativeCall call) =>
+        call[2].IsNone || call[3].IsNone
+            ? Later(
+                ref call,
+                "send",
+                default,
+                call[0],
+                call[1],
+                call[4],
+                TimerObject.DelayOf(ref call, 2, "send(): after="),
+                TimerObject.TimeOf(call[3])
+            )
+            : call.Raise(ErrorKind.TypeError, "send() takes after= or at=, not both");
 
     /// <summary>An upgrade finds migrations in the source, so the decorator only checks its argument.</summary>
-    private static Value MarkMigration(ref NativeCall call) => call[0].Ref is FunctionObject
-        ? call[0] : call.Raise(ErrorKind.TypeError, $"@migration decorates a function, not {Describe(call[0])}");
+    private static Value MarkMigration(ref NativeCall call) =>
+        call[0].Ref is FunctionObject
+            ? call[0]
+            : call.Raise(ErrorKind.TypeError, $"@migration decorates a function, not {Describe(call[0])}");
 
     [Bounded("It rejects more than MaxNameLength characters first.")]
     private static Value Instance(ref NativeCall call)
     {
         (string deployment, string key) = (call.String(0), call.String(1));
-        if (deployment.Length + key.Length > MaxNameLength) return call.Raise(ErrorKind.ValueError, "the deployment's name or the key is longer than 256 bytes");
-        if (deployment.Contains('/')) return call.Raise(ErrorKind.ValueError, "a deployment's name has no slash; pass the key as the second argument");
+        if (deployment.Length + key.Length > MaxNameLength)
+            return call.Raise(ErrorKind.ValueError, "the deployment's name or the key is longer than 256 bytes");
+        if (deployment.Contains('/'))
+            return call.Raise(
+                ErrorKind.ValueError,
+                "a deployment's name has no slash; pass the key as the second argument"
+            );
         return new ProgramObject(key.Length == 0 ? deployment : call.NewString($"{deployment}/{key}").String!);
     }
 
@@ -199,19 +250,39 @@ internal static class ProgramsModule
 
     /// <summary>What is called without waiting: another program's function, or one of its own.</summary>
     private static Value Later(
-        ref NativeCall call, string what, Value program, Value function, Value arguments, Value named,
-        [Bounded("Callers list them.")] params ReadOnlySpan<Value> when)
+        ref NativeCall call,
+        string what,
+        Value program,
+        Value function,
+        Value arguments,
+        Value named,
+        [Bounded("Callers list them.")] params ReadOnlySpan<Value> when
+    )
     {
         // A program can give its function a name of any length, which is hashed.
-        if (function.Ref is FunctionObject { Name.Length: var length }) call.Work(length / 32);
-        Value to, name;
-        if (function.Ref is ProgramFunction other) (to, name) = (other.Program, other.Name);
+        if (function.Ref is FunctionObject { Name.Length: var length })
+            call.Work(length / 32);
+        Value to,
+            name;
+        if (function.Ref is ProgramFunction other)
+            (to, name) = (other.Program, other.Name);
         // Only what has a name in the module is found again when the time has come.
-        else if (function.Ref is FunctionObject own && call.Machine.FindVariable(own.Name).Ref == own) (to, name) = (Value.None, own.Name);
-        else if (NameInMainModule(ref call, function) is { } decorated) (to, name) = (Value.None, call.NewString(decorated));
-        else if (function.Ref is FunctionObject tested && TestingModule.NameInTest(call.Machine, tested) is { } path) (to, name) = (Value.None, path);
-        else return call.Raise(ErrorKind.TypeError, $"{what}() takes a function of a program, or one that this module defines, not {Describe(function)}");
-        return Ask(ref call, what, [program.IsBound ? program : Value.None, to, name, new TupleObject(arguments, named), .. when]);
+        else if (function.Ref is FunctionObject own && call.Machine.FindVariable(own.Name).Ref == own)
+            (to, name) = (Value.None, own.Name);
+        else if (NameInMainModule(ref call, function) is { } decorated)
+            (to, name) = (Value.None, call.NewString(decorated));
+        else if (function.Ref is FunctionObject tested && TestingModule.NameInTest(call.Machine, tested) is { } path)
+            (to, name) = (Value.None, path);
+        else
+            return call.Raise(
+                ErrorKind.TypeError,
+                $"{what}() takes a function of a program, or one that this module defines, not {Describe(function)}"
+            );
+        return Ask(
+            ref call,
+            what,
+            [program.IsBound ? program : Value.None, to, name, new TupleObject(arguments, named), .. when]
+        );
     }
 
     /// <summary>Finds a function whose decorator has given it another name.</summary>
@@ -219,21 +290,25 @@ internal static class ProgramsModule
     {
         ValueMachine machine = call.Machine;
         call.Work(machine.Program.Globals.Length);
-        if (function.Ref is not (FunctionObject or InstanceObject)) return null;
+        if (function.Ref is not (FunctionObject or InstanceObject))
+            return null;
         (string? Name, int Slot) first = (null, int.MaxValue);
         foreach ((string name, int slot) in machine.Program.Modules[machine.MainModuleNumber].Globals)
         {
-            if (slot > first.Slot || machine.Globals[slot].Ref != function.Ref) continue;
+            if (slot > first.Slot || machine.Globals[slot].Ref != function.Ref)
+                continue;
             // Deciding can take another pass over all variables, and a search of the object's classes.
             call.Meter.Loop(machine.Program.Globals.Length + Classes.Of(function).Mro.Length);
-            if (Exchange.OwnFunctions.Find(machine, name, isInternal: true).IsBound) first = (name, slot);
+            if (Exchange.OwnFunctions.Find(machine, name, isInternal: true).IsBound)
+                first = (name, slot);
         }
         return first.Name;
     }
 
     private static ErrorText Describe(Value value)
     {
-        if (value.Ref is FunctionObject function) return $"'{function.Name}'";
+        if (value.Ref is FunctionObject function)
+            return $"'{function.Name}'";
         return $"a {Classes.Of(value).Name}";
     }
 }

@@ -6,7 +6,9 @@ namespace Iridium.Palladium.Library.Modules.Programs;
 /// <summary>What the event loop asks of its host. <see cref="LoopRequest"/> describes each request.</summary>
 internal static class TasksModule
 {
-    /// <summary>The prefix of the request names. No host function can have it, because it names a standard module.</summary>
+    /// <summary>
+    /// The prefix of the request names. No host function can have it, because it names a standard module.
+    /// </summary>
     public const string Prefix = "asyncio.";
 
     public const string LoopModule = "_loop";
@@ -16,38 +18,65 @@ internal static class TasksModule
     /// <summary>The prelude function that imports <see cref="StepsModule"/> and calls one of its functions.</summary>
     public const string Entry = "in_loop";
 
-    /// <summary>It is native because a blocked plain call can be cancelled in a program that has no event loop.</summary>
-    public static ClassObject CancelledError { get; } = new("CancelledError", "asyncio.exceptions", Classes.Of(ErrorKind.BaseException));
+    /// <summary>
+    /// It is native because a blocked plain call can be cancelled in a program that has no event loop.
+    /// </summary>
+    public static ClassObject CancelledError { get; } =
+        new("CancelledError", "asyncio.exceptions", Classes.Of(ErrorKind.BaseException));
 
-    public static NativeModule Module { get; } = new("_iridium_tasks", new MemberTable
-    {
-        { "CancelledError", CancelledError },
-        { "LimitExceeded", ProgramsModule.LimitExceeded },
-        // A program whose functions are called runs its top-level code as an import.
-        { "is_hosted", "", static (ref call) => call.Machine.FindVariable("__name__").String != "__main__" },
-        { "describe", "error, /", static (ref call) => call.Defer("report_uncaught", call[0]) },
-        { "start", "function, arguments, named, is_name, /", Start },
-        { "wait", "seconds, /", static (ref call) => Ask(ref call, "wait", call[0].IsNone ? Value.None : call.Float(0)) },
-        { "take", "number, /", static (ref call) => Ask(ref call, "take", call.Integer(0)) },
-        { "abandon", "number, /", static (ref call) => Ask(ref call, "abandon", call.Integer(0)) },
-        { "checkpoint", "", static (ref call) => Ask(ref call, "checkpoint") },
-        { "limit", "name, /", static (ref call) => Ask(ref call, "limit", call.String(0)) },
-        { "returned", "call, result, /", static (ref call) => Ask(ref call, "returned", call.Integer(0), call[1]) },
-        { "failed", "call, function, error, messages, /", Failed },
-    });
+    public static NativeModule Module { get; } =
+        new(
+            "_iridium_tasks",
+            new MemberTable
+            {
+                { "CancelledError", CancelledError },
+                { "LimitExceeded", ProgramsModule.LimitExceeded },
+                // A program whose functions are called runs its top-level code as an import.
+                { "is_hosted", "", static (ref call) => call.Machine.FindVariable("__name__").String != "__main__" },
+                { "describe", "error, /", static (ref call) => call.Defer("report_uncaught", call[0]) },
+                { "start", "function, arguments, named, is_name, /", Start },
+                {
+                    "wait",
+                    "seconds, /",
+                    static (ref call) => Ask(ref call, "wait", call[0].IsNone ? Value.None : call.Float(0))
+                },
+                { "take", "number, /", static (ref call) => Ask(ref call, "take", call.Integer(0)) },
+                { "abandon", "number, /", static (ref call) => Ask(ref call, "abandon", call.Integer(0)) },
+                { "checkpoint", "", static (ref call) => Ask(ref call, "checkpoint") },
+                { "limit", "name, /", static (ref call) => Ask(ref call, "limit", call.String(0)) },
+                {
+                    "returned",
+                    "call, result, /",
+                    static (ref call) => Ask(ref call, "returned", call.Integer(0), call[1])
+                },
+                { "failed", "call, function, error, messages, /", Failed },
+            }
+        );
 
     /// <summary>Completes a native call with a function of <see cref="StepsModule"/>.</summary>
-    public static Value InLoop(ref NativeCall call, string function, [Bounded("Callers list them.")] params ReadOnlySpan<Value> arguments)
+    public static Value InLoop(
+        ref NativeCall call,
+        string function,
+        [Bounded("Callers list them.")] params ReadOnlySpan<Value> arguments
+    )
     {
         if (!call.Machine.HasModule(StepsModule))
-            return call.Raise(ErrorKind.RuntimeError, "an async host function or call() must be awaited in an `async def` function");
-        return call.Machine.ModuleOf(StepsModule) is { } steps && call.Machine.FindInModule(steps, function) is { IsBound: true } imported
-            ? call.Call(imported, arguments) : call.Defer(Entry, [function, .. arguments]);
+            return call.Raise(
+                ErrorKind.RuntimeError,
+                "an async host function or call() must be awaited in an `async def` function"
+            );
+        return
+            call.Machine.ModuleOf(StepsModule) is { } steps
+            && call.Machine.FindInModule(steps, function) is { IsBound: true } imported
+            ? call.Call(imported, arguments)
+            : call.Defer(Entry, [function, .. arguments]);
     }
 
     private static Value Ask(
-        ref NativeCall call, [Bounded("It is a literal.")] string what, [Bounded("Each caller lists them.")] params ReadOnlySpan<Value> arguments) =>
-        call.RequestFromHost(new TupleObject(Prefix + what, new TupleObject(arguments)));
+        ref NativeCall call,
+        [Bounded("It is a literal.")] string what,
+        [Bounded("Each caller lists them.")] params ReadOnlySpan<Value> arguments
+    ) => call.RequestFromHost(new TupleObject(Prefix + what, new TupleObject(arguments)));
 
     /// <returns>The number of the host call; None if the function is the program's own.</returns>
     private static Value Start(ref NativeCall call)
@@ -57,8 +86,12 @@ internal static class TasksModule
         return call[0].Ref switch
         {
             string name when call[3].Bits != 0 => Ask(ref call, "start", name, arguments),
-            FunctionObject { Code: var code } when HostImports.IsHostFunction(program, code) =>
-                Ask(ref call, "start", call.Meter.Interpolate($"{program.Modules[code.Module].Name}.{code.Name}"), arguments),
+            FunctionObject { Code: var code } when HostImports.IsHostFunction(program, code) => Ask(
+                ref call,
+                "start",
+                call.Meter.Interpolate($"{program.Modules[code.Module].Name}.{code.Name}"),
+                arguments
+            ),
             ProgramFunction other => Ask(ref call, "call", other.Program, other.Name, arguments),
             _ => Value.None,
         };

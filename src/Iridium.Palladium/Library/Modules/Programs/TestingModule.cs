@@ -2,7 +2,9 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Programs;
 
-/// <summary>The module <c>iridium.testing</c>. See <see cref="Exchange.VirtualEnvironment"/> and <c>_testing.py</c>.</summary>
+/// <summary>
+/// The module <c>iridium.testing</c>. See <see cref="Exchange.VirtualEnvironment"/> and <c>_testing.py</c>.
+/// </summary>
 internal static class TestingModule
 {
     public const string Name = "iridium.testing";
@@ -19,16 +21,23 @@ internal static class TestingModule
 
     public static NativeModule Module { get; } = new(Name, new MemberTable { { "advance", "seconds, /", Advance } });
 
-    /// <summary>Returns the name under which a test's timer finds a function of any of its modules; null outside tests.</summary>
+    /// <summary>
+    /// Returns the name under which a test's timer finds a function of any of its modules; null outside tests.
+    /// </summary>
     public static string? NameInTest(ValueMachine machine, FunctionObject function) =>
-        DriverOf(machine) is not null && machine.Modules[function.Code.Module] is { } module && machine.FindInModule(module, function.Name).Ref == function
-            ? machine.Meter.Interpolate($"{module.Name}:{function.Name}") : null;
+        DriverOf(machine) is not null
+        && machine.Modules[function.Code.Module] is { } module
+        && machine.FindInModule(module, function.Name).Ref == function
+            ? machine.Meter.Interpolate($"{module.Name}:{function.Name}")
+            : null;
 
     /// <summary>A program that a test starts has the same image, but has not run the test driver.</summary>
-    private static ModuleObject? DriverOf(ValueMachine machine) => machine.IsInternal(Driver) ? machine.ModuleOf(Driver) : null;
+    private static ModuleObject? DriverOf(ValueMachine machine) =>
+        machine.IsInternal(Driver) ? machine.ModuleOf(Driver) : null;
 
     private static Value Advance(ref NativeCall call) =>
-        DriverOf(call.Machine) is { } driver && call.Machine.FindInModule(driver, "advance") is { IsBound: true } advance
+        DriverOf(call.Machine) is { } driver
+        && call.Machine.FindInModule(driver, "advance") is { IsBound: true } advance
             ? call.Call(advance, TimerObject.DelayOf(ref call, 0, "advance(): the time"))
             : call.Raise(ErrorKind.RuntimeError, "advance() can be called only by a test that `iridium test` runs");
 }

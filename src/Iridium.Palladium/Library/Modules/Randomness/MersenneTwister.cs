@@ -31,7 +31,8 @@ internal sealed class MersenneTwister
         meter.TakeScratch(seed.GetBitLength() / 4);
         var key = new uint[Math.Max(1, (int)((seed.GetBitLength() + 31) / 32))];
         byte[] bytes = seed.ToByteArray(isUnsigned: true);
-        for (int index = 0; index < bytes.Length; index++) key[index / 4] |= (uint)bytes[index] << 8 * (index % 4);
+        for (int index = 0; index < bytes.Length; index++)
+            key[index / 4] |= (uint)bytes[index] << 8 * (index % 4);
         _state[0] = 19650218;
         for (int index = 1; index < Words; index++)
             _state[index] = 1812433253 * (_state[index - 1] ^ _state[index - 1] >> 30) + (uint)index;
@@ -40,8 +41,8 @@ internal sealed class MersenneTwister
         int part = 0;
         for (int count = Math.Max(Words, key.Length); count > 0; count--)
         {
-            _state[place] = (_state[place] ^ (_state[place - 1] ^ _state[place - 1] >> 30) * 1664525) + key[part]
-                + (uint)part;
+            _state[place] =
+                (_state[place] ^ (_state[place - 1] ^ _state[place - 1] >> 30) * 1664525) + key[part] + (uint)part;
             Advance(ref place);
             part = part + 1 < key.Length ? part + 1 : 0;
         }
@@ -57,7 +58,8 @@ internal sealed class MersenneTwister
     /// <summary>32 bits.</summary>
     public uint Next()
     {
-        if (Index >= Words) Regenerate();
+        if (Index >= Words)
+            Regenerate();
         uint word = _state[Index++];
         word ^= word >> 11;
         word ^= word << 7 & 0x9D2C_5680;
@@ -71,7 +73,8 @@ internal sealed class MersenneTwister
     /// <param name="bits">Up to 64.</param>
     public ulong NextBits(int bits)
     {
-        if (bits <= 32) return bits == 0 ? 0 : Next() >> 32 - bits;
+        if (bits <= 32)
+            return bits == 0 ? 0 : Next() >> 32 - bits;
         ulong low = Next();
         return low | (ulong)(Next() >> 64 - bits) << 32;
     }
@@ -96,7 +99,8 @@ internal sealed class MersenneTwister
         while (true)
         {
             ulong number = NextBits(bits);
-            if (number < (ulong)limit) return (long)number;
+            if (number < (ulong)limit)
+                return (long)number;
         }
     }
 
@@ -108,13 +112,15 @@ internal sealed class MersenneTwister
             // A crafted state can have thousands of draws rejected.
             meter.Work(limit.GetBitLength() / 64);
             BigInteger number = NextBits(limit.GetBitLength());
-            if (number < limit) return number;
+            if (number < limit)
+                return number;
         }
     }
 
     private void Advance(ref int place)
     {
-        if (++place < Words) return;
+        if (++place < Words)
+            return;
         _state[0] = _state[Words - 1];
         place = 1;
     }
@@ -122,12 +128,15 @@ internal sealed class MersenneTwister
     private void Regenerate()
     {
         uint[] state = _state;
-        for (int index = 0; index < Words - Distance; index++) state[index] = state[index + Distance] ^ Twist(state[index], state[index + 1]);
-        for (int index = Words - Distance; index < Words - 1; index++) state[index] = state[index + Distance - Words] ^ Twist(state[index], state[index + 1]);
+        for (int index = 0; index < Words - Distance; index++)
+            state[index] = state[index + Distance] ^ Twist(state[index], state[index + 1]);
+        for (int index = Words - Distance; index < Words - 1; index++)
+            state[index] = state[index + Distance - Words] ^ Twist(state[index], state[index + 1]);
         state[Words - 1] = state[Distance - 1] ^ Twist(state[Words - 1], state[0]);
         Index = 0;
     }
 
     /// <remarks>A branch on the random low bit would be mispredicted half of the time.</remarks>
-    private static uint Twist(uint word, uint next) => (word & 0x8000_0000 | next & 0x7FFF_FFFF) >> 1 ^ (next & 1) * 0x9908_B0DF;
+    private static uint Twist(uint word, uint next) =>
+        (word & 0x8000_0000 | next & 0x7FFF_FFFF) >> 1 ^ (next & 1) * 0x9908_B0DF;
 }

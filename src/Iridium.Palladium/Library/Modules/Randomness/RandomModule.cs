@@ -7,31 +7,41 @@ namespace Iridium.Palladium.Library.Modules.Randomness;
 /// <summary>Native support for the Python module <c>random</c>.</summary>
 internal static class RandomModule
 {
-    public static NativeModule Module { get; } = new("_random", new MemberTable { { "Random", RandomObject.Type } })
-    {
-        Types = new Dictionary<ClassObject, MemberTable>
+    public static NativeModule Module { get; } =
+        new("_random", new MemberTable { { "Random", RandomObject.Type } })
         {
-            [RandomObject.Type] = new()
+            Types = new Dictionary<ClassObject, MemberTable>
             {
-                { "__new__", "cls, /", (ref NativeCall call) => Dates.TimeDeltaMembers.WithClass(ref call, Charged(call.Meter, new RandomObject())) },
-                { "seed", "self, a=None, version=2", Seed },
-                { "ask", "self, /", (ref NativeCall call) => call.RequestFromHost(HostRequestKind.Random) },
-                { "getstate", "self, /", Seeded((ref NativeCall call) => Self(ref call).GetState(call.Meter)) },
-                { "setstate", "self, state", SetState },
-                { "random", "self, /", Seeded((ref NativeCall call) => Self(ref call).Twister.NextFloat()) },
-                { "getrandbits", "self, k, /", Seeded(Bits) },
-                { "randbytes", "self, n", Seeded(Bytes) },
-                { "randrange", "self, start, stop=None, step=", Seeded(Range) },
-                { "randint", "self, a, b", Seeded(Between) },
-                { "uniform", "self, a, b", Seeded(Uniform) },
-                { "gauss", "self, mu=0, sigma=1", Seeded(Normal) },
-                { "choice", "self, seq", Seeded(Selections.Choice) },
-                { "choices", "self, population, weights=None, *, cum_weights=None, k=1", Seeded(Selections.Choices) },
-                { "sample", "self, population, k, *, counts=None", Seeded(Selections.Sample) },
-                { "shuffle", "self, x", Seeded(Selections.Shuffle) },
+                [RandomObject.Type] = new()
+                {
+                    {
+                        "__new__",
+                        "cls, /",
+                        (ref NativeCall call) =>
+                            Dates.TimeDeltaMembers.WithClass(ref call, Charged(call.Meter, new RandomObject()))
+                    },
+                    { "seed", "self, a=None, version=2", Seed },
+                    { "ask", "self, /", (ref NativeCall call) => call.RequestFromHost(HostRequestKind.Random) },
+                    { "getstate", "self, /", Seeded((ref NativeCall call) => Self(ref call).GetState(call.Meter)) },
+                    { "setstate", "self, state", SetState },
+                    { "random", "self, /", Seeded((ref NativeCall call) => Self(ref call).Twister.NextFloat()) },
+                    { "getrandbits", "self, k, /", Seeded(Bits) },
+                    { "randbytes", "self, n", Seeded(Bytes) },
+                    { "randrange", "self, start, stop=None, step=", Seeded(Range) },
+                    { "randint", "self, a, b", Seeded(Between) },
+                    { "uniform", "self, a, b", Seeded(Uniform) },
+                    { "gauss", "self, mu=0, sigma=1", Seeded(Normal) },
+                    { "choice", "self, seq", Seeded(Selections.Choice) },
+                    {
+                        "choices",
+                        "self, population, weights=None, *, cum_weights=None, k=1",
+                        Seeded(Selections.Choices)
+                    },
+                    { "sample", "self, population, k, *, counts=None", Seeded(Selections.Sample) },
+                    { "shuffle", "self, x", Seeded(Selections.Shuffle) },
+                },
             },
-        },
-    };
+        };
 
     public static RandomObject Self(ref NativeCall call) => call.Object<RandomObject>(0);
 
@@ -43,23 +53,28 @@ internal static class RandomModule
         return generator;
     }
 
-    private static Native Seeded(Native code) => (ref NativeCall call) =>
-    {
-        call.Machine.DrawingRandom?.Invoke(call.Machine);
-        return Self(ref call).IsSeeded ? code(ref call) : RetriedCalls.After(ref call, "random_begin", 0);
-    };
+    private static Native Seeded(Native code) =>
+        (ref NativeCall call) =>
+        {
+            call.Machine.DrawingRandom?.Invoke(call.Machine);
+            return Self(ref call).IsSeeded ? code(ref call) : RetriedCalls.After(ref call, "random_begin", 0);
+        };
 
     private static Value Seed(ref NativeCall call)
     {
-        if (call[1].IsNone) return call.Defer("random_seed", call[0]);
+        if (call[1].IsNone)
+            return call.Defer("random_seed", call[0]);
         if (call.Integer(2) != 2 && !PlainData.IsNumber(call[1]))
             return call.Raise(ErrorKind.NotImplementedError, "only version 2 supports string seeds in Iridium");
-        call.Work(500 + PlainData.Unwrap(call[1]).Ref switch
-        {
-            string text => text.Length,
-            BigIntegerObject big => big.Number.GetBitLength() / 8,
-            _ => BytesLike.Is(call[1]) ? BytesLike.Read(call[1]).Length : 0,
-        });
+        call.Work(
+            500
+                + PlainData.Unwrap(call[1]).Ref switch
+                {
+                    string text => text.Length,
+                    BigIntegerObject big => big.Number.GetBitLength() / 8,
+                    _ => BytesLike.Is(call[1]) ? BytesLike.Read(call[1]).Length : 0,
+                }
+        );
         Self(ref call).Seed(call.Meter, call[1]);
         return Value.None;
     }
@@ -74,19 +89,24 @@ internal static class RandomModule
     private static Value Bits(ref NativeCall call)
     {
         long bits = call.Integer(1);
-        if (bits < 0) return call.Raise(ErrorKind.ValueError, "number of bits must be non-negative");
-        if (bits < 64) return (long)Self(ref call).Twister.NextBits((int)bits);
+        if (bits < 0)
+            return call.Raise(ErrorKind.ValueError, "number of bits must be non-negative");
+        if (bits < 64)
+            return (long)Self(ref call).Twister.NextBits((int)bits);
         call.Work(bits / 64);
-        if (bits > IntegerArithmetic.MaxBits || !call.Memory(bits / 4)) return call.MemoryError();
+        if (bits > IntegerArithmetic.MaxBits || !call.Memory(bits / 4))
+            return call.MemoryError();
         return Value.Of(Self(ref call).Twister.NextBits(bits));
     }
 
     private static Value Bytes(ref NativeCall call)
     {
         long count = call.Integer(1);
-        if (count < 0) return call.Raise(ErrorKind.ValueError, "number of bits must be non-negative");
+        if (count < 0)
+            return call.Raise(ErrorKind.ValueError, "number of bits must be non-negative");
         call.Work(count / 8);
-        if (count > int.MaxValue / 8 || !call.Memory(2 * count)) return call.MemoryError();
+        if (count > int.MaxValue / 8 || !call.Memory(2 * count))
+            return call.MemoryError();
         byte[] bytes = call.Meter.NewArray<byte>(count);
         Self(ref call).Twister.NextBits(8 * count).TryWriteBytes(bytes, out _, isUnsigned: true);
         return new BytesObject(bytes);
@@ -101,7 +121,8 @@ internal static class RandomModule
             call.Work(big.Number.GetBitLength() / 16);
             call.Meter.TakeInteger(big.Number);
         }
-        return value.IsIntegral || value.Ref is BigIntegerObject ? PlainData.Integer(value)
+        return value.IsIntegral || value.Ref is BigIntegerObject
+            ? PlainData.Integer(value)
             : throw ProgramErrors.NotAnInteger(call[index]);
     }
 
@@ -111,23 +132,28 @@ internal static class RandomModule
         MersenneTwister twister = Self(ref call).Twister;
         if (!call.Has(3) && call[1].IsInteger)
         {
-            if (call[2].IsNone && call[1].Bits > 0) return twister.NextBelow(call[1].Bits);
-            if (call[2].IsInteger && call[2].Bits > call[1].Bits && call[2].Bits - call[1].Bits > 0) return call[1].Bits + twister.NextBelow(call[2].Bits - call[1].Bits);
+            if (call[2].IsNone && call[1].Bits > 0)
+                return twister.NextBelow(call[1].Bits);
+            if (call[2].IsInteger && call[2].Bits > call[1].Bits && call[2].Bits - call[1].Bits > 0)
+                return call[1].Bits + twister.NextBelow(call[2].Bits - call[1].Bits);
         }
         BigInteger start = ChargedInteger(ref call, 1);
         if (call[2].IsNone)
         {
-            if (call.Has(3)) return call.Raise(ErrorKind.TypeError, "Missing a non-None stop argument");
+            if (call.Has(3))
+                return call.Raise(ErrorKind.TypeError, "Missing a non-None stop argument");
             return start.Sign > 0
                 ? Below(call.Meter, twister, start)
                 : call.Raise(ErrorKind.ValueError, "empty range for randrange()");
         }
         BigInteger stop = ChargedInteger(ref call, 2);
         BigInteger step = call.Has(3) ? ChargedInteger(ref call, 3) : 1;
-        if (step.IsZero) return call.Raise(ErrorKind.ValueError, "zero step for randrange()");
+        if (step.IsZero)
+            return call.Raise(ErrorKind.ValueError, "zero step for randrange()");
         call.Work((stop - start).GetBitLength() / 256 * (step.GetBitLength() / 256));
         BigInteger count = (stop - start + step - step.Sign) / step;
-        if (count.Sign > 0) return Value.Of(start + step * PlainData.Integer(Below(call.Meter, twister, count)));
+        if (count.Sign > 0)
+            return Value.Of(start + step * PlainData.Integer(Below(call.Meter, twister, count)));
         string shown = step.IsOne ? Format(call.Meter, start, stop) : Format(call.Meter, start, stop, step);
         return call.Raise(ErrorKind.ValueError, $"empty range in randrange({shown})");
     }
@@ -136,11 +162,16 @@ internal static class RandomModule
     {
         MersenneTwister twister = Self(ref call).Twister;
         (Value first, Value last) = (call[1], call[2]);
-        if (first.IsInteger && last.IsInteger && last.Bits >= first.Bits
-            && (ulong)(last.Bits - first.Bits) < long.MaxValue)
+        if (
+            first.IsInteger
+            && last.IsInteger
+            && last.Bits >= first.Bits
+            && (ulong)(last.Bits - first.Bits) < long.MaxValue
+        )
             return first.Bits + twister.NextBelow(last.Bits - first.Bits + 1);
         (BigInteger start, BigInteger end) = (ChargedInteger(ref call, 1), ChargedInteger(ref call, 2) + 1);
-        return end > start ? Value.Of(start + PlainData.Integer(Below(call.Meter, twister, end - start)))
+        return end > start
+            ? Value.Of(start + PlainData.Integer(Below(call.Meter, twister, end - start)))
             : call.Raise(ErrorKind.ValueError, $"empty range in randrange({Format(call.Meter, start, end)})");
     }
 

@@ -25,7 +25,8 @@ internal sealed class RandomObject() : LibraryObject(Type)
 
     public override void VisitFields(IFieldVisitor fields)
     {
-        if (fields.CountsOnly) return;
+        if (fields.CountsOnly)
+            return;
         uint[] state = [.. _twister.State];
         int index = _twister.Index;
         fields.VisitNumbers(ref state);
@@ -46,7 +47,8 @@ internal sealed class RandomObject() : LibraryObject(Type)
             _ when plain.IsFloat => (ulong)PlainData.HashFloat(plain.Float),
             _ when PlainData.IsNumber(plain) => BigInteger.Abs(PlainData.Integer(plain)),
             _ => throw ProgramErrors.Type(
-                "The only supported seed types are:\nNone, int, float, str, bytes, and bytearray."),
+                "The only supported seed types are:\nNone, int, float, str, bytes, and bytearray."
+            ),
         };
         _twister.Seed(meter, number);
         _isSeeded = true;
@@ -71,7 +73,8 @@ internal sealed class RandomObject() : LibraryObject(Type)
     {
         meter.Take(TupleObject.BytesFor(MersenneTwister.Words));
         var words = new Value[MersenneTwister.Words + 1];
-        for (int index = 0; index < MersenneTwister.Words; index++) words[index] = (long)_twister.State[index];
+        for (int index = 0; index < MersenneTwister.Words; index++)
+            words[index] = (long)_twister.State[index];
         words[^1] = _twister.Index;
         return new TupleObject(3, new TupleObject(words), double.IsNaN(_second) ? Value.None : _second);
     }
@@ -80,8 +83,12 @@ internal sealed class RandomObject() : LibraryObject(Type)
     [Bounded("It checks the length of the state before it reads it.")]
     public void SetState(Value value)
     {
-        if (value.Ref is not TupleObject { Count: 3 } state || state[1].Ref is not TupleObject words
-            || words.Count != MersenneTwister.Words + 1 || !((Value[])[.. words.Items]).All(word => word.IsInteger))
+        if (
+            value.Ref is not TupleObject { Count: 3 } state
+            || state[1].Ref is not TupleObject words
+            || words.Count != MersenneTwister.Words + 1
+            || !((Value[])[.. words.Items]).All(word => word.IsInteger)
+        )
             throw ProgramErrors.Value("state vector is the wrong size");
         uint[] numbers = Array.ConvertAll((Value[])[.. words.Items[..^1]], word => (uint)word.Bits);
         _twister.Restore(numbers, (int)Math.Clamp(words[MersenneTwister.Words].Bits, 0, MersenneTwister.Words));

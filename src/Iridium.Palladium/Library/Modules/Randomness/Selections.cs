@@ -10,8 +10,10 @@ internal static class Selections
     {
         Value sequence = call[1];
         long count = CountOf(ref call, sequence);
-        if (count < 0) return call.Defer("random_choice", call[0], sequence);
-        return count > 0 ? ItemOf(ref call, sequence, RandomModule.Self(ref call).Twister.NextBelow(count))
+        if (count < 0)
+            return call.Defer("random_choice", call[0], sequence);
+        return count > 0
+            ? ItemOf(ref call, sequence, RandomModule.Self(ref call).Twister.NextBelow(count))
             : call.Raise(ErrorKind.IndexError, "Cannot choose from an empty sequence");
     }
 
@@ -33,10 +35,12 @@ internal static class Selections
     [Prepaid("The set is created with room for all draws, and each repeated draw is charged.")]
     public static Value Sample(ref NativeCall call)
     {
-        if (!call[3].IsNone) return call.Defer("random_sample_counted", call[0], call[1], call[2], call[3]);
+        if (!call[3].IsNone)
+            return call.Defer("random_sample_counted", call[0], call[1], call[2], call[3]);
         Value population = call[1];
         long all = CountOf(ref call, population);
-        if (all < 0) return call.Defer("random_sample", call[0], population, call[2]);
+        if (all < 0)
+            return call.Defer("random_sample", call[0], population, call[2]);
         long count = call.Integer(2);
         if (count < 0 || count > all)
             return call.Raise(ErrorKind.ValueError, "Sample larger than population or is negative");
@@ -48,14 +52,16 @@ internal static class Selections
         if (count > 5)
         {
             long size = 1;
-            while (size < 3 * count) size *= 4;
+            while (size < 3 * count)
+                size *= 4;
             max += size;
         }
         if (all <= max)
         {
             call.Work(all);
             Value[] pool = call.Meter.Scratch<Value>(all);
-            for (int index = 0; index < pool.Length; index++) pool[index] = ItemOf(ref call, population, index);
+            for (int index = 0; index < pool.Length; index++)
+                pool[index] = ItemOf(ref call, population, index);
             for (int index = 0; index < result.Length; index++)
             {
                 int drawn = (int)twister.NextBelow(all - index);
@@ -71,7 +77,8 @@ internal static class Selections
             {
                 long drawn = twister.NextBelow(all);
                 // A generator whose state was set to zeros draws the same number for ever.
-                for (; !chosen.Add(drawn); call.Work(1)) drawn = twister.NextBelow(all);
+                for (; !chosen.Add(drawn); call.Work(1))
+                    drawn = twister.NextBelow(all);
                 result[index] = ItemOf(ref call, population, drawn);
             }
         }
@@ -82,26 +89,38 @@ internal static class Selections
     {
         Value population = call[1];
         long all = CountOf(ref call, population);
-        if (all < 0) return call.Defer("random_choices", call[0], population, call[2], call[3], call[4]);
+        if (all < 0)
+            return call.Defer("random_choices", call[0], population, call[2], call[3], call[4]);
         long count = Math.Max(0, call.Integer(4));
-        if (call[2].IsNone && call[3].Ref is ListObject { Count: > 64 } cumulative && cumulative.Count == all && count < all / 64)
+        if (
+            call[2].IsNone
+            && call[3].Ref is ListObject { Count: > 64 } cumulative
+            && cumulative.Count == all
+            && count < all / 64
+        )
             return ChooseFew(ref call, cumulative, count);
         double[]? sums = Accumulate(ref call, (int)Math.Min(all, int.MaxValue));
-        if (sums is null && call.Machine.Outcome != NativeOutcome.Nothing) return default;
-        if (all == 0 && count > 0) return call.Raise(ErrorKind.IndexError, "list index out of range");
+        if (sums is null && call.Machine.Outcome != NativeOutcome.Nothing)
+            return default;
+        if (all == 0 && count > 0)
+            return call.Raise(ErrorKind.IndexError, "list index out of range");
         var result = ListObject.FromChargedArray(call.Meter, call.Meter.NewArray<Value>(count));
         call.Work(count * (sums is null ? 2 : 2 + BitOperations.Log2((uint)sums.Length) / 4));
         MersenneTwister twister = RandomModule.Self(ref call).Twister;
         for (long index = 0; index < count; index++)
         {
             double drawn = twister.NextFloat();
-            long chosen = sums is null ? (long)Math.Floor(drawn * all) : Find(sums, sums.Length, static (sums, index) => sums[index], drawn * sums[^1]);
+            long chosen = sums is null
+                ? (long)Math.Floor(drawn * all)
+                : Find(sums, sums.Length, static (sums, index) => sums[index], drawn * sums[^1]);
             result[(int)index] = ItemOf(ref call, population, chosen);
         }
         return result;
     }
 
-    /// <summary>Searches long cumulative weights in place: scripts supply them so that a choice takes logarithmic time.</summary>
+    /// <summary>
+    /// Searches long cumulative weights in place: scripts supply them so that a choice takes logarithmic time.
+    /// </summary>
     private static Value ChooseFew(ref NativeCall call, ListObject sums, long count)
     {
         double total = CheckTotal(WeightOf(sums[sums.Count - 1]));
@@ -110,7 +129,11 @@ internal static class Selections
         foreach (ref Value item in result.AsSpan())
         {
             double drawn = RandomModule.Self(ref call).Twister.NextFloat() * total;
-            item = ItemOf(ref call, call[1], Find(sums, sums.Count, static (sums, index) => WeightOf(sums[index]), drawn));
+            item = ItemOf(
+                ref call,
+                call[1],
+                Find(sums, sums.Count, static (sums, index) => WeightOf(sums[index]), drawn)
+            );
         }
         return ListObject.FromChargedArray(call.Meter, result);
     }
@@ -119,7 +142,8 @@ internal static class Selections
     private static double[]? Accumulate(ref NativeCall call, int count)
     {
         int place = call[3].IsNone ? 2 : 3;
-        if (call[place].IsNone) return null;
+        if (call[place].IsNone)
+            return null;
         if (place == 3 && !call[2].IsNone)
             throw ProgramErrors.Type("Cannot specify both weights and cumulative weights");
         if (PlainData.Unwrap(call[2]).IsIntegral)
@@ -129,7 +153,8 @@ internal static class Selections
             Iterables.Leave(ref call, place);
             return null;
         }
-        if (weights.Length != count) throw ProgramErrors.Value("The number of weights does not match the population");
+        if (weights.Length != count)
+            throw ProgramErrors.Value("The number of weights does not match the population");
         call.Work(count);
         double[] sums = call.Meter.Scratch<double>(count);
         double sum = 0;
@@ -138,16 +163,20 @@ internal static class Selections
             double number = WeightOf(weights[index]);
             sums[index] = sum = place == 2 ? sum + number : number;
         }
-        if (count > 0) CheckTotal(sum);
+        if (count > 0)
+            CheckTotal(sum);
         return sums;
     }
 
-    private static double WeightOf(Value weight) => (weight = PlainData.Unwrap(weight)).IsFloat ? weight.Float
+    private static double WeightOf(Value weight) =>
+        (weight = PlainData.Unwrap(weight)).IsFloat ? weight.Float
         : PlainData.IsNumber(weight) ? PlainData.ToFloat(PlainData.Integer(weight))
         : throw ProgramErrors.Type($"weights must be int or float in Iridium, not {Classes.Of(weight).FullName}");
 
-    private static double CheckTotal(double total) => !(total > 0) ? throw ProgramErrors.Value("Total of weights must be greater than zero")
-        : double.IsFinite(total) ? total : throw ProgramErrors.Value("Total of weights must be finite");
+    private static double CheckTotal(double total) =>
+        !(total > 0) ? throw ProgramErrors.Value("Total of weights must be greater than zero")
+        : double.IsFinite(total) ? total
+        : throw ProgramErrors.Value("Total of weights must be finite");
 
     /// <summary>Returns the first item whose cumulative weight is greater, or the last item.</summary>
     [Bounded("A binary search takes at most 31 steps.")]
@@ -158,28 +187,34 @@ internal static class Selections
         while (low < high)
         {
             int middle = (low + high) / 2;
-            if (wanted < sumAt(sums, middle)) high = middle;
-            else low = middle + 1;
+            if (wanted < sumAt(sums, middle))
+                high = middle;
+            else
+                low = middle + 1;
         }
         return low;
     }
 
     /// <summary>Returns the length of a built-in sequence, or -1 for any other value.</summary>
-    private static long CountOf(ref NativeCall call, Value sequence) => sequence.Ref switch
-    {
-        string text => call.Meter.CodePoints.Length(text),
-        HeapObject { Class.IsBuiltIn: false } => -1,
-        ListObject list => list.Count,
-        TupleObject tuple => tuple.Count,
-        RangeObject range => range.Count,
-        _ => -1,
-    };
+    private static long CountOf(ref NativeCall call, Value sequence) =>
+        sequence.Ref switch
+        {
+            string text => call.Meter.CodePoints.Length(text),
+            HeapObject { Class.IsBuiltIn: false } => -1,
+            ListObject list => list.Count,
+            TupleObject tuple => tuple.Count,
+            RangeObject range => range.Count,
+            _ => -1,
+        };
 
-    private static Value ItemOf(ref NativeCall call, Value sequence, long index) => sequence.Ref switch
-    {
-        ListObject list => list[(int)index],
-        TupleObject tuple => tuple[(int)index],
-        RangeObject range => range[index],
-        _ => call.Meter.CopyString(CodePoints.At(sequence.String!, call.Meter.CodePoints.OffsetOf(sequence.String!, (int)index))),
-    };
+    private static Value ItemOf(ref NativeCall call, Value sequence, long index) =>
+        sequence.Ref switch
+        {
+            ListObject list => list[(int)index],
+            TupleObject tuple => tuple[(int)index],
+            RangeObject range => range[index],
+            _ => call.Meter.CopyString(
+                CodePoints.At(sequence.String!, call.Meter.CodePoints.OffsetOf(sequence.String!, (int)index))
+            ),
+        };
 }

@@ -12,7 +12,11 @@ namespace Iridium.Palladium.Library.Modules.Records;
 /// <param name="keywordOnly">The keyword-only parameter names.</param>
 /// <param name="defaults">The defaults by name.</param>
 internal readonly ref struct ArgumentBinder(
-    string function, ReadOnlySpan<Value> parameters, ReadOnlySpan<Value> keywordOnly, DictObject defaults)
+    string function,
+    ReadOnlySpan<Value> parameters,
+    ReadOnlySpan<Value> keywordOnly,
+    DictObject defaults
+)
 {
     private readonly ReadOnlySpan<Value> _parameters = parameters;
     private readonly ReadOnlySpan<Value> _keywordOnly = keywordOnly;
@@ -27,14 +31,19 @@ internal readonly ref struct ArgumentBinder(
         positional[..Math.Min(positional.Length, _parameters.Length)].CopyTo(values);
         for (int index = 0; index < keywords.End; index++)
         {
-            if (!keywords.IsAt(index)) continue;
-            string name = PlainData.Unwrap(keywords.KeyAt(index)).String ?? throw ProgramErrors.Type("keywords must be strings");
+            if (!keywords.IsAt(index))
+                continue;
+            string name = PlainData.Unwrap(keywords.KeyAt(index)).String
+                ?? throw ProgramErrors.Type("keywords must be strings");
             int place = IndexOfParameter(name);
-            if (place < 0) throw Unexpected(meter, name);
-            if (values[place].IsBound) throw ProgramErrors.Type($"{function}() got multiple values for argument '{name}'");
+            if (place < 0)
+                throw Unexpected(meter, name);
+            if (values[place].IsBound)
+                throw ProgramErrors.Type($"{function}() got multiple values for argument '{name}'");
             values[place] = keywords.ItemAt(index);
         }
-        if (positional.Length > _parameters.Length) throw TooMany(positional.Length, keywords);
+        if (positional.Length > _parameters.Length)
+            throw TooMany(positional.Length, keywords);
         FillDefaults(meter, values, _parameters, 0, "positional");
         FillDefaults(meter, values, _keywordOnly, _parameters.Length, "keyword-only");
         return values;
@@ -45,7 +54,8 @@ internal readonly ref struct ArgumentBinder(
     public static long WorkFor(ReadOnlySpan<Value> names)
     {
         long work = names.Length;
-        foreach (Value name in names) work += (name.String?.Length ?? 0) / 8;
+        foreach (Value name in names)
+            work += (name.String?.Length ?? 0) / 8;
         return work / 64 * 64;
     }
 
@@ -53,9 +63,11 @@ internal readonly ref struct ArgumentBinder(
     private int IndexOfParameter(string name)
     {
         for (int place = 0; place < _parameters.Length; place++)
-            if (_parameters[place].String == name) return place;
+            if (_parameters[place].String == name)
+                return place;
         for (int place = 0; place < _keywordOnly.Length; place++)
-            if (_keywordOnly[place].String == name) return _parameters.Length + place;
+            if (_keywordOnly[place].String == name)
+                return _parameters.Length + place;
         return -1;
     }
 
@@ -66,11 +78,14 @@ internal readonly ref struct ArgumentBinder(
         for (int place = 0; place < names.Length; place++)
         {
             ref Value value = ref values[first + place];
-            if (value.IsBound) continue;
+            if (value.IsBound)
+                continue;
             value = defaults.Get(names[place].String!);
-            if (!value.IsBound) (missing ??= new MeteredList<string>(meter)).Add(names[place].String!);
+            if (!value.IsBound)
+                (missing ??= new MeteredList<string>(meter)).Add(names[place].String!);
         }
-        if (missing is not null) throw Missing(meter, missing.Items, kind);
+        if (missing is not null)
+            throw Missing(meter, missing.Items, kind);
     }
 
     private ProgramError Missing(Meter meter, ReadOnlySpan<string> names, string kind)
@@ -80,11 +95,17 @@ internal readonly ref struct ArgumentBinder(
         var list = new TextBuffer(meter);
         for (int index = 0; index < names.Length && list.Length < MaxLength; index++)
         {
-            list.Append(index == 0 ? "'" : index < names.Length - 1 ? ", '" : index == 1 ? " and '" : ", and '");
+            list.Append(
+                index == 0 ? "'"
+                : index < names.Length - 1 ? ", '"
+                : index == 1 ? " and '"
+                : ", and '"
+            );
             list.Append(names[index].AsSpan(0, Math.Min(names[index].Length, MaxLength)));
             list.Append('\'');
         }
-        ErrorText message = $"{function}() missing {names.Length} required {kind} argument{Plural(names.Length)}: {list.Written}";
+        ErrorText message =
+            $"{function}() missing {names.Length} required {kind} argument{Plural(names.Length)}: {list.Written}";
         list.Release();
         return ProgramErrors.Type(message);
     }
@@ -93,8 +114,10 @@ internal readonly ref struct ArgumentBinder(
     {
         var known = new MeteredList<string>(meter);
         meter.Work(50L * Math.Min(Suggestion.MaxCandidates, _parameters.Length + _keywordOnly.Length));
-        foreach (Value parameter in _parameters) known.Add(parameter.String!);
-        foreach (Value parameter in _keywordOnly) known.Add(parameter.String!);
+        foreach (Value parameter in _parameters)
+            known.Add(parameter.String!);
+        foreach (Value parameter in _keywordOnly)
+            known.Add(parameter.String!);
         string hint = Suggestion.Sentence(name, known.ToArray());
         return ProgramErrors.Type($"{function}() got an unexpected keyword argument '{name}'{hint}");
     }
@@ -105,17 +128,23 @@ internal readonly ref struct ArgumentBinder(
     {
         int optional = 0;
         foreach (Value parameter in _parameters)
-            if (defaults.Contains(parameter.String!)) optional++;
+            if (defaults.Contains(parameter.String!))
+                optional++;
         int named = 0;
         foreach (Value parameter in _keywordOnly)
-            if (keywords.Contains(parameter.String!)) named++;
+            if (keywords.Contains(parameter.String!))
+                named++;
         int max = _parameters.Length + 1;
-        string takes = optional > 0 ? $"from {max - optional} to {max} positional arguments"
-            : $"{max} positional argument{Plural(max)}";
+        string takes =
+            optional > 0
+                ? $"from {max - optional} to {max} positional arguments"
+                : $"{max} positional argument{Plural(max)}";
         given++;
         return named > 0
-            ? ProgramErrors.Type($"{function}() takes {takes} but {given} positional argument{Plural(given)} " +
-                $"(and {named} keyword-only argument{Plural(named)}) were given")
+            ? ProgramErrors.Type(
+                $"{function}() takes {takes} but {given} positional argument{Plural(given)} "
+                    + $"(and {named} keyword-only argument{Plural(named)}) were given"
+            )
             : ProgramErrors.Type($"{function}() takes {takes} but {given} {(given == 1 ? "was" : "were")} given");
     }
 

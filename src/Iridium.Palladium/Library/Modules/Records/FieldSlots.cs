@@ -4,12 +4,15 @@ namespace Iridium.Palladium.Library.Modules.Records;
 
 /// <summary>Direct access to some fields of a dataclass's instances, where no user code intercepts them.</summary>
 /// <remarks>
-/// The class caches these objects until its members change. Nothing that a program can observe, including fuel, depends on that cache.
+/// The class caches these objects until its members change. Nothing that a program can observe, including fuel, depends
+/// on that cache.
 /// </remarks>
 [Bounded("It has at most MaxFields names of MaxNameLength characters, and a class keeps MaxCached of them.")]
 internal sealed class FieldSlots
 {
-    /// <summary>Classes with more fields, or longer names, take the general path. This bounds the cache, which is not metered.</summary>
+    /// <summary>
+    /// Classes with more fields, or longer names, take the general path. This bounds the cache, which is not metered.
+    /// </summary>
     public const int MaxFields = 32;
 
     private const int MaxNameLength = 48;
@@ -22,10 +25,15 @@ internal sealed class FieldSlots
     private readonly bool _isAllowed = true;
     private readonly bool _hasSetter;
 
-    /// <summary>Defaults such as enum members. They become descriptors if their own class changes, so they are checked each time.</summary>
+    /// <summary>
+    /// Defaults such as enum members. They become descriptors if their own class changes, so they are checked each
+    /// time.
+    /// </summary>
     private readonly InstanceObject[] _objectDefaults;
 
-    /// <summary>Where each field was last found. Each is checked on its own, because two instances can have different shapes.</summary>
+    /// <summary>
+    /// Where each field was last found. Each is checked on its own, because two instances can have different shapes.
+    /// </summary>
     private readonly int[] _slots;
 
     private Shape? _newShape;
@@ -43,7 +51,8 @@ internal sealed class FieldSlots
             object? member = type.FindUserMember(name.String!).Ref;
             _isPlain &= member is not (PropertyObject or TupleField);
             _isAllowed &= type.Allows(name.String!);
-            if (member is InstanceObject instance) objectDefaults.Add(instance);
+            if (member is InstanceObject instance)
+                objectDefaults.Add(instance);
         }
         _objectDefaults = [.. objectDefaults];
     }
@@ -52,14 +61,18 @@ internal sealed class FieldSlots
     public static FieldSlots? Of(Meter meter, InstanceObject instance, TupleObject names)
     {
         ClassObject type = instance.Class;
-        if (type.IsBuiltIn || type.WorkToFind("") > 0 || names.Count > MaxFields || instance.Payload.IsBound) return null;
+        if (type.IsBuiltIn || type.WorkToFind("") > 0 || names.Count > MaxFields || instance.Payload.IsBound)
+            return null;
         meter.Work(1 + names.Count);
         var found = type.LibraryCache as FieldSlots;
-        while (found is not null && found._names != names) found = found._next;
+        while (found is not null && found._names != names)
+            found = found._next;
         found ??= Create(type, names);
-        if (found is not { _isPlain: true }) return null;
+        if (found is not { _isPlain: true })
+            return null;
         foreach (InstanceObject member in found._objectDefaults)
-            if (member.Class.Has(ClassTraits.DataDescriptor)) return null;
+            if (member.Class.Has(ClassTraits.DataDescriptor))
+                return null;
         return found;
     }
 
@@ -68,17 +81,23 @@ internal sealed class FieldSlots
     public bool TryGetAll(InstanceObject instance, Span<Value> values)
     {
         for (int index = 0; index < _slots.Length; index++)
-            if (!(values[index] = Get(instance, index)).IsBound) return false;
+            if (!(values[index] = Get(instance, index)).IsBound)
+                return false;
         return true;
     }
 
-    /// <summary>Returns a field of an instance of the class, or an unbound value if the instance does not have it.</summary>
+    /// <summary>
+    /// Returns a field of an instance of the class, or an unbound value if the instance does not have it.
+    /// </summary>
     public Value Get(InstanceObject instance, int field)
     {
         string name = _names[field].String!;
-        if (instance.Shape.IsOpen) return instance.GetAttribute(name);
+        if (instance.Shape.IsOpen)
+            return instance.GetAttribute(name);
         ref int slot = ref _slots[field];
-        return instance.Shape.HasAt(slot, name) || (slot = instance.Shape.Find(name)) >= 0 ? instance.Slots[slot] : default;
+        return instance.Shape.HasAt(slot, name) || (slot = instance.Shape.Find(name)) >= 0
+            ? instance.Slots[slot]
+            : default;
     }
 
     /// <param name="isRaw">Whether to bypass the class's <c>__setattr__</c>, as a frozen class does.</param>
@@ -90,21 +109,26 @@ internal sealed class FieldSlots
         bool isNew = instance.Shape == instance.Class.EmptyShape;
         if (isNew && _newShape is not null && instance.Slots.Length >= values.Length)
         {
-            for (int index = 0; index < values.Length; index++) FastPaths.Initialize(ref instance.Slots[index], values[index]);
+            for (int index = 0; index < values.Length; index++)
+                FastPaths.Initialize(ref instance.Slots[index], values[index]);
             instance.Shape = _newShape;
             return;
         }
-        for (int index = 0; index < values.Length; index++) instance.SetComputedAttribute(machine, _names[index].String!, values[index]);
-        if (isNew && instance.Shape.Count == values.Length) _newShape = instance.Shape;
+        for (int index = 0; index < values.Length; index++)
+            instance.SetComputedAttribute(machine, _names[index].String!, values[index]);
+        if (isNew && instance.Shape.Count == values.Length)
+            _newShape = instance.Shape;
     }
 
     private static FieldSlots? Create(ClassObject type, TupleObject names)
     {
         foreach (Value name in names.Items)
-            if (name.String is not { Length: <= MaxNameLength }) return null;
+            if (name.String is not { Length: <= MaxNameLength })
+                return null;
         var created = new FieldSlots(type, names) { _next = type.LibraryCache as FieldSlots };
         FieldSlots? last = created;
-        for (int count = 1; count < MaxCached; count++) last = last?._next;
+        for (int count = 1; count < MaxCached; count++)
+            last = last?._next;
         last?._next = null;
         type.LibraryCache = created;
         return created;

@@ -17,16 +17,26 @@ internal struct FieldValues
     /// <param name="keywords">The names of the keyword arguments.</param>
     /// <param name="values">One unbound value for each field.</param>
     /// <returns>False if an argument has no place.</returns>
-    public static bool TryBind(ReadOnlySpan<Value> fields, int positional, ReadOnlySpan<Value> arguments, ReadOnlySpan<Value> keywords, Span<Value> values)
+    public static bool TryBind(
+        ReadOnlySpan<Value> fields,
+        int positional,
+        ReadOnlySpan<Value> arguments,
+        ReadOnlySpan<Value> keywords,
+        Span<Value> values
+    )
     {
         int given = arguments.Length - keywords.Length;
-        if (given > positional || arguments.Length > fields.Length) return false;
-        for (int index = 0; index < given; index++) values[index] = arguments[index];
+        if (given > positional || arguments.Length > fields.Length)
+            return false;
+        for (int index = 0; index < given; index++)
+            values[index] = arguments[index];
         for (int index = 0, place = given; index < keywords.Length; index++, place++)
         {
             // Keywords usually come in the order of the fields.
-            if (place >= fields.Length || fields[place].String != keywords[index].String) place = IndexOf(fields, keywords[index]);
-            if (place < 0 || values[place].IsBound) return false;
+            if (place >= fields.Length || fields[place].String != keywords[index].String)
+                place = IndexOf(fields, keywords[index]);
+            if (place < 0 || values[place].IsBound)
+                return false;
             values[place] = arguments[given + index];
         }
         return true;
@@ -35,7 +45,8 @@ internal struct FieldValues
     public static int IndexOf(ReadOnlySpan<Value> fields, Value name)
     {
         for (int place = 0; place < fields.Length; place++)
-            if (fields[place].String == name.String) return place;
+            if (fields[place].String == name.String)
+                return place;
         return -1;
     }
 }

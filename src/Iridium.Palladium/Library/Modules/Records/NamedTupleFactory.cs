@@ -3,7 +3,8 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Records;
 
 /// <summary>The <c>__new__</c> of a named tuple: it takes the fields by position or name.</summary>
-internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictObject? defaults) : CallShortcut(Type, isFunction: true)
+internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictObject? defaults)
+    : CallShortcut(Type, isFunction: true)
 {
     private string? _name = name;
     private TupleObject? _fields = fields;
@@ -12,14 +13,15 @@ internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictO
     public static ClassObject Type { get; } =
         new("function", "types", Classes.Object, static () => new NamedTupleFactory(null, null, null));
 
-    public static MemberTable Table { get; } = new()
-    {
-        { "__new__", "cls, name, fields, defaults, /", New },
-        { "__call__", "self, cls, /, *args, **kwargs", Make },
-        { "__name__", static (ref call) => "__new__" },
-        { "__qualname__", static (ref call) => call.Object<NamedTupleFactory>(0)._name! },
-        { "__defaults__", GetDefaults, SetDefaults },
-    };
+    public static MemberTable Table { get; } =
+        new()
+        {
+            { "__new__", "cls, name, fields, defaults, /", New },
+            { "__call__", "self, cls, /, *args, **kwargs", Make },
+            { "__name__", static (ref call) => "__new__" },
+            { "__qualname__", static (ref call) => call.Object<NamedTupleFactory>(0)._name! },
+            { "__defaults__", GetDefaults, SetDefaults },
+        };
 
     public override void VisitFields(IFieldVisitor fields)
     {
@@ -32,16 +34,28 @@ internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictO
     public override Value TryCall(ValueMachine machine, ReadOnlySpan<Value> arguments, ReadOnlySpan<Value> keywords)
     {
         ReadOnlySpan<Value> fields = _fields!.Items;
-        if (arguments.Length <= keywords.Length || arguments[0].Ref is not ClassObject type
-            || fields.Length > FieldSlots.MaxFields || type.WorkToFind("") > 0 || !type.IsSubclassOf(Classes.Tuple))
+        if (
+            arguments.Length <= keywords.Length
+            || arguments[0].Ref is not ClassObject type
+            || fields.Length > FieldSlots.MaxFields
+            || type.WorkToFind("") > 0
+            || !type.IsSubclassOf(Classes.Tuple)
+        )
             return default;
-        machine.Meter.Work(1 + keywords.Length + (arguments.Length - 1 == fields.Length && keywords.IsEmpty ? 0 : ArgumentBinder.WorkFor(fields)));
+        machine.Meter.Work(
+            1
+                + keywords.Length
+                + (arguments.Length - 1 == fields.Length && keywords.IsEmpty ? 0 : ArgumentBinder.WorkFor(fields))
+        );
         machine.Meter.Take(TupleObject.BytesFor(fields.Length));
-        if (arguments.Length - 1 == fields.Length && keywords.IsEmpty) return new TupleObject(type, arguments[1..]);
+        if (arguments.Length - 1 == fields.Length && keywords.IsEmpty)
+            return new TupleObject(type, arguments[1..]);
         var values = new Value[fields.Length];
-        if (!FieldValues.TryBind(fields, fields.Length, arguments[1..], keywords, values)) return default;
+        if (!FieldValues.TryBind(fields, fields.Length, arguments[1..], keywords, values))
+            return default;
         for (int index = arguments.Length - 1 - keywords.Length; index < values.Length; index++)
-            if (!values[index].IsBound && !(values[index] = _defaults!.Get(fields[index].String!)).IsBound) return default;
+            if (!values[index].IsBound && !(values[index] = _defaults!.Get(fields[index].String!)).IsBound)
+                return default;
         return new TupleObject(values, type);
     }
 
@@ -57,7 +71,10 @@ internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictO
         DictObject defaults = call.Object<NamedTupleFactory>(0)._defaults!;
         call.Work(defaults.End);
         call.Meter.Take(TupleObject.BytesFor(defaults.Count));
-        Value[] values = [.. Enumerable.Range(0, defaults.End).Where(defaults.IsAt).Select(index => defaults.ItemAt(index))];
+        Value[] values =
+        [
+            .. Enumerable.Range(0, defaults.End).Where(defaults.IsAt).Select(index => defaults.ItemAt(index)),
+        ];
         return values.Length == 0 ? Value.None : new TupleObject(values);
     }
 
@@ -80,12 +97,20 @@ internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictO
         var maker = call.Object<NamedTupleFactory>(0);
         ClassObject type = call.Object<ClassObject>(1);
         if (!type.IsSubclassOf(Classes.Tuple))
-            return call.Raise(ErrorKind.TypeError, $"tuple.__new__({type.Name}): {type.Name} is not a subtype of tuple");
+            return call.Raise(
+                ErrorKind.TypeError,
+                $"tuple.__new__({type.Name}): {type.Name} is not a subtype of tuple"
+            );
         ReadOnlySpan<Value> given = call.Object<TupleObject>(2).Items;
         var named = call.Object<DictObject>(3);
-        Value[] values = named.Count == 0 && given.Length == maker._fields!.Count
-            ? call.Meter.ScratchCopy(given)
-            : new ArgumentBinder(maker._name!, maker._fields!.Items, default, maker._defaults!).Bind(call.Meter, given, named);
+        Value[] values =
+            named.Count == 0 && given.Length == maker._fields!.Count
+                ? call.Meter.ScratchCopy(given)
+                : new ArgumentBinder(maker._name!, maker._fields!.Items, default, maker._defaults!).Bind(
+                    call.Meter,
+                    given,
+                    named
+                );
         call.Meter.Take(TupleObject.BytesFor(values.Length));
         return new TupleObject(values, type);
     }

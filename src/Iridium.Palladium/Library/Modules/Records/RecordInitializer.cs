@@ -2,7 +2,9 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Records;
 
-/// <summary>The shortcut of a dataclass's <c>__init__</c>, for a class whose parameters are exactly its stored fields.</summary>
+/// <summary>
+/// The shortcut of a dataclass's <c>__init__</c>, for a class whose parameters are exactly its stored fields.
+/// </summary>
 internal sealed class RecordInitializer() : CallShortcut(Type)
 {
     private TupleObject? _names;
@@ -17,12 +19,11 @@ internal sealed class RecordInitializer() : CallShortcut(Type)
     /// <summary>The function that calls <c>__post_init__</c>, or None.</summary>
     private Value _finish;
 
-    public static ClassObject Type { get; } = new("initializer", "_records", Classes.Object, static () => new RecordInitializer());
+    public static ClassObject Type { get; } =
+        new("initializer", "_records", Classes.Object, static () => new RecordInitializer());
 
-    public static MemberTable Table { get; } = new()
-    {
-        { "__new__", "cls, names, positional, defaults, factories, frozen, finish, fields, /", New },
-    };
+    public static MemberTable Table { get; } =
+        new() { { "__new__", "cls, names, positional, defaults, factories, frozen, finish, fields, /", New } };
 
     public override long Bytes => 160 + 32L * _defaults!.Length;
 
@@ -39,53 +40,81 @@ internal sealed class RecordInitializer() : CallShortcut(Type)
 
     public override Value TryCall(ValueMachine machine, ReadOnlySpan<Value> arguments, ReadOnlySpan<Value> keywords)
     {
-        if (arguments.Length <= keywords.Length || arguments[0].Ref is not InstanceObject instance
-            || FieldSlots.Of(machine.Meter, instance, _names!) is not { } slots || !slots.CanSet(_isFrozen))
+        if (
+            arguments.Length <= keywords.Length
+            || arguments[0].Ref is not InstanceObject instance
+            || FieldSlots.Of(machine.Meter, instance, _names!) is not { } slots
+            || !slots.CanSet(_isFrozen)
+        )
             return default;
         FieldValues buffer = default;
         Span<Value> values = buffer[.._names!.Count];
-        if (!FieldValues.TryBind(_names.Items, _positional, arguments[1..], keywords, values)) return default;
+        if (!FieldValues.TryBind(_names.Items, _positional, arguments[1..], keywords, values))
+            return default;
         for (int index = 0; index < values.Length; index++)
         {
-            if (!values[index].IsBound) values[index] = _defaults![index];
-            if (_factories![index].IsBound && values[index].Ref == _defaults![index].Ref) values[index] = EmptyValues.Create(machine.Meter, _factories[index]);
-            if (!values[index].IsBound) return default;
+            if (!values[index].IsBound)
+                values[index] = _defaults![index];
+            if (_factories![index].IsBound && values[index].Ref == _defaults![index].Ref)
+                values[index] = EmptyValues.Create(machine.Meter, _factories[index]);
+            if (!values[index].IsBound)
+                return default;
         }
         slots.Set(machine, instance, values);
         return _finish.IsNone ? Value.None : machine.Call(_finish, instance);
     }
 
-    /// <summary><c>replace_fields(instance, changes)</c>: <c>dataclasses.replace</c> for a class whose constructor is the generated one.</summary>
+    /// <summary>
+    /// <c>replace_fields(instance, changes)</c>: <c>dataclasses.replace</c> for a class whose constructor is the
+    /// generated one.
+    /// </summary>
     /// <returns>The new instance, or None if the class or the changes need the general path.</returns>
     [Bounded("There are no more changes than fields, which FieldSlots limits.")]
     public static Value Replace(ref NativeCall call)
     {
         var changes = call.Object<DictObject>(1);
-        if (call[0].Ref is not InstanceObject instance || Of(call.Machine, instance.Class) is not { _names: { } names } initializer
-            || initializer._positional < names.Count || changes.End > names.Count || FieldSlots.Of(call.Meter, instance, names) is not { } slots)
+        if (
+            call[0].Ref is not InstanceObject instance
+            || Of(call.Machine, instance.Class) is not { _names: { } names } initializer
+            || initializer._positional < names.Count
+            || changes.End > names.Count
+            || FieldSlots.Of(call.Meter, instance, names) is not { } slots
+        )
             return Value.None;
         FieldValues buffer = default;
         Span<Value> values = buffer[..names.Count];
         for (int index = 0; index < changes.End; index++)
         {
-            if (!changes.IsAt(index) || FieldValues.IndexOf(names.Items, changes.KeyAt(index)) is not (>= 0 and var place)) return Value.None;
+            if (
+                !changes.IsAt(index)
+                || FieldValues.IndexOf(names.Items, changes.KeyAt(index)) is not (>= 0 and var place)
+            )
+                return Value.None;
             values[place] = changes.ItemAt(index);
         }
         for (int index = 0; index < values.Length; index++)
-            if (!values[index].IsBound && !(values[index] = slots.Get(instance, index)).IsBound) return Value.None;
+            if (!values[index].IsBound && !(values[index] = slots.Get(instance, index)).IsBound)
+                return Value.None;
         return call.Call(instance.Class, values);
     }
 
-    /// <summary>Returns the initializer of a class if nothing else sees the constructor's arguments; otherwise null.</summary>
+    /// <summary>
+    /// Returns the initializer of a class if nothing else sees the constructor's arguments; otherwise null.
+    /// </summary>
     private static RecordInitializer? Of(ValueMachine machine, ClassObject type) =>
-        type.Class.IsBuiltIn && machine.FindMember(type, "__init__").Ref is FunctionObject function
-        && machine.ShortcutOf(function) is RecordInitializer initializer && !machine.FindOverride(type, "__new__").IsBound
-        && machine.FindMember(type, "__dataclass_fields__").Ref == initializer._fields ? initializer : null;
+        type.Class.IsBuiltIn
+        && machine.FindMember(type, "__init__").Ref is FunctionObject function
+        && machine.ShortcutOf(function) is RecordInitializer initializer
+        && !machine.FindOverride(type, "__new__").IsBound
+        && machine.FindMember(type, "__dataclass_fields__").Ref == initializer._fields
+            ? initializer
+            : null;
 
     private static Value New(ref NativeCall call)
     {
         var names = call.Object<TupleObject>(1);
-        if (names.Count > FieldSlots.MaxFields) return Value.None;
+        if (names.Count > FieldSlots.MaxFields)
+            return Value.None;
         var initializer = new RecordInitializer
         {
             _names = names,
@@ -98,7 +127,8 @@ internal sealed class RecordInitializer() : CallShortcut(Type)
         };
         for (int index = 0; index < names.Count; index++)
         {
-            if (names[index].String is not { } name) return Value.None;
+            if (names[index].String is not { } name)
+                return Value.None;
             call.Work(1 + name.Length / 16);
             initializer._defaults[index] = call.Object<DictObject>(3).Get(name);
             initializer._factories[index] = call.Object<DictObject>(4).Get(name);

@@ -19,43 +19,54 @@ internal static class Characters
 {
     /// <summary>A new set examines each of the first 256 characters at no charge, so that has to be quick.</summary>
     private static readonly (int Lower, int Upper, int Folded)[] Latin =
-        [.. Enumerable.Range(0, 256).Select(code => (ToLower(code), ToUpper(code), Fold(code)))];
+    [
+        .. Enumerable.Range(0, 256).Select(code => (ToLower(code), ToUpper(code), Fold(code))),
+    ];
 
     /// <summary>The results of <see cref="ToLower"/>, <see cref="ToUpper"/> and <see cref="Fold"/>.</summary>
     public static (int Lower, int Upper, int Folded) CasesOf(int code) =>
         code < Latin.Length ? Latin[code] : (ToLower(code), ToUpper(code), Fold(code));
 
-    public static bool Is(CharacterClass wanted, int code, bool asciiOnly) => wanted switch
-    {
-        CharacterClass.Digit => asciiOnly || code < 128 ? code is >= '0' and <= '9' : IsDigit(code),
-        CharacterClass.Space => code is ' ' or >= '\t' and <= '\r' || !asciiOnly && IsOtherSpace(code),
-        _ => IsWord(code, asciiOnly),
-    };
+    public static bool Is(CharacterClass wanted, int code, bool asciiOnly) =>
+        wanted switch
+        {
+            CharacterClass.Digit => asciiOnly || code < 128 ? code is >= '0' and <= '9' : IsDigit(code),
+            CharacterClass.Space => code is ' ' or >= '\t' and <= '\r' || !asciiOnly && IsOtherSpace(code),
+            _ => IsWord(code, asciiOnly),
+        };
 
     public static bool IsWord(int code, bool asciiOnly)
     {
-        if (code < 128) return code is >= 'a' and <= 'z' or >= 'A' and <= 'Z' or >= '0' and <= '9' or '_';
-        return !asciiOnly && UnicodeVersion.CategoryOf(code) is UnicodeCategory.UppercaseLetter
-            or UnicodeCategory.LowercaseLetter or UnicodeCategory.TitlecaseLetter or UnicodeCategory.ModifierLetter
-            or UnicodeCategory.OtherLetter or UnicodeCategory.DecimalDigitNumber or UnicodeCategory.LetterNumber
-            or UnicodeCategory.OtherNumber;
+        if (code < 128)
+            return code is >= 'a' and <= 'z' or >= 'A' and <= 'Z' or >= '0' and <= '9' or '_';
+        return !asciiOnly
+            && UnicodeVersion.CategoryOf(code)
+                is UnicodeCategory.UppercaseLetter
+                    or UnicodeCategory.LowercaseLetter
+                    or UnicodeCategory.TitlecaseLetter
+                    or UnicodeCategory.ModifierLetter
+                    or UnicodeCategory.OtherLetter
+                    or UnicodeCategory.DecimalDigitNumber
+                    or UnicodeCategory.LetterNumber
+                    or UnicodeCategory.OtherNumber;
     }
 
     /// <summary>Returns the same value for all characters that differ only in case.</summary>
-    public static int Fold(int code) => code switch
-    {
-        < 128 => code is >= 'A' and <= 'Z' ? code | 0x20 : code,
-        // .NET does not fold these to their ASCII equivalents, or these pairs to each other.
-        0x130 or 0x131 => 'i',
-        0x17F => 's',
-        0x212A => 'k',
-        0x1E9E => 0xDF,
-        0x1FD3 => 0x390,
-        0x1FE3 => 0x3B0,
-        0xFB05 => 0xFB06,
-        _ when code is >= 0xD800 and < 0xE000 => code,
-        _ => Rune.ToLowerInvariant(Rune.ToUpperInvariant(Rune.ToLowerInvariant(new Rune(code)))).Value,
-    };
+    public static int Fold(int code) =>
+        code switch
+        {
+            < 128 => code is >= 'A' and <= 'Z' ? code | 0x20 : code,
+            // .NET does not fold these to their ASCII equivalents, or these pairs to each other.
+            0x130 or 0x131 => 'i',
+            0x17F => 's',
+            0x212A => 'k',
+            0x1E9E => 0xDF,
+            0x1FD3 => 0x390,
+            0x1FE3 => 0x3B0,
+            0xFB05 => 0xFB06,
+            _ when code is >= 0xD800 and < 0xE000 => code,
+            _ => Rune.ToLowerInvariant(Rune.ToUpperInvariant(Rune.ToLowerInvariant(new Rune(code)))).Value,
+        };
 
     public static int ToUpper(int code) =>
         code is >= 0xD800 and < 0xE000 ? code : Rune.ToUpperInvariant(new Rune(code)).Value;
@@ -63,9 +74,20 @@ internal static class Characters
     public static int ToLower(int code) =>
         code is >= 0xD800 and < 0xE000 ? code : Rune.ToLowerInvariant(new Rune(code)).Value;
 
-    private static bool IsDigit(int code) =>
-        UnicodeVersion.CategoryOf(code) == UnicodeCategory.DecimalDigitNumber;
+    private static bool IsDigit(int code) => UnicodeVersion.CategoryOf(code) == UnicodeCategory.DecimalDigitNumber;
 
-    private static bool IsOtherSpace(int code) => code is >= 0x1C and <= 0x1F or 0x85 or 0xA0 or 0x1680
-        or >= 0x2000 and <= 0x200A or 0x2028 or 0x2029 or 0x202F or 0x205F or 0x3000;
+    private static bool IsOtherSpace(int code) =>
+        code
+            is >= 0x1C
+                and <= 0x1F
+                or 0x85
+                or 0xA0
+                or 0x1680
+                or >= 0x2000
+                and <= 0x200A
+                or 0x2028
+                or 0x2029
+                or 0x202F
+                or 0x205F
+                or 0x3000;
 }

@@ -8,12 +8,17 @@ namespace Iridium.Palladium.Library.Modules.Regex;
 /// <param name="Class">The class, if this is not a range.</param>
 /// <param name="IsOpposite">Whether the class is negated.</param>
 internal readonly record struct CharacterRange(
-    int Low, int High, CharacterClass Class = CharacterClass.None, bool IsOpposite = false);
+    int Low,
+    int High,
+    CharacterClass Class = CharacterClass.None,
+    bool IsOpposite = false
+);
 
 /// <summary>A set of characters: the first 256 as bits, the others as ranges and classes.</summary>
 internal sealed class CharacterSet
 {
-    private const uint Known = 1, Within = 2;
+    private const uint Known = 1,
+        Within = 2;
 
     /// <summary>
     /// Two bits for each of the first 256 characters, computed lazily because filling them all cost more than a pattern
@@ -26,7 +31,9 @@ internal sealed class CharacterSet
 
     private readonly List<CharacterRange> _classes = [];
 
-    /// <summary>For characters such as the two small sigmas, of which neither is the other's upper or lower case.</summary>
+    /// <summary>
+    /// For characters such as the two small sigmas, of which neither is the other's upper or lower case.
+    /// </summary>
     private readonly int[] _folded = [];
 
     private readonly CharacterSet[] _parts = [];
@@ -41,7 +48,8 @@ internal sealed class CharacterSet
         _ignoresCase = ignoresCase;
         _asciiOnly = asciiOnly;
         Add(ranges);
-        if (ignoresCase) _folded = FoldShort(ranges);
+        if (ignoresCase)
+            _folded = FoldShort(ranges);
     }
 
     /// <summary>Creates the union of several single-character nodes.</summary>
@@ -52,18 +60,23 @@ internal sealed class CharacterSet
         _parts = [.. nodes.OfType<RegexNode.OneOf>().Select(node => node.Set)];
     }
 
-    /// <summary>The most steps that a union needs to fill its cache in a scan of that length. A price cannot depend on what is cached.</summary>
+    /// <summary>
+    /// The most steps that a union needs to fill its cache in a scan of that length. A price cannot depend on what is
+    /// cached.
+    /// </summary>
     public int StepsToFill(int length) => (Math.Min(length, 256) >> 2) * (_parts.Length >> 2);
 
     public bool Contains(int code)
     {
-        if ((uint)code >= 256) return Search(code);
+        if ((uint)code >= 256)
+            return Search(code);
         uint reply = _first[code >> 4] >> 2 * (code & 15);
         return (reply & Within) != 0 || (reply & Known) == 0 && ComputeAndCache(code);
     }
 
     /// <summary>Like <see cref="Contains(int)"/>, but charges for a character whose result is not cached.</summary>
-    public bool Contains(int code, Meter meter, ref long steps) => code < 256 ? Contains(code) : Search(code, meter, ref steps);
+    public bool Contains(int code, Meter meter, ref long steps) =>
+        code < 256 ? Contains(code) : Search(code, meter, ref steps);
 
     [Bounded("It is one search, which it deducts from the steps.")]
     private bool Search(int code, Meter meter, ref long steps)
@@ -81,10 +94,13 @@ internal sealed class CharacterSet
         {
             if (range.Class != CharacterClass.None)
             {
-                if (!_classes.Contains(range)) _classes.Add(range);
+                if (!_classes.Contains(range))
+                    _classes.Add(range);
             }
-            else if (_ranges is [.., var (low, high)] && range.Low <= high) _ranges[^1] = (low, Math.Max(high, range.High));
-            else _ranges.Add((range.Low, range.High));
+            else if (_ranges is [.., var (low, high)] && range.Low <= high)
+                _ranges[^1] = (low, Math.Max(high, range.High));
+            else
+                _ranges.Add((range.Low, range.High));
         }
     }
 
@@ -94,8 +110,10 @@ internal sealed class CharacterSet
         List<int> folded = [];
         foreach (CharacterRange range in ranges)
         {
-            if (range.Class != CharacterClass.None || range.High - range.Low >= 4) continue;
-            for (int code = range.Low; code <= range.High; code++) folded.Add(Characters.Fold(code));
+            if (range.Class != CharacterClass.None || range.High - range.Low >= 4)
+                continue;
+            for (int code = range.Low; code <= range.High; code++)
+                folded.Add(Characters.Fold(code));
         }
         folded.Sort();
         return [.. folded];
@@ -113,12 +131,16 @@ internal sealed class CharacterSet
         bool found = Find(code);
         if (!found && _ignoresCase)
         {
-            if (_asciiOnly) found = (code | 0x20) is >= 'a' and <= 'z' && Find(code ^ 0x20);
+            if (_asciiOnly)
+                found = (code | 0x20) is >= 'a' and <= 'z' && Find(code ^ 0x20);
             else
             {
                 (int lower, int upper, int folded) = Characters.CasesOf(code);
-                found = lower != code && Find(lower) || upper != code && Find(upper)
-                    || FindFolded(folded) || folded != code && Find(Characters.ToUpper(folded));
+                found =
+                    lower != code && Find(lower)
+                    || upper != code && Find(upper)
+                    || FindFolded(folded)
+                    || folded != code && Find(Characters.ToUpper(folded));
             }
         }
         return found != _isNegated;
@@ -127,11 +149,14 @@ internal sealed class CharacterSet
     [Bounded("There are six classes, and RegexStartFinder collects at most 21 parts.")]
     private bool Find(int code)
     {
-        if (IsInRange(code)) return true;
+        if (IsInRange(code))
+            return true;
         foreach (CharacterRange one in _classes)
-            if (Characters.Is(one.Class, code, _asciiOnly) != one.IsOpposite) return true;
+            if (Characters.Is(one.Class, code, _asciiOnly) != one.IsOpposite)
+                return true;
         foreach (CharacterSet part in _parts)
-            if (part.Contains(code)) return true;
+            if (part.Contains(code))
+                return true;
         return false;
     }
 
@@ -141,12 +166,15 @@ internal sealed class CharacterSet
     [Bounded("It is a binary search.")]
     private bool IsInRange(int code)
     {
-        for (int first = 0, end = _ranges.Count; first < end;)
+        for (int first = 0, end = _ranges.Count; first < end; )
         {
             int middle = (first + end) / 2;
-            if (code < _ranges[middle].Low) end = middle;
-            else if (code > _ranges[middle].High) first = middle + 1;
-            else return true;
+            if (code < _ranges[middle].Low)
+                end = middle;
+            else if (code > _ranges[middle].High)
+                first = middle + 1;
+            else
+                return true;
         }
         return false;
     }

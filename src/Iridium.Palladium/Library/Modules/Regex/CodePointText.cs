@@ -15,10 +15,10 @@ internal static class CodePointText
         for (int index = 0; index < text.Length; index++)
         {
             char character = text[index];
-            codes[count++] = char.IsHighSurrogate(character) && index + 1 < text.Length
-                && char.IsLowSurrogate(text[index + 1])
-                ? char.ConvertToUtf32(character, text[++index])
-                : character;
+            codes[count++] =
+                char.IsHighSurrogate(character) && index + 1 < text.Length && char.IsLowSurrogate(text[index + 1])
+                    ? char.ConvertToUtf32(character, text[++index])
+                    : character;
         }
         return codes;
     }
@@ -26,7 +26,8 @@ internal static class CodePointText
     public static string ToText(ReadOnlySpan<int> codes)
     {
         var text = new Formatting.TextBuffer(Meter.Unlimited());
-        foreach (int code in codes) text.AppendCode(code);
+        foreach (int code in codes)
+            text.AppendCode(code);
         return text.Finish();
     }
 }

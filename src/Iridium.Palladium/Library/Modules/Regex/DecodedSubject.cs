@@ -3,12 +3,13 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Regex;
 
 /// <summary>
-/// The code points of a string with surrogate pairs, as the matcher needs them. A program keeps a few recent long ones, so that
-/// matching a string at many positions pays for decoding it only once.
+/// The code points of a string with surrogate pairs, as the matcher needs them. A program keeps a few recent long ones,
+/// so that matching a string at many positions pays for decoding it only once.
 /// </summary>
 /// <remarks>
-/// The cache is a list that holds each subject followed by its credit. Using a subject renews its credit, and decoding another string
-/// spends it. So many short strings do not displace a long one that is in use, and one that is no longer used does not stay.
+/// The cache is a list that holds each subject followed by its credit. Using a subject renews its credit, and decoding
+/// another string spends it. So many short strings do not displace a long one that is in use, and one that is no longer
+/// used does not stay.
 /// </remarks>
 internal sealed class DecodedSubject(string text) : LibraryObject(Type)
 {
@@ -19,18 +20,21 @@ internal sealed class DecodedSubject(string text) : LibraryObject(Type)
     private string? _text = text;
     private int[]? _codes;
 
-    public static ClassObject Type { get; } = new("_DecodedSubject", "re", Classes.Object, static () => new DecodedSubject(""));
+    public static ClassObject Type { get; } =
+        new("_DecodedSubject", "re", Classes.Object, static () => new DecodedSubject(""));
 
     public override long Bytes => 96 + 4L * _text!.Length;
 
     [Bounded("The cache holds at most MaxKept subjects.")]
     public static int[] CodesOf(ValueMachine machine, string text)
     {
-        if (text.Length < MinKeptLength) return CodePointText.ToCodes(machine.Meter, text);
+        if (text.Length < MinKeptLength)
+            return CodePointText.ToCodes(machine.Meter, text);
         Span<Value> cache = CacheOf(machine);
         for (int index = 0; index < cache.Length; index += 2)
         {
-            if (cache[index].Ref is not DecodedSubject kept || !ReferenceEquals(kept._text, text)) continue;
+            if (cache[index].Ref is not DecodedSubject kept || !ReferenceEquals(kept._text, text))
+                continue;
             cache[index + 1] = CreditPerUnit * text.Length;
             // A restored program has paid already.
             return kept._codes ??= CodePointText.ToCodes(text);
@@ -44,7 +48,8 @@ internal sealed class DecodedSubject(string text) : LibraryObject(Type)
 
     public override void VisitFields(IFieldVisitor fields) => fields.Visit(ref _text);
 
-    private static Span<Value> CacheOf(ValueMachine machine) => machine.Singletons?.Get(ValueMachine.CacheName).Ref is ListObject list ? list.Items : [];
+    private static Span<Value> CacheOf(ValueMachine machine) =>
+        machine.Singletons?.Get(ValueMachine.CacheName).Ref is ListObject list ? list.Items : [];
 
     /// <summary>Stores a subject in the place that has the least credit.</summary>
     [Bounded("The cache holds at most MaxKept subjects.")]
@@ -57,14 +62,18 @@ internal sealed class DecodedSubject(string text) : LibraryObject(Type)
             machine.AddSingleton(ValueMachine.CacheName, ListObject.FromChargedArray(machine.Meter, places));
         }
         Span<Value> cache = CacheOf(machine);
-        int length = subject._text!.Length, least = 0;
+        int length = subject._text!.Length,
+            least = 0;
         for (int index = 0; index < cache.Length; index += 2)
         {
             long credit = cache[index + 1].Bits - length;
             cache[index + 1] = credit;
-            if (credit < 0) cache[index] = Value.None;
-            if (credit < cache[least + 1].Bits) least = index;
+            if (credit < 0)
+                cache[index] = Value.None;
+            if (credit < cache[least + 1].Bits)
+                least = index;
         }
-        if (!cache.IsEmpty) (cache[least], cache[least + 1]) = (subject, CreditPerUnit * length);
+        if (!cache.IsEmpty)
+            (cache[least], cache[least + 1]) = (subject, CreditPerUnit * length);
     }
 }

@@ -5,27 +5,28 @@ namespace Iridium.Palladium.Library.Modules.Regex;
 /// <summary>Members of <c>re.Match</c>.</summary>
 internal static class MatchMembers
 {
-    public static MemberTable Table { get; } = new()
-    {
-        { "group", "self, /, *groups", Group },
-        { "__getitem__", "self, group, /", (ref NativeCall call) => One(ref call, call[1]) },
-        { "groups", "self, default=None", Groups },
-        { "groupdict", "self, default=None", GroupDict },
-        { "start", "self, group=0, /", Start },
-        { "end", "self, group=0, /", End },
-        { "span", "self, group=0, /", Span },
-        { "expand", "self, template", Expand },
-        { "pos", (ref NativeCall call) => Self(ref call).From },
-        { "endpos", (ref NativeCall call) => Self(ref call).To },
-        { "string", (ref NativeCall call) => Self(ref call).Source },
-        { "re", (ref NativeCall call) => Self(ref call).Pattern },
-        { "regs", Registers },
-        { "lastindex", (ref NativeCall call) => Self(ref call).LastGroup is > 0 and var last ? last : Value.None },
-        { "lastgroup", LastGroup },
-        { "__repr__", "self, /", (ref NativeCall call) => call.NewString(Self(ref call).Describe(call.Meter)) },
-        { "__copy__", "self, /", (ref NativeCall call) => call[0] },
-        { "__deepcopy__", "self, memo, /", (ref NativeCall call) => call[0] },
-    };
+    public static MemberTable Table { get; } =
+        new()
+        {
+            { "group", "self, /, *groups", Group },
+            { "__getitem__", "self, group, /", (ref NativeCall call) => One(ref call, call[1]) },
+            { "groups", "self, default=None", Groups },
+            { "groupdict", "self, default=None", GroupDict },
+            { "start", "self, group=0, /", Start },
+            { "end", "self, group=0, /", End },
+            { "span", "self, group=0, /", Span },
+            { "expand", "self, template", Expand },
+            { "pos", (ref NativeCall call) => Self(ref call).From },
+            { "endpos", (ref NativeCall call) => Self(ref call).To },
+            { "string", (ref NativeCall call) => Self(ref call).Source },
+            { "re", (ref NativeCall call) => Self(ref call).Pattern },
+            { "regs", Registers },
+            { "lastindex", (ref NativeCall call) => Self(ref call).LastGroup is > 0 and var last ? last : Value.None },
+            { "lastgroup", LastGroup },
+            { "__repr__", "self, /", (ref NativeCall call) => call.NewString(Self(ref call).Describe(call.Meter)) },
+            { "__copy__", "self, /", (ref NativeCall call) => call[0] },
+            { "__deepcopy__", "self, memo, /", (ref NativeCall call) => call[0] },
+        };
 
     private static MatchObject Self(ref NativeCall call) => call.Object<MatchObject>(0);
 
@@ -39,20 +40,24 @@ internal static class MatchMembers
     {
         MatchObject match = Self(ref call);
         int number = match.FindGroup(call.Meter, group);
-        if (number < 0) return call.Raise(ErrorKind.IndexError, "no such group");
+        if (number < 0)
+            return call.Raise(ErrorKind.IndexError, "no such group");
         return match.Group(call.Meter, number) is { IsBound: true } text ? text : Value.None;
     }
 
     private static Value Group(ref NativeCall call)
     {
         TupleObject wanted = call.Object<TupleObject>(1);
-        if (wanted.Count == 0) return One(ref call, 0);
-        if (wanted.Count == 1) return One(ref call, wanted[0]);
+        if (wanted.Count == 0)
+            return One(ref call, 0);
+        if (wanted.Count == 1)
+            return One(ref call, wanted[0]);
         Value[] strings = call.Meter.NewArray<Value>(wanted.Count);
         for (int index = 0; index < strings.Length; index++)
         {
             strings[index] = One(ref call, wanted[index]);
-            if (!strings[index].IsBound) return default;
+            if (!strings[index].IsBound)
+                return default;
         }
         return new TupleObject(strings);
     }
@@ -88,7 +93,8 @@ internal static class MatchMembers
     private static int Find(ref NativeCall call)
     {
         int group = Self(ref call).FindGroup(call.Meter, call[1]);
-        if (group < 0) call.Raise(ErrorKind.IndexError, "no such group");
+        if (group < 0)
+            call.Raise(ErrorKind.IndexError, "no such group");
         return group;
     }
 
@@ -106,7 +112,8 @@ internal static class MatchMembers
     {
         MatchObject match = ChargeForAllGroups(ref call);
         foreach ((string name, int number) in match.Pattern.Program.Names)
-            if (number == match.LastGroup) return name;
+            if (number == match.LastGroup)
+                return name;
         return Value.None;
     }
 
@@ -114,13 +121,16 @@ internal static class MatchMembers
     {
         MatchObject match = Self(ref call);
         if (PlainData.Unwrap(call[1]).Ref is not (string or BytesObject or ByteArrayObject))
-            throw ProgramErrors.Type($"decoding to str: need a bytes-like object, {Classes.Of(call[1]).FullName} found");
+            throw ProgramErrors.Type(
+                $"decoding to str: need a bytes-like object, {Classes.Of(call[1]).FullName} found"
+            );
         var result = new Formatting.TextBuffer(call.Meter);
         foreach (Value part in SubstitutionTemplate.Parse(call.Meter, call[1], match.Pattern.Program))
         {
             int group = part.Ref is string ? 0 : (int)part.Bits;
             call.Work(1);
-            if (part.Ref is string text) result.Append(text);
+            if (part.Ref is string text)
+                result.Append(text);
             else if (match.Start(group) >= 0)
                 match.Subject.AppendTo(ref result, match.Start(group), match.End(group));
         }

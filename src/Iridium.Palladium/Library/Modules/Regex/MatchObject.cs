@@ -14,9 +14,7 @@ internal sealed class MatchObject : LibraryObject
     private int _to;
 
     private MatchObject()
-        : base(Type)
-    {
-    }
+        : base(Type) { }
 
     /// <param name="meter">The meter to charge.</param>
     /// <param name="pattern">The pattern that matched.</param>
@@ -26,8 +24,14 @@ internal sealed class MatchObject : LibraryObject
     /// <param name="from">The start of the search.</param>
     /// <param name="to">The end of the search.</param>
     public MatchObject(
-        Meter meter, PatternObject pattern, Value source, RegexSubject subject, ReadOnlySpan<int> marks,
-        int from, int to)
+        Meter meter,
+        PatternObject pattern,
+        Value source,
+        RegexSubject subject,
+        ReadOnlySpan<int> marks,
+        int from,
+        int to
+    )
         : base(Type)
     {
         meter.Take(Bytes);
@@ -63,7 +67,8 @@ internal sealed class MatchObject : LibraryObject
     /// <summary>Returns a group's text, or an unbound value if the group did not participate.</summary>
     public Value Group(Meter meter, int group)
     {
-        if (Start(group) < 0 || End(group) < 0) return default;
+        if (Start(group) < 0 || End(group) < 0)
+            return default;
         return Subject.Slice(meter, Start(group), End(group));
     }
 
@@ -73,7 +78,8 @@ internal sealed class MatchObject : LibraryObject
     public int FindGroup(Meter meter, Value group)
     {
         Value plain = PlainData.Unwrap(group);
-        if (plain.IsIntegral) return plain.Bits >= 0 && plain.Bits <= Groups ? (int)plain.Bits : -1;
+        if (plain.IsIntegral)
+            return plain.Bits >= 0 && plain.Bits <= Groups ? (int)plain.Bits : -1;
         meter.Work(plain.String?.Length / 64 ?? 0);
         return plain.Ref is string name && Pattern.Program.Names.TryGetValue(name, out int number) ? number : -1;
     }
@@ -87,7 +93,9 @@ internal sealed class MatchObject : LibraryObject
         // CPython truncates here, including the closing quote.
         text = string.Concat(text.EnumerateRunes().Take(50));
         return string.Create(
-            CultureInfo.InvariantCulture, $"<re.Match object; span=({Start(0)}, {End(0)}), match={text}>");
+            CultureInfo.InvariantCulture,
+            $"<re.Match object; span=({Start(0)}, {End(0)}), match={text}>"
+        );
     }
 
     public override void VisitFields(IFieldVisitor fields)

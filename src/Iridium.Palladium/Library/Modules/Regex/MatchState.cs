@@ -49,7 +49,8 @@ internal sealed class MatchState
 
     public static void Return(MatchState state)
     {
-        if (state.Stack.Length == FreeStack && state.Registers.Length <= FreeStack) _spare = state;
+        if (state.Stack.Length == FreeStack && state.Registers.Length <= FreeStack)
+            _spare = state;
     }
 
     public long Bytes => 120 + 4L * (Registers.Length + Stack.Length);
@@ -57,23 +58,37 @@ internal sealed class MatchState
     [ChargedByCaller("The registers, whether or not a spare state had them.")]
     public void Begin(RegexProgram program, int start)
     {
-        if (Registers.Length != program.Registers) Registers = new int[program.Registers];
+        if (Registers.Length != program.Registers)
+            Registers = new int[program.Registers];
         Restart(start);
     }
 
     public void Restart(int start) => (Start, Depth, IsInProgress) = (start, 0, false);
 
-    /// <summary>A snapshot omits the capacity of the stack, so a state that is kept gets the capacity that a restored one has.</summary>
+    /// <summary>
+    /// A snapshot omits the capacity of the stack, so a state that is kept gets the capacity that a restored one has.
+    /// </summary>
     public MatchState Trim(Meter meter)
     {
-        if (Stack.Length > CapacityFor(Depth)) Stack = meter.ScratchCopy<int>(Stack.AsSpan(0, CapacityFor(Depth)));
+        if (Stack.Length > CapacityFor(Depth))
+            Stack = meter.ScratchCopy<int>(Stack.AsSpan(0, CapacityFor(Depth)));
         return this;
     }
 
     [ChargedByCaller("The size of the state.")]
     public byte[] ToBytes()
     {
-        int[] numbers = [Start, Position, Instruction, IsInProgress ? 1 : 0, Forbidden, Registers.Length, .. Registers, .. Stack.AsSpan(0, Depth)];
+        int[] numbers =
+        [
+            Start,
+            Position,
+            Instruction,
+            IsInProgress ? 1 : 0,
+            Forbidden,
+            Registers.Length,
+            .. Registers,
+            .. Stack.AsSpan(0, Depth),
+        ];
         return [.. MemoryMarshal.AsBytes(numbers.AsSpan())];
     }
 
@@ -85,8 +100,13 @@ internal sealed class MatchState
         ReadOnlySpan<int> stack = numbers[(6 + registers.Length)..];
         var state = new MatchState
         {
-            Start = numbers[0], Position = numbers[1], Instruction = numbers[2], IsInProgress = numbers[3] != 0,
-            Forbidden = numbers[4], Registers = registers, Depth = stack.Length,
+            Start = numbers[0],
+            Position = numbers[1],
+            Instruction = numbers[2],
+            IsInProgress = numbers[3] != 0,
+            Forbidden = numbers[4],
+            Registers = registers,
+            Depth = stack.Length,
         };
         state.Stack = new int[CapacityFor(stack.Length)];
         stack.CopyTo(state.Stack);
@@ -98,5 +118,6 @@ internal sealed class MatchState
         meter.Grow(ref Stack, 2L * Stack.Length);
     }
 
-    private static int CapacityFor(int depth) => FreeStack * (int)BitOperations.RoundUpToPowerOf2((uint)((depth - 1) / FreeStack + 1));
+    private static int CapacityFor(int depth) =>
+        FreeStack * (int)BitOperations.RoundUpToPowerOf2((uint)((depth - 1) / FreeStack + 1));
 }

@@ -5,24 +5,25 @@ namespace Iridium.Palladium.Library.Modules.Regex;
 /// <summary>Members of <c>re.Pattern</c>.</summary>
 internal static class PatternMembers
 {
-    public static MemberTable Table { get; } = new()
-    {
-        { "match", "self, string, pos=0, endpos=", Prefix },
-        { "fullmatch", "self, string, pos=0, endpos=", FullMatch },
-        { "search", "self, string, pos=0, endpos=", Search },
-        { "findall", "self, string, pos=0, endpos=", FindAll },
-        { "finditer", "self, string, pos=0, endpos=", FindEach },
-        { "split", "self, string, maxsplit=0", Split },
-        { "sub", "self, repl, string, count=0", Substitute },
-        { "subn", "self, repl, string, count=0", SubstituteAndCount },
-        { "pattern", (ref NativeCall call) => Self(ref call).Source },
-        { "flags", (ref NativeCall call) => (long)Self(ref call).Program.Flags },
-        { "groups", (ref NativeCall call) => Self(ref call).Program.Groups },
-        { "groupindex", GroupIndex },
-        { "__repr__", "self, /", (ref NativeCall call) => call.NewString(Self(ref call).Describe(call.Meter)) },
-        { "__copy__", "self, /", (ref NativeCall call) => call[0] },
-        { "__deepcopy__", "self, memo, /", (ref NativeCall call) => call[0] },
-    };
+    public static MemberTable Table { get; } =
+        new()
+        {
+            { "match", "self, string, pos=0, endpos=", Prefix },
+            { "fullmatch", "self, string, pos=0, endpos=", FullMatch },
+            { "search", "self, string, pos=0, endpos=", Search },
+            { "findall", "self, string, pos=0, endpos=", FindAll },
+            { "finditer", "self, string, pos=0, endpos=", FindEach },
+            { "split", "self, string, maxsplit=0", Split },
+            { "sub", "self, repl, string, count=0", Substitute },
+            { "subn", "self, repl, string, count=0", SubstituteAndCount },
+            { "pattern", (ref NativeCall call) => Self(ref call).Source },
+            { "flags", (ref NativeCall call) => (long)Self(ref call).Program.Flags },
+            { "groups", (ref NativeCall call) => Self(ref call).Program.Groups },
+            { "groupindex", GroupIndex },
+            { "__repr__", "self, /", (ref NativeCall call) => call.NewString(Self(ref call).Describe(call.Meter)) },
+            { "__copy__", "self, /", (ref NativeCall call) => call[0] },
+            { "__deepcopy__", "self, memo, /", (ref NativeCall call) => call[0] },
+        };
 
     private static PatternObject Self(ref NativeCall call) => call.Object<PatternObject>(0);
 
@@ -45,13 +46,15 @@ internal static class PatternMembers
         var task = new RegexTask(call.Meter, Self(ref call), call[1], kind, matchKind);
         long end = call.Has(3) ? call.Integer(3) : int.MaxValue;
         long start = call.Integer(2);
-        if (start != 0 || call.Has(3)) task.Restrict(start, end);
+        if (start != 0 || call.Has(3))
+            task.Restrict(start, end);
         return task;
     }
 
     private static Value Split(ref NativeCall call) =>
-        new RegexTask(call.Meter, Self(ref call), call[1], RegexTaskKind.Between) { Limit = call.Integer(2) }
-            .Run(ref call);
+        new RegexTask(call.Meter, Self(ref call), call[1], RegexTaskKind.Between) { Limit = call.Integer(2) }.Run(
+            ref call
+        );
 
     private static Value Substitute(ref NativeCall call) =>
         RegexModule.Substitute(ref call, Self(ref call), call[1], call[2], call.Integer(3), isCounted: false);
@@ -63,7 +66,8 @@ internal static class PatternMembers
     {
         call.Meter.Loop(Self(ref call).Length);
         var names = new DictObject(call.Meter);
-        foreach ((string name, int number) in Self(ref call).Program.Names) names.Set(call.Meter, name, number);
+        foreach ((string name, int number) in Self(ref call).Program.Names)
+            names.Set(call.Meter, name, number);
         return names;
     }
 }

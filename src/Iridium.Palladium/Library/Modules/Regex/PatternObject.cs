@@ -13,7 +13,10 @@ internal sealed class PatternObject : LibraryObject
     private const int MaxKept = 512;
     private const int MaxKeptWeight = 500;
 
-    /// <summary>A pattern can be in so many consecutive places. The cache needs no lock, so a program that always misses delays no other.</summary>
+    /// <summary>
+    /// A pattern can be in so many consecutive places. The cache needs no lock, so a program that always misses delays
+    /// no other.
+    /// </summary>
     private const int Ways = 4;
 
     private static readonly CachedProgram?[] Kept = new CachedProgram?[MaxKept];
@@ -25,9 +28,7 @@ internal sealed class PatternObject : LibraryObject
     private RegexProgram? _program;
 
     private PatternObject()
-        : base(Type)
-    {
-    }
+        : base(Type) { }
 
     private PatternObject(Value source, RegexFlags flags)
         : base(Type)
@@ -54,7 +55,9 @@ internal sealed class PatternObject : LibraryObject
     /// <summary>The most that a compiled pattern of that weight takes.</summary>
     public static long BytesFor(long weight) => 800 + 100L * weight;
 
-    /// <summary>Charges as if the pattern were compiled now. The cache is shared by all programs, so no price may depend on it.</summary>
+    /// <summary>
+    /// Charges as if the pattern were compiled now. The cache is shared by all programs, so no price may depend on it.
+    /// </summary>
     public static RegexProgram Compile(Meter meter, Value source, RegexFlags flags)
     {
         // Weighing the pattern is work too, so a part of its price is paid first.
@@ -75,12 +78,16 @@ internal sealed class PatternObject : LibraryObject
         Value source = call[index];
         if (source.Ref is PatternObject pattern)
         {
-            return flags == 0 ? pattern
+            return flags == 0
+                ? pattern
                 : throw new ProgramError(ErrorKind.ValueError, "cannot process flags argument with a compiled pattern");
         }
         if (PlainData.Unwrap(source).Ref is not (string or BytesObject))
             throw new ProgramError(ErrorKind.TypeError, "first argument must be string or compiled pattern");
-        return new PatternObject(source, (RegexFlags)flags) { _program = Compile(call.Meter, source, (RegexFlags)flags) };
+        return new PatternObject(source, (RegexFlags)flags)
+        {
+            _program = Compile(call.Meter, source, (RegexFlags)flags),
+        };
     }
 
     public override void VisitFields(IFieldVisitor fields)
@@ -95,7 +102,8 @@ internal sealed class PatternObject : LibraryObject
     public override bool TryEquals(Meter meter, Value other, out bool equal)
     {
         equal = false;
-        return other.Ref is not PatternObject pattern || pattern.Program.Flags != Program.Flags
+        return other.Ref is not PatternObject pattern
+            || pattern.Program.Flags != Program.Flags
             || PlainData.TryEquals(meter, _source, pattern._source, out equal);
     }
 
@@ -111,7 +119,8 @@ internal sealed class PatternObject : LibraryObject
         string separator = ", ";
         foreach (RegexFlags flag in Enum.GetValues<RegexFlags>())
         {
-            if (flag == RegexFlags.None || (flags & flag) == 0) continue;
+            if (flag == RegexFlags.None || (flags & flag) == 0)
+                continue;
             result += $"{separator}re.{flag.ToString().ToUpperInvariant()}";
             separator = "|";
         }
@@ -121,14 +130,18 @@ internal sealed class PatternObject : LibraryObject
     private static int SourceLength(Value source) =>
         PlainData.Unwrap(source).Ref is string text ? text.Length : PlainData.Bytes(PlainData.Unwrap(source)).Length;
 
-    /// <summary>The length, plus three for each letter that may become a character set of its own because its case is ignored.</summary>
+    /// <summary>
+    /// The length, plus three for each letter that may become a character set of its own because its case is ignored.
+    /// </summary>
     [ChargedByCaller("The length of the pattern.")]
     private static long WeightOf(Value source, RegexFlags flags)
     {
         const int AsciiLetters = 52;
         int length = SourceLength(source);
-        if (PlainData.Unwrap(source).Ref is not string text) return length + 3L * Math.Min(length, AsciiLetters);
-        return !flags.HasFlag(RegexFlags.IgnoreCase) && !HasInlineIgnoreCase(text) ? length
+        if (PlainData.Unwrap(source).Ref is not string text)
+            return length + 3L * Math.Min(length, AsciiLetters);
+        return !flags.HasFlag(RegexFlags.IgnoreCase) && !HasInlineIgnoreCase(text)
+            ? length
             : length + 3L * (System.Text.Ascii.IsValid(text) ? Math.Min(length, AsciiLetters) : length);
     }
 
@@ -136,7 +149,8 @@ internal sealed class PatternObject : LibraryObject
     private static bool HasInlineIgnoreCase(ReadOnlySpan<char> text)
     {
         while (text.IndexOf("(?") is >= 0 and var start)
-            if ((text = text[(start + 2)..].TrimStart("aLmsux")) is ['i', ..]) return true;
+            if ((text = text[(start + 2)..].TrimStart("aLmsux")) is ['i', ..])
+                return true;
         return false;
     }
 
@@ -148,9 +162,11 @@ internal sealed class PatternObject : LibraryObject
         var key = (text, plain.Ref is string, flags);
         Span<CachedProgram?> places = Kept.AsSpan(key.GetHashCode() & (MaxKept - Ways), Ways);
         foreach (CachedProgram? place in places)
-            if (place is not null && place.Key == key) return place.Program;
+            if (place is not null && place.Key == key)
+                return place.Program;
         RegexProgram program = RegexCompiler.Compile(RegexParser.Parse(source, CodePointText.ToCodes(text), flags));
-        if (WeightOf(source, flags) <= MaxKeptWeight) Volatile.Write(ref places[(int)(_misses++ % Ways)], new CachedProgram(key, program));
+        if (WeightOf(source, flags) <= MaxKeptWeight)
+            Volatile.Write(ref places[(int)(_misses++ % Ways)], new CachedProgram(key, program));
         return program;
     }
 

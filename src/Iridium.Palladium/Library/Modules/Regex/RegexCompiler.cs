@@ -29,7 +29,8 @@ internal sealed class RegexCompiler
     private void Emit(RegexOperation operation, params ReadOnlySpan<int> operands)
     {
         _code.Add((int)operation);
-        foreach (int operand in operands) _code.Add(operand);
+        foreach (int operand in operands)
+            _code.Add(operand);
     }
 
     /// <param name="node">The node to compile.</param>
@@ -106,14 +107,16 @@ internal sealed class RegexCompiler
         for (int index = 0; index < parts.Length; index++)
         {
             int end = index;
-            while (end < parts.Length && parts[end] is RegexNode.Character) end++;
+            while (end < parts.Length && parts[end] is RegexNode.Character)
+                end++;
             if (end - index < 2)
             {
                 Add(parts[index], index + 1 < parts.Length ? parts[index + 1] : next);
                 continue;
             }
             Emit(RegexOperation.Text, end - index);
-            for (; index < end; index++) _code.Add(((RegexNode.Character)parts[index]).Code);
+            for (; index < end; index++)
+                _code.Add(((RegexNode.Character)parts[index]).Code);
             index--;
         }
     }
@@ -130,15 +133,18 @@ internal sealed class RegexCompiler
                 break;
             }
             int first = FirstCharacter(choice);
-            if (first >= 0) Emit(RegexOperation.TryCharacter, 0, first);
-            else Emit(RegexOperation.Try, 0);
+            if (first >= 0)
+                Emit(RegexOperation.TryCharacter, 0, first);
+            else
+                Emit(RegexOperation.Try, 0);
             int other = Here - (first >= 0 ? 2 : 1);
             Add(choice);
             Emit(RegexOperation.Jump, 0);
             ends.Add(Here - 1);
             _code[other] = Here;
         }
-        foreach (int end in ends) _code[end] = Here;
+        foreach (int end in ends)
+            _code[end] = Here;
     }
 
     /// <summary>Returns the character that every match of a node starts with, or -1.</summary>
@@ -167,7 +173,8 @@ internal sealed class RegexCompiler
 
     private void AddRepeat(RegexNode.Repeat repeat, RegexNode? next)
     {
-        if (repeat.Maximum == 0) return;
+        if (repeat.Maximum == 0)
+            return;
         if (repeat.Body is RegexNode.Character or RegexNode.AnyBut or RegexNode.AnyCharacter or RegexNode.OneOf)
         {
             RegexOperation run = repeat.Kind switch
@@ -179,22 +186,27 @@ internal sealed class RegexCompiler
             Emit(run, repeat.Minimum, repeat.Maximum, FirstCharacter(next));
             AddCharacter(repeat.Body);
         }
-        else if (repeat.Kind == RepeatKind.Possessive) AddHeld(() => AddLoop(repeat, isGreedy: true));
-        else AddLoop(repeat, repeat.Kind == RepeatKind.Greedy);
+        else if (repeat.Kind == RepeatKind.Possessive)
+            AddHeld(() => AddLoop(repeat, isGreedy: true));
+        else
+            AddLoop(repeat, repeat.Kind == RepeatKind.Greedy);
     }
 
     private void AddLoop(RegexNode.Repeat repeat, bool isGreedy)
     {
-        if (repeat is { Minimum: 0, Maximum: 1 }) AddOptional(repeat.Body, isGreedy);
+        if (repeat is { Minimum: 0, Maximum: 1 })
+            AddOptional(repeat.Body, isGreedy);
         else if (repeat is not { Minimum: <= 1, Maximum: RegexNode.NoLimit } || repeat.Body.MinLength == 0)
             AddCounted(repeat, isGreedy);
         else
         {
             int enter = Here;
-            if (repeat.Minimum == 0) Emit(RegexOperation.Jump, 0);
+            if (repeat.Minimum == 0)
+                Emit(RegexOperation.Jump, 0);
             int start = Here;
             Add(repeat.Body);
-            if (repeat.Minimum == 0) _code[enter + 1] = Here;
+            if (repeat.Minimum == 0)
+                _code[enter + 1] = Here;
             AddTry(start, isGreedy);
         }
     }
@@ -207,7 +219,8 @@ internal sealed class RegexCompiler
             Emit(RegexOperation.Try, Here + 4);
             Emit(RegexOperation.Jump, start);
         }
-        else Emit(RegexOperation.Try, start);
+        else
+            Emit(RegexOperation.Try, start);
     }
 
     private void AddOptional(RegexNode body, bool isGreedy)
@@ -254,12 +267,15 @@ internal sealed class RegexCompiler
         int register = _registers;
         _registers += 2;
         int back = look.IsBehind ? (int)look.Body.MinLength : 0;
-        if (look.IsNegative) Emit(RegexOperation.LookNot, register, back, 0);
-        else Emit(RegexOperation.Look, register, back);
+        if (look.IsNegative)
+            Emit(RegexOperation.LookNot, register, back, 0);
+        else
+            Emit(RegexOperation.Look, register, back);
         int after = Here - 1;
         Add(look.Body);
         Emit(look.IsNegative ? RegexOperation.LookNotEnd : RegexOperation.LookEnd, register);
-        if (look.IsNegative) _code[after] = Here;
+        if (look.IsNegative)
+            _code[after] = Here;
     }
 
     private void AddConditional(RegexNode.Conditional conditional)

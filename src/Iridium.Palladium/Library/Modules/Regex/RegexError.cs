@@ -10,11 +10,12 @@ internal static class RegexError
 {
     public static ClassObject Class { get; } = new("PatternError", "re", Classes.Of(ErrorKind.Exception));
 
-    public static MemberTable Table { get; } = new()
-    {
-        { "__new__", "cls, *args, **kwargs", New },
-        { "__init__", "self, msg, pattern=None, pos=None", Initialize },
-    };
+    public static MemberTable Table { get; } =
+        new()
+        {
+            { "__new__", "cls, *args, **kwargs", New },
+            { "__init__", "self, msg, pattern=None, pos=None", Initialize },
+        };
 
     /// <param name="message">The problem.</param>
     /// <param name="pattern">The <c>str</c> or <c>bytes</c>.</param>
@@ -50,8 +51,13 @@ internal static class RegexError
     {
         TupleObject arguments = call.Object<TupleObject>(1);
         var error = new ExceptionObject(call.Object<ClassObject>(0)) { Arguments = arguments };
-        return !error.Class.IsBuiltIn ? error
-            : call.Machine.CallWith(Table.Members["__init__"], call.Object<DictObject>(2), call.Meter.Concat<Value>([error], arguments.Items));
+        return !error.Class.IsBuiltIn
+            ? error
+            : call.Machine.CallWith(
+                Table.Members["__init__"],
+                call.Object<DictObject>(2),
+                call.Meter.Concat<Value>([error], arguments.Items)
+            );
     }
 
     private static Value Initialize(ref NativeCall call)
@@ -59,7 +65,8 @@ internal static class RegexError
         ExceptionObject self = call.Object<ExceptionObject>(0);
         (string message, string pattern) = (call[1].String ?? "", call[2].String ?? "");
         call.Work((message.Length + pattern.Length) / 8);
-        if (!call.Memory(600 + 2L * message.Length + 4L * pattern.Length)) return call.MemoryError();
+        if (!call.Memory(600 + 2L * message.Length + 4L * pattern.Length))
+            return call.MemoryError();
         int position = call[2].IsNone || call[3].IsNone ? -1 : int.CreateSaturating(call.Integer(3));
         ExceptionObject made = At(message, call[2], CodePointText.ToCodes(pattern), position).Raised;
         self.Arguments = position < 0 ? new TupleObject([call[1]]) : made.Arguments;

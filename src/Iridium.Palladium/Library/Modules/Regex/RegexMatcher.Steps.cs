@@ -7,7 +7,14 @@ namespace Iridium.Palladium.Library.Modules.Regex;
 internal static partial class RegexMatcher
 {
     private static bool Step<T>(
-        RegexProgram program, ReadOnlySpan<T> text, MatchState state, Meter meter, ref int position, ref int at, ref long steps)
+        RegexProgram program,
+        ReadOnlySpan<T> text,
+        MatchState state,
+        Meter meter,
+        ref int position,
+        ref int at,
+        ref long steps
+    )
         where T : unmanaged, IBinaryInteger<T>
     {
         int[] code = program.Code;
@@ -23,7 +30,8 @@ internal static partial class RegexMatcher
                 Again(state, meter, code, position, ref at);
                 return true;
             case RegexOperation.OneMore:
-                if (registers[register + 1] >= code[at + 2] || registers[register] == position) return false;
+                if (registers[register + 1] >= code[at + 2] || registers[register] == position)
+                    return false;
                 BeginRound(state, meter, register, position);
                 at += 3;
                 return true;
@@ -91,7 +99,8 @@ internal static partial class RegexMatcher
             BeginRound(state, meter, register, position);
             at = body;
         }
-        else at = code[at + 4];
+        else
+            at = code[at + 4];
     }
 
     private static void BeginRound(MatchState state, Meter meter, int register, int position)
@@ -108,7 +117,8 @@ internal static partial class RegexMatcher
         int kept = depth;
         for (int index = depth; index < state.Depth; index += 3)
         {
-            if (stack[index] >= 0) continue;
+            if (stack[index] >= 0)
+                continue;
             (stack[kept], stack[kept + 1], stack[kept + 2]) = (stack[index], stack[index + 1], stack[index + 2]);
             kept += 3;
         }
@@ -121,25 +131,35 @@ internal static partial class RegexMatcher
         while (state.Depth > depth)
         {
             int top = state.Depth -= 3;
-            if (state.Stack[top] < 0) state.Registers[~state.Stack[top]] = state.Stack[top + 1];
+            if (state.Stack[top] < 0)
+                state.Registers[~state.Stack[top]] = state.Stack[top + 1];
         }
     }
 
     /// <summary>Matches a backreference.</summary>
     private static bool MatchesBackreference<T>(
-        ReadOnlySpan<T> text, int[] registers, int[] code, Meter meter, ref int position, ref int at, ref long steps)
+        ReadOnlySpan<T> text,
+        int[] registers,
+        int[] code,
+        Meter meter,
+        ref int position,
+        ref int at,
+        ref long steps
+    )
         where T : unmanaged, IBinaryInteger<T>
     {
         int group = code[at + 1];
         (int start, int end) = (registers[2 * group], registers[2 * group + 1]);
         int length = end - start;
-        if (start < 0 || length < 0 || length > text.Length - position) return false;
+        if (start < 0 || length < 0 || length > text.Length - position)
+            return false;
         steps -= length >> 4;
         ReadOnlySpan<T> wanted = text[start..end];
         ReadOnlySpan<T> given = text.Slice(position, length);
         if (code[at] == (int)RegexOperation.SameAsGroup)
         {
-            if (!given.SequenceEqual(wanted)) return false;
+            if (!given.SequenceEqual(wanted))
+                return false;
             at += 2;
         }
         else
@@ -158,24 +178,29 @@ internal static partial class RegexMatcher
         return true;
     }
 
-    private static bool IsSame(int left, int right, bool asciiOnly) => left == right
-        || (asciiOnly ? (left | 0x20) is >= 'a' and <= 'z' && (left ^ 0x20) == right
-            : Characters.Fold(left) == Characters.Fold(right));
+    private static bool IsSame(int left, int right, bool asciiOnly) =>
+        left == right
+        || (
+            asciiOnly
+                ? (left | 0x20) is >= 'a' and <= 'z' && (left ^ 0x20) == right
+                : Characters.Fold(left) == Characters.Fold(right)
+        );
 
     private static bool MatchesAssertion<T>(RegexOperation place, ReadOnlySpan<T> text, int position)
-        where T : unmanaged, IBinaryInteger<T> => place switch
-    {
-        RegexOperation.TextStart => position == 0,
-        RegexOperation.LineStart => position == 0 || Is(text, position - 1, '\n'),
-        RegexOperation.LastLineEnd =>
-            position == text.Length || position == text.Length - 1 && Is(text, position, '\n'),
-        RegexOperation.LineEnd => position == text.Length || Is(text, position, '\n'),
-        RegexOperation.TextEnd => position == text.Length,
-        RegexOperation.Boundary => IsBoundary(text, position, asciiOnly: false),
-        RegexOperation.NotBoundary => text.Length > 0 && !IsBoundary(text, position, asciiOnly: false),
-        RegexOperation.AsciiBoundary => IsBoundary(text, position, asciiOnly: true),
-        _ => text.Length > 0 && !IsBoundary(text, position, asciiOnly: true),
-    };
+        where T : unmanaged, IBinaryInteger<T> =>
+        place switch
+        {
+            RegexOperation.TextStart => position == 0,
+            RegexOperation.LineStart => position == 0 || Is(text, position - 1, '\n'),
+            RegexOperation.LastLineEnd => position == text.Length
+                || position == text.Length - 1 && Is(text, position, '\n'),
+            RegexOperation.LineEnd => position == text.Length || Is(text, position, '\n'),
+            RegexOperation.TextEnd => position == text.Length,
+            RegexOperation.Boundary => IsBoundary(text, position, asciiOnly: false),
+            RegexOperation.NotBoundary => text.Length > 0 && !IsBoundary(text, position, asciiOnly: false),
+            RegexOperation.AsciiBoundary => IsBoundary(text, position, asciiOnly: true),
+            _ => text.Length > 0 && !IsBoundary(text, position, asciiOnly: true),
+        };
 
     private static bool Is<T>(ReadOnlySpan<T> text, int position, char wanted)
         where T : unmanaged, IBinaryInteger<T> => int.CreateTruncating(text[position]) == wanted;

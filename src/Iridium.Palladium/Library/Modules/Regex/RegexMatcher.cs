@@ -44,7 +44,8 @@ internal static partial class RegexMatcher
     /// </summary>
     public static void ChargeOverdraft(Meter meter, ref long steps)
     {
-        if (steps >= -MaxOverdraft) return;
+        if (steps >= -MaxOverdraft)
+            return;
         meter.Work(-1 - steps);
         steps = -1;
     }
@@ -59,15 +60,23 @@ internal static partial class RegexMatcher
     /// <param name="meter">The meter to charge for the stack, and for steps far beyond the budget.</param>
     /// <param name="steps">The step budget, reduced by the steps taken.</param>
     public static MatchOutcome Search<T>(
-        RegexProgram program, ReadOnlySpan<T> text, MatchState state, MatchKind kind, Meter meter, ref long steps)
+        RegexProgram program,
+        ReadOnlySpan<T> text,
+        MatchState state,
+        MatchKind kind,
+        Meter meter,
+        ref long steps
+    )
         where T : unmanaged, IBinaryInteger<T>
     {
         while (true)
         {
             if (!state.IsInProgress)
             {
-                if (steps < 0) return MatchOutcome.Suspended;
-                if (kind == MatchKind.Anywhere && !Skip(program, text, state, meter, ref steps)) return MatchOutcome.Failed;
+                if (steps < 0)
+                    return MatchOutcome.Suspended;
+                if (kind == MatchKind.Anywhere && !Skip(program, text, state, meter, ref steps))
+                    return MatchOutcome.Failed;
                 steps -= program.Registers >> 6;
                 state.Registers.AsSpan().Fill(-1);
                 state.Depth = 0;
@@ -76,7 +85,8 @@ internal static partial class RegexMatcher
                 state.IsInProgress = true;
             }
             MatchOutcome outcome = Run(program, text, state, kind == MatchKind.Full, meter, ref steps);
-            if (outcome == MatchOutcome.Suspended) return outcome;
+            if (outcome == MatchOutcome.Suspended)
+                return outcome;
             state.IsInProgress = false;
             if (outcome == MatchOutcome.Matched)
             {
@@ -84,17 +94,25 @@ internal static partial class RegexMatcher
                 state.Registers[1] = state.Position;
                 return outcome;
             }
-            if (kind != MatchKind.Anywhere || ++state.Start > text.Length) return outcome;
+            if (kind != MatchKind.Anywhere || ++state.Start > text.Length)
+                return outcome;
         }
     }
 
     /// <summary>Advances to the next position where a match can start.</summary>
     /// <returns>False if there is none.</returns>
-    private static bool Skip<T>(RegexProgram program, ReadOnlySpan<T> text, MatchState state, Meter meter, ref long steps)
+    private static bool Skip<T>(
+        RegexProgram program,
+        ReadOnlySpan<T> text,
+        MatchState state,
+        Meter meter,
+        ref long steps
+    )
         where T : unmanaged, IBinaryInteger<T>
     {
         RegexStart start = program.Start;
-        if (state.Start > text.Length || start.IsAnchored && state.Start > 0) return false;
+        if (state.Start > text.Length || start.IsAnchored && state.Start > 0)
+            return false;
         int from = state.Start;
         if (start.Prefix.Length > 0)
         {
@@ -103,16 +121,24 @@ internal static partial class RegexMatcher
             state.Start = found < 0 ? text.Length + 1 : from + found;
             return found >= 0;
         }
-        if (start.First is not { } first) return true;
+        if (start.First is not { } first)
+            return true;
         int index = from;
-        while (index < text.Length && !first.Contains(int.CreateTruncating(text[index]), meter, ref steps)) index++;
+        while (index < text.Length && !first.Contains(int.CreateTruncating(text[index]), meter, ref steps))
+            index++;
         steps -= ((index - from) >> 2) + first.StepsToFill(index - from);
         state.Start = index;
         return index < text.Length;
     }
 
     private static MatchOutcome Run<T>(
-        RegexProgram program, ReadOnlySpan<T> text, MatchState state, bool isWhole, Meter meter, ref long steps)
+        RegexProgram program,
+        ReadOnlySpan<T> text,
+        MatchState state,
+        bool isWhole,
+        Meter meter,
+        ref long steps
+    )
         where T : unmanaged, IBinaryInteger<T>
     {
         int[] code = program.Code;
@@ -121,8 +147,8 @@ internal static partial class RegexMatcher
         int at = state.Instruction;
         for (int done = 1; ; done++)
         {
-            // Simple instructions do not count as steps, but a pattern can have a million of them. What is left of a batch is
-            // charged when the attempt ends, because a search makes one at each position.
+            // Simple instructions do not count as steps, but a pattern can have a million of them. What is left of a
+            // batch is charged when the attempt ends, because a search makes one at each position.
             if (done >= 64)
             {
                 steps -= done >> 2;
@@ -131,7 +157,8 @@ internal static partial class RegexMatcher
             switch ((RegexOperation)code[at])
             {
                 case RegexOperation.Matched:
-                    if (isWhole && position != text.Length || position == state.Forbidden) goto Fail;
+                    if (isWhole && position != text.Length || position == state.Forbidden)
+                        goto Fail;
                     state.Position = position;
                     steps -= done >> 3;
                     return MatchOutcome.Matched;
@@ -142,48 +169,69 @@ internal static partial class RegexMatcher
                     at += 2;
                     continue;
                 case RegexOperation.OneOf:
-                    if ((uint)position >= (uint)text.Length
-                        || !program.Sets[code[at + 1]].Contains(int.CreateTruncating(text[position]), meter, ref steps)) goto Fail;
+                    if (
+                        (uint)position >= (uint)text.Length
+                        || !program.Sets[code[at + 1]].Contains(int.CreateTruncating(text[position]), meter, ref steps)
+                    )
+                        goto Fail;
                     position++;
                     at += 2;
                     continue;
                 case RegexOperation.AnyBut or RegexOperation.AnyInLine or RegexOperation.Any:
-                    if (position >= text.Length || !Matches(program, text[position], code[at], code[at + 1], meter, ref steps)) goto Fail;
+                    if (
+                        position >= text.Length
+                        || !Matches(program, text[position], code[at], code[at + 1], meter, ref steps)
+                    )
+                        goto Fail;
                     position++;
                     at += 2;
                     continue;
                 case RegexOperation.Text:
                     int length = code[at + 1];
                     done += length >> 3;
-                    if (!StartsWith(text[position..], code.AsSpan(at + 2, length))) goto Fail;
+                    if (!StartsWith(text[position..], code.AsSpan(at + 2, length)))
+                        goto Fail;
                     position += length;
                     at += 2 + length;
                     continue;
                 case RegexOperation.GreedyRun or RegexOperation.PossessiveRun:
-                    if (steps < 0) goto Suspend;
-                    int max = position + Count(program, text[position..], code[at + 2], code[at + 4], code[at + 5], meter, ref steps);
+                    if (steps < 0)
+                        goto Suspend;
+                    int max =
+                        position
+                        + Count(program, text[position..], code[at + 2], code[at + 4], code[at + 5], meter, ref steps);
                     steps -= 1 + ((max - position) >> 3);
-                    if (max - position < code[at + 1]) goto Fail;
+                    if (max - position < code[at + 1])
+                        goto Fail;
                     int least = position + code[at + 1];
                     position = max;
                     if (max > least && code[at] == (int)RegexOperation.GreedyRun)
                     {
-                        if (!Backtrack(text, ref position, least, code[at + 3], ref steps)) goto Fail;
-                        if (position > least) Push(state, meter, at, position, least);
+                        if (!Backtrack(text, ref position, least, code[at + 3], ref steps))
+                            goto Fail;
+                        if (position > least)
+                            Push(state, meter, at, position, least);
                     }
                     at += 6;
                     continue;
                 case RegexOperation.LazyRun:
-                    if (steps < 0) goto Suspend;
+                    if (steps < 0)
+                        goto Suspend;
                     int limit = (int)Math.Min((long)position + code[at + 2], text.Length);
                     int needed = code[at + 1];
                     steps -= Math.Min(needed, text.Length - position) >> 3;
-                    if (needed > 0 && Count(program, text[position..], needed, code[at + 4], code[at + 5], meter, ref steps) < needed)
+                    if (
+                        needed > 0
+                        && Count(program, text[position..], needed, code[at + 4], code[at + 5], meter, ref steps)
+                            < needed
+                    )
                         goto Fail;
                     steps--;
                     position += needed;
-                    if (!Continue(program, text, ref position, limit, at, meter, ref steps)) goto Fail;
-                    if (position < limit) Push(state, meter, at, position, limit);
+                    if (!Continue(program, text, ref position, limit, at, meter, ref steps))
+                        goto Fail;
+                    if (position < limit)
+                        Push(state, meter, at, position, limit);
                     at += 6;
                     continue;
                 case RegexOperation.Keep:
@@ -197,7 +245,8 @@ internal static partial class RegexMatcher
                     at += 2;
                     continue;
                 case RegexOperation.Jump:
-                    if (steps < 0) goto Suspend;
+                    if (steps < 0)
+                        goto Suspend;
                     steps--;
                     at = code[at + 1];
                     continue;
@@ -217,12 +266,14 @@ internal static partial class RegexMatcher
                 case RegexOperation.Fail:
                     goto Fail;
                 default:
-                    if (steps < 0) goto Suspend;
+                    if (steps < 0)
+                        goto Suspend;
                     steps--;
-                    if (!Step(program, text, state, meter, ref position, ref at, ref steps)) goto Fail;
+                    if (!Step(program, text, state, meter, ref position, ref at, ref steps))
+                        goto Fail;
                     continue;
             }
-        Fail:
+            Fail:
             while (true)
             {
                 if (steps-- < 0)
@@ -254,21 +305,27 @@ internal static partial class RegexMatcher
                 if (code[target] == (int)RegexOperation.GreedyRun)
                 {
                     place--;
-                    if (!Backtrack(text, ref place, last, code[target + 3], ref steps)) continue;
-                    if (place > last) Push(state, meter, target, place, last);
+                    if (!Backtrack(text, ref place, last, code[target + 3], ref steps))
+                        continue;
+                    if (place > last)
+                        Push(state, meter, target, place, last);
                 }
                 else
                 {
-                    if (!Matches(program, text[place++], code[target + 4], code[target + 5], meter, ref steps)
-                        || !Continue(program, text, ref place, last, target, meter, ref steps)) continue;
-                    if (place < last) Push(state, meter, target, place, last);
+                    if (
+                        !Matches(program, text[place++], code[target + 4], code[target + 5], meter, ref steps)
+                        || !Continue(program, text, ref place, last, target, meter, ref steps)
+                    )
+                        continue;
+                    if (place < last)
+                        Push(state, meter, target, place, last);
                 }
                 position = place;
                 at = target + 6;
                 break;
             }
         }
-    Suspend:
+        Suspend:
         state.Position = position;
         state.Instruction = at;
         return MatchOutcome.Suspended;
@@ -278,7 +335,8 @@ internal static partial class RegexMatcher
     private static void Push(MatchState state, Meter meter, int target, int place, int last)
     {
         int depth = state.Depth;
-        if (depth + 3 > state.Stack.Length) state.Grow(meter);
+        if (depth + 3 > state.Stack.Length)
+            state.Grow(meter);
         int[] stack = state.Stack;
         stack[depth] = target;
         stack[depth + 1] = place;
@@ -290,7 +348,8 @@ internal static partial class RegexMatcher
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static void Set(MatchState state, Meter meter, int register, int value)
     {
-        if (state.Depth > 0) Push(state, meter, ~register, state.Registers[register], -1);
+        if (state.Depth > 0)
+            Push(state, meter, ~register, state.Registers[register], -1);
         state.Registers[register] = value;
     }
 }

@@ -5,46 +5,58 @@ namespace Iridium.Palladium.Library.Modules.Regex;
 /// <summary>The <c>re</c> module, except for its flags.</summary>
 internal static class RegexModule
 {
-    public static NativeModule Module { get; } = new("_re", new MemberTable
-    {
-        { "match", "pattern, string, flags=0", Prefix },
-        { "fullmatch", "pattern, string, flags=0", FullMatch },
-        { "search", "pattern, string, flags=0", Search },
-        { "findall", "pattern, string, flags=0", FindAll },
-        { "finditer", "pattern, string, flags=0", FindEach },
-        { "split", "pattern, string, maxsplit=0, flags=0", Split },
-        { "sub", "pattern, repl, string, count=0, flags=0", Substitute },
-        { "subn", "pattern, repl, string, count=0, flags=0", SubstituteAndCount },
-        { "compile", "pattern, flags=0", Compile },
-        { "escape", "pattern", Escape },
-        { "purge", "", (ref NativeCall _) => Value.None },
-        { "_continue", RegexTask.Continue },
-        { "Pattern", PatternObject.Type },
-        { "Match", MatchObject.Type },
-        { "error", RegexError.Class },
-        { "PatternError", RegexError.Class },
-    })
-    {
-        Price = 2,
-        Types = new Dictionary<ClassObject, MemberTable>
+    public static NativeModule Module { get; } =
+        new(
+            "_re",
+            new MemberTable
+            {
+                { "match", "pattern, string, flags=0", Prefix },
+                { "fullmatch", "pattern, string, flags=0", FullMatch },
+                { "search", "pattern, string, flags=0", Search },
+                { "findall", "pattern, string, flags=0", FindAll },
+                { "finditer", "pattern, string, flags=0", FindEach },
+                { "split", "pattern, string, maxsplit=0, flags=0", Split },
+                { "sub", "pattern, repl, string, count=0, flags=0", Substitute },
+                { "subn", "pattern, repl, string, count=0, flags=0", SubstituteAndCount },
+                { "compile", "pattern, flags=0", Compile },
+                { "escape", "pattern", Escape },
+                { "purge", "", (ref NativeCall _) => Value.None },
+                { "_continue", RegexTask.Continue },
+                { "Pattern", PatternObject.Type },
+                { "Match", MatchObject.Type },
+                { "error", RegexError.Class },
+                { "PatternError", RegexError.Class },
+            }
+        )
         {
-            [PatternObject.Type] = PatternMembers.Table,
-            [MatchObject.Type] = MatchMembers.Table,
-            [RegexTask.Type] = [],
-            [DecodedSubject.Type] = [],
-            [RegexError.Class] = RegexError.Table,
-        },
-    };
+            Price = 2,
+            Types = new Dictionary<ClassObject, MemberTable>
+            {
+                [PatternObject.Type] = PatternMembers.Table,
+                [MatchObject.Type] = MatchMembers.Table,
+                [RegexTask.Type] = [],
+                [DecodedSubject.Type] = [],
+                [RegexError.Class] = RegexError.Table,
+            },
+        };
 
     /// <summary>Replaces matches by a template, or lets the prelude call a function for each.</summary>
     public static Value Substitute(
-        ref NativeCall call, PatternObject pattern, Value replacement, Value source, long count, bool isCounted)
+        ref NativeCall call,
+        PatternObject pattern,
+        Value replacement,
+        Value source,
+        long count,
+        bool isCounted
+    )
     {
         if (PlainData.Unwrap(replacement).Ref is not (string or BytesObject or ByteArrayObject))
         {
             return replacement.Ref is HeapObject and not (ListObject or DictObject or TupleObject)
                 ? call.Defer("re_substitute", pattern, replacement, source, count, isCounted)
-                : throw ProgramErrors.Type($"decoding to str: need a bytes-like object, {Classes.Of(replacement).FullName} found");
+                : throw ProgramErrors.Type(
+                    $"decoding to str: need a bytes-like object, {Classes.Of(replacement).FullName} found"
+                );
         }
         RegexTaskKind kind = isCounted ? RegexTaskKind.ReplacedAndCounted : RegexTaskKind.Replaced;
         return new RegexTask(call.Meter, pattern, source, kind)
@@ -78,8 +90,9 @@ internal static class RegexModule
     private static Value Split(ref NativeCall call)
     {
         PatternObject pattern = PatternObject.Of(ref call, 0, call.Integer(3));
-        return new RegexTask(call.Meter, pattern, call[1], RegexTaskKind.Between) { Limit = call.Integer(2) }
-            .Run(ref call);
+        return new RegexTask(call.Meter, pattern, call[1], RegexTaskKind.Between) { Limit = call.Integer(2) }.Run(
+            ref call
+        );
     }
 
     private static Value Substitute(ref NativeCall call)
@@ -104,14 +117,17 @@ internal static class RegexModule
         {
             string given => given,
             BytesObject or ByteArrayObject => call.Meter.ScratchLatin1(PlainData.Bytes(source)),
-            _ => throw new ProgramError(ErrorKind.TypeError,
-                $"decoding to str: need a bytes-like object, {Classes.Of(call[0]).FullName} found"),
+            _ => throw new ProgramError(
+                ErrorKind.TypeError,
+                $"decoding to str: need a bytes-like object, {Classes.Of(call[0]).FullName} found"
+            ),
         };
         call.Meter.Loop(text.Length);
         var result = new Formatting.TextBuffer(call.Meter);
         foreach (char character in text)
         {
-            if (Special.Contains(character)) result.Append('\\');
+            if (Special.Contains(character))
+                result.Append('\\');
             result.Append(character);
         }
         return source.Ref is string ? result.Finish() : result.FinishAsBytes();

@@ -25,8 +25,7 @@ internal abstract record RegexNode(long MinLength, long MaxLength)
     public static long Add(long left, long right) => Math.Min(left + right, NoLimit);
 
     /// <remarks>Both are at most <see cref="NoLimit"/>, so that the product fits.</remarks>
-    public static long Multiply(long length, long times) =>
-        Math.Min(length * times, NoLimit);
+    public static long Multiply(long length, long times) => Math.Min(length * times, NoLimit);
 
     internal sealed record Character(int Code) : RegexNode(1, 1);
 
@@ -39,8 +38,10 @@ internal abstract record RegexNode(long MinLength, long MaxLength)
 
     [ChargedByCaller("The weight of the pattern; see PatternObject.Compile.")]
     internal sealed record Sequence(RegexNode[] Parts)
-        : RegexNode(Parts.Aggregate(0L, (sum, part) => Add(sum, part.MinLength)),
-            Parts.Aggregate(0L, (sum, part) => Add(sum, part.MaxLength)));
+        : RegexNode(
+            Parts.Aggregate(0L, (sum, part) => Add(sum, part.MinLength)),
+            Parts.Aggregate(0L, (sum, part) => Add(sum, part.MaxLength))
+        );
 
     [ChargedByCaller("The weight of the pattern; see PatternObject.Compile.")]
     internal sealed record Alternatives(RegexNode[] Choices)

@@ -19,7 +19,8 @@ internal sealed partial class RegexParser
                 return new RegexNode.Place(IsAsciiOnly(flags) ? RegexOperation.AsciiBoundary : RegexOperation.Boundary);
             case 'B':
                 return new RegexNode.Place(
-                    IsAsciiOnly(flags) ? RegexOperation.NotAsciiBoundary : RegexOperation.NotBoundary);
+                    IsAsciiOnly(flags) ? RegexOperation.NotAsciiBoundary : RegexOperation.NotBoundary
+                );
             case >= '1' and <= '9':
                 return ParseNumbered(code, start, flags);
         }
@@ -30,17 +31,19 @@ internal sealed partial class RegexParser
 
     private int TakeEscaped()
     {
-        if (Next == End) throw Error("bad escape (end of pattern)", 1);
+        if (Next == End)
+            throw Error("bad escape (end of pattern)", 1);
         return _codes[_position++];
     }
 
-    private static CharacterRange ClassOf(int code) => code switch
-    {
-        'd' or 'D' => new CharacterRange(0, 0, CharacterClass.Digit, code == 'D'),
-        's' or 'S' => new CharacterRange(0, 0, CharacterClass.Space, code == 'S'),
-        'w' or 'W' => new CharacterRange(0, 0, CharacterClass.Word, code == 'W'),
-        _ => default,
-    };
+    private static CharacterRange ClassOf(int code) =>
+        code switch
+        {
+            'd' or 'D' => new CharacterRange(0, 0, CharacterClass.Digit, code == 'D'),
+            's' or 'S' => new CharacterRange(0, 0, CharacterClass.Space, code == 'S'),
+            'w' or 'W' => new CharacterRange(0, 0, CharacterClass.Word, code == 'W'),
+            _ => default,
+        };
 
     /// <summary><c>\1</c> is a group, <c>\123</c> a character in octal digits.</summary>
     private RegexNode ParseNumbered(int code, int start, RegexFlags flags)
@@ -65,10 +68,14 @@ internal sealed partial class RegexParser
     private int ReadOctal(int start)
     {
         int value = 0;
-        for (int index = start + 1; index < _position; index++) value = value * 8 + _codes[index] - '0';
-        return value <= 0xFF ? value
+        for (int index = start + 1; index < _position; index++)
+            value = value * 8 + _codes[index] - '0';
+        return value <= 0xFF
+            ? value
             : throw Error(
-                $"octal escape value {Written(start, _position)} outside of range 0-0o377", _position - start);
+                $"octal escape value {Written(start, _position)} outside of range 0-0o377",
+                _position - start
+            );
     }
 
     /// <summary>The character that an escape stands for.</summary>
@@ -99,7 +106,8 @@ internal sealed partial class RegexParser
             case 'N' when _isString:
                 return ReadNamedCharacter(start);
             case '0' or (>= '1' and <= '7') when inSet || code == '0':
-                for (int more = 0; more < 2 && Next is >= '0' and <= '7'; more++) _position++;
+                for (int more = 0; more < 2 && Next is >= '0' and <= '7'; more++)
+                    _position++;
                 return ReadOctal(start);
         }
         return code is >= 'a' and <= 'z' or >= 'A' and <= 'Z' or >= '0' and <= '9'
@@ -112,7 +120,8 @@ internal sealed partial class RegexParser
         while (_position - start - 2 < digits && Next is >= 0 and < 128 && char.IsAsciiHexDigit((char)Next))
             _position++;
         string text = Written(start + 2, _position);
-        if (text.Length < digits) throw Error("incomplete escape " + Written(start, _position), _position - start);
+        if (text.Length < digits)
+            throw Error("incomplete escape " + Written(start, _position), _position - start);
         long value = long.Parse(text, NumberStyles.HexNumber, CultureInfo.InvariantCulture);
         return value <= 0x10FFFF
             ? (int)value
@@ -121,9 +130,11 @@ internal sealed partial class RegexParser
 
     private int ReadNamedCharacter(int start)
     {
-        if (!Accept('{')) throw Error("missing {");
+        if (!Accept('{'))
+            throw Error("missing {");
         string name = ReadUntil('}', "character name");
-        return Unicode.CharacterNames.Find(name) is >= 0 and var code ? code
+        return Unicode.CharacterNames.Find(name) is >= 0 and var code
+            ? code
             : throw Error($"undefined character name {Literals.Of(name)}", _position - start);
     }
 
@@ -155,8 +166,10 @@ internal sealed partial class RegexParser
         if (ranges is [{ Class: CharacterClass.None } only] && only.Low == only.High)
         {
             RegexNode literal = Literal(only.Low, flags);
-            if (!isNegated) return literal;
-            if (literal is RegexNode.Character) return new RegexNode.AnyBut(only.Low);
+            if (!isNegated)
+                return literal;
+            if (literal is RegexNode.Character)
+                return new RegexNode.AnyBut(only.Low);
         }
         return new RegexNode.OneOf(new CharacterSet([.. ranges], isNegated, IgnoresCase(flags), IsAsciiOnly(flags)));
     }
@@ -168,12 +181,15 @@ internal sealed partial class RegexParser
 
     private CharacterRange ParseSetItem(int start)
     {
-        if (Next == End) throw Error("unterminated character set", _position - start);
+        if (Next == End)
+            throw Error("unterminated character set", _position - start);
         int from = _position;
         int code = _codes[_position++];
-        if (code != '\\') return new CharacterRange(code, code);
+        if (code != '\\')
+            return new CharacterRange(code, code);
         code = TakeEscaped();
-        if (ClassOf(code) is { Class: not CharacterClass.None } range) return range;
+        if (ClassOf(code) is { Class: not CharacterClass.None } range)
+            return range;
         code = ParseCode(code, from, inSet: true);
         return new CharacterRange(code, code);
     }

@@ -11,7 +11,8 @@ internal sealed partial class RegexParser
     private RegexNode? ParseGroup(ref RegexFlags flags, bool mayBeGlobal)
     {
         int start = _position - 1;
-        if (!Accept('?')) return Capture("", start, flags);
+        if (!Accept('?'))
+            return Capture("", start, flags);
         int code = Take("unexpected end of pattern");
         switch (code)
         {
@@ -33,8 +34,10 @@ internal sealed partial class RegexParser
             default:
                 if (code != '-' && FlagOf(code) == RegexFlags.None)
                     throw Error("unknown extension ?" + Written(_position - 1, _position), 2);
-                if (ParseFlags(code, ref flags, out RegexFlags within)) return Plain(Close(within, start));
-                if (!mayBeGlobal) throw Error("global flags not at the start of the expression", _position - start);
+                if (ParseFlags(code, ref flags, out RegexFlags within))
+                    return Plain(Close(within, start));
+                if (!mayBeGlobal)
+                    throw Error("global flags not at the start of the expression", _position - start);
                 return null;
         }
     }
@@ -44,12 +47,14 @@ internal sealed partial class RegexParser
         body is RegexNode.Repeat or RegexNode.Place ? new RegexNode.Sequence([body]) : body;
 
     private static RegexNode Look(RegexNode body, bool isBehind, bool isNegative) =>
-        isNegative && body is RegexNode.Sequence { Parts: [] } ? new RegexNode.Never()
+        isNegative && body is RegexNode.Sequence { Parts: [] }
+            ? new RegexNode.Never()
             : new RegexNode.Look(body, isBehind, isNegative);
 
     private int Take(string message)
     {
-        if (Next == End) throw Error(message);
+        if (Next == End)
+            throw Error(message);
         return _codes[_position++];
     }
 
@@ -67,7 +72,8 @@ internal sealed partial class RegexParser
         {
             throw Error(
                 $"redefinition of group name {Literals.Of(name)} as group {number}; was group {_names[name]}",
-                name.Length + 1);
+                name.Length + 1
+            );
         }
         _groups.Add(null);
         RegexNode body = Close(flags, start);
@@ -77,7 +83,8 @@ internal sealed partial class RegexParser
 
     private RegexNode ParseNamed(int start, RegexFlags flags)
     {
-        if (Accept('<')) return Capture(ReadName('>'), start, flags);
+        if (Accept('<'))
+            return Capture(ReadName('>'), start, flags);
         if (!Accept('='))
         {
             Take("unexpected end of pattern");
@@ -94,16 +101,24 @@ internal sealed partial class RegexParser
     /// <param name="back">How far before the current position to report an error.</param>
     private RegexNode Reference(int number, RegexFlags flags, int back)
     {
-        if (_groups[number] is not { } group) throw Error("cannot refer to an open group", back);
+        if (_groups[number] is not { } group)
+            throw Error("cannot refer to an open group", back);
         CheckLookbehind(number);
         return new RegexNode.GroupReference(
-            number, IgnoresCase(flags), IsAsciiOnly(flags), group.MinLength, group.MaxLength);
+            number,
+            IgnoresCase(flags),
+            IsAsciiOnly(flags),
+            group.MinLength,
+            group.MaxLength
+        );
     }
 
     private void CheckLookbehind(int number)
     {
-        if (_groupsBeforeLookbehind < 0) return;
-        if (number >= _groups.Count || _groups[number] is null) throw Error("cannot refer to an open group");
+        if (_groupsBeforeLookbehind < 0)
+            return;
+        if (number >= _groups.Count || _groups[number] is null)
+            throw Error("cannot refer to an open group");
         if (number >= _groupsBeforeLookbehind)
             throw Error("cannot refer to group defined in the same lookbehind subpattern");
     }
@@ -111,7 +126,8 @@ internal sealed partial class RegexParser
     private string ReadName(char terminator)
     {
         string name = ReadUntil(terminator, "group name");
-        if (!IsIdentifier(name)) throw Error($"bad character in group name {Literals.Of(name)}", name.Length + 1);
+        if (!IsIdentifier(name))
+            throw Error($"bad character in group name {Literals.Of(name)}", name.Length + 1);
         return name;
     }
 
@@ -126,16 +142,22 @@ internal sealed partial class RegexParser
                     : Error($"missing {terminator}, unterminated name", _position - start);
             _position++;
         }
-        if (start == _position++) throw Error("missing " + what, 1);
+        if (start == _position++)
+            throw Error("missing " + what, 1);
         return Written(start, _position - 1);
     }
 
     private bool IsIdentifier(string name)
     {
-        if (char.IsAsciiDigit(name[0])) return false;
+        if (char.IsAsciiDigit(name[0]))
+            return false;
         foreach (int code in CodePointText.ToCodes(name))
-            if (!Characters.IsWord(code, asciiOnly: !_isString) && UnicodeVersion.CategoryOf(code)
-                is not (UnicodeCategory.NonSpacingMark or UnicodeCategory.SpacingCombiningMark)) return false;
+            if (
+                !Characters.IsWord(code, asciiOnly: !_isString)
+                && UnicodeVersion.CategoryOf(code)
+                    is not (UnicodeCategory.NonSpacingMark or UnicodeCategory.SpacingCombiningMark)
+            )
+                return false;
         return true;
     }
 
@@ -143,7 +165,8 @@ internal sealed partial class RegexParser
     {
         while (Next != ')')
         {
-            if (Next == End) throw Error("missing ), unterminated comment", _position - start);
+            if (Next == End)
+                throw Error("missing ), unterminated comment", _position - start);
             _position++;
         }
         _position++;
@@ -152,11 +175,14 @@ internal sealed partial class RegexParser
     private RegexNode ParseLookbehind(int start, RegexFlags flags)
     {
         int code = Take("unexpected end of pattern");
-        if (code is not ('=' or '!')) throw Error("unknown extension ?<" + Written(_position - 1, _position), 3);
+        if (code is not ('=' or '!'))
+            throw Error("unknown extension ?<" + Written(_position - 1, _position), 3);
         bool isOutermost = _groupsBeforeLookbehind < 0;
-        if (isOutermost) _groupsBeforeLookbehind = _groups.Count;
+        if (isOutermost)
+            _groupsBeforeLookbehind = _groups.Count;
         RegexNode body = Close(flags, start);
-        if (isOutermost) _groupsBeforeLookbehind = -1;
+        if (isOutermost)
+            _groupsBeforeLookbehind = -1;
         if (body.MinLength != body.MaxLength)
             throw RegexError.At("look-behind requires fixed-width pattern", _pattern, _codes, -1);
         return Look(body, isBehind: true, isNegative: code == '!');
@@ -167,14 +193,17 @@ internal sealed partial class RegexParser
         string name = ReadUntil(')', "group name");
         if (!name.All(char.IsAsciiDigit))
         {
-            if (!IsIdentifier(name)) throw Error($"bad character in group name {Literals.Of(name)}", name.Length + 1);
-            if (!_names.ContainsKey(name)) throw Error($"unknown group name {Literals.Of(name)}", name.Length + 1);
+            if (!IsIdentifier(name))
+                throw Error($"bad character in group name {Literals.Of(name)}", name.Length + 1);
+            if (!_names.ContainsKey(name))
+                throw Error($"unknown group name {Literals.Of(name)}", name.Length + 1);
         }
         if (!_names.TryGetValue(name, out int number))
         {
             if (!int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out number))
                 throw Error("invalid group reference " + name, name.Length + 1);
-            if (number == 0) throw Error("bad group number", name.Length + 1);
+            if (number == 0)
+                throw Error("bad group number", name.Length + 1);
             _laterGroups.Add((number, _position - name.Length - 1));
         }
         CheckLookbehind(number);
@@ -183,22 +212,25 @@ internal sealed partial class RegexParser
         RegexNode yes = ParseSequence(ref flags, isFirst: false);
         RegexNode no = Accept('|') ? ParseSequence(ref flags, isFirst: false) : new RegexNode.Sequence([]);
         _depth--;
-        if (Next == '|') throw Error("conditional backref with more than two branches");
-        if (!Accept(')')) throw Error("missing ), unterminated subpattern", _position - start);
+        if (Next == '|')
+            throw Error("conditional backref with more than two branches");
+        if (!Accept(')'))
+            throw Error("missing ), unterminated subpattern", _position - start);
         return new RegexNode.Conditional(number, yes, no);
     }
 
-    private static RegexFlags FlagOf(int code) => code switch
-    {
-        'i' => RegexFlags.IgnoreCase,
-        'L' => RegexFlags.Locale,
-        'm' => RegexFlags.Multiline,
-        's' => RegexFlags.DotAll,
-        'x' => RegexFlags.Verbose,
-        'a' => RegexFlags.Ascii,
-        'u' => RegexFlags.Unicode,
-        _ => RegexFlags.None,
-    };
+    private static RegexFlags FlagOf(int code) =>
+        code switch
+        {
+            'i' => RegexFlags.IgnoreCase,
+            'L' => RegexFlags.Locale,
+            'm' => RegexFlags.Multiline,
+            's' => RegexFlags.DotAll,
+            'x' => RegexFlags.Verbose,
+            'a' => RegexFlags.Ascii,
+            'u' => RegexFlags.Unicode,
+            _ => RegexFlags.None,
+        };
 
     /// <summary>
     /// Reads <c>(?im)</c>, which holds for the whole pattern, or <c>(?i-m:</c>, for which it returns true.
@@ -209,7 +241,8 @@ internal sealed partial class RegexParser
         while (code is not ('-' or ':' or ')'))
         {
             RegexFlags flag = FlagOf(code);
-            if (flag == RegexFlags.None) throw Unknown(code, "missing -, : or )");
+            if (flag == RegexFlags.None)
+                throw Unknown(code, "missing -, : or )");
             if (_isString && flag == RegexFlags.Locale)
                 throw Error("bad inline flags: cannot use 'L' flag with a str pattern");
             if (!_isString && flag == RegexFlags.Unicode)
@@ -226,7 +259,8 @@ internal sealed partial class RegexParser
             return false;
         }
         RegexFlags removed = code == '-' ? ParseRemovedFlags() : RegexFlags.None;
-        if ((added & removed) != 0) throw Error("bad inline flags: flag turned on and off", 1);
+        if ((added & removed) != 0)
+            throw Error("bad inline flags: flag turned on and off", 1);
         within = ((added & TypeFlags) != 0 ? flags & ~TypeFlags : flags) & ~removed | added;
         return true;
     }
@@ -235,12 +269,15 @@ internal sealed partial class RegexParser
     {
         RegexFlags removed = RegexFlags.None;
         int code = Take("missing flag");
-        if (FlagOf(code) == RegexFlags.None) throw Unknown(code, "missing flag");
+        if (FlagOf(code) == RegexFlags.None)
+            throw Unknown(code, "missing flag");
         while (code != ':')
         {
             RegexFlags flag = FlagOf(code);
-            if (flag == RegexFlags.None) throw Unknown(code, "missing :");
-            if ((flag & TypeFlags) != 0) throw Error("bad inline flags: cannot turn off flags 'a', 'u' and 'L'");
+            if (flag == RegexFlags.None)
+                throw Unknown(code, "missing :");
+            if ((flag & TypeFlags) != 0)
+                throw Error("bad inline flags: cannot turn off flags 'a', 'u' and 'L'");
             removed |= flag;
             code = Take("missing :");
         }

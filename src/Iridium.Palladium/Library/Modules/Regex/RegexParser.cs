@@ -20,10 +20,14 @@ internal sealed partial class RegexParser
     private readonly Dictionary<string, int> _names = [];
     private readonly List<RegexNode?> _groups = [null];
 
-    /// <summary>References that can be checked only at the end. In a dictionary, a pattern could make their numbers collide.</summary>
+    /// <summary>
+    /// References that can be checked only at the end. In a dictionary, a pattern could make their numbers collide.
+    /// </summary>
     private readonly List<(int Group, int Position)> _laterGroups = [];
 
-    /// <summary>A set takes hundreds of bytes, so those that one or two characters of a pattern stand for are shared.</summary>
+    /// <summary>
+    /// A set takes hundreds of bytes, so those that one or two characters of a pattern stand for are shared.
+    /// </summary>
     private readonly Dictionary<(CharacterRange Range, bool IgnoresCase, bool AsciiOnly), RegexNode> _simpleSets = [];
 
     private RegexFlags _flags;
@@ -49,14 +53,19 @@ internal sealed partial class RegexParser
     {
         var parser = new RegexParser(pattern, codes, flags);
         RegexNode root = parser.ParseAlternatives(flags, isFirst: true);
-        if (parser.Next != End) throw parser.Error("unbalanced parenthesis");
+        if (parser.Next != End)
+            throw parser.Error("unbalanced parenthesis");
         foreach ((int group, int position) in parser._laterGroups)
         {
             if (group >= parser._groups.Count)
                 throw RegexError.At($"invalid group reference {group}", pattern, codes, position);
         }
         return new ParsedPattern(
-            root, parser._groups.Count - 1, parser._names, CheckTypes(parser._flags, parser._isString));
+            root,
+            parser._groups.Count - 1,
+            parser._names,
+            CheckTypes(parser._flags, parser._isString)
+        );
     }
 
     /// <summary>The next character, or <see cref="End"/>.</summary>
@@ -68,7 +77,8 @@ internal sealed partial class RegexParser
         {
             if (flags.HasFlag(RegexFlags.Locale))
                 throw new ProgramError(ErrorKind.ValueError, "cannot use LOCALE flag with a str pattern");
-            if (!flags.HasFlag(RegexFlags.Ascii)) return flags | RegexFlags.Unicode;
+            if (!flags.HasFlag(RegexFlags.Ascii))
+                return flags | RegexFlags.Unicode;
             if (flags.HasFlag(RegexFlags.Unicode))
                 throw new ProgramError(ErrorKind.ValueError, "ASCII and UNICODE flags are incompatible");
         }
@@ -79,7 +89,8 @@ internal sealed partial class RegexParser
 
     private bool Accept(char wanted)
     {
-        if (Next != wanted) return false;
+        if (Next != wanted)
+            return false;
         _position++;
         return true;
     }
@@ -89,7 +100,9 @@ internal sealed partial class RegexParser
 
     /// <summary>A piece of the pattern, as it is written.</summary>
     private string Written(int from, int to) =>
-        CodePointText.ToText(_codes.AsSpan(Math.Min(from, _codes.Length)..Math.Clamp(to, Math.Min(from, _codes.Length), _codes.Length)));
+        CodePointText.ToText(
+            _codes.AsSpan(Math.Min(from, _codes.Length)..Math.Clamp(to, Math.Min(from, _codes.Length), _codes.Length))
+        );
 
     private bool IgnoresCase(RegexFlags flags) => flags.HasFlag(RegexFlags.IgnoreCase);
 
@@ -103,8 +116,7 @@ internal sealed partial class RegexParser
         do
         {
             choices.Add(ParseSequence(ref flags, isFirst && choices.Count == 0));
-        }
-        while (Accept('|'));
+        } while (Accept('|'));
         _depth--;
         return choices.Count == 1 ? choices[0] : new RegexNode.Alternatives([.. choices]);
     }
@@ -117,7 +129,8 @@ internal sealed partial class RegexParser
         {
             int start = _position;
             int code = _codes[_position++];
-            if (flags.HasFlag(RegexFlags.Verbose) && SkipsBlank(code)) continue;
+            if (flags.HasFlag(RegexFlags.Verbose) && SkipsBlank(code))
+                continue;
             switch (code)
             {
                 case '\\':
@@ -133,15 +146,22 @@ internal sealed partial class RegexParser
                     parts.Add(new RegexNode.AnyCharacter(flags.HasFlag(RegexFlags.DotAll)));
                     break;
                 case '^':
-                    parts.Add(new RegexNode.Place(
-                        flags.HasFlag(RegexFlags.Multiline) ? RegexOperation.LineStart : RegexOperation.TextStart));
+                    parts.Add(
+                        new RegexNode.Place(
+                            flags.HasFlag(RegexFlags.Multiline) ? RegexOperation.LineStart : RegexOperation.TextStart
+                        )
+                    );
                     break;
                 case '$':
-                    parts.Add(new RegexNode.Place(
-                        flags.HasFlag(RegexFlags.Multiline) ? RegexOperation.LineEnd : RegexOperation.LastLineEnd));
+                    parts.Add(
+                        new RegexNode.Place(
+                            flags.HasFlag(RegexFlags.Multiline) ? RegexOperation.LineEnd : RegexOperation.LastLineEnd
+                        )
+                    );
                     break;
                 case '(':
-                    if (ParseGroup(ref flags, isFirst && parts.Count == 0) is { } group) parts.Add(group);
+                    if (ParseGroup(ref flags, isFirst && parts.Count == 0) is { } group)
+                        parts.Add(group);
                     break;
                 default:
                     parts.Add(Literal(code, flags));
@@ -153,12 +173,15 @@ internal sealed partial class RegexParser
 
     private bool SkipsBlank(int code)
     {
-        if (code is ' ' or >= '\t' and <= '\r') return true;
-        if (code != '#') return false;
+        if (code is ' ' or >= '\t' and <= '\r')
+            return true;
+        if (code != '#')
+            return false;
         while (Next is not (End or '\n'))
         {
             // A backslash takes the next character with it, even here.
-            if (Next == '\\' && _position + 1 < _codes.Length) _position++;
+            if (Next == '\\' && _position + 1 < _codes.Length)
+                _position++;
             _position++;
         }
         return true;
@@ -173,14 +196,19 @@ internal sealed partial class RegexParser
     {
         var key = (range, ignoresCase, IsAsciiOnly(flags));
         if (!_simpleSets.TryGetValue(key, out RegexNode? node))
-            _simpleSets[key] = node = new RegexNode.OneOf(new CharacterSet([range], false, ignoresCase, IsAsciiOnly(flags)));
+            _simpleSets[key] = node = new RegexNode.OneOf(
+                new CharacterSet([range], false, ignoresCase, IsAsciiOnly(flags))
+            );
         return node;
     }
 
     private bool HasCases(int code, RegexFlags flags) =>
-        code < 128 || IsAsciiOnly(flags) ? (code | 0x20) is >= 'a' and <= 'z'
-            : Characters.ToLower(code) != code || Characters.ToUpper(code) != code || Characters.Fold(code) != code
-            || code is 0xDF or 0x390 or 0x3B0 or 0xFB06;
+        code < 128 || IsAsciiOnly(flags)
+            ? (code | 0x20) is >= 'a' and <= 'z'
+            : Characters.ToLower(code) != code
+                || Characters.ToUpper(code) != code
+                || Characters.Fold(code) != code
+                || code is 0xDF or 0x390 or 0x3B0 or 0xFB06;
 
     private void ParseRepeat(List<RegexNode> parts, int code, int start, RegexFlags flags)
     {
@@ -194,9 +222,14 @@ internal sealed partial class RegexParser
         }
         RegexNode? item = parts.Count > 0 ? parts[^1] : null;
         int back = _position - start;
-        if (item is null or RegexNode.Place) throw Error("nothing to repeat", back);
-        if (item is RegexNode.Repeat) throw Error("multiple repeat", back);
-        RepeatKind kind = Accept('?') ? RepeatKind.Lazy : Accept('+') ? RepeatKind.Possessive : RepeatKind.Greedy;
+        if (item is null or RegexNode.Place)
+            throw Error("nothing to repeat", back);
+        if (item is RegexNode.Repeat)
+            throw Error("multiple repeat", back);
+        RepeatKind kind =
+            Accept('?') ? RepeatKind.Lazy
+            : Accept('+') ? RepeatKind.Possessive
+            : RepeatKind.Greedy;
         parts[^1] = new RegexNode.Repeat(item, minimum, maximum, kind);
     }
 
@@ -205,26 +238,32 @@ internal sealed partial class RegexParser
     /// </summary>
     private bool ParseBounds(ref int minimum, ref int maximum, int start)
     {
-        if (Next == '}') return false;
+        if (Next == '}')
+            return false;
         string low = ReadDigits();
         string high = Accept(',') ? ReadDigits() : low;
-        if (!Accept('}')) return false;
-        if (low.Length > 0) minimum = ReadCount(low);
-        if (high.Length > 0) maximum = ReadCount(high);
-        if (maximum < minimum) throw Error("min repeat greater than max repeat", _position - start - 1);
+        if (!Accept('}'))
+            return false;
+        if (low.Length > 0)
+            minimum = ReadCount(low);
+        if (high.Length > 0)
+            maximum = ReadCount(high);
+        if (maximum < minimum)
+            throw Error("min repeat greater than max repeat", _position - start - 1);
         return true;
     }
 
     private string ReadDigits()
     {
         int start = _position;
-        while (Next is >= '0' and <= '9') _position++;
+        while (Next is >= '0' and <= '9')
+            _position++;
         return Written(start, _position);
     }
 
     private static int ReadCount(string digits) =>
         int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out int number)
-            && number < RegexNode.NoLimit
+        && number < RegexNode.NoLimit
             ? number
             : throw new ProgramError(ErrorKind.OverflowError, "the repetition number is too large");
 }

@@ -48,8 +48,8 @@ internal sealed class RegexProgram
     public ReadOnlySpan<T> Prefix<T>()
         where T : unmanaged =>
         typeof(T) == typeof(char) ? MemoryMarshal.Cast<char, T>(_prefixCharacters)
-            : typeof(T) == typeof(byte) ? MemoryMarshal.Cast<byte, T>(_prefixBytes)
-            : MemoryMarshal.Cast<int, T>(Start.Prefix);
+        : typeof(T) == typeof(byte) ? MemoryMarshal.Cast<byte, T>(_prefixBytes)
+        : MemoryMarshal.Cast<int, T>(Start.Prefix);
 }
 
 /// <summary>What is known about the start of every match, so that a search can skip positions.</summary>

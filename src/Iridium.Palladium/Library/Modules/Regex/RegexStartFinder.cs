@@ -42,7 +42,8 @@ internal static class RegexStartFinder
     /// <returns>False if the match can be empty or there are too many possibilities.</returns>
     private static bool AddFirst(RegexNode node, List<RegexNode> first, int depth)
     {
-        if (depth > 20 || first.Count > 20) return false;
+        if (depth > 20 || first.Count > 20)
+            return false;
         switch (node)
         {
             case RegexNode.Character or RegexNode.OneOf:
@@ -59,8 +60,10 @@ internal static class RegexStartFinder
             case RegexNode.Sequence sequence:
                 foreach (RegexNode part in sequence.Parts)
                 {
-                    if (part is RegexNode.Place) continue;
-                    if (AddFirst(part, first, depth + 1)) return true;
+                    if (part is RegexNode.Place)
+                        continue;
+                    if (AddFirst(part, first, depth + 1))
+                        return true;
                     // After an optional character, the next part can be first. Nothing is known about other nodes.
                     if (part is not RegexNode.Repeat { Minimum: 0, Body: RegexNode.Character or RegexNode.OneOf })
                         return false;
@@ -71,12 +74,13 @@ internal static class RegexStartFinder
         }
     }
 
-    private static bool IsAnchored(RegexNode node) => node switch
-    {
-        RegexNode.Place place => place.Operation == RegexOperation.TextStart,
-        RegexNode.Group group => IsAnchored(group.Body),
-        RegexNode.Sequence { Parts.Length: > 0 } sequence => IsAnchored(sequence.Parts[0]),
-        RegexNode.Alternatives alternatives => Array.TrueForAll(alternatives.Choices, IsAnchored),
-        _ => false,
-    };
+    private static bool IsAnchored(RegexNode node) =>
+        node switch
+        {
+            RegexNode.Place place => place.Operation == RegexOperation.TextStart,
+            RegexNode.Group group => IsAnchored(group.Body),
+            RegexNode.Sequence { Parts.Length: > 0 } sequence => IsAnchored(sequence.Parts[0]),
+            RegexNode.Alternatives alternatives => Array.TrueForAll(alternatives.Choices, IsAnchored),
+            _ => false,
+        };
 }

@@ -18,25 +18,39 @@ internal sealed class RegexSubject
     private ReadOnlySpan<byte> Bytes => BytesLike.Read(_source);
 
     /// <exception cref="ProgramError">It is neither a string nor bytes: a TypeError.</exception>
-    public static RegexSubject Of(Value source) => PlainData.Unwrap(source).Ref switch
-    {
-        string text => new RegexSubject(source, text),
-        BytesObject or ByteArrayObject or MemoryView or ArrayObject => new RegexSubject(source, null),
-        _ => throw ProgramErrors.Type($"expected string or bytes-like object, got '{Classes.Of(source).FullName}'"),
-    };
+    public static RegexSubject Of(Value source) =>
+        PlainData.Unwrap(source).Ref switch
+        {
+            string text => new RegexSubject(source, text),
+            BytesObject or ByteArrayObject or MemoryView or ArrayObject => new RegexSubject(source, null),
+            _ => throw ProgramErrors.Type($"expected string or bytes-like object, got '{Classes.Of(source).FullName}'"),
+        };
 
     public int Length(Meter meter) => _text is null ? Bytes.Length : meter.CodePoints.Length(_text);
 
-    /// <summary>The code points that <see cref="Search"/> needs, or null if it can work on the subject itself.</summary>
+    /// <summary>
+    /// The code points that <see cref="Search"/> needs, or null if it can work on the subject itself.
+    /// </summary>
     public int[]? Decode(ValueMachine machine) =>
         _text is null || machine.Meter.CodePoints.IsSimple(_text) ? null : DecodedSubject.CodesOf(machine, _text);
 
     [Bounded("The budget of steps suspends it, and callers charge for those that it took.")]
-    public MatchOutcome Search(RegexProgram program, MatchState state, MatchKind kind, int[]? codes, int end, Meter meter, ref long steps)
+    public MatchOutcome Search(
+        RegexProgram program,
+        MatchState state,
+        MatchKind kind,
+        int[]? codes,
+        int end,
+        Meter meter,
+        ref long steps
+    )
     {
-        if (codes is not null) return RegexMatcher.Search<int>(program, codes.AsSpan(0, end), state, kind, meter, ref steps);
-        if (_text is not null) return RegexMatcher.Search<char>(program, _text.AsSpan(0, end), state, kind, meter, ref steps);
-        if (end > Bytes.Length) throw new ProgramError(ErrorKind.BufferError, "Existing exports of data: object cannot be re-sized");
+        if (codes is not null)
+            return RegexMatcher.Search<int>(program, codes.AsSpan(0, end), state, kind, meter, ref steps);
+        if (_text is not null)
+            return RegexMatcher.Search<char>(program, _text.AsSpan(0, end), state, kind, meter, ref steps);
+        if (end > Bytes.Length)
+            throw new ProgramError(ErrorKind.BufferError, "Existing exports of data: object cannot be re-sized");
         return RegexMatcher.Search<byte>(program, Bytes[..end], state, kind, meter, ref steps);
     }
 
@@ -54,7 +68,8 @@ internal sealed class RegexSubject
     /// <summary>Appends a part; a byte becomes the character of that number.</summary>
     public void AppendTo(ref TextBuffer result, int start, int end)
     {
-        if (_text is not null) result.Append(TextBetween(result.Meter, start, end));
+        if (_text is not null)
+            result.Append(TextBetween(result.Meter, start, end));
         else
         {
             ReadOnlySpan<byte> bytes = BytesBetween(start, end);
@@ -68,9 +83,12 @@ internal sealed class RegexSubject
 
     private ReadOnlySpan<char> TextBetween(Meter meter, int start, int end)
     {
-        if (end <= start) return [];
+        if (end <= start)
+            return [];
         CodePoints points = meter.CodePoints;
-        return points.IsSimple(_text!) ? _text.AsSpan(start..end) : _text.AsSpan(points.OffsetOf(_text!, start)..points.OffsetOf(_text!, end));
+        return points.IsSimple(_text!)
+            ? _text.AsSpan(start..end)
+            : _text.AsSpan(points.OffsetOf(_text!, start)..points.OffsetOf(_text!, end));
     }
 
     private ReadOnlySpan<byte> BytesBetween(int start, int end) =>

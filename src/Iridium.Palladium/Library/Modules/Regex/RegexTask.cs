@@ -53,9 +53,7 @@ internal sealed class RegexTask : NativeIterator
     private int _copied;
 
     private RegexTask()
-        : base(Type)
-    {
-    }
+        : base(Type) { }
 
     /// <param name="meter">The meter to charge.</param>
     /// <param name="pattern">The pattern.</param>
@@ -63,7 +61,12 @@ internal sealed class RegexTask : NativeIterator
     /// <param name="kind">The result to produce.</param>
     /// <param name="matchKind">How matches are anchored.</param>
     public RegexTask(
-        Meter meter, PatternObject pattern, Value source, RegexTaskKind kind, MatchKind matchKind = MatchKind.Anywhere)
+        Meter meter,
+        PatternObject pattern,
+        Value source,
+        RegexTaskKind kind,
+        MatchKind matchKind = MatchKind.Anywhere
+    )
         : base(Type)
     {
         _pattern = pattern;
@@ -71,15 +74,19 @@ internal sealed class RegexTask : NativeIterator
         _subject = RegexSubject.Of(source);
         if (_subject.IsString != pattern.IsString)
         {
-            throw new ProgramError(ErrorKind.TypeError, pattern.IsString
-                ? "cannot use a string pattern on a bytes-like object"
-                : "cannot use a bytes pattern on a string-like object");
+            throw new ProgramError(
+                ErrorKind.TypeError,
+                pattern.IsString
+                    ? "cannot use a string pattern on a bytes-like object"
+                    : "cannot use a bytes pattern on a string-like object"
+            );
         }
         _kind = (int)kind;
         _matchKind = (int)matchKind;
         _to = _subject.Length(meter);
         // The registers are allocated on the first step, where an iterator pays for them.
-        if (kind != RegexTaskKind.Each) meter.Take(4L * pattern.Program.Registers);
+        if (kind != RegexTaskKind.Each)
+            meter.Take(4L * pattern.Program.Registers);
     }
 
     public static ClassObject Type { get; } =
@@ -91,10 +98,16 @@ internal sealed class RegexTask : NativeIterator
     public override long Bytes => 200 + _text.Bytes + (_state?.Bytes ?? 0) + 16L * (_template?.Length ?? 0);
 
     /// <summary>The maximum number of matches to process, or 0 for all.</summary>
-    public long Limit { init => _limit = value; }
+    public long Limit
+    {
+        init => _limit = value;
+    }
 
     /// <summary>The replacement for each match. See <see cref="SubstitutionTemplate"/>.</summary>
-    public Value[] Template { init => _template = value; }
+    public Value[] Template
+    {
+        init => _template = value;
+    }
 
     /// <summary>Restricts the search to a range: <c>pattern.search(text, pos, endpos)</c>.</summary>
     public void Restrict(long from, long to)
@@ -116,8 +129,10 @@ internal sealed class RegexTask : NativeIterator
         long steps = StepsPerSlice;
         while (true)
         {
-            MatchOutcome outcome = _limit != 0 && _found >= _limit ? MatchOutcome.Failed
-                : _subject.Search(program, state, (MatchKind)_matchKind, codes, _to, meter, ref steps);
+            MatchOutcome outcome =
+                _limit != 0 && _found >= _limit
+                    ? MatchOutcome.Failed
+                    : _subject.Search(program, state, (MatchKind)_matchKind, codes, _to, meter, ref steps);
             if (outcome == MatchOutcome.Suspended)
             {
                 call.Work(StepsPerSlice - steps);
@@ -125,14 +140,18 @@ internal sealed class RegexTask : NativeIterator
                 return call.Call(Continue, this);
             }
             // A match can take no steps at all, so charge for each after the first few.
-            if (_found >= 16) steps -= 2 + program.Groups;
-            if (outcome == MatchOutcome.Matched) steps -= (_template?.Length ?? 0) / 2 * 2;
+            if (_found >= 16)
+                steps -= 2 + program.Groups;
+            if (outcome == MatchOutcome.Matched)
+                steps -= (_template?.Length ?? 0) / 2 * 2;
             Value result = outcome == MatchOutcome.Matched ? Take(meter, program, state) : Finish(meter);
             if (result.IsBound || outcome == MatchOutcome.Failed)
             {
                 call.Work(StepsPerSlice - steps);
-                if (_kind == (int)RegexTaskKind.Each) _state = state.Trim(meter);
-                else MatchState.Return(state);
+                if (_kind == (int)RegexTaskKind.Each)
+                    _state = state.Trim(meter);
+                else
+                    MatchState.Return(state);
                 return result;
             }
         }
@@ -151,11 +170,13 @@ internal sealed class RegexTask : NativeIterator
         fields.Visit(ref _limit);
         fields.Visit(ref _found);
         fields.Visit(ref _copied);
-        if (fields.CountsOnly) return;
+        if (fields.CountsOnly)
+            return;
         _text.VisitText(fields);
         byte[]? state = _state?.ToBytes();
         fields.Visit(ref state);
-        if (fields.IsReading) _state = state is null ? null : MatchState.FromBytes(state);
+        if (fields.IsReading)
+            _state = state is null ? null : MatchState.FromBytes(state);
     }
 
     private static Value Resume(ref NativeCall call)
@@ -169,8 +190,10 @@ internal sealed class RegexTask : NativeIterator
 
     private MatchState Begin(Meter meter, RegexProgram program)
     {
-        // An iterator keeps its registers and its stack. A charge in the constructor would be forgotten by a recount before the first step.
-        if (_kind == (int)RegexTaskKind.Each) meter.Take(4L * program.Registers + 1200);
+        // An iterator keeps its registers and its stack. A charge in the constructor would be forgotten by a recount
+        // before the first step.
+        if (_kind == (int)RegexTaskKind.Each)
+            meter.Take(4L * program.Registers + 1200);
         MatchState state = MatchState.Rent();
         state.Begin(program, _from);
         return state;
@@ -227,7 +250,8 @@ internal sealed class RegexTask : NativeIterator
                 return List(meter);
         }
         Value result;
-        if (_found == 0) result = _subject!.Slice(meter, 0, _subject.Length(meter));
+        if (_found == 0)
+            result = _subject!.Slice(meter, 0, _subject.Length(meter));
         else
         {
             _subject!.AppendTo(ref _text, _copied, _subject.Length(meter));
@@ -240,7 +264,8 @@ internal sealed class RegexTask : NativeIterator
 
     private Value MatchedStrings(Meter meter, RegexProgram program, ReadOnlySpan<int> marks)
     {
-        if (program.Groups <= 1) return Group(meter, marks, program.Groups, _subject!.Slice(meter, 0, 0));
+        if (program.Groups <= 1)
+            return Group(meter, marks, program.Groups, _subject!.Slice(meter, 0, 0));
         meter.Take(TupleObject.BytesFor(0));
         Value[] strings = meter.NewArray<Value>(program.Groups);
         for (int group = 1; group <= strings.Length; group++)
@@ -249,18 +274,22 @@ internal sealed class RegexTask : NativeIterator
     }
 
     private Value Group(Meter meter, ReadOnlySpan<int> marks, int group, Value otherwise) =>
-        marks[2 * group] < 0 || marks[2 * group + 1] < 0 ? otherwise
+        marks[2 * group] < 0 || marks[2 * group + 1] < 0
+            ? otherwise
             : _subject!.Slice(meter, marks[2 * group], marks[2 * group + 1]);
 
     private void Replace(Meter meter, ReadOnlySpan<int> marks)
     {
-        if (!_text.IsOpen) _text = new TextBuffer(meter);
+        if (!_text.IsOpen)
+            _text = new TextBuffer(meter);
         int before = _text.Length;
         _subject!.AppendTo(ref _text, _copied, marks[0]);
         foreach (Value part in _template!)
         {
-            if (part.Ref is string text) _text.Append(text);
-            else if (marks[2 * (int)part.Bits] >= 0) _subject.AppendTo(ref _text, marks[2 * (int)part.Bits], marks[2 * (int)part.Bits + 1]);
+            if (part.Ref is string text)
+                _text.Append(text);
+            else if (marks[2 * (int)part.Bits] >= 0)
+                _subject.AppendTo(ref _text, marks[2 * (int)part.Bits], marks[2 * (int)part.Bits + 1]);
         }
         meter.Work(1 + (_text.Length - before) / 64);
     }

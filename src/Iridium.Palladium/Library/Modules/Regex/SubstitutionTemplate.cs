@@ -31,21 +31,31 @@ internal sealed class SubstitutionTemplate
         Value plain = PlainData.Unwrap(source);
         string text = plain.Ref as string ?? meter.ScratchLatin1(PlainData.Bytes(plain));
         meter.WorkInBulk(text.Length / 32);
-        if (!text.Contains('\\')) return text.Length == 0 ? [] : [text];
+        if (!text.Contains('\\'))
+            return text.Length == 0 ? [] : [text];
         meter.WorkInBulk(text.Length);
-        return ParseSimple(meter, text, program.Groups) ?? new SubstitutionTemplate(meter, source, CodePointText.ToCodes(meter, text), program).Parse();
+        return ParseSimple(meter, text, program.Groups)
+            ?? new SubstitutionTemplate(meter, source, CodePointText.ToCodes(meter, text), program).Parse();
     }
 
-    /// <summary>A template is parsed for every call, and most have no escapes but <c>\1</c> to <c>\9</c>. Returns null for any other.</summary>
+    /// <summary>
+    /// A template is parsed for every call, and most have no escapes but <c>\1</c> to <c>\9</c>. Returns null for any
+    /// other.
+    /// </summary>
     [Bounded("The template has at most MaxLength characters.")]
     private static Value[]? ParseSimple(Meter meter, string text, int groups)
     {
         const int MaxLength = 64;
-        if (text.Length > MaxLength) return null;
+        if (text.Length > MaxLength)
+            return null;
         int count = 0;
         for (ReadOnlySpan<char> rest = text; !rest.IsEmpty; count++)
         {
-            if (rest[0] == '\\' && (rest is not [_, >= '1' and <= '9', ..] or [_, _, >= '0' and <= '9', ..] || rest[1] - '0' > groups)) return null;
+            if (
+                rest[0] == '\\'
+                && (rest is not [_, >= '1' and <= '9', ..] or [_, _, >= '0' and <= '9', ..] || rest[1] - '0' > groups)
+            )
+                return null;
             rest = rest[LengthOfPart(rest)..];
         }
         Value[] parts = meter.NewArray<Value>(count);
@@ -54,7 +64,10 @@ internal sealed class SubstitutionTemplate
             parts[index] = left[0] == '\\' ? (Value)(left[1] - '0') : meter.CopyString(left[..LengthOfPart(left)]);
         return parts;
 
-        static int LengthOfPart(ReadOnlySpan<char> rest) => rest[0] == '\\' ? 2 : rest.IndexOf('\\') is >= 0 and var end ? end : rest.Length;
+        static int LengthOfPart(ReadOnlySpan<char> rest) =>
+            rest[0] == '\\' ? 2
+            : rest.IndexOf('\\') is >= 0 and var end ? end
+            : rest.Length;
     }
 
     private int Next => _position < _codes.Length ? _codes[_position] : -1;
@@ -65,9 +78,12 @@ internal sealed class SubstitutionTemplate
         while (_position < _codes.Length)
         {
             int code = _codes[_position++];
-            if (code != '\\') _text.AppendCode(code);
-            else if (_position == _codes.Length) throw Error("bad escape (end of pattern)", 1);
-            else ParseEscape(_codes[_position++]);
+            if (code != '\\')
+                _text.AppendCode(code);
+            else if (_position == _codes.Length)
+                throw Error("bad escape (end of pattern)", 1);
+            else
+                ParseEscape(_codes[_position++]);
         }
         EndText();
         _text.Release();
@@ -90,8 +106,10 @@ internal sealed class SubstitutionTemplate
                 return;
         }
         int index = "abfnrtv\\".IndexOf((char)code);
-        if (code < 128 && index >= 0) _text.Append("\a\b\f\n\r\t\v\\"[index]);
-        else if (code is >= 'a' and <= 'z' or >= 'A' and <= 'Z') throw Error($"bad escape \\{(char)code}", 2);
+        if (code < 128 && index >= 0)
+            _text.Append("\a\b\f\n\r\t\v\\"[index]);
+        else if (code is >= 'a' and <= 'z' or >= 'A' and <= 'Z')
+            throw Error($"bad escape \\{(char)code}", 2);
         else
         {
             _text.Append('\\');
@@ -102,7 +120,8 @@ internal sealed class SubstitutionTemplate
     [ChargedByCaller("The length of the template.")]
     private void ParseNamed()
     {
-        if (Next != '<') throw Error("missing <", 0);
+        if (Next != '<')
+            throw Error("missing <", 0);
         int start = ++_position;
         while (Next != '>')
         {
@@ -112,15 +131,20 @@ internal sealed class SubstitutionTemplate
                     : Error("missing >, unterminated name", _position - start);
             _position++;
         }
-        if (start == _position++) throw Error("missing group name", 1);
+        if (start == _position++)
+            throw Error("missing group name", 1);
         string name = CodePointText.ToText(_codes.AsSpan(start, _position - 1 - start));
         if (name.All(char.IsAsciiDigit))
         {
-            if (!int.TryParse(name, CultureInfo.InvariantCulture, out int group)) group = int.MaxValue;
+            if (!int.TryParse(name, CultureInfo.InvariantCulture, out int group))
+                group = int.MaxValue;
             AddGroup(group, name.Length + 1);
             return;
         }
-        if (!CodePointText.ToCodes(name).All(code => Characters.IsWord(code, asciiOnly: false)) || char.IsAsciiDigit(name[0]))
+        if (
+            !CodePointText.ToCodes(name).All(code => Characters.IsWord(code, asciiOnly: false))
+            || char.IsAsciiDigit(name[0])
+        )
             throw Error($"bad character in group name {Literals.Of(name)}", name.Length + 1);
         if (!_program.Names.TryGetValue(name, out int number))
             throw new ProgramError(ErrorKind.IndexError, $"unknown group name {Literals.Of(name)}");
@@ -154,21 +178,24 @@ internal sealed class SubstitutionTemplate
     private int ReadOctal(int digits)
     {
         int value = 0;
-        for (; digits > 0 && Next is >= '0' and <= '7'; digits--) value = value * 8 + _codes[_position++] - '0';
+        for (; digits > 0 && Next is >= '0' and <= '7'; digits--)
+            value = value * 8 + _codes[_position++] - '0';
         return value;
     }
 
     [ChargedByCaller("The length of the template.")]
     private void AddGroup(int number, int back)
     {
-        if (number > _program.Groups) throw Error($"invalid group reference {number}", back);
+        if (number > _program.Groups)
+            throw Error($"invalid group reference {number}", back);
         EndText();
         _parts.Add(number);
     }
 
     private void EndText()
     {
-        if (_text.Length > 0) _parts.Add(_text.Meter.CopyString(_text.Written));
+        if (_text.Length > 0)
+            _parts.Add(_text.Meter.CopyString(_text.Written));
         _text.Truncate(0);
     }
 

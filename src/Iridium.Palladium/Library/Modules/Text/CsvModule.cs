@@ -4,32 +4,54 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Text;
 
 /// <summary>
-/// <c>_csv_rows</c>: reads and writes single rows of the usual dialects, which quote only where needed, double their quotes and have no
-/// escape character. Both functions return None for a row that the module <c>csv</c> must handle itself.
+/// <c>_csv_rows</c>: reads and writes single rows of the usual dialects, which quote only where needed, double their
+/// quotes and have no escape character. Both functions return None for a row that the module <c>csv</c> must handle
+/// itself.
 /// </summary>
 internal static class CsvModule
 {
-    public static NativeModule Module { get; } = new("_csv_rows", new MemberTable
-    {
-        { "split_row", "line, delimiter, quote, /", Split },
-        { "join_row", "row, delimiter, quote, terminator, /", Join },
-    });
+    public static NativeModule Module { get; } =
+        new(
+            "_csv_rows",
+            new MemberTable
+            {
+                { "split_row", "line, delimiter, quote, /", Split },
+                { "join_row", "row, delimiter, quote, terminator, /", Join },
+            }
+        );
 
     private static Value Split(ref NativeCall call)
     {
-        if (call[0].String is not { } line || call.String(1) is not [var delimiter] || call.String(2) is not [var quote]) return Value.None;
+        if (
+            call[0].String is not { } line
+            || call.String(1) is not [var delimiter]
+            || call.String(2) is not [var quote]
+        )
+            return Value.None;
         call.Meter.Loop(line.Length);
         ReadOnlySpan<char> rest = line.AsSpan().TrimEnd("\r\n");
-        if (rest.ContainsAny('\r', '\n')) return Value.None;
+        if (rest.ContainsAny('\r', '\n'))
+            return Value.None;
         var fields = new ListObject(call.Meter, 8);
-        if (rest.IsEmpty) return fields;
+        if (rest.IsEmpty)
+            return fields;
         while (true)
         {
             call.Work(1);
-            int end = rest.StartsWith(quote) ? EndOfQuoted(call.Meter, rest, quote) : rest.IndexOf(delimiter) is >= 0 and var next ? next : rest.Length;
-            if (end < 0 || end < rest.Length && rest[end] != delimiter) return Value.None;
-            fields.Add(call.Meter, rest.StartsWith(quote) ? Unquote(call.Meter, rest[1..(end - 1)], quote) : call.Meter.CopyString(rest[..end]));
-            if (end == rest.Length) return fields;
+            int end =
+                rest.StartsWith(quote) ? EndOfQuoted(call.Meter, rest, quote)
+                : rest.IndexOf(delimiter) is >= 0 and var next ? next
+                : rest.Length;
+            if (end < 0 || end < rest.Length && rest[end] != delimiter)
+                return Value.None;
+            fields.Add(
+                call.Meter,
+                rest.StartsWith(quote)
+                    ? Unquote(call.Meter, rest[1..(end - 1)], quote)
+                    : call.Meter.CopyString(rest[..end])
+            );
+            if (end == rest.Length)
+                return fields;
             rest = rest[(end + 1)..];
         }
     }
@@ -42,7 +64,8 @@ internal static class CsvModule
         {
             meter.Work(1);
             end += found + 1;
-            if (end == text.Length || text[end] != quote) return end;
+            if (end == text.Length || text[end] != quote)
+                return end;
         }
         return -1;
     }
@@ -51,30 +74,41 @@ internal static class CsvModule
     private static string Unquote(Meter meter, ReadOnlySpan<char> field, char quote)
     {
         var text = new TextBuffer(meter);
-        for (; field.IndexOf(quote) is >= 0 and var found; field = field[(found + 2)..]) text.Append(field[..(found + 1)]);
+        for (; field.IndexOf(quote) is >= 0 and var found; field = field[(found + 2)..])
+            text.Append(field[..(found + 1)]);
         text.Append(field);
         return text.Finish();
     }
 
     private static Value Join(ref NativeCall call)
     {
-        if (call[0].Ref is not (ListObject { Class.IsBuiltIn: true } or TupleObject { Class.IsBuiltIn: true })
-            || call.String(1) is not [var delimiter] || call.String(2) is not [var quote] || call.String(3) is not ("\r\n" or "\n")
-            || !Iterables.TryGet(ref call, call[0], out ReadOnlySpan<Value> row) || row is [{ IsNone: true } or { String: "" }])
+        if (
+            call[0].Ref is not (ListObject { Class.IsBuiltIn: true } or TupleObject { Class.IsBuiltIn: true })
+            || call.String(1) is not [var delimiter]
+            || call.String(2) is not [var quote]
+            || call.String(3) is not ("\r\n" or "\n")
+            || !Iterables.TryGet(ref call, call[0], out ReadOnlySpan<Value> row)
+            || row is [{ IsNone: true } or { String: "" }]
+        )
             return Value.None;
         var text = new TextBuffer(call.Meter);
         for (int index = 0; index < row.Length; index++)
         {
             call.Work(2);
-            if (index > 0) text.Append(delimiter);
+            if (index > 0)
+                text.Append(delimiter);
             int start = text.Length;
-            if (row[index].Ref is InstanceObject || !row[index].IsNone && !Representation.TryAppendText(ref text, call.Machine, row[index]))
+            if (
+                row[index].Ref is InstanceObject
+                || !row[index].IsNone && !Representation.TryAppendText(ref text, call.Machine, row[index])
+            )
             {
                 text.Release();
                 return call.Machine.Outcome == NativeOutcome.Nothing ? Value.None : default;
             }
             call.Meter.Loop(text.Length - start);
-            if (text.Written[start..].ContainsAny(delimiter, quote) || text.Written[start..].ContainsAny('\r', '\n')) Quote(ref text, start, quote);
+            if (text.Written[start..].ContainsAny(delimiter, quote) || text.Written[start..].ContainsAny('\r', '\n'))
+                Quote(ref text, start, quote);
         }
         text.Append(call.String(3));
         return text.Finish();
@@ -87,7 +121,8 @@ internal static class CsvModule
         text.Append(quote);
         foreach (char unit in field)
         {
-            if (unit == quote) text.Append(quote);
+            if (unit == quote)
+                text.Append(quote);
             text.Append(unit);
         }
         text.Append(quote);

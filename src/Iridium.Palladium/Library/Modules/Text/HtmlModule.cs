@@ -6,13 +6,19 @@ namespace Iridium.Palladium.Library.Modules.Text;
 internal static class HtmlModule
 {
     private static readonly Lazy<Dictionary<string, string>> Entities = new(ReadEntities);
-    private static readonly Lazy<string> Names = new(() => string.Join(' ', Entities.Value.Keys.Order(StringComparer.Ordinal)));
+    private static readonly Lazy<string> Names = new(() =>
+        string.Join(' ', Entities.Value.Keys.Order(StringComparer.Ordinal))
+    );
 
-    public static NativeModule Module { get; } = new("_html", new MemberTable
-    {
-        { "entity", "name, /", Entity },
-        { "names", "", static (ref call) => call.Meter.CopyString(Names.Value) },
-    });
+    public static NativeModule Module { get; } =
+        new(
+            "_html",
+            new MemberTable
+            {
+                { "entity", "name, /", Entity },
+                { "names", "", static (ref call) => call.Meter.CopyString(Names.Value) },
+            }
+        );
 
     /// <summary>
     /// Returns the character for a name such as <c>euro;</c>, or None. Only legacy names can omit the semicolon.
@@ -31,8 +37,11 @@ internal static class HtmlModule
         foreach (string word in file.ReadToEnd().Split([' ', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries))
         {
             string[] parts = word.Split(',');
-            string text = string.Concat(parts[0].Split('+').Select(code => char.ConvertFromUtf32(Convert.ToInt32(code, 16))));
-            foreach (string name in parts[1..]) entities[name] = text;
+            string text = string.Concat(
+                parts[0].Split('+').Select(code => char.ConvertFromUtf32(Convert.ToInt32(code, 16)))
+            );
+            foreach (string name in parts[1..])
+                entities[name] = text;
         }
         return entities;
     }

@@ -13,25 +13,35 @@ internal static class CharacterNames
     private const string Syllable = "HANGUL SYLLABLE ";
 
     private static readonly string[] Leads = "G GG N D DD R M B BB S SS - J JJ C K T P H".Replace("-", "").Split(' ');
-    private static readonly string[] Vowels =
-        "A AE YA YAE EO E YEO YE O WA WAE OE YO U WEO WE WI YU EU YI I".Split(' ');
+    private static readonly string[] Vowels = "A AE YA YAE EO E YEO YE O WA WAE OE YO U WEO WE WI YU EU YI I".Split(
+        ' '
+    );
 
     private static readonly string[] Tails =
         " G GG GS N NJ NH D L LG LM LB LS LT LP LH M B BS S SS NG J C K T P H".Split(' ');
 
-    private static readonly Lazy<Dictionary<string, int>> Syllables =
-        new(() => Enumerable.Range(0xAC00, 0xD7A4 - 0xAC00).ToDictionary(code => Of(code)!));
+    private static readonly Lazy<Dictionary<string, int>> Syllables = new(() =>
+        Enumerable.Range(0xAC00, 0xD7A4 - 0xAC00).ToDictionary(code => Of(code)!)
+    );
 
     /// <summary>The code of a character, or -1 if there is none of that name.</summary>
     [Bounded("It rejects names of more than MaxLength characters.")]
     public static int Find(string name)
     {
-        if (name.Length > MaxLength) return -1;
+        if (name.Length > MaxLength)
+            return -1;
         name = name.ToUpperInvariant();
-        if (UnicodeData.Instance.Codes.TryGetValue(name, out int code)) return code;
-        if (name.StartsWith(Ideograph, StringComparison.Ordinal)
+        if (UnicodeData.Instance.Codes.TryGetValue(name, out int code))
+            return code;
+        if (
+            name.StartsWith(Ideograph, StringComparison.Ordinal)
             && int.TryParse(
-                name.AsSpan(Ideograph.Length), NumberStyles.HexNumber, CultureInfo.InvariantCulture, out code))
+                name.AsSpan(Ideograph.Length),
+                NumberStyles.HexNumber,
+                CultureInfo.InvariantCulture,
+                out code
+            )
+        )
             return Of(code) == name ? code : -1;
         return name.StartsWith(Syllable, StringComparison.Ordinal) ? Syllables.Value.GetValueOrDefault(name, -1) : -1;
     }
@@ -44,9 +54,11 @@ internal static class CharacterNames
             int syllable = code - 0xAC00;
             return Syllable + Leads[syllable / 588] + Vowels[syllable / 28 % 21] + Tails[syllable % 28];
         }
-        if (UnicodeData.Instance.Names.TryGetValue(code, out string? name)) return name;
+        if (UnicodeData.Instance.Names.TryGetValue(code, out string? name))
+            return name;
         bool isIdeograph = code is >= 0x3400 and < 0x4DC0 or >= 0x4E00 and < 0xA000 or >= 0x20000 and < 0x323B0;
         return isIdeograph && UnicodeVersion.CategoryOf(code) == UnicodeCategory.OtherLetter
-            ? Ideograph + code.ToString("X", CultureInfo.InvariantCulture) : null;
+            ? Ideograph + code.ToString("X", CultureInfo.InvariantCulture)
+            : null;
     }
 }

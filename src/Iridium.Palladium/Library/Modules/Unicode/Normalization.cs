@@ -24,16 +24,20 @@ internal static class Normalization
     public static string Apply(Meter meter, string text, bool isCompatible, bool isComposed)
     {
         meter.Work(text.Length / 128);
-        if (Ascii.IsValid(text)) return text;
+        if (Ascii.IsValid(text))
+            return text;
         meter.Work(2L * text.Length);
         var codes = new MeteredList<int>(meter);
-        foreach (int code in CodePointText.ToCodes(meter, text)) Decompose(codes, code, isCompatible);
+        foreach (int code in CodePointText.ToCodes(meter, text))
+            Decompose(codes, code, isCompatible);
         // One character may have become eighteen.
         meter.Work(2L * codes.Count);
         Order(meter, codes.Items);
-        if (isComposed) Compose(codes);
+        if (isComposed)
+            Compose(codes);
         var result = new Formatting.TextBuffer(meter);
-        foreach (int code in codes) result.AppendCode(code);
+        foreach (int code in codes)
+            result.AppendCode(code);
         return result.Finish();
     }
 
@@ -45,15 +49,20 @@ internal static class Normalization
             int syllable = code - FirstSyllable;
             codes.Add(FirstLead + syllable / (Vowels * Tails));
             codes.Add(FirstVowel + syllable / Tails % Vowels);
-            if (syllable % Tails > 0) codes.Add(FirstTail + syllable % Tails);
+            if (syllable % Tails > 0)
+                codes.Add(FirstTail + syllable % Tails);
         }
         else if (
-            code >= 0xA0 && UnicodeData.Instance.Decompositions.TryGetValue(code, out (string Tag, int[] Parts) found)
-            && (isCompatible || found.Tag.Length == 0))
+            code >= 0xA0
+            && UnicodeData.Instance.Decompositions.TryGetValue(code, out (string Tag, int[] Parts) found)
+            && (isCompatible || found.Tag.Length == 0)
+        )
         {
-            foreach (int part in found.Parts) Decompose(codes, part, isCompatible);
+            foreach (int part in found.Parts)
+                Decompose(codes, part, isCompatible);
         }
-        else codes.Add(code);
+        else
+            codes.Add(code);
     }
 
     private static int Combining(int code) => code < 0x300 ? 0 : UnicodeData.Instance.PropertiesOf(code).Combining;
@@ -64,15 +73,18 @@ internal static class Normalization
     {
         for (int start = 0; start < codes.Length; start++)
         {
-            if (Combining(codes[start]) == 0) continue;
+            if (Combining(codes[start]) == 0)
+                continue;
             int end = start;
-            while (end < codes.Length && Combining(codes[end]) != 0) end++;
+            while (end < codes.Length && Combining(codes[end]) != 0)
+                end++;
             if (end - start > 1)
             {
                 // The place in the key makes the sort stable.
                 meter.Work(2L * (end - start));
                 long[] keys = meter.Scratch<long>(end - start);
-                for (int index = 0; index < keys.Length; index++) keys[index] = (long)Combining(codes[start + index]) << 32 | (uint)index;
+                for (int index = 0; index < keys.Length; index++)
+                    keys[index] = (long)Combining(codes[start + index]) << 32 | (uint)index;
                 keys.AsSpan().Sort(codes[start..end]);
             }
             start = end;
@@ -90,13 +102,17 @@ internal static class Normalization
             int code = codes[index];
             int combining = Combining(code);
             // An intervening mark of the same class blocks composition.
-            if (starter >= 0 && (last < combining || last == 0 && kept == starter + 1)
-                && TryCompose(codes[starter], code, out int composed))
+            if (
+                starter >= 0
+                && (last < combining || last == 0 && kept == starter + 1)
+                && TryCompose(codes[starter], code, out int composed)
+            )
             {
                 codes[starter] = composed;
                 continue;
             }
-            if (combining == 0) starter = kept;
+            if (combining == 0)
+                starter = kept;
             last = combining;
             codes[kept++] = code;
         }
@@ -110,8 +126,11 @@ internal static class Normalization
             composed = FirstSyllable + ((first - FirstLead) * Vowels + second - FirstVowel) * Tails;
             return true;
         }
-        if (first is >= FirstSyllable and < FirstSyllable + Syllables && (first - FirstSyllable) % Tails == 0
-            && second is > FirstTail and < FirstTail + Tails)
+        if (
+            first is >= FirstSyllable and < FirstSyllable + Syllables
+            && (first - FirstSyllable) % Tails == 0
+            && second is > FirstTail and < FirstTail + Tails
+        )
         {
             composed = first + second - FirstTail;
             return true;

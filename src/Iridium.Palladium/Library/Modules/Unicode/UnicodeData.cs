@@ -26,14 +26,16 @@ internal sealed class UnicodeData
             Names[code] = name;
             Codes[name] = code;
         }
-        foreach ((int code, string text) in ReadLines(parts[1])) AddDecomposition(code, text);
+        foreach ((int code, string text) in ReadLines(parts[1]))
+            AddDecomposition(code, text);
         string[] runs = parts[2].Split('\n');
         _runs = Array.ConvertAll(runs, run => ReadCode(run.AsSpan(0, run.IndexOf(' '))));
         var known = new Dictionary<string, Properties>();
         _properties = Array.ConvertAll(runs, run =>
         {
             string text = run[(run.IndexOf(' ') + 1)..];
-            if (!known.TryGetValue(text, out Properties? found)) known[text] = found = Properties.Of(text.Split(' '));
+            if (!known.TryGetValue(text, out Properties? found))
+                known[text] = found = Properties.Of(text.Split(' '));
             return found;
         });
     }
@@ -77,7 +79,8 @@ internal sealed class UnicodeData
         string tag = parts[0][0] == '<' ? parts[0].Trim('<', '>') : "";
         int[] codes = [.. parts.Skip(tag.Length > 0 ? 1 : 0).Select(digits => ReadCode(digits))];
         Decompositions[code] = (tag, codes);
-        if (tag.Length == 0 && codes.Length == 2 && !isExcluded) Compositions[(codes[0], codes[1])] = code;
+        if (tag.Length == 0 && codes.Length == 2 && !isExcluded)
+            Compositions[(codes[0], codes[1])] = code;
     }
 
     /// <param name="Combining">The canonical combining class, or 0 for a starter.</param>
@@ -86,9 +89,12 @@ internal sealed class UnicodeData
     /// <param name="IsMirrored">Whether the character is mirrored in right-to-left text.</param>
     public sealed record Properties(int Combining, string Width, string Direction, bool IsMirrored)
     {
-        public static Properties Of(string[] parts) => new(
-            int.Parse(parts[0], CultureInfo.InvariantCulture), parts[1], parts[2] == "-"
-                ? ""
-                : parts[2], parts[3] == "1");
+        public static Properties Of(string[] parts) =>
+            new(
+                int.Parse(parts[0], CultureInfo.InvariantCulture),
+                parts[1],
+                parts[2] == "-" ? "" : parts[2],
+                parts[3] == "1"
+            );
     }
 }

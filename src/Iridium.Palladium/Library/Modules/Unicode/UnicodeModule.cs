@@ -11,54 +11,90 @@ internal static class UnicodeModule
     private static readonly string[] Categories =
         "Lu Ll Lt Lm Lo Mn Mc Me Nd Nl No Zs Zl Zp Cc Cf Cs Co Pc Pd Ps Pe Pi Pf Po Sm Sc Sk So Cn".Split(' ');
 
-    public static NativeModule Module { get; } = new("unicodedata", new MemberTable
-    {
-        { "unidata_version", "15.1.0" },
-        { "normalize", "form, unistr, /", Normalize },
-        { "is_normalized", "form, unistr, /", (ref NativeCall call) => Normalize(ref call).String == call.String(1) },
-        { "name", "chr, default=, /", Name },
-        { "lookup", "name, /", Lookup },
-        { "category", "chr, /", (ref NativeCall call) =>
-            Categories[(int)UnicodeVersion.CategoryOf(Read(ref call))] },
-        { "combining", "chr, /", (ref NativeCall call) => UnicodeData.Instance.PropertiesOf(Read(ref call)).Combining },
-        { "east_asian_width", "chr, /", (ref NativeCall call) =>
-            UnicodeData.Instance.PropertiesOf(Read(ref call)).Width },
-        { "bidirectional", "chr, /", (ref NativeCall call) =>
-            UnicodeData.Instance.PropertiesOf(Read(ref call)).Direction },
-        { "mirrored", "chr, /", (ref NativeCall call) =>
-            UnicodeData.Instance.PropertiesOf(Read(ref call)).IsMirrored ? 1 : 0 },
-        { "decomposition", "chr, /", Decomposition },
-        { "decimal", "chr, default=, /", (ref NativeCall call) =>
-            Number(ref call, CharUnicodeInfo.GetDecimalDigitValue, "not a decimal") },
-        { "digit", "chr, default=, /", (ref NativeCall call) =>
-            Number(ref call, CharUnicodeInfo.GetDigitValue, "not a digit") },
-        { "numeric", "chr, default=, /", Numeric },
-    });
+    public static NativeModule Module { get; } =
+        new(
+            "unicodedata",
+            new MemberTable
+            {
+                { "unidata_version", "15.1.0" },
+                { "normalize", "form, unistr, /", Normalize },
+                {
+                    "is_normalized",
+                    "form, unistr, /",
+                    (ref NativeCall call) => Normalize(ref call).String == call.String(1)
+                },
+                { "name", "chr, default=, /", Name },
+                { "lookup", "name, /", Lookup },
+                {
+                    "category",
+                    "chr, /",
+                    (ref NativeCall call) => Categories[(int)UnicodeVersion.CategoryOf(Read(ref call))]
+                },
+                {
+                    "combining",
+                    "chr, /",
+                    (ref NativeCall call) => UnicodeData.Instance.PropertiesOf(Read(ref call)).Combining
+                },
+                {
+                    "east_asian_width",
+                    "chr, /",
+                    (ref NativeCall call) => UnicodeData.Instance.PropertiesOf(Read(ref call)).Width
+                },
+                {
+                    "bidirectional",
+                    "chr, /",
+                    (ref NativeCall call) => UnicodeData.Instance.PropertiesOf(Read(ref call)).Direction
+                },
+                {
+                    "mirrored",
+                    "chr, /",
+                    (ref NativeCall call) => UnicodeData.Instance.PropertiesOf(Read(ref call)).IsMirrored ? 1 : 0
+                },
+                { "decomposition", "chr, /", Decomposition },
+                {
+                    "decimal",
+                    "chr, default=, /",
+                    (ref NativeCall call) => Number(ref call, CharUnicodeInfo.GetDecimalDigitValue, "not a decimal")
+                },
+                {
+                    "digit",
+                    "chr, default=, /",
+                    (ref NativeCall call) => Number(ref call, CharUnicodeInfo.GetDigitValue, "not a digit")
+                },
+                { "numeric", "chr, default=, /", Numeric },
+            }
+        );
 
     private static int Read(ref NativeCall call)
     {
-        string text = PlainData.Unwrap(call[0]).String ?? throw ProgramErrors.Type(
-            $"{call.Function!.Name}() argument 1 must be a unicode character, not {Classes.Of(call[0]).FullName}");
-        return text.Length == 1
-            ? text[0]
+        string text = PlainData.Unwrap(call[0]).String
+            ?? throw ProgramErrors.Type(
+                $"{call.Function!.Name}() argument 1 must be a unicode character, not {Classes.Of(call[0]).FullName}"
+            );
+        return text.Length == 1 ? text[0]
             : text.Length == 2 && char.IsSurrogatePair(text, 0) ? char.ConvertToUtf32(text, 0)
             : throw ProgramErrors.Type($"{call.Function!.Name}() argument must be a unicode character, not str");
     }
 
-    private static Value Normalize(ref NativeCall call) => call.String(0) switch
-    {
-        "NFC" => Normalization.Apply(call.Meter, call.String(1), isCompatible: false, isComposed: true),
-        "NFD" => Normalization.Apply(call.Meter, call.String(1), isCompatible: false, isComposed: false),
-        "NFKC" => Normalization.Apply(call.Meter, call.String(1), isCompatible: true, isComposed: true),
-        "NFKD" => Normalization.Apply(call.Meter, call.String(1), isCompatible: true, isComposed: false),
-        _ => throw ProgramErrors.Value("invalid normalization form"),
-    };
+    private static Value Normalize(ref NativeCall call) =>
+        call.String(0) switch
+        {
+            "NFC" => Normalization.Apply(call.Meter, call.String(1), isCompatible: false, isComposed: true),
+            "NFD" => Normalization.Apply(call.Meter, call.String(1), isCompatible: false, isComposed: false),
+            "NFKC" => Normalization.Apply(call.Meter, call.String(1), isCompatible: true, isComposed: true),
+            "NFKD" => Normalization.Apply(call.Meter, call.String(1), isCompatible: true, isComposed: false),
+            _ => throw ProgramErrors.Value("invalid normalization form"),
+        };
 
-    private static Value Name(ref NativeCall call) => CharacterNames.Of(Read(ref call)) is { } name ? name
-        : call.Has(1) ? call[1] : call.Raise(ErrorKind.ValueError, "no such name");
+    private static Value Name(ref NativeCall call) =>
+        CharacterNames.Of(Read(ref call)) is { } name ? name
+        : call.Has(1) ? call[1]
+        : call.Raise(ErrorKind.ValueError, "no such name");
 
-    private static Value Lookup(ref NativeCall call) => CharacterNames.Find(call.Name(0)) is >= 0 and var code
-        ? CodePointText.ToText([code]) : call.Raise(ErrorKind.KeyError, $"undefined character name '{call.String(0)}'");
+    private static Value Lookup(ref NativeCall call) =>
+        CharacterNames.Find(call.Name(0)) is >= 0 and var code
+            ? CodePointText.ToText([code])
+            : call.Raise(ErrorKind.KeyError, $"undefined character name '{call.String(0)}'");
 
     [Bounded("A decomposition has at most eighteen parts.")]
     private static Value Decomposition(ref NativeCall call)
@@ -73,14 +109,16 @@ internal static class UnicodeModule
     private static Value Number(ref NativeCall call, Func<string, int, int> read, string error)
     {
         int number = read(CodePointText.ToText([Read(ref call)]), 0);
-        return number >= 0 ? number : call.Has(1) ? call[1] : call.Raise(ErrorKind.ValueError, error);
+        return number >= 0 ? number
+            : call.Has(1) ? call[1]
+            : call.Raise(ErrorKind.ValueError, error);
     }
 
     private static Value Numeric(ref NativeCall call)
     {
         double number = CharUnicodeInfo.GetNumericValue(CodePointText.ToText([Read(ref call)]), 0);
-        return number != -1
-            ? number : call.Has(1) ? call[1]
+        return number != -1 ? number
+            : call.Has(1) ? call[1]
             : call.Raise(ErrorKind.ValueError, "not a numeric character");
     }
 }

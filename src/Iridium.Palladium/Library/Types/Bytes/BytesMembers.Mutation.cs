@@ -18,7 +18,14 @@ internal static partial class BytesMembers
         table.Add("copy", "self, /", static (ref call) => new ByteArrayObject(call.Meter, Self(ref call)));
         table.Add("extend", "self, iterable_of_ints, /", static (ref call) => Extend(ref call, Value.None));
         table.Add("insert", "self, index, item, /", static (ref call) =>
-            Put(ref call, SliceIndexes.Bounds(Math.Max(call.Integer(1), -Target(ref call).Count), Value.None, Target(ref call).Count).Start, call[2]));
+            Put(
+                ref call,
+                SliceIndexes
+                    .Bounds(Math.Max(call.Integer(1), -Target(ref call).Count), Value.None, Target(ref call).Count)
+                    .Start,
+                call[2]
+            )
+        );
         table.Add("pop", "self, index=-1, /", Pop);
         table.Add("remove", "self, value, /", Remove);
         table.Add("reverse", "self, /", Reverse);
@@ -29,14 +36,19 @@ internal static partial class BytesMembers
     private static Value NewArray(ref NativeCall call)
     {
         var type = call.Object<ClassObject>(0);
-        if (!type.IsSubclassOf(Classes.ByteArray)) throw ProgramErrors.Type($"{type.Name} is not a subtype of bytearray");
-        if (TryRead(ref call, out ReadOnlySpan<byte> bytes)) return new ByteArrayObject(call.Meter, bytes, type);
+        if (!type.IsSubclassOf(Classes.ByteArray))
+            throw ProgramErrors.Type($"{type.Name} is not a subtype of bytearray");
+        if (TryRead(ref call, out ReadOnlySpan<byte> bytes))
+            return new ByteArrayObject(call.Meter, bytes, type);
         return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("bytes_from", Classes.ByteArray, call[1])
-            : call.Machine.Outcome == NativeOutcome.Deferred ? call.Machine.TryDeferred("bytearray_of_call", type) : default;
+            : call.Machine.Outcome == NativeOutcome.Deferred ? call.Machine.TryDeferred("bytearray_of_call", type)
+            : default;
     }
 
-    private static Value Initialize(ref NativeCall call) => TryRead(ref call, out ReadOnlySpan<byte> bytes)
-        ? Replace(ref call, 0, Target(ref call).Count, bytes) : Iterables.Leave(ref call, 1);
+    private static Value Initialize(ref NativeCall call) =>
+        TryRead(ref call, out ReadOnlySpan<byte> bytes)
+            ? Replace(ref call, 0, Target(ref call).Count, bytes)
+            : Iterables.Leave(ref call, 1);
 
     private static Value Replace(ref NativeCall call, int index, int count, scoped ReadOnlySpan<byte> bytes)
     {
@@ -51,14 +63,16 @@ internal static partial class BytesMembers
 
     private static Value Extend(ref NativeCall call, Value result)
     {
-        if (!BytesLike.TryGet(ref call, call[1], out ReadOnlySpan<byte> bytes)) return Iterables.Leave(ref call, 1);
+        if (!BytesLike.TryGet(ref call, call[1], out ReadOnlySpan<byte> bytes))
+            return Iterables.Leave(ref call, 1);
         Replace(ref call, Target(ref call).Count, 0, bytes);
         return result;
     }
 
     private static Value SetItem(ref NativeCall call)
     {
-        if (RetriedCalls.NeedsIndex(call.Machine, call[1])) return RetriedCalls.After(ref call, "with_index", 1);
+        if (RetriedCalls.NeedsIndex(call.Machine, call[1]))
+            return RetriedCalls.After(ref call, "with_index", 1);
         ByteArrayObject array = Target(ref call);
         if (call[1].Ref is not SliceObject slice)
         {
@@ -67,40 +81,58 @@ internal static partial class BytesMembers
             return Value.None;
         }
         if (!BytesLike.Is(call[2]) && !Iterables.IsIterable(call.Machine, call[2]))
-            return call.Raise(ErrorKind.TypeError, "can assign only bytes, buffers, or iterables of ints in range(0, 256)");
-        if (!BytesLike.TryGet(ref call, call[2], out ReadOnlySpan<byte> bytes)) return Iterables.Leave(ref call, 2);
+            return call.Raise(
+                ErrorKind.TypeError,
+                "can assign only bytes, buffers, or iterables of ints in range(0, 256)"
+            );
+        if (!BytesLike.TryGet(ref call, call[2], out ReadOnlySpan<byte> bytes))
+            return Iterables.Leave(ref call, 2);
         SliceIndexes range = SliceIndexes.Of(slice, array.Count);
-        if (range.Step == 1) return Replace(ref call, range.Start, range.Count, bytes);
+        if (range.Step == 1)
+            return Replace(ref call, range.Start, range.Count, bytes);
         if (bytes.Length != range.Count)
-            return call.Raise(ErrorKind.ValueError,
-                $"attempt to assign bytes of size {bytes.Length} to extended slice of size {range.Count}");
+            return call.Raise(
+                ErrorKind.ValueError,
+                $"attempt to assign bytes of size {bytes.Length} to extended slice of size {range.Count}"
+            );
         call.Meter.Loop(range.Count);
-        for (int done = 0, index = range.Start; done < range.Count; done++, index += range.Step) array.Bytes[index] = bytes[done];
+        for (int done = 0, index = range.Start; done < range.Count; done++, index += range.Step)
+            array.Bytes[index] = bytes[done];
         return Value.None;
     }
 
     private static Value DeleteItem(ref NativeCall call)
     {
-        if (RetriedCalls.NeedsIndex(call.Machine, call[1])) return RetriedCalls.After(ref call, "with_index", 1);
+        if (RetriedCalls.NeedsIndex(call.Machine, call[1]))
+            return RetriedCalls.After(ref call, "with_index", 1);
         ByteArrayObject array = Target(ref call);
         if (call[1].Ref is not SliceObject slice)
-            return Replace(ref call, SequenceItems.ResolveIndex(call[1], array.Count, "bytearray", "bytearray index out of range"), 1, []);
+            return Replace(
+                ref call,
+                SequenceItems.ResolveIndex(call[1], array.Count, "bytearray", "bytearray index out of range"),
+                1,
+                []
+            );
         SliceIndexes range = SliceIndexes.Of(slice, array.Count);
-        if (range.Step == 1) return Replace(ref call, range.Start, range.Count, []);
+        if (range.Step == 1)
+            return Replace(ref call, range.Start, range.Count, []);
         call.Work(array.Count / 4);
         byte[] kept = call.Meter.Scratch<byte>(array.Count - range.Count);
         (int low, int high) = (range.Start, range.Start + (range.Count - 1) * range.Step);
-        if (low > high) (low, high) = (high, low);
+        if (low > high)
+            (low, high) = (high, low);
         int count = 0;
         for (int index = 0; index < array.Count; index++)
-            if (range.Count == 0 || index < low || index > high || (index - low) % range.Step != 0) kept[count++] = array.Bytes[index];
+            if (range.Count == 0 || index < low || index > high || (index - low) % range.Step != 0)
+                kept[count++] = array.Bytes[index];
         return Replace(ref call, 0, array.Count, kept);
     }
 
     private static Value Pop(ref NativeCall call)
     {
         ByteArrayObject array = Target(ref call);
-        if (array.Count == 0) return call.Raise(ErrorKind.IndexError, "pop from empty bytearray");
+        if (array.Count == 0)
+            return call.Raise(ErrorKind.IndexError, "pop from empty bytearray");
         int place = SequenceItems.ResolveIndex(call[1], array.Count, "bytearray", "pop index out of range");
         long item = array.Bytes[place];
         Replace(ref call, place, 1, []);
@@ -111,7 +143,9 @@ internal static partial class BytesMembers
     {
         call.Work(Target(ref call).Count / 64);
         int index = Target(ref call).Bytes.IndexOf(BytesLike.OneOf(call[1]));
-        return index < 0 ? call.Raise(ErrorKind.ValueError, "value not found in bytearray") : Replace(ref call, index, 1, []);
+        return index < 0
+            ? call.Raise(ErrorKind.ValueError, "value not found in bytearray")
+            : Replace(ref call, index, 1, []);
     }
 
     private static Value Reverse(ref NativeCall call)

@@ -15,9 +15,15 @@ internal static partial class BytesMembers
         AddTest(table, "isascii", char.IsAscii);
         AddTest(table, "isdigit", char.IsAsciiDigit);
         AddTest(table, "isspace", static code => Spaces.Contains((byte)code));
-        table.Add("islower", "self, /", static (ref call) => HasCase(ref call, startsUpper: false, continuesUpper: false));
-        table.Add("istitle", "self, /", static (ref call) => HasCase(ref call, startsUpper: true, continuesUpper: false));
-        table.Add("isupper", "self, /", static (ref call) => HasCase(ref call, startsUpper: true, continuesUpper: true));
+        table.Add("islower", "self, /", static (ref call) =>
+            HasCase(ref call, startsUpper: false, continuesUpper: false)
+        );
+        table.Add("istitle", "self, /", static (ref call) =>
+            HasCase(ref call, startsUpper: true, continuesUpper: false)
+        );
+        table.Add("isupper", "self, /", static (ref call) =>
+            HasCase(ref call, startsUpper: true, continuesUpper: true)
+        );
         table.Add("lstrip", "self, bytes=None, /", static (ref call) => Strip(ref call, atStart: true, atEnd: false));
         table.Add("rstrip", "self, bytes=None, /", static (ref call) => Strip(ref call, atStart: false, atEnd: true));
         table.Add("strip", "self, bytes=None, /", static (ref call) => Strip(ref call, atStart: true, atEnd: true));
@@ -28,7 +34,9 @@ internal static partial class BytesMembers
     [Bounded("It builds a static table.")]
     private static void AddTest(MemberTable table, string name, Func<char, bool> isWanted)
     {
-        var wanted = SearchValues.Create([.. Enumerable.Range(0, 0x80).Where(code => isWanted((char)code)).Select(code => (byte)code)]);
+        var wanted = SearchValues.Create([
+            .. Enumerable.Range(0, 0x80).Where(code => isWanted((char)code)).Select(code => (byte)code),
+        ]);
         table.Add(name, "self, /", [Amortized("It charges afterwards for what it has read.")] (ref call) =>
         {
             ReadOnlySpan<byte> bytes = Self(ref call);
@@ -38,7 +46,9 @@ internal static partial class BytesMembers
         });
     }
 
-    /// <summary>Whether there is a letter, and the first and the further letters of each word have the given cases.</summary>
+    /// <summary>
+    /// Whether there is a letter, and the first and the further letters of each word have the given cases.
+    /// </summary>
     [Amortized("It charges afterwards for what it has read, so at most one pass is unpaid.")]
     private static Value HasCase(ref NativeCall call, bool startsUpper, bool continuesUpper)
     {
@@ -47,7 +57,11 @@ internal static partial class BytesMembers
         for (bool isWithinWord = false; count < bytes.Length; count++)
         {
             bool isLetter = char.IsAsciiLetter((char)bytes[count]);
-            if (isLetter && char.IsAsciiLetterUpper((char)bytes[count]) != (isWithinWord ? continuesUpper : startsUpper)) break;
+            if (
+                isLetter
+                && char.IsAsciiLetterUpper((char)bytes[count]) != (isWithinWord ? continuesUpper : startsUpper)
+            )
+                break;
             hasLetter |= isWithinWord = isLetter;
         }
         call.Meter.Loop(count);
@@ -56,32 +70,45 @@ internal static partial class BytesMembers
 
     private static Value Strip(ref NativeCall call, bool atStart, bool atEnd)
     {
-        if (!call[1].IsNone && !BytesLike.CanRead(call[1])) return RaiseNotBytes(ref call, 1);
-        ReadOnlySpan<byte> bytes = Self(ref call), given = call[1].IsNone ? Spaces : BytesLike.Read(call[1]);
+        if (!call[1].IsNone && !BytesLike.CanRead(call[1]))
+            return RaiseNotBytes(ref call, 1);
+        ReadOnlySpan<byte> bytes = Self(ref call),
+            given = call[1].IsNone ? Spaces : BytesLike.Read(call[1]);
         call.Meter.Loop(given.Length);
         Span<bool> isStripped = stackalloc bool[256];
         isStripped.Clear();
-        foreach (byte one in given) isStripped[one] = true;
+        foreach (byte one in given)
+            isStripped[one] = true;
         (int start, int end) = (0, bytes.Length);
-        while (atStart && start < end && isStripped[bytes[start]]) start++;
-        while (atEnd && end > start && isStripped[bytes[end - 1]]) end--;
+        while (atStart && start < end && isStripped[bytes[start]])
+            start++;
+        while (atEnd && end > start && isStripped[bytes[end - 1]])
+            end--;
         call.Meter.Loop(start + bytes.Length - end);
         return Keep(ref call, start..end);
     }
 
     private static Value RemoveEnd(ref NativeCall call, bool atEnd)
     {
-        if (!BytesLike.CanRead(call[1])) return RaiseNotBytes(ref call, 1);
-        ReadOnlySpan<byte> bytes = Self(ref call), part = BytesLike.Read(call[1]);
+        if (!BytesLike.CanRead(call[1]))
+            return RaiseNotBytes(ref call, 1);
+        ReadOnlySpan<byte> bytes = Self(ref call),
+            part = BytesLike.Read(call[1]);
         call.Meter.Scan<byte>(Math.Min(bytes.Length, part.Length));
-        return Keep(ref call, atEnd && bytes.EndsWith(part) ? ..^part.Length : !atEnd && bytes.StartsWith(part) ? part.Length.. : ..);
+        return Keep(
+            ref call,
+            atEnd && bytes.EndsWith(part) ? ..^part.Length
+                : !atEnd && bytes.StartsWith(part) ? part.Length..
+                : ..
+        );
     }
 
     /// <summary>Returns a part of the receiver. As in CPython, bytes that are kept whole are not copied.</summary>
     private static Value Keep(ref NativeCall call, Range range)
     {
         ReadOnlySpan<byte> part = Self(ref call)[range];
-        if (call[0].Ref is BytesObject whole && whole.Count == part.Length) return whole;
+        if (call[0].Ref is BytesObject whole && whole.Count == part.Length)
+            return whole;
         byte[] bytes = ChargeForBytes(ref call, part.Length);
         part.CopyTo(bytes);
         return Make(ref call, bytes);

@@ -20,21 +20,46 @@ internal static partial class BytesMembers
             { "__len__", "self, /", static (ref call) => Self(ref call).Length },
             { "__iter__", "self, /", static (ref call) => IteratorObject.Over(PlainData.Unwrap(call[0]))! },
             { "__getitem__", "self, key, /", GetItem },
-            { "__contains__", "self, key, /", static (ref call) => SubstringSearch.IndexOf(call.Meter, Self(ref call), PartAt(ref call, 1)) >= 0 },
+            {
+                "__contains__",
+                "self, key, /",
+                static (ref call) => SubstringSearch.IndexOf(call.Meter, Self(ref call), PartAt(ref call, 1)) >= 0
+            },
             { "__add__", "self, value, /", Add },
             { "__mul__", "self, value, /", Multiply },
             { "__rmul__", "self, value, /", Multiply },
             { "__mod__", "self, value, /", Format },
             { "count", "self, sub, start=None, end=None, /", Count },
-            { "decode", "self, /, encoding=, errors=", static (ref call) => Encodings.Decode(ref call, Self(ref call),
-                StringMembers.EncodingAt(ref call, 1, "decode"), StringMembers.ErrorsAt(ref call, 2, "decode")) },
+            {
+                "decode",
+                "self, /, encoding=, errors=",
+                static (ref call) =>
+                    Encodings.Decode(
+                        ref call,
+                        Self(ref call),
+                        StringMembers.EncodingAt(ref call, 1, "decode"),
+                        StringMembers.ErrorsAt(ref call, 2, "decode")
+                    )
+            },
             { "find", "self, sub, start=None, end=None, /", static (ref call) => Locate(ref call, isLast: false) },
             { "rfind", "self, sub, start=None, end=None, /", static (ref call) => Locate(ref call, isLast: true) },
-            { "index", "self, sub, start=None, end=None, /", static (ref call) => OrNotFound(ref call, Locate(ref call, isLast: false)) },
-            { "rindex", "self, sub, start=None, end=None, /", static (ref call) => OrNotFound(ref call, Locate(ref call, isLast: true)) },
+            {
+                "index",
+                "self, sub, start=None, end=None, /",
+                static (ref call) => OrNotFound(ref call, Locate(ref call, isLast: false))
+            },
+            {
+                "rindex",
+                "self, sub, start=None, end=None, /",
+                static (ref call) => OrNotFound(ref call, Locate(ref call, isLast: true))
+            },
             { "hex", "self, /, sep=, bytes_per_sep=1", Hexadecimal },
             { "join", "self, iterable, /", Join },
-            { "startswith", "self, prefix, start=None, end=None, /", static (ref call) => HasPart(ref call, "startswith") },
+            {
+                "startswith",
+                "self, prefix, start=None, end=None, /",
+                static (ref call) => HasPart(ref call, "startswith")
+            },
             { "endswith", "self, suffix, start=None, end=None, /", static (ref call) => HasPart(ref call, "endswith") },
             { "translate", "self, table, /, delete=", Translate },
         };
@@ -42,7 +67,8 @@ internal static partial class BytesMembers
         Comparisons.AddTo(table, BytesLike.Is);
         table.AddClassMethod("fromhex", "cls, string, /", FromHexadecimal);
         table.AddStaticMethod("maketrans", "frm, to, /", MakeTranslation);
-        if (isArray) AddChanges(table);
+        if (isArray)
+            AddChanges(table);
         else
         {
             table.Add("__new__", "cls, source=, encoding=, errors=", New);
@@ -52,12 +78,18 @@ internal static partial class BytesMembers
         return table;
     }
 
-    private static ReadOnlySpan<byte> Self(ref NativeCall call) => BytesLike.Is(call[0]) ? PlainData.Bytes(PlainData.Unwrap(call[0]))
-        : throw ProgramErrors.Type($"descriptor requires a 'bytes' object but received a '{Classes.Of(call[0]).FullName}'");
+    private static ReadOnlySpan<byte> Self(ref NativeCall call) =>
+        BytesLike.Is(call[0])
+            ? PlainData.Bytes(PlainData.Unwrap(call[0]))
+            : throw ProgramErrors.Type(
+                $"descriptor requires a 'bytes' object but received a '{Classes.Of(call[0]).FullName}'"
+            );
 
     /// <summary>Creates a result of the same type as the receiver.</summary>
     private static Value Make(ref NativeCall call, byte[] bytes) =>
-        PlainData.Unwrap(call[0]).Ref is ByteArrayObject ? new ByteArrayObject(call.Meter, bytes) : new BytesObject(bytes);
+        PlainData.Unwrap(call[0]).Ref is ByteArrayObject
+            ? new ByteArrayObject(call.Meter, bytes)
+            : new BytesObject(bytes);
 
     /// <summary>Charges for a result of that length, and returns its array.</summary>
     private static byte[] ChargeForBytes(ref NativeCall call, long length)
@@ -66,16 +98,25 @@ internal static partial class BytesMembers
         return call.Meter.NewArray<byte>(length);
     }
 
-    /// <summary>Returns the start of a new array in its place. The charge for the whole array pays for keeping it.</summary>
-    private static byte[] Shorten(Meter meter, byte[] bytes, int count) => count == bytes.Length ? bytes : meter.ScratchCopy<byte>(bytes.AsSpan(0, count));
+    /// <summary>
+    /// Returns the start of a new array in its place. The charge for the whole array pays for keeping it.
+    /// </summary>
+    private static byte[] Shorten(Meter meter, byte[] bytes, int count) =>
+        count == bytes.Length ? bytes : meter.ScratchCopy<byte>(bytes.AsSpan(0, count));
 
     private static Value New(ref NativeCall call)
     {
         ClassObject type = call.Object<ClassObject>(0);
         if (!TryRead(ref call, out ReadOnlySpan<byte> bytes))
             return Payloads.Give(
-                ref call, type, call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("bytes_from", Classes.Bytes, call[1]) : default);
-        if (call.Has(1) && call[1].Ref is BytesObject && type.IsBuiltIn) return call[1];
+                ref call,
+                type,
+                call.Machine.Outcome == NativeOutcome.Nothing
+                    ? call.Defer("bytes_from", Classes.Bytes, call[1])
+                    : default
+            );
+        if (call.Has(1) && call[1].Ref is BytesObject && type.IsBuiltIn)
+            return call[1];
         return Payloads.Give(ref call, type, new BytesObject(call.Meter.ScratchCopy(bytes)));
     }
 
@@ -85,18 +126,29 @@ internal static partial class BytesMembers
     {
         bytes = default;
         bool hasEncoding = call.Has(2) || call.Has(3);
-        if (!call.Has(1)) return hasEncoding ? throw ProgramErrors.Type($"{(call.Has(2) ? "encoding" : "errors")} without a string argument") : true;
-        if (!hasEncoding && call.Machine.FindUserMember(Classes.Of(call[1]), "__bytes__").IsBound) return false;
+        if (!call.Has(1))
+            return hasEncoding
+                ? throw ProgramErrors.Type($"{(call.Has(2) ? "encoding" : "errors")} without a string argument")
+                : true;
+        if (!hasEncoding && call.Machine.FindUserMember(Classes.Of(call[1]), "__bytes__").IsBound)
+            return false;
         Value source = BytesLike.Unwrap(call.Meter, call[1]);
         if (source.Ref is string text)
         {
-            if (!call.Has(2)) throw ProgramErrors.Type("string argument without an encoding");
+            if (!call.Has(2))
+                throw ProgramErrors.Type("string argument without an encoding");
             Value encoded = Encodings.Encode(
-                ref call, text, StringMembers.EncodingAt(ref call, 2, "bytes"), StringMembers.ErrorsAt(ref call, 3, "bytes"));
-            if (encoded.Ref is BytesObject made) bytes = made.Bytes;
+                ref call,
+                text,
+                StringMembers.EncodingAt(ref call, 2, "bytes"),
+                StringMembers.ErrorsAt(ref call, 3, "bytes")
+            );
+            if (encoded.Ref is BytesObject made)
+                bytes = made.Bytes;
             return encoded.IsBound;
         }
-        if (hasEncoding) throw ProgramErrors.Type($"{(call.Has(2) ? "encoding" : "errors")} without a string argument");
+        if (hasEncoding)
+            throw ProgramErrors.Type($"{(call.Has(2) ? "encoding" : "errors")} without a string argument");
         if (BytesLike.Is(source))
         {
             bytes = PlainData.Bytes(source);
@@ -105,13 +157,15 @@ internal static partial class BytesMembers
         }
         if (source.IsIntegral)
         {
-            if (source.Bits < 0) throw ProgramErrors.Value("negative count");
+            if (source.Bits < 0)
+                throw ProgramErrors.Value("negative count");
             bytes = ChargeForBytes(ref call, source.Bits);
             return true;
         }
         if (source.Ref is BigIntegerObject)
             throw new ProgramError(ErrorKind.OverflowError, "cannot fit 'int' into an index-sized integer");
-        if (call.Machine.FindMember(call[1], "__bytes__").IsBound || NeedsIndexes(call.Machine, source)) return false;
+        if (call.Machine.FindMember(call[1], "__bytes__").IsBound || NeedsIndexes(call.Machine, source))
+            return false;
         if (!Iterables.IsIterable(call.Machine, call[1]))
             throw ProgramErrors.Type($"cannot convert '{Classes.Of(call[1]).FullName}' object to bytes");
         return BytesLike.TryGet(ref call, call[1], out bytes);
@@ -125,26 +179,39 @@ internal static partial class BytesMembers
         machine.Meter.Work(items.Length / 16);
         foreach (Value item in items)
         {
-            if (!item.IsIntegral) return RetriedCalls.NeedsIndex(machine, item) && machine.HasPrelude("as_index");
+            if (!item.IsIntegral)
+                return RetriedCalls.NeedsIndex(machine, item) && machine.HasPrelude("as_index");
         }
         return false;
     }
 
     private static Value GetItem(ref NativeCall call)
     {
-        if (RetriedCalls.NeedsIndex(call.Machine, call[1])) return RetriedCalls.After(ref call, "with_index", 1);
+        if (RetriedCalls.NeedsIndex(call.Machine, call[1]))
+            return RetriedCalls.After(ref call, "with_index", 1);
         ReadOnlySpan<byte> bytes = Self(ref call);
         string type = Classes.Of(call[0]).Name == "bytearray" ? "bytearray" : "byte";
         if (call[1].Ref is not SliceObject slice)
-            return (long)bytes[SequenceItems.ResolveIndex(call[1], bytes.Length, type, type == "byte" ? "index out of range" : "bytearray index out of range")];
+            return (long)
+                bytes[
+                    SequenceItems.ResolveIndex(
+                        call[1],
+                        bytes.Length,
+                        type,
+                        type == "byte" ? "index out of range" : "bytearray index out of range"
+                    )
+                ];
         SliceIndexes range = SliceIndexes.Of(slice, bytes.Length);
-        if (range.Step == 1 && range.Count == bytes.Length && call[0].Ref is BytesObject) return call[0];
+        if (range.Step == 1 && range.Count == bytes.Length && call[0].Ref is BytesObject)
+            return call[0];
         byte[] taken = ChargeForBytes(ref call, range.Count);
-        if (range.Step == 1 && range.Count > 0) bytes.Slice(range.Start, range.Count).CopyTo(taken);
+        if (range.Step == 1 && range.Count > 0)
+            bytes.Slice(range.Start, range.Count).CopyTo(taken);
         else
         {
             call.Meter.Loop(taken.Length);
-            for (int done = 0, index = range.Start; done < taken.Length; done++, index += range.Step) taken[done] = bytes[index];
+            for (int done = 0, index = range.Start; done < taken.Length; done++, index += range.Step)
+                taken[done] = bytes[index];
         }
         return Make(ref call, taken);
     }
@@ -152,10 +219,14 @@ internal static partial class BytesMembers
     private static Value Add(ref NativeCall call)
     {
         if (!BytesLike.CanRead(call[1]))
-            return call.Raise(ErrorKind.TypeError, $"can't concat {Classes.Of(call[1]).FullName} to {Classes.Of(call[0]).FullName}");
+            return call.Raise(
+                ErrorKind.TypeError,
+                $"can't concat {Classes.Of(call[1]).FullName} to {Classes.Of(call[0]).FullName}"
+            );
         ReadOnlySpan<byte> left = Self(ref call);
         ReadOnlySpan<byte> right = BytesLike.Read(call[1]);
-        if (call[0].Ref is BytesObject && (right.IsEmpty || left.IsEmpty && call[1].Ref is BytesObject)) return call[right.IsEmpty ? 0 : 1];
+        if (call[0].Ref is BytesObject && (right.IsEmpty || left.IsEmpty && call[1].Ref is BytesObject))
+            return call[right.IsEmpty ? 0 : 1];
         byte[] sum = ChargeForBytes(ref call, (long)left.Length + right.Length);
         left.CopyTo(sum);
         right.CopyTo(sum.AsSpan(left.Length));
@@ -164,11 +235,15 @@ internal static partial class BytesMembers
 
     private static Value Multiply(ref NativeCall call)
     {
-        if (!Repetition.TryCount(call[1], out long count)) return SingletonObject.NotImplemented;
+        if (!Repetition.TryCount(call[1], out long count))
+            return SingletonObject.NotImplemented;
         ReadOnlySpan<byte> bytes = Self(ref call);
-        if (count == 1 && call[0].Ref is BytesObject) return call[0];
-        if (count <= 0 || bytes.IsEmpty) return Make(ref call, []);
-        if (count > Array.MaxLength) return call.MemoryError();
+        if (count == 1 && call[0].Ref is BytesObject)
+            return call[0];
+        if (count <= 0 || bytes.IsEmpty)
+            return Make(ref call, []);
+        if (count > Array.MaxLength)
+            return call.MemoryError();
         byte[] repeated = ChargeForBytes(ref call, bytes.Length * count);
         Repetition.Fill(repeated, bytes);
         return Make(ref call, repeated);
@@ -177,8 +252,13 @@ internal static partial class BytesMembers
     private static Value Format(ref NativeCall call)
     {
         Formatting.PendingText text = Formatting.PercentFormat.Write(
-            call.Machine, call.Meter.ScratchLatin1(Self(ref call)), call[1], isBytes: true);
-        if (text.HasPlaceholders) return call.Defer("fill_percent_bytes", text.Finish());
+            call.Machine,
+            call.Meter.ScratchLatin1(Self(ref call)),
+            call[1],
+            isBytes: true
+        );
+        if (text.HasPlaceholders)
+            return call.Defer("fill_percent_bytes", text.Finish());
         return Make(ref call, call.Meter.CopyLatin1(text.Finish().String!));
     }
 
@@ -186,11 +266,16 @@ internal static partial class BytesMembers
     private static ReadOnlySpan<byte> PartAt(ref NativeCall call, int index)
     {
         Value part = PlainData.Unwrap(call[index]);
-        if (BytesLike.CanRead(part)) return BytesLike.Read(part);
-        if (part.IsIntegral || part.Ref is BigIntegerObject) return new[] { BytesLike.OneOf(part) };
-        throw ProgramErrors.NotAnInteger(part, call.Function!.Name == "__contains__"
-            ? $"a bytes-like object is required, not '{Classes.Of(call[index]).FullName}'"
-            : $"argument should be integer or bytes-like object, not '{Classes.Of(call[index]).FullName}'");
+        if (BytesLike.CanRead(part))
+            return BytesLike.Read(part);
+        if (part.IsIntegral || part.Ref is BigIntegerObject)
+            return new[] { BytesLike.OneOf(part) };
+        throw ProgramErrors.NotAnInteger(
+            part,
+            call.Function!.Name == "__contains__"
+                ? $"a bytes-like object is required, not '{Classes.Of(call[index]).FullName}'"
+                : $"argument should be integer or bytes-like object, not '{Classes.Of(call[index]).FullName}'"
+        );
     }
 
     private static Value Locate(ref NativeCall call, bool isLast)
@@ -198,8 +283,11 @@ internal static partial class BytesMembers
         ReadOnlySpan<byte> bytes = Self(ref call);
         ReadOnlySpan<byte> part = PartAt(ref call, 1);
         (int start, int end) = SliceIndexes.Bounds(call[2], call[3], bytes.Length);
-        if (start > end) return -1;
-        int index = isLast ? SubstringSearch.LastIndexOf(call.Meter, bytes[start..end], part) : SubstringSearch.IndexOf(call.Meter, bytes[start..end], part);
+        if (start > end)
+            return -1;
+        int index = isLast
+            ? SubstringSearch.LastIndexOf(call.Meter, bytes[start..end], part)
+            : SubstringSearch.IndexOf(call.Meter, bytes[start..end], part);
         return index < 0 ? -1 : start + index;
     }
 
@@ -211,7 +299,8 @@ internal static partial class BytesMembers
         ReadOnlySpan<byte> bytes = Self(ref call);
         ReadOnlySpan<byte> part = PartAt(ref call, 1);
         (int start, int end) = SliceIndexes.Bounds(call[2], call[3], bytes.Length);
-        if (start > end) return 0;
+        if (start > end)
+            return 0;
         return part.IsEmpty ? end - start + 1 : SubstringSearch.Count(call.Meter, bytes[start..end], part);
     }
 
@@ -223,11 +312,16 @@ internal static partial class BytesMembers
         foreach (Value part in parts)
         {
             if (!BytesLike.CanRead(part))
-                return call.Raise(ErrorKind.TypeError,
-                    $"{method} first arg must be bytes or a tuple of bytes, not {Classes.Of(part).FullName}");
+                return call.Raise(
+                    ErrorKind.TypeError,
+                    $"{method} first arg must be bytes or a tuple of bytes, not {Classes.Of(part).FullName}"
+                );
             ReadOnlySpan<byte> wanted = BytesLike.Read(part);
             call.Work(1 + Math.Min(wanted.Length, bytes.Length) / 64);
-            if (start <= end && (method == "startswith" ? bytes[start..end].StartsWith(wanted) : bytes[start..end].EndsWith(wanted)))
+            if (
+                start <= end
+                && (method == "startswith" ? bytes[start..end].StartsWith(wanted) : bytes[start..end].EndsWith(wanted))
+            )
                 return true;
         }
         return false;
@@ -236,10 +330,15 @@ internal static partial class BytesMembers
     private static Value Hexadecimal(ref NativeCall call)
     {
         ReadOnlySpan<byte> bytes = Self(ref call);
-        string separator = !call.Has(1) ? "" : call[1].Ref is BytesObject one ? call.Meter.ScratchLatin1(one.Bytes) : call.String(1);
+        string separator =
+            !call.Has(1) ? ""
+            : call[1].Ref is BytesObject one ? call.Meter.ScratchLatin1(one.Bytes)
+            : call.String(1);
         call.Work(separator.Length / 64);
-        if (call.Has(1) && separator.Length != 1) return call.Raise(ErrorKind.ValueError, "sep must be length 1.");
-        if (!Ascii.IsValid(separator)) return call.Raise(ErrorKind.ValueError, "sep must be ASCII.");
+        if (call.Has(1) && separator.Length != 1)
+            return call.Raise(ErrorKind.ValueError, "sep must be length 1.");
+        if (!Ascii.IsValid(separator))
+            return call.Raise(ErrorKind.ValueError, "sep must be ASCII.");
         long group = separator.Length == 0 ? 0 : Math.Max(call.Integer(2), int.MinValue);
         // Groups are counted from the end, unless their size is negative.
         long first = group > 0 ? bytes.Length % group : 0;
@@ -248,7 +347,8 @@ internal static partial class BytesMembers
         var text = new Formatting.TextBuffer(call.Meter);
         for (int index = 0; index < bytes.Length; index++)
         {
-            if (group > 0 && index > 0 && (index - first) % group == 0) text.Append(separator);
+            if (group > 0 && index > 0 && (index - first) % group == 0)
+                text.Append(separator);
             text.Append("0123456789abcdef"[bytes[index] >> 4]);
             text.Append("0123456789abcdef"[bytes[index] & 15]);
         }
@@ -263,11 +363,23 @@ internal static partial class BytesMembers
         int count = 0;
         for (int index = 0; index < text.Length; index++)
         {
-            if (text[index] is ' ' or >= '\t' and <= '\r') continue;
-            if (!char.IsAsciiHexDigit(text[index]) || index + 1 == text.Length || !char.IsAsciiHexDigit(text[index + 1]))
-                return call.Raise(ErrorKind.ValueError, "non-hexadecimal number found in fromhex() arg at position " +
-                    (char.IsAsciiHexDigit(text[index]) ? index + 1 : index));
-            bytes[count++] = byte.Parse(text.AsSpan(index++, 2), System.Globalization.NumberStyles.AllowHexSpecifier, provider: null);
+            if (text[index] is ' ' or >= '\t' and <= '\r')
+                continue;
+            if (
+                !char.IsAsciiHexDigit(text[index])
+                || index + 1 == text.Length
+                || !char.IsAsciiHexDigit(text[index + 1])
+            )
+                return call.Raise(
+                    ErrorKind.ValueError,
+                    "non-hexadecimal number found in fromhex() arg at position "
+                        + (char.IsAsciiHexDigit(text[index]) ? index + 1 : index)
+                );
+            bytes[count++] = byte.Parse(
+                text.AsSpan(index++, 2),
+                System.Globalization.NumberStyles.AllowHexSpecifier,
+                provider: null
+            );
         }
         Value made = new BytesObject(Shorten(call.Meter, bytes, count));
         return call[0].Ref == Classes.Bytes ? made : call.Call(call[0], made);
@@ -277,15 +389,18 @@ internal static partial class BytesMembers
     {
         if (!Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> items))
             return Iterables.IsIterable(call.Machine, call[1]) || call.Machine.Outcome != NativeOutcome.Nothing
-                ? Iterables.Leave(ref call, 1) : call.Raise(ErrorKind.TypeError, "can only join an iterable");
+                ? Iterables.Leave(ref call, 1)
+                : call.Raise(ErrorKind.TypeError, "can only join an iterable");
         call.Work(items.Length);
         ReadOnlySpan<byte> separator = Self(ref call);
         long length = (long)separator.Length * Math.Max(0, items.Length - 1);
         for (int index = 0; index < items.Length; index++)
         {
             if (!BytesLike.CanRead(items[index]))
-                return call.Raise(ErrorKind.TypeError,
-                    $"sequence item {index}: expected a bytes-like object, {Classes.Of(items[index]).FullName} found");
+                return call.Raise(
+                    ErrorKind.TypeError,
+                    $"sequence item {index}: expected a bytes-like object, {Classes.Of(items[index]).FullName} found"
+                );
             length += BytesLike.Read(items[index]).Length;
         }
         byte[] joined = ChargeForBytes(ref call, length);
@@ -314,10 +429,12 @@ internal static partial class BytesMembers
         byte[] result = ChargeForBytes(ref call, bytes.Length);
         call.Meter.Loop(bytes.Length + removed.Length + 16L);
         Span<bool> isRemoved = stackalloc bool[256];
-        foreach (byte one in removed) isRemoved[one] = true;
+        foreach (byte one in removed)
+            isRemoved[one] = true;
         int count = 0;
         foreach (byte one in bytes)
-            if (!isRemoved[one]) result[count++] = table.IsEmpty ? one : table[one];
+            if (!isRemoved[one])
+                result[count++] = table.IsEmpty ? one : table[one];
         return Make(ref call, Shorten(call.Meter, result, count));
     }
 
@@ -325,11 +442,14 @@ internal static partial class BytesMembers
     {
         ReadOnlySpan<byte> from = PartAt(ref call, 0);
         ReadOnlySpan<byte> to = PartAt(ref call, 1);
-        if (from.Length != to.Length) return call.Raise(ErrorKind.ValueError, "maketrans arguments must have same length");
+        if (from.Length != to.Length)
+            return call.Raise(ErrorKind.ValueError, "maketrans arguments must have same length");
         call.Work(from.Length / 32);
         byte[] table = ChargeForBytes(ref call, 256);
-        for (int one = 0; one < table.Length; one++) table[one] = (byte)one;
-        for (int index = 0; index < from.Length; index++) table[from[index]] = to[index];
+        for (int one = 0; one < table.Length; one++)
+            table[one] = (byte)one;
+        for (int index = 0; index < from.Length; index++)
+            table[from[index]] = to[index];
         return new BytesObject(table);
     }
 }

@@ -31,7 +31,8 @@ internal sealed class EnumerateIterator(Value source, long index) : NativeIterat
         if (!call.Machine.TryNext(_source, out Value item))
         {
             // Iterators nest hundreds deep, and the end allocates nothing that would pay for each level.
-            if (_source.Ref is NativeIterator) call.Work(1);
+            if (_source.Ref is NativeIterator)
+                call.Work(1);
             return default;
         }
         call.Meter.Take(TupleObject.BytesFor(2));
@@ -40,8 +41,12 @@ internal sealed class EnumerateIterator(Value source, long index) : NativeIterat
 
     internal override bool TryTakePair(Meter meter, ref Value first, ref Value second)
     {
-        Value item = _source.Ref is IteratorObject items ? items.TakePlain() : _source.Ref is NativeIterator native ? native.TakePlain(meter) : default;
-        if (!item.IsBound) return false;
+        Value item =
+            _source.Ref is IteratorObject items ? items.TakePlain()
+            : _source.Ref is NativeIterator native ? native.TakePlain(meter)
+            : default;
+        if (!item.IsBound)
+            return false;
         FastPaths.Put(ref second, item);
         first = _index++;
         return true;
@@ -49,11 +54,17 @@ internal sealed class EnumerateIterator(Value source, long index) : NativeIterat
 
     private static Value New(ref NativeCall call)
     {
-        if (!IntegerMembers.IsInteger(call[2])) _ = call.Integer(2);
-        if (Iterables.TryOpen(ref call, call[1], out Value source) && call[2] is { IsInteger: true, Bits: < HighestStart })
+        if (!IntegerMembers.IsInteger(call[2]))
+            _ = call.Integer(2);
+        if (
+            Iterables.TryOpen(ref call, call[1], out Value source)
+            && call[2] is { IsInteger: true, Bits: < HighestStart }
+        )
             return new EnumerateIterator(source, call[2].Bits);
-        if (call.Machine.Outcome != NativeOutcome.Nothing) return default;
-        if (source.IsBound) return LazyTypes.GenerateFromOpened(ref call, "enumerate_items", source, call[2]);
+        if (call.Machine.Outcome != NativeOutcome.Nothing)
+            return default;
+        if (source.IsBound)
+            return LazyTypes.GenerateFromOpened(ref call, "enumerate_items", source, call[2]);
         return Iterables.IsIterable(call.Machine, call[1])
             ? LazyTypes.Generate(ref call, "enumerate_items", call[1], call[2])
             : call.Raise(ErrorKind.TypeError, $"'{Classes.Of(call[1]).FullName}' object is not iterable");

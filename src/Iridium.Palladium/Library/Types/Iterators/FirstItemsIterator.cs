@@ -21,8 +21,10 @@ internal sealed class FirstItemsIterator(Value source, long count) : NativeItera
 
     public override Value Next(ref NativeCall call)
     {
-        if (_left-- <= 0) return default;
-        if (_source.Ref is GeneratorObject generator) return call.Machine.ResumeWith(generator, Value.None);
+        if (_left-- <= 0)
+            return default;
+        if (_source.Ref is GeneratorObject generator)
+            return call.Machine.ResumeWith(generator, Value.None);
         return call.Machine.TryNext(_source, out Value item) ? item : default;
     }
 }

@@ -14,13 +14,19 @@ internal static class LazyTypes
     public static MemberTable ReversedTable { get; } = new() { { "__new__", "cls, object, /", NewReversed } };
 
     /// <summary>Completes a <c>__new__</c> with a prelude generator that has the called type.</summary>
-    public static Value Generate(ref NativeCall call, string prelude, [Bounded("Each caller lists them.")] params ReadOnlySpan<Value> arguments) =>
-        call.Defer("generator_of_type", call[0], call.Machine.PreludeFunction(prelude), new TupleObject(arguments));
+    public static Value Generate(
+        ref NativeCall call,
+        string prelude,
+        [Bounded("Each caller lists them.")] params ReadOnlySpan<Value> arguments
+    ) => call.Defer("generator_of_type", call[0], call.Machine.PreludeFunction(prelude), new TupleObject(arguments));
 
-    /// <summary>Like <see cref="Generate"/>, but much cheaper, for two arguments whose iterable is already an iterator.</summary>
+    /// <summary>
+    /// Like <see cref="Generate"/>, but much cheaper, for two arguments whose iterable is already an iterator.
+    /// </summary>
     public static Value GenerateFromOpened(ref NativeCall call, string prelude, Value first, Value second) =>
         call.Machine.HasPrelude("typed_generator")
-            ? call.Defer("typed_generator", call[0], call.Machine.PreludeFunction(prelude), first, second) : Generate(ref call, prelude, first, second);
+            ? call.Defer("typed_generator", call[0], call.Machine.PreludeFunction(prelude), first, second)
+            : Generate(ref call, prelude, first, second);
 
     private static Value NewFilter(ref NativeCall call)
     {
@@ -28,21 +34,28 @@ internal static class LazyTypes
             return call.Raise(ErrorKind.TypeError, $"'{Classes.Of(call[2]).FullName}' object is not iterable");
         if (call.Machine.HasPrelude("typed_generator"))
             return call.Machine.TryIterate(call[2]) is { IsBound: true } source
-                ? GenerateFromOpened(ref call, "filter_items", call[1], source) : Generate(ref call, "filter_items", call[1], call[2]);
+                ? GenerateFromOpened(ref call, "filter_items", call[1], source)
+                : Generate(ref call, "filter_items", call[1], call[2]);
         return call[1].IsNone
-            ? Generate(ref call, "filter_true", call[2]) : Generate(ref call, "filter_items", call[1], call[2]);
+            ? Generate(ref call, "filter_true", call[2])
+            : Generate(ref call, "filter_items", call[1], call[2]);
     }
 
     private static Value NewReversed(ref NativeCall call)
     {
         Value source = call[1];
-        if (source.Ref is string) return new IteratorObject(IteratorKind.ReversedString, source) { Shape = Reversed.EmptyShape };
+        if (source.Ref is string)
+            return new IteratorObject(IteratorKind.ReversedString, source) { Shape = Reversed.EmptyShape };
         if (source.Ref is TupleObject { Class.IsBuiltIn: true })
             return new IteratorObject(IteratorKind.ReversedTuple, source) { Shape = Reversed.EmptyShape };
         Value method = call.Machine.FindMember(source, "__reversed__");
-        if (method.IsBound && !method.IsNone) return call.Call(method, source);
-        bool isSequence = !method.IsNone && call.Machine.FindMember(source, "__getitem__").IsBound
-            && call.Machine.FindMember(source, "__len__").IsBound && source.Ref is not HashTable;
+        if (method.IsBound && !method.IsNone)
+            return call.Call(method, source);
+        bool isSequence =
+            !method.IsNone
+            && call.Machine.FindMember(source, "__getitem__").IsBound
+            && call.Machine.FindMember(source, "__len__").IsBound
+            && source.Ref is not HashTable;
         return isSequence
             ? Generate(ref call, "reversed_items", source)
             : call.Raise(ErrorKind.TypeError, $"'{Classes.Of(source).FullName}' object is not reversible");

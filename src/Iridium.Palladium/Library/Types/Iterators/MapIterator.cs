@@ -31,26 +31,35 @@ internal sealed class MapIterator(Value function, Value[] sources) : NativeItera
         call.Work(sources.Length / 2);
         Value[] items = call.Meter.Scratch<Value>(sources.Length);
         for (int index = 0; index < items.Length; index++)
-            if (!call.Machine.TryNext(sources[index], out items[index])) return default;
+            if (!call.Machine.TryNext(sources[index], out items[index]))
+                return default;
         return call.Call(_function, items);
     }
 
-    private Value Apply(ref NativeCall call, Value item) => _function.Ref is not FunctionObject
-        && DirectCalls.TryApply(ref call, _function, item) is var result && (result.IsBound || call.Machine.Outcome != NativeOutcome.Nothing)
-            ? result : call.Call(_function, item);
+    private Value Apply(ref NativeCall call, Value item) =>
+        _function.Ref is not FunctionObject
+        && DirectCalls.TryApply(ref call, _function, item) is var result
+        && (result.IsBound || call.Machine.Outcome != NativeOutcome.Nothing)
+            ? result
+            : call.Call(_function, item);
 
     private static Value New(ref NativeCall call)
     {
         ReadOnlySpan<Value> given = call.Object<TupleObject>(1).Items;
-        if (given.Length < 2) return call.Raise(ErrorKind.TypeError, "map() must have at least two arguments.");
+        if (given.Length < 2)
+            return call.Raise(ErrorKind.TypeError, "map() must have at least two arguments.");
         Value[] sources = call.Meter.NewArray<Value>(given.Length - 1);
         for (int index = 0; index < sources.Length; index++)
         {
             if (!Iterables.IsIterable(call.Machine, given[index + 1]))
-                return call.Raise(ErrorKind.TypeError, $"'{Classes.Of(given[index + 1]).FullName}' object is not iterable");
+                return call.Raise(
+                    ErrorKind.TypeError,
+                    $"'{Classes.Of(given[index + 1]).FullName}' object is not iterable"
+                );
             if (!Iterables.TryOpen(ref call, given[index + 1], out sources[index]))
                 return call.Machine.Outcome == NativeOutcome.Nothing
-                    ? LazyTypes.Generate(ref call, "map_items", given[0], new TupleObject(given[1..])) : default;
+                    ? LazyTypes.Generate(ref call, "map_items", given[0], new TupleObject(given[1..]))
+                    : default;
         }
         return new MapIterator(given[0], sources);
     }

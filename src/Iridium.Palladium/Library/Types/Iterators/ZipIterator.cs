@@ -17,13 +17,14 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
 
     public override long Bytes => base.Bytes + 16L * _sources!.Length;
 
-    internal override long KnownItems => _sources switch
-    {
-        [{ Ref: IteratorObject a }, { Ref: IteratorObject b }] when a != b => Math.Min(a.KnownItems, b.KnownItems),
-        [{ Ref: IteratorObject a }, { Ref: IteratorObject b }, { Ref: IteratorObject c }] when a != b && b != c && a != c =>
-            Math.Min(a.KnownItems, Math.Min(b.KnownItems, c.KnownItems)),
-        _ => 0,
-    };
+    internal override long KnownItems =>
+        _sources switch
+        {
+            [{ Ref: IteratorObject a }, { Ref: IteratorObject b }] when a != b => Math.Min(a.KnownItems, b.KnownItems),
+            [{ Ref: IteratorObject a }, { Ref: IteratorObject b }, { Ref: IteratorObject c }]
+                when a != b && b != c && a != c => Math.Min(a.KnownItems, Math.Min(b.KnownItems, c.KnownItems)),
+            _ => 0,
+        };
 
     public override void VisitFields(IFieldVisitor fields)
     {
@@ -33,15 +34,19 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
 
     public override Value Next(ref NativeCall call)
     {
-        if (TakePlain(call.Meter) is { IsBound: true } plain) return plain;
+        if (TakePlain(call.Meter) is { IsBound: true } plain)
+            return plain;
         Value[] sources = _sources!;
-        if (sources.Length == 0) return default;
-        if (sources.Length == 2) return NextPair(ref call, sources[0], sources[1]);
+        if (sources.Length == 0)
+            return default;
+        if (sources.Length == 2)
+            return NextPair(ref call, sources[0], sources[1]);
         call.Work(sources.Length / 4);
         Value[] row = call.Meter.NewArray<Value>(sources.Length);
         for (int index = 0; index < row.Length; index++)
         {
-            if (!call.Machine.TryNext(sources[index], out row[index])) return End(ref call, index);
+            if (!call.Machine.TryNext(sources[index], out row[index]))
+                return End(ref call, index);
         }
         call.Meter.Take(TupleObject.BytesFor(row.Length) - 16L * row.Length);
         return new TupleObject(row);
@@ -49,8 +54,10 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
 
     private Value NextPair(ref NativeCall call, Value left, Value right)
     {
-        if (!call.Machine.TryNext(left, out Value first)) return End(ref call, 0);
-        if (!call.Machine.TryNext(right, out Value second)) return End(ref call, 1);
+        if (!call.Machine.TryNext(left, out Value first))
+            return End(ref call, 0);
+        if (!call.Machine.TryNext(right, out Value second))
+            return End(ref call, 1);
         call.Meter.Take(TupleObject.BytesFor(2));
         return new TupleObject(first, second);
     }
@@ -58,57 +65,87 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
     private Value End(ref NativeCall call, int ended)
     {
         // Iterators nest hundreds deep, and the end allocates nothing that would pay for each level.
-        if (_sources![ended].Ref is NativeIterator) call.Work(1);
+        if (_sources![ended].Ref is NativeIterator)
+            call.Work(1);
         return _isStrict && call.Machine.Outcome == NativeOutcome.Nothing ? CheckLengths(ref call, ended) : default;
     }
 
     internal override bool TryTakePair(Meter meter, ref Value first, ref Value second)
     {
-        if (_sources is not [{ Ref: IteratorObject left }, { Ref: IteratorObject right }] || left == right) return false;
-        if (left is not { Kind: IteratorKind.List, Source.Ref: ListObject firsts } || right is not { Kind: IteratorKind.List, Source.Ref: ListObject seconds })
+        if (_sources is not [{ Ref: IteratorObject left }, { Ref: IteratorObject right }] || left == right)
+            return false;
+        if (
+            left is not { Kind: IteratorKind.List, Source.Ref: ListObject firsts }
+            || right is not { Kind: IteratorKind.List, Source.Ref: ListObject seconds }
+        )
             return right.HasPlainItem && left.TryTakePlain(ref first) && right.TryTakePlain(ref second);
-        if ((ulong)left.Position >= (ulong)firsts.Length || (ulong)right.Position >= (ulong)seconds.Length) return false;
+        if ((ulong)left.Position >= (ulong)firsts.Length || (ulong)right.Position >= (ulong)seconds.Length)
+            return false;
         FastPaths.Copy(ref first, ref firsts.Array[left.Position++]);
         FastPaths.Copy(ref second, ref seconds.Array[right.Position++]);
         return true;
     }
 
-    /// <summary>Implements <c>dict(zip(names, values))</c> for lists or tuples of the same length, without making the pairs.</summary>
+    /// <summary>
+    /// Implements <c>dict(zip(names, values))</c> for lists or tuples of the same length, without making the pairs.
+    /// </summary>
     /// <returns>False if the caller has to take the pairs. Some of them might already be in the dict.</returns>
     public bool TryFill(Meter meter, DictObject dict)
     {
-        if (_sources is not [{ Ref: IteratorObject left }, { Ref: IteratorObject right }] || left == right) return false;
-        ReadOnlySpan<Value> keys = Untouched(left), items = Untouched(right);
-        if (keys.IsEmpty || keys.Length != items.Length) return false;
+        if (_sources is not [{ Ref: IteratorObject left }, { Ref: IteratorObject right }] || left == right)
+            return false;
+        ReadOnlySpan<Value> keys = Untouched(left),
+            items = Untouched(right);
+        if (keys.IsEmpty || keys.Length != items.Length)
+            return false;
         meter.Work(HashTable.LookupFuel * keys.Length);
         dict.Reserve(meter, Math.Min(keys.Length, TableKeys.MaxReserved));
         for (int index = 0; index < keys.Length; index++)
-            if (!dict.TrySet(meter, keys[index], items[index])) return false;
+            if (!dict.TrySet(meter, keys[index], items[index]))
+                return false;
         left.Position = right.Position = keys.Length;
         return true;
 
-        static ReadOnlySpan<Value> Untouched(IteratorObject iterator) => iterator is not { Position: 0, Kind: IteratorKind.List or IteratorKind.Tuple } ? []
-            : iterator.Source.Ref is ListObject list ? list.Items : iterator.Source.Ref is TupleObject tuple ? tuple.Items : [];
+        static ReadOnlySpan<Value> Untouched(IteratorObject iterator) =>
+            iterator is not { Position: 0, Kind: IteratorKind.List or IteratorKind.Tuple } ? []
+            : iterator.Source.Ref is ListObject list ? list.Items
+            : iterator.Source.Ref is TupleObject tuple ? tuple.Items
+            : [];
     }
 
-    internal override Value TakePlain(Meter meter) => _sources switch
-    {
-        [{ Ref: IteratorObject { HasPlainItem: true } a }, { Ref: IteratorObject { HasPlainItem: true } b }]
-            when a != b && meter.TryTakeFreely(TupleObject.BytesFor(2)) => new TupleObject(a.TakePlain(), b.TakePlain()),
-        [{ Ref: IteratorObject { HasPlainItem: true } a }, { Ref: IteratorObject { HasPlainItem: true } b }, { Ref: IteratorObject { HasPlainItem: true } c }]
-            when a != b && b != c && a != c && meter.TryTakeFreely(TupleObject.BytesFor(3)) => new TupleObject(a.TakePlain(), b.TakePlain(), c.TakePlain()),
-        _ => default(Value),
-    };
+    internal override Value TakePlain(Meter meter) =>
+        _sources switch
+        {
+            [{ Ref: IteratorObject { HasPlainItem: true } a }, { Ref: IteratorObject { HasPlainItem: true } b }]
+                when a != b && meter.TryTakeFreely(TupleObject.BytesFor(2)) => new TupleObject(
+                a.TakePlain(),
+                b.TakePlain()
+            ),
+            [
+                { Ref: IteratorObject { HasPlainItem: true } a },
+                { Ref: IteratorObject { HasPlainItem: true } b },
+                { Ref: IteratorObject { HasPlainItem: true } c },
+            ] when a != b && b != c && a != c && meter.TryTakeFreely(TupleObject.BytesFor(3)) => new TupleObject(
+                a.TakePlain(),
+                b.TakePlain(),
+                c.TakePlain()
+            ),
+            _ => default(Value),
+        };
 
     /// <summary>Checks that the other sources are also exhausted.</summary>
     private Value CheckLengths(ref NativeCall call, int ended)
     {
-        if (ended > 0) return call.Raise(ErrorKind.ValueError, Describe(ended, "shorter"));
+        if (ended > 0)
+            return call.Raise(ErrorKind.ValueError, Describe(ended, "shorter"));
         for (int index = 1; index < _sources!.Length; index++)
         {
-            if (_sources[index].Ref is NativeIterator) call.Work(1);
-            if (call.Machine.TryNext(_sources[index], out _)) return call.Raise(ErrorKind.ValueError, Describe(index, "longer"));
-            if (call.Machine.Outcome != NativeOutcome.Nothing) break;
+            if (_sources[index].Ref is NativeIterator)
+                call.Work(1);
+            if (call.Machine.TryNext(_sources[index], out _))
+                return call.Raise(ErrorKind.ValueError, Describe(index, "longer"));
+            if (call.Machine.Outcome != NativeOutcome.Nothing)
+                break;
         }
         return default;
     }
@@ -125,10 +162,14 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
         for (int index = 0; index < sources.Length; index++)
         {
             if (!Iterables.IsIterable(call.Machine, iterables[index]))
-                return call.Raise(ErrorKind.TypeError, $"'{Classes.Of(iterables[index]).FullName}' object is not iterable");
+                return call.Raise(
+                    ErrorKind.TypeError,
+                    $"'{Classes.Of(iterables[index]).FullName}' object is not iterable"
+                );
             if (!Iterables.TryOpen(ref call, iterables[index], out sources[index]))
                 return call.Machine.Outcome == NativeOutcome.Nothing
-                    ? LazyTypes.Generate(ref call, "zip_items", call[1], call[2]) : default;
+                    ? LazyTypes.Generate(ref call, "zip_items", call[1], call[2])
+                    : default;
         }
         return new ZipIterator(sources, isStrict);
     }

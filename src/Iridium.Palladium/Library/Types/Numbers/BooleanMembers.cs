@@ -5,16 +5,41 @@ namespace Iridium.Palladium.Library;
 /// <summary>The members that <c>bool</c> overrides from <c>int</c>.</summary>
 internal static class BooleanMembers
 {
-    public static MemberTable Table { get; } = new()
-    {
-        { "__new__", "cls, object=False, /", New },
-        { "__and__", "self, value, /", static (ref call) => Combine(ref call, "__and__", static (left, right) => left & right) },
-        { "__rand__", "self, value, /", static (ref call) => Combine(ref call, "__rand__", static (left, right) => left & right) },
-        { "__or__", "self, value, /", static (ref call) => Combine(ref call, "__or__", static (left, right) => left | right) },
-        { "__ror__", "self, value, /", static (ref call) => Combine(ref call, "__ror__", static (left, right) => left | right) },
-        { "__xor__", "self, value, /", static (ref call) => Combine(ref call, "__xor__", static (left, right) => left ^ right) },
-        { "__rxor__", "self, value, /", static (ref call) => Combine(ref call, "__rxor__", static (left, right) => left ^ right) },
-    };
+    public static MemberTable Table { get; } =
+        new()
+        {
+            { "__new__", "cls, object=False, /", New },
+            {
+                "__and__",
+                "self, value, /",
+                static (ref call) => Combine(ref call, "__and__", static (left, right) => left & right)
+            },
+            {
+                "__rand__",
+                "self, value, /",
+                static (ref call) => Combine(ref call, "__rand__", static (left, right) => left & right)
+            },
+            {
+                "__or__",
+                "self, value, /",
+                static (ref call) => Combine(ref call, "__or__", static (left, right) => left | right)
+            },
+            {
+                "__ror__",
+                "self, value, /",
+                static (ref call) => Combine(ref call, "__ror__", static (left, right) => left | right)
+            },
+            {
+                "__xor__",
+                "self, value, /",
+                static (ref call) => Combine(ref call, "__xor__", static (left, right) => left ^ right)
+            },
+            {
+                "__rxor__",
+                "self, value, /",
+                static (ref call) => Combine(ref call, "__rxor__", static (left, right) => left ^ right)
+            },
+        };
 
     private static Value New(ref NativeCall call) =>
         ValueMachine.TryTruth(call[1], out bool truth) ? truth : call.Defer("truth_of", call[1]);

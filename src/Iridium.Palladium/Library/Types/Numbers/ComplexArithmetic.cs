@@ -7,14 +7,18 @@ namespace Iridium.Palladium.Library;
 /// <summary>Complex numbers, with the roundings and errors of CPython.</summary>
 internal static class ComplexArithmetic
 {
-    public static Complex Multiply(Complex left, Complex right) => new(
-        left.Real * right.Real - left.Imaginary * right.Imaginary, left.Real * right.Imaginary + left.Imaginary * right.Real);
+    public static Complex Multiply(Complex left, Complex right) =>
+        new(
+            left.Real * right.Real - left.Imaginary * right.Imaginary,
+            left.Real * right.Imaginary + left.Imaginary * right.Real
+        );
 
     /// <summary>Divides by the larger part of the divisor first, so that nothing overflows in between.</summary>
     public static Complex Divide(Complex left, Complex right)
     {
         (double a, double b, double c, double d) = (left.Real, left.Imaginary, right.Real, right.Imaginary);
-        if (c == 0 && d == 0) throw new ProgramError(ErrorKind.ZeroDivisionError, "complex division by zero");
+        if (c == 0 && d == 0)
+            throw new ProgramError(ErrorKind.ZeroDivisionError, "complex division by zero");
         if (Math.Abs(c) >= Math.Abs(d))
         {
             double ratio = d / c;
@@ -36,11 +40,13 @@ internal static class ComplexArithmetic
 
     public static Complex Power(Complex value, Complex exponent) =>
         Raise(value, exponent) is var power && Complex.IsInfinity(power)
-            ? throw ProgramErrors.Overflow("complex exponentiation") : power;
+            ? throw ProgramErrors.Overflow("complex exponentiation")
+            : power;
 
     private static Complex Raise(Complex value, Complex exponent)
     {
-        if (exponent == Complex.Zero) return Complex.One;
+        if (exponent == Complex.Zero)
+            return Complex.One;
         if (value == Complex.Zero)
         {
             if (exponent.Imaginary != 0 || exponent.Real < 0)
@@ -69,7 +75,8 @@ internal static class ComplexArithmetic
         Complex square = value;
         for (int bits = Math.Abs(exponent); bits > 0; bits >>= 1)
         {
-            if ((bits & 1) != 0) result = Multiply(result, square);
+            if ((bits & 1) != 0)
+                result = Multiply(result, square);
             square = Multiply(square, square);
         }
         return exponent < 0 ? Divide(Complex.One, result) : result;

@@ -38,27 +38,40 @@ internal static class ComplexMembers
     private static void AddOperation(MemberTable table, [Bounded("A literal.")] string name, Operation operation)
     {
         string parameters = name == "pow" ? "self, value, mod=None, /" : "self, value, /";
-        table.Add($"__{name}__", parameters, (ref call) => TryComplex(call[1], out Complex other)
-            ? new ComplexObject(Apply(call.Meter, Self(ref call), other)) : SingletonObject.NotImplemented);
-        table.Add($"__r{name}__", parameters, (ref call) => TryComplex(call[1], out Complex other)
-            ? new ComplexObject(Apply(call.Meter, other, Self(ref call))) : SingletonObject.NotImplemented);
+        table.Add($"__{name}__", parameters, (ref call) =>
+            TryComplex(call[1], out Complex other)
+                ? new ComplexObject(Apply(call.Meter, Self(ref call), other))
+                : SingletonObject.NotImplemented
+        );
+        table.Add($"__r{name}__", parameters, (ref call) =>
+            TryComplex(call[1], out Complex other)
+                ? new ComplexObject(Apply(call.Meter, other, Self(ref call)))
+                : SingletonObject.NotImplemented
+        );
 
         Complex Apply(Meter meter, Complex left, Complex right)
         {
-            if (name == "pow") meter.Work(FloatPrices.OfPower(right));
+            if (name == "pow")
+                meter.Work(FloatPrices.OfPower(right));
             return operation(left, right);
         }
     }
 
-    private static Complex Self(ref NativeCall call) => TryComplex(call[0], out Complex number) ? number
-        : throw ProgramErrors.Type($"descriptor requires a 'complex' object but received a '{Classes.Of(call[0]).FullName}'");
+    private static Complex Self(ref NativeCall call) =>
+        TryComplex(call[0], out Complex number)
+            ? number
+            : throw ProgramErrors.Type(
+                $"descriptor requires a 'complex' object but received a '{Classes.Of(call[0]).FullName}'"
+            );
 
     private static bool TryComplex(Value value, out Complex number)
     {
         Value plain = PlainData.Unwrap(value);
-        number = plain.Ref is ComplexObject complex ? complex.Number
+        number =
+            plain.Ref is ComplexObject complex ? complex.Number
             : plain.IsFloat ? plain.Float
-            : plain.Ref is BigIntegerObject big ? PlainData.ToFloat(big.Number) : plain.Bits;
+            : plain.Ref is BigIntegerObject big ? PlainData.ToFloat(big.Number)
+            : plain.Bits;
         return plain.Ref is ComplexObject || PlainData.IsNumber(plain);
     }
 
@@ -67,7 +80,8 @@ internal static class ComplexMembers
         ClassObject type = call.Object<ClassObject>(0);
         if (call.Has(1) && PlainData.Unwrap(call[1]).Ref is string text)
         {
-            if (call.Has(2)) return call.Raise(ErrorKind.TypeError, "complex() can't take second arg if first is a string");
+            if (call.Has(2))
+                return call.Raise(ErrorKind.TypeError, "complex() can't take second arg if first is a string");
             call.Work(text.Length / 16);
             return TryParse(call.Meter, text, out Complex parsed)
                 ? Payloads.Give(ref call, type, new ComplexObject(parsed))
@@ -79,18 +93,24 @@ internal static class ComplexMembers
             foreach (string method in new[] { "__complex__", "__float__", "__index__" })
                 if (call.Machine.FindMember(call[1], method).IsBound)
                     return Payloads.Give(ref call, type, call.Defer("complex_by_method", call[1], method, call[2]));
-            return call.Raise(ErrorKind.TypeError,
-                $"complex() first argument must be a string or a number, not '{Classes.Of(call[1]).FullName}'");
+            return call.Raise(
+                ErrorKind.TypeError,
+                $"complex() first argument must be a string or a number, not '{Classes.Of(call[1]).FullName}'"
+            );
         }
         if (call.Has(2) && !call[2].IsNone)
         {
             if (!TryComplex(call[2], out Complex second) && call.Machine.FindMember(call[2], "__float__").IsBound)
                 second = call.Float(2);
-            else if (RetriedCalls.NeedsIndex(call.Machine, call[2])) second = call.Integer(2);
+            else if (RetriedCalls.NeedsIndex(call.Machine, call[2]))
+                second = call.Integer(2);
             else if (!TryComplex(call[2], out second))
-                return call.Raise(ErrorKind.TypeError, PlainData.Unwrap(call[2]).Ref is string
-                    ? "complex() second arg can't be a string"
-                    : $"complex() second argument must be a number, not '{Classes.Of(call[2]).FullName}'");
+                return call.Raise(
+                    ErrorKind.TypeError,
+                    PlainData.Unwrap(call[2]).Ref is string
+                        ? "complex() second arg can't be a string"
+                        : $"complex() second argument must be a number, not '{Classes.Of(call[2]).FullName}'"
+                );
             // The second argument is multiplied by 1j even if it is complex. Adding zeros would change their signs.
             double real = PlainData.Unwrap(call[2]).Ref is ComplexObject ? number.Real - second.Imaginary : number.Real;
             bool isComplex = call.Has(1) && PlainData.Unwrap(call[1]).Ref is ComplexObject;
@@ -104,25 +124,32 @@ internal static class ComplexMembers
     {
         meter.Loop(text.Length);
         ReadOnlySpan<char> rest = text.AsSpan().Trim();
-        if (rest.Length > 1 && rest[0] == '(' && rest[^1] == ')') rest = rest[1..^1].Trim();
+        if (rest.Length > 1 && rest[0] == '(' && rest[^1] == ')')
+            rest = rest[1..^1].Trim();
         number = default;
-        if (rest.IsEmpty || rest.ContainsAny(" \t\n")) return false;
+        if (rest.IsEmpty || rest.ContainsAny(" \t\n"))
+            return false;
         double real = 0;
         if (rest[^1] is not ('j' or 'J'))
         {
-            if (!FloatMembers.TryParse(meter, rest, out real)) return false;
+            if (!FloatMembers.TryParse(meter, rest, out real))
+                return false;
             number = real;
             return true;
         }
         rest = rest[..^1];
         // The second part begins at its sign, unless that belongs to an exponent.
         int split = rest.Length - 1;
-        while (split > 0 && !(rest[split] is '+' or '-' && rest[split - 1] is not ('e' or 'E'))) split--;
+        while (split > 0 && !(rest[split] is '+' or '-' && rest[split - 1] is not ('e' or 'E')))
+            split--;
         ReadOnlySpan<char> second = rest[Math.Max(split, 0)..];
-        if (split > 0 && !FloatMembers.TryParse(meter, rest[..split], out real)) return false;
+        if (split > 0 && !FloatMembers.TryParse(meter, rest[..split], out real))
+            return false;
         double imaginary = 1;
-        if (second is "-") imaginary = -1;
-        else if (second is not ("" or "+") && !FloatMembers.TryParse(meter, second, out imaginary)) return false;
+        if (second is "-")
+            imaginary = -1;
+        else if (second is not ("" or "+") && !FloatMembers.TryParse(meter, second, out imaginary))
+            return false;
         number = new Complex(real, imaginary);
         return true;
     }

@@ -6,18 +6,22 @@ namespace Iridium.Palladium.Library;
 /// <summary>Float operations where Python differs from C#.</summary>
 internal static class FloatArithmetic
 {
-    /// <summary>Floor division, with a remainder that has the sign of the divisor. The divisor must not be zero.</summary>
+    /// <summary>
+    /// Floor division, with a remainder that has the sign of the divisor. The divisor must not be zero.
+    /// </summary>
     public static (double Quotient, double Remainder) DivMod(double left, double right)
     {
         double rest = left % right;
         double quotient = (left - rest) / right;
-        if (rest == 0) rest = Math.CopySign(0, right);
+        if (rest == 0)
+            rest = Math.CopySign(0, right);
         else if (right < 0 != rest < 0)
         {
             rest += right;
             quotient--;
         }
-        if (quotient == 0) return (Math.CopySign(0, left / right), rest);
+        if (quotient == 0)
+            return (Math.CopySign(0, left / right), rest);
         double floor = Math.Floor(quotient);
         return (quotient - floor > 0.5 ? floor + 1 : floor, rest);
     }
@@ -31,8 +35,9 @@ internal static class FloatArithmetic
             return new ComplexObject(ComplexArithmetic.Power(value, exponent));
         double result = Exponentials.Pow(value, exponent);
         if (double.IsInfinity(result) && double.IsFinite(value) && double.IsFinite(exponent))
-            throw new ProgramError(new ExceptionObject(
-                Classes.Of(ErrorKind.OverflowError), 34, "Numerical result out of range"));
+            throw new ProgramError(
+                new ExceptionObject(Classes.Of(ErrorKind.OverflowError), 34, "Numerical result out of range")
+            );
         return result;
     }
 }

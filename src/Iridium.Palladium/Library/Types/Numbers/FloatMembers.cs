@@ -32,7 +32,12 @@ internal static class FloatMembers
             { "real", static (ref call) => call.Float(0) },
             { "imag", static (ref call) => 0.0 },
             { "conjugate", "self, /", static (ref call) => call.Float(0) },
-            { "is_integer", "self, /", static (ref call) => call.Float(0) is var number && number == Math.Floor(number) && double.IsFinite(number) },
+            {
+                "is_integer",
+                "self, /",
+                static (ref call) =>
+                    call.Float(0) is var number && number == Math.Floor(number) && double.IsFinite(number)
+            },
             { "as_integer_ratio", "self, /", AsRatio },
             { "hex", "self, /", static (ref call) => HexadecimalFloat.Write(call.Float(0)) },
         };
@@ -40,37 +45,64 @@ internal static class FloatMembers
         AddOperation(table, "sub", static (left, right) => left - right);
         AddOperation(table, "mul", static (left, right) => left * right);
         AddOperation(table, "truediv", static (left, right) => left / right, byZero: "float division by zero");
-        AddOperation(table, "floordiv", static (left, right) =>
-            FloatArithmetic.DivMod(left, right).Quotient, FloatPrices.OfRemainder, "float floor division by zero");
-        AddOperation(table, "mod", static (left, right) => FloatArithmetic.DivMod(left, right).Remainder, FloatPrices.OfRemainder, "float modulo by zero");
+        AddOperation(
+            table,
+            "floordiv",
+            static (left, right) => FloatArithmetic.DivMod(left, right).Quotient,
+            FloatPrices.OfRemainder,
+            "float floor division by zero"
+        );
+        AddOperation(
+            table,
+            "mod",
+            static (left, right) => FloatArithmetic.DivMod(left, right).Remainder,
+            FloatPrices.OfRemainder,
+            "float modulo by zero"
+        );
         AddOperation(table, "pow", FloatArithmetic.Power, FloatPrices.OfPower);
-        AddOperation(table, "divmod", static (left, right) =>
-        {
-            (double quotient, double rest) = FloatArithmetic.DivMod(left, right);
-            return new TupleObject(quotient, rest);
-        }, FloatPrices.OfRemainder, "float divmod()");
+        AddOperation(
+            table,
+            "divmod",
+            static (left, right) =>
+            {
+                (double quotient, double rest) = FloatArithmetic.DivMod(left, right);
+                return new TupleObject(quotient, rest);
+            },
+            FloatPrices.OfRemainder,
+            "float divmod()"
+        );
         Comparisons.AddTo(table, PlainData.IsNumber);
         Comparisons.AddHash(table);
         table.AddClassMethod("fromhex", "cls, string, /", static (ref call) =>
             call.Object<ClassObject>(0) is { IsBuiltIn: false } type
                 ? call.Call(type, HexadecimalFloat.Read(call.Meter, call.String(1)))
-                : HexadecimalFloat.Read(call.Meter, call.String(1)));
+                : HexadecimalFloat.Read(call.Meter, call.String(1))
+        );
         return table;
     }
 
     private static void AddOperation(
-        MemberTable table, [Bounded("A literal.")] string name, Operation operation, Func<double, double, int>? price = null, string? byZero = null)
+        MemberTable table,
+        [Bounded("A literal.")] string name,
+        Operation operation,
+        Func<double, double, int>? price = null,
+        string? byZero = null
+    )
     {
         string parameters = name == "pow" ? "self, value, mod=None, /" : "self, value, /";
         table.Add($"__{name}__", parameters, (ref call) =>
-            TryFloat(call[1], out double other) ? Apply(ref call, call.Float(0), other) : SingletonObject.NotImplemented);
+            TryFloat(call[1], out double other) ? Apply(ref call, call.Float(0), other) : SingletonObject.NotImplemented
+        );
         table.Add($"__r{name}__", parameters, (ref call) =>
-            TryFloat(call[1], out double other) ? Apply(ref call, other, call.Float(0)) : SingletonObject.NotImplemented);
+            TryFloat(call[1], out double other) ? Apply(ref call, other, call.Float(0)) : SingletonObject.NotImplemented
+        );
 
         Value Apply(ref NativeCall call, double left, double right)
         {
-            if (right == 0 && byZero is not null) return call.Raise(ErrorKind.ZeroDivisionError, byZero);
-            if (price is not null) call.Work(price(left, right));
+            if (right == 0 && byZero is not null)
+                return call.Raise(ErrorKind.ZeroDivisionError, byZero);
+            if (price is not null)
+                call.Work(price(left, right));
             return operation(left, right);
         }
     }
@@ -79,35 +111,47 @@ internal static class FloatMembers
     {
         Value plain = PlainData.Unwrap(value);
         number = plain.IsFloat ? plain.Float : plain.Bits;
-        if (plain.Ref is BigIntegerObject big) number = PlainData.ToFloat(big.Number);
+        if (plain.Ref is BigIntegerObject big)
+            number = PlainData.ToFloat(big.Number);
         return PlainData.IsNumber(plain);
     }
 
     private static Value New(ref NativeCall call)
     {
         ClassObject type = call.Object<ClassObject>(0);
-        if (call[1].IsFloat || call[1].IsIntegral) return Payloads.Give(ref call, type, call.Float(1));
-        if (call[1].Ref is string digits && TryParseShort(digits, out double parsed)) return Payloads.Give(ref call, type, parsed);
+        if (call[1].IsFloat || call[1].IsIntegral)
+            return Payloads.Give(ref call, type, call.Float(1));
+        if (call[1].Ref is string digits && TryParseShort(digits, out double parsed))
+            return Payloads.Give(ref call, type, parsed);
         Value value = BytesLike.Unwrap(call.Meter, call[1]);
-        bool converts = call[1].Ref is InstanceObject own && call.Machine.FindUserMember(own.Class, "__float__").IsBound;
+        bool converts =
+            call[1].Ref is InstanceObject own && call.Machine.FindUserMember(own.Class, "__float__").IsBound;
         if (value.Ref is string or BytesObject or ByteArrayObject && !converts)
         {
             string text = value.Ref as string ?? call.Meter.ScratchLatin1(PlainData.Bytes(value));
             // A byte above 127 is neither a digit nor a space.
             if ((value.Ref is string || Ascii.IsValid(text)) && TryParse(call.Meter, text, out double number))
-                return Payloads.Give(ref call, type, double.IsNaN(number) ? Math.CopySign(NewNotANumber(call.Meter), number) : number);
+                return Payloads.Give(
+                    ref call,
+                    type,
+                    double.IsNaN(number) ? Math.CopySign(NewNotANumber(call.Meter), number) : number
+                );
             string literal = value.Ref is string ? Literals.Of(text) : Literals.Of(PlainData.Bytes(value));
             return call.Raise(ErrorKind.ValueError, $"could not convert string to float: {literal}");
         }
         Value method = call.Machine.FindMember(call[1], "__float__");
         if (PlainData.IsNumber(value) && (value.Ref == call[1].Ref || method.Ref is NativeFunction))
             return Payloads.Give(ref call, type, TryFloat(value, out double number) ? number : default);
-        if (value.Ref is LibraryObject && method.Ref is NativeFunction) return Payloads.Give(ref call, type, call.Call(method, value));
-        if (method.IsBound) return Payloads.Give(ref call, type, call.Defer("float_by_method", call[1], "__float__"));
+        if (value.Ref is LibraryObject && method.Ref is NativeFunction)
+            return Payloads.Give(ref call, type, call.Call(method, value));
+        if (method.IsBound)
+            return Payloads.Give(ref call, type, call.Defer("float_by_method", call[1], "__float__"));
         return call.Machine.FindMember(call[1], "__index__").IsBound
             ? Payloads.Give(ref call, type, call.Defer("float_by_method", call[1], "__index__"))
-            : call.Raise(ErrorKind.TypeError,
-                $"float() argument must be a string or a real number, not '{Classes.Of(call[1]).FullName}'");
+            : call.Raise(
+                ErrorKind.TypeError,
+                $"float() argument must be a string or a real number, not '{Classes.Of(call[1]).FullName}'"
+            );
     }
 
     /// <summary>
@@ -121,33 +165,49 @@ internal static class FloatMembers
     public static bool TryParse(Meter meter, ReadOnlySpan<char> text, out double number)
     {
         meter.Work(2 + text.Length / 2);
-        if (TryParsePlain(text, out number)) return true;
+        if (TryParsePlain(text, out number))
+            return true;
         var plain = new MeteredList<char>(meter);
         for (int offset = 0; offset < text.Length; offset++)
         {
             char unit = text[offset];
             if (unit == '_')
             {
-                bool isBetween = offset > 0 && offset + 1 < text.Length
-                    && char.IsAsciiDigit(text[offset - 1]) && char.IsAsciiDigit(text[offset + 1]);
-                if (!isBetween) return false;
+                bool isBetween =
+                    offset > 0
+                    && offset + 1 < text.Length
+                    && char.IsAsciiDigit(text[offset - 1])
+                    && char.IsAsciiDigit(text[offset + 1]);
+                if (!isBetween)
+                    return false;
                 continue;
             }
             int code = Characters.CodeAt(text, offset);
-            if (code > 0xFFFF) offset++;
-            if (code < 0x80) plain.Add(unit);
-            else if (Characters.DecimalOf(code) is >= 0 and var digit) plain.Add((char)('0' + digit));
-            else if (code < 0x10000 && Characters.IsSpace(unit)) plain.Add(' ');
-            else return false;
+            if (code > 0xFFFF)
+                offset++;
+            if (code < 0x80)
+                plain.Add(unit);
+            else if (Characters.DecimalOf(code) is >= 0 and var digit)
+                plain.Add((char)('0' + digit));
+            else if (code < 0x10000 && Characters.IsSpace(unit))
+                plain.Add(' ');
+            else
+                return false;
         }
         return TryParsePlain(plain.Items, out number);
     }
 
-    /// <summary>Up to 15 digits and a power of ten are both exact floats, so their quotient is correctly rounded.</summary>
+    /// <summary>
+    /// Up to 15 digits and a power of ten are both exact floats, so their quotient is correctly rounded.
+    /// </summary>
     private static bool TryParseShort(ReadOnlySpan<char> text, out double number)
     {
         number = 0;
-        if (text.Length > 15 || SmallDecimals.Parse(text, out bool isNegative, out int places) is not (>= 0 and var digits)) return false;
+        if (
+            text.Length > 15
+            || SmallDecimals.Parse(text, out bool isNegative, out int places) is not (>= 0 and var digits)
+        )
+            return false;
         number = (isNegative ? -1.0 : 1.0) * digits / SmallDecimals.Powers[places];
         return true;
     }
@@ -155,35 +215,49 @@ internal static class FloatMembers
     [ChargedByCaller("The length of the text.")]
     private static bool TryParsePlain(ReadOnlySpan<char> text, out double number)
     {
-        while (!text.IsEmpty && Characters.IsSpace(text[0])) text = text[1..];
-        while (!text.IsEmpty && Characters.IsSpace(text[^1])) text = text[..^1];
+        while (!text.IsEmpty && Characters.IsSpace(text[0]))
+            text = text[1..];
+        while (!text.IsEmpty && Characters.IsSpace(text[^1]))
+            text = text[..^1];
         number = 0;
-        if (text.IsEmpty) return false;
-        const NumberStyles styles = NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent | NumberStyles.AllowLeadingSign;
+        if (text.IsEmpty)
+            return false;
+        const NumberStyles styles =
+            NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent | NumberStyles.AllowLeadingSign;
         // .NET parses its own names and would accept "∞".
         char last = text[^1];
         if (char.IsAsciiDigit(last) || last == '.')
             return double.TryParse(text, styles, CultureInfo.InvariantCulture, out number);
         bool isNegative = text[0] == '-';
-        if (text[0] is '+' or '-') text = text[1..];
-        if (text.Equals("nan", StringComparison.OrdinalIgnoreCase)) number = Math.CopySign(double.NaN, isNegative ? -1 : 1);
-        else if (text.Equals("inf", StringComparison.OrdinalIgnoreCase) || text.Equals("infinity", StringComparison.OrdinalIgnoreCase))
+        if (text[0] is '+' or '-')
+            text = text[1..];
+        if (text.Equals("nan", StringComparison.OrdinalIgnoreCase))
+            number = Math.CopySign(double.NaN, isNegative ? -1 : 1);
+        else if (
+            text.Equals("inf", StringComparison.OrdinalIgnoreCase)
+            || text.Equals("infinity", StringComparison.OrdinalIgnoreCase)
+        )
             number = isNegative ? double.NegativeInfinity : double.PositiveInfinity;
-        else return false;
+        else
+            return false;
         return true;
     }
 
     private static Value Round(ref NativeCall call)
     {
         double number = call.Float(0);
-        if (call[1].IsNone) return Value.Of(NumberText.ToInteger(Math.Round(number, MidpointRounding.ToEven)));
+        if (call[1].IsNone)
+            return Value.Of(NumberText.ToInteger(Math.Round(number, MidpointRounding.ToEven)));
         long places = call[1].Ref is BigIntegerObject big ? big.Number.Sign * long.MaxValue : call.Integer(1);
         // Beyond these limits, rounding either changes nothing or leaves zero.
-        if (!double.IsFinite(number) || places > 323) return number;
-        if (places < -308) return Math.CopySign(0.0, number);
+        if (!double.IsFinite(number) || places > 323)
+            return number;
+        if (places < -308)
+            return Math.CopySign(0.0, number);
         call.Work(6 + (Math.Abs(places) + (number == 0 ? 0 : Math.Abs(Math.ILogB(number)) / 3)) / 4);
         return RoundTo(number, (int)places) is var rounded && double.IsInfinity(rounded)
-            ? call.Raise(ErrorKind.OverflowError, "rounded value too large to represent") : rounded;
+            ? call.Raise(ErrorKind.OverflowError, "rounded value too large to represent")
+            : rounded;
     }
 
     /// <summary>Like <see cref="RoundTo"/>, for the usual amounts and few places.</summary>
@@ -200,15 +274,19 @@ internal static class FloatMembers
     {
         Digits digits = Digits.Fixed(number, places);
         return Math.CopySign(
-            double.Parse($"{digits.Text}e{-places}", NumberStyles.AllowExponent, CultureInfo.InvariantCulture), number);
+            double.Parse($"{digits.Text}e{-places}", NumberStyles.AllowExponent, CultureInfo.InvariantCulture),
+            number
+        );
     }
 
     [Bounded("A float has at most 1,074 fractional bits.")]
     private static Value AsRatio(ref NativeCall call)
     {
         double number = call.Float(0);
-        if (double.IsInfinity(number)) return call.Raise(ErrorKind.OverflowError, "cannot convert Infinity to integer ratio");
-        if (double.IsNaN(number)) return call.Raise(ErrorKind.ValueError, "cannot convert NaN to integer ratio");
+        if (double.IsInfinity(number))
+            return call.Raise(ErrorKind.OverflowError, "cannot convert Infinity to integer ratio");
+        if (double.IsNaN(number))
+            return call.Raise(ErrorKind.ValueError, "cannot convert NaN to integer ratio");
         int exponent = 0;
         while (number != Math.Floor(number))
         {

@@ -2,7 +2,9 @@ using System.Numerics;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>The fuel for floating-point operations that are computed in software, or whose time depends on their operands.</summary>
+/// <summary>
+/// The fuel for floating-point operations that are computed in software, or whose time depends on their operands.
+/// </summary>
 internal static class FloatPrices
 {
     /// <summary>An exponential, a logarithm or an inverse trigonometric function.</summary>
@@ -26,7 +28,8 @@ internal static class FloatPrices
     public static int OfRemainder(double left, double right) =>
         (int)Math.Clamp((long)Math.ILogB(left) - Math.ILogB(right), 0, 2100) / 64;
 
-    public static int OfPower(double value, double exponent) => value < 0 && exponent != Math.Floor(exponent) ? OfPower(exponent) : Elementary;
+    public static int OfPower(double value, double exponent) =>
+        value < 0 && exponent != Math.Floor(exponent) ? OfPower(exponent) : Elementary;
 
     public static int OfPower(Complex exponent) =>
         6 * Elementary + (Math.Max(Math.Abs(exponent.Real), Math.Abs(exponent.Imaginary)) > 1e6 ? 2 * HugeAngle : 0);

@@ -34,11 +34,13 @@ internal static class IntegerArithmetic
     /// <exception cref="ProgramError">ZeroDivisionError.</exception>
     public static (BigInteger Quotient, BigInteger Remainder) Divide(Meter meter, BigInteger left, BigInteger right)
     {
-        if (right.IsZero) throw new ProgramError(ErrorKind.ZeroDivisionError, "integer division or modulo by zero");
+        if (right.IsZero)
+            throw new ProgramError(ErrorKind.ZeroDivisionError, "integer division or modulo by zero");
         long bits = left.GetBitLength();
         Charge(meter, bits, Cost(Math.Max(0, bits - right.GetBitLength()), right.GetBitLength()) * 2);
         (BigInteger quotient, BigInteger rest) = BigInteger.DivRem(left, right);
-        if (rest.Sign * right.Sign >= 0) return (quotient, rest);
+        if (rest.Sign * right.Sign >= 0)
+            return (quotient, rest);
         // The remainder is now as long as the divisor, however short the dividend was.
         meter.TakeInteger(right);
         return (quotient - 1, rest + right);
@@ -48,37 +50,50 @@ internal static class IntegerArithmetic
     [Prepaid("The quotient has 67 bits, so the work is linear.")]
     public static double TrueDivide(Meter meter, BigInteger left, BigInteger right)
     {
-        if (right.IsZero) throw new ProgramError(ErrorKind.ZeroDivisionError, "division by zero");
+        if (right.IsZero)
+            throw new ProgramError(ErrorKind.ZeroDivisionError, "division by zero");
         const long exact = 1L << 53;
-        if (left > -exact && left < exact && right > -exact && right < exact) return (double)(long)left / (long)right;
-        if (left.IsZero) return right.Sign < 0 ? -0.0 : 0;
+        if (left > -exact && left < exact && right > -exact && right < exact)
+            return (double)(long)left / (long)right;
+        if (left.IsZero)
+            return right.Sign < 0 ? -0.0 : 0;
         // Compute at least 64 quotient bits, the last of which is a sticky bit.
         (BigInteger above, BigInteger below) = (BigInteger.Abs(left), BigInteger.Abs(right));
         long shift = 66 - above.GetBitLength() + below.GetBitLength();
         meter.WorkInBulk(Math.Abs(shift) / 1024);
-        if (shift < -1100) throw ProgramErrors.Overflow("integer division result too large for a float");
-        if (shift > 1200) return left.Sign * right.Sign < 0 ? -0.0 : 0;
+        if (shift < -1100)
+            throw ProgramErrors.Overflow("integer division result too large for a float");
+        if (shift > 1200)
+            return left.Sign * right.Sign < 0 ? -0.0 : 0;
         Charge(meter, above.GetBitLength() + Math.Max(0, shift), Cost(64, below.GetBitLength() + Math.Max(0, -shift)));
-        if (shift > 0) above <<= (int)shift;
-        else below <<= (int)-shift;
+        if (shift > 0)
+            above <<= (int)shift;
+        else
+            below <<= (int)-shift;
         (BigInteger quotient, BigInteger rest) = BigInteger.DivRem(above, below);
         double result = Math.ScaleB(PlainData.ToFloat(rest.IsZero ? quotient : quotient | 1), (int)-shift);
-        if (double.IsInfinity(result)) throw ProgramErrors.Overflow("integer division result too large for a float");
+        if (double.IsInfinity(result))
+            throw ProgramErrors.Overflow("integer division result too large for a float");
         return left.Sign * right.Sign < 0 ? -result : result;
     }
 
     [Prepaid("The last squaring dominates. Its price also covers two buffers of a word for each factor.")]
     public static BigInteger Power(Meter meter, BigInteger value, BigInteger exponent)
     {
-        if (exponent.IsZero || value.IsOne) return BigInteger.One;
-        if (value.IsZero) return value;
-        if (value == BigInteger.MinusOne) return exponent.IsEven ? BigInteger.One : value;
-        if (exponent > MaxBits) throw ProgramErrors.Memory();
+        if (exponent.IsZero || value.IsOne)
+            return BigInteger.One;
+        if (value.IsZero)
+            return value;
+        if (value == BigInteger.MinusOne)
+            return exponent.IsEven ? BigInteger.One : value;
+        if (exponent > MaxBits)
+            throw ProgramErrors.Memory();
         // The length of a negative number is that of its two's complement, in which -2 has a single bit.
         long length = BigInteger.Abs(value).GetBitLength();
         meter.Work(length / 2048);
         // .NET would multiply all the zeros.
-        if (BigInteger.Abs(value).IsPowerOfTwo) return ShiftLeft(meter, exponent.IsEven ? 1 : value.Sign, (length - 1) * (long)exponent);
+        if (BigInteger.Abs(value).IsPowerOfTwo)
+            return ShiftLeft(meter, exponent.IsEven ? 1 : value.Sign, (length - 1) * (long)exponent);
         long bits = length * (long)exponent;
         Charge(meter, bits, 2 * Cost(bits / 2, bits / 2));
         return BigInteger.Pow(value, (int)exponent);
@@ -88,15 +103,22 @@ internal static class IntegerArithmetic
     [Prepaid("Each bit of the exponent takes two multiplications and two reductions.")]
     public static BigInteger Power(Meter meter, BigInteger value, BigInteger exponent, BigInteger modulus)
     {
-        if (modulus.IsZero) throw ProgramErrors.Value("pow() 3rd argument cannot be 0");
+        if (modulus.IsZero)
+            throw ProgramErrors.Value("pow() 3rd argument cannot be 0");
         long bits = modulus.GetBitLength();
-        Charge(meter, bits, (2 + exponent.GetBitLength()) * ((bits < 64 ? 1 : 2) + 3 * Cost(bits, bits)) + Cost(value.GetBitLength(), bits));
+        Charge(
+            meter,
+            bits,
+            (2 + exponent.GetBitLength()) * ((bits < 64 ? 1 : 2) + 3 * Cost(bits, bits))
+                + Cost(value.GetBitLength(), bits)
+        );
         if (exponent.Sign < 0)
         {
             value = Invert(meter, value, BigInteger.Abs(modulus));
             exponent = -exponent;
         }
-        BigInteger result = bits < 64 ? PowerOfWord(value, exponent, modulus) : BigInteger.ModPow(value, exponent, modulus);
+        BigInteger result =
+            bits < 64 ? PowerOfWord(value, exponent, modulus) : BigInteger.ModPow(value, exponent, modulus);
         return result.Sign * modulus.Sign < 0 ? result + modulus : result;
     }
 
@@ -107,7 +129,8 @@ internal static class IntegerArithmetic
         return BigInteger.GreatestCommonDivisor(left, right);
     }
 
-    public static long GcdCost(long left, long right) => 1 + (left / 64 + 1) * (right / 64 + 1) / 2 + (left + right) / 64 + Math.Min(left, right) / 12;
+    public static long GcdCost(long left, long right) =>
+        1 + (left / 64 + 1) * (right / 64 + 1) / 2 + (left + right) / 64 + Math.Min(left, right) / 12;
 
     /// <summary>The decimal digits, however many there are.</summary>
     [Prepaid(".NET converts by halves, in the time of a few divisions.")]
@@ -131,18 +154,23 @@ internal static class IntegerArithmetic
     [Prepaid("The charge is for the length of the result.")]
     public static BigInteger ShiftLeft(Meter meter, BigInteger value, BigInteger count)
     {
-        if (count.Sign < 0) throw ProgramErrors.Value("negative shift count");
-        if (value.IsZero) return value;
-        if (count > MaxBits) throw ProgramErrors.Memory();
+        if (count.Sign < 0)
+            throw ProgramErrors.Value("negative shift count");
+        if (value.IsZero)
+            return value;
+        if (count > MaxBits)
+            throw ProgramErrors.Memory();
         Charge(meter, value.GetBitLength() + (long)count);
         return value << (int)count;
     }
 
     public static BigInteger ShiftRight(Meter meter, BigInteger value, BigInteger count)
     {
-        if (count.Sign < 0) throw ProgramErrors.Value("negative shift count");
+        if (count.Sign < 0)
+            throw ProgramErrors.Value("negative shift count");
         long bits = BigInteger.Abs(value).GetBitLength();
-        if (count > bits) return value.Sign < 0 ? BigInteger.MinusOne : BigInteger.Zero;
+        if (count > bits)
+            return value.Sign < 0 ? BigInteger.MinusOne : BigInteger.Zero;
         Charge(meter, bits);
         return value >> (int)count;
     }
@@ -179,7 +207,10 @@ internal static class IntegerArithmetic
 
     private static long Square(long words) => words <= 32 ? words * words : 3 * Square((words + 1) / 2) + 8 * words;
 
-    /// <summary>A nonnegative power for a modulus of one word. .NET's takes several times as long as its price for one of more than 32 bits.</summary>
+    /// <summary>
+    /// A nonnegative power for a modulus of one word. .NET's takes several times as long as its price for one of more
+    /// than 32 bits.
+    /// </summary>
     [ChargedByCaller("A division of the value, and each bit of the exponent.")]
     private static BigInteger PowerOfWord(BigInteger value, BigInteger exponent, BigInteger modulus)
     {
@@ -191,14 +222,17 @@ internal static class IntegerArithmetic
             for (int bit = result == 1 ? BitOperations.Log2(part) : 7; bit >= 0; bit--)
             {
                 result = (ulong)(Math.BigMul(result, result) % divisor);
-                if ((part >> bit & 1) != 0) result = (ulong)(Math.BigMul(result, factor) % divisor);
+                if ((part >> bit & 1) != 0)
+                    result = (ulong)(Math.BigMul(result, factor) % divisor);
             }
         }
         return result;
     }
 
     /// <summary>Computes a modular inverse with the extended Euclidean algorithm.</summary>
-    [Prepaid("Euclid's algorithm takes fewer than two linear steps for each bit, and Power charges for reducing the value.")]
+    [Prepaid(
+        "Euclid's algorithm takes fewer than two linear steps for each bit, and Power charges for reducing the value."
+    )]
     private static BigInteger Invert(Meter meter, BigInteger value, BigInteger modulus)
     {
         meter.Work(modulus.GetBitLength() * (modulus.GetBitLength() / 256 + 4));
@@ -210,7 +244,8 @@ internal static class IntegerArithmetic
             (a, b) = (b, rest);
             (x, y) = (y, x - quotient * y);
         }
-        if (!a.IsOne && !modulus.IsOne) throw ProgramErrors.Value("base is not invertible for the given modulus");
+        if (!a.IsOne && !modulus.IsOne)
+            throw ProgramErrors.Value("base is not invertible for the given modulus");
         return ((x % modulus) + modulus) % modulus;
     }
 }

@@ -27,7 +27,11 @@ internal static class IntegerMembers
             { "__neg__", "self, /", static (ref call) => Value.Of(-ChargedSelf(ref call)) },
             { "__pos__", "self, /", Exact },
             { "__invert__", "self, /", Invert },
-            { "__abs__", "self, /", static (ref call) => Peek(ref call).Sign < 0 ? Value.Of(-ChargedSelf(ref call)) : Exact(ref call) },
+            {
+                "__abs__",
+                "self, /",
+                static (ref call) => Peek(ref call).Sign < 0 ? Value.Of(-ChargedSelf(ref call)) : Exact(ref call)
+            },
             { "__bool__", "self, /", static (ref call) => !Peek(ref call).IsZero },
             { "__int__", "self, /", Exact },
             { "__index__", "self, /", Exact },
@@ -41,18 +45,38 @@ internal static class IntegerMembers
             { "numerator", Exact },
             { "denominator", static (ref call) => 1 },
             { "conjugate", "self, /", Exact },
-            { "bit_length", "self, /", static (ref call) => call[0] is { IsInteger: true, Bits: >= 0 }
-                ? 64 - long.LeadingZeroCount(call[0].Bits) : BigInteger.Abs(Peek(ref call)).GetBitLength() },
+            {
+                "bit_length",
+                "self, /",
+                static (ref call) =>
+                    call[0] is { IsInteger: true, Bits: >= 0 }
+                        ? 64 - long.LeadingZeroCount(call[0].Bits)
+                        : BigInteger.Abs(Peek(ref call)).GetBitLength()
+            },
             { "bit_count", "self, /", CountBits },
-            { "as_integer_ratio", "self, /", static (ref call) => new TupleObject([Value.Of(ChargedSelf(ref call)), 1]) },
+            {
+                "as_integer_ratio",
+                "self, /",
+                static (ref call) => new TupleObject([Value.Of(ChargedSelf(ref call)), 1])
+            },
             { "is_integer", "self, /", static (ref call) => true },
             { "to_bytes", "self, /, length=1, byteorder='big', *, signed=False", ToBytes },
         };
         AddOperation(table, "add", IntegerArithmetic.Add);
         AddOperation(table, "sub", static (meter, left, right) => IntegerArithmetic.Add(meter, left, -right));
         AddOperation(table, "mul", IntegerArithmetic.Multiply);
-        AddOperation(table, "floordiv", static (meter, left, right) => IntegerArithmetic.Divide(meter, left, right).Quotient, DivisionByZero);
-        AddOperation(table, "mod", static (meter, left, right) => IntegerArithmetic.Divide(meter, left, right).Remainder, "integer modulo by zero");
+        AddOperation(
+            table,
+            "floordiv",
+            static (meter, left, right) => IntegerArithmetic.Divide(meter, left, right).Quotient,
+            DivisionByZero
+        );
+        AddOperation(
+            table,
+            "mod",
+            static (meter, left, right) => IntegerArithmetic.Divide(meter, left, right).Remainder,
+            "integer modulo by zero"
+        );
         AddOperation(table, "lshift", IntegerArithmetic.ShiftLeft);
         table.Add("__rshift__", "self, value, /", static (ref call) => ShiftRight(ref call, call[0], call[1]));
         table.Add("__rrshift__", "self, value, /", static (ref call) => ShiftRight(ref call, call[1], call[0]));
@@ -70,30 +94,48 @@ internal static class IntegerMembers
     /// <param name="table">Receives the methods.</param>
     /// <param name="name">The name without underscores.</param>
     /// <param name="operation">The operation.</param>
-    /// <param name="byZero">For a division, the message. It is raised here, because a .NET exception takes microseconds.</param>
-    private static void AddOperation(MemberTable table, [Bounded("A literal.")] string name, Operation operation, string? byZero = null)
+    /// <param name="byZero">
+    /// For a division, the message. It is raised here, because a .NET exception takes microseconds.
+    /// </param>
+    private static void AddOperation(
+        MemberTable table,
+        [Bounded("A literal.")] string name,
+        Operation operation,
+        string? byZero = null
+    )
     {
         table.Add($"__{name}__", "self, value, /", (ref call) =>
-            IsInteger(call[1]) ? Apply(ref call, ChargedSelf(ref call), Integer(call[1])) : SingletonObject.NotImplemented);
+            IsInteger(call[1])
+                ? Apply(ref call, ChargedSelf(ref call), Integer(call[1]))
+                : SingletonObject.NotImplemented
+        );
         table.Add($"__r{name}__", "self, value, /", (ref call) =>
-            IsInteger(call[1]) ? Apply(ref call, Integer(call[1]), ChargedSelf(ref call)) : SingletonObject.NotImplemented);
+            IsInteger(call[1])
+                ? Apply(ref call, Integer(call[1]), ChargedSelf(ref call))
+                : SingletonObject.NotImplemented
+        );
 
         Value Apply(ref NativeCall call, BigInteger left, BigInteger right) =>
-            byZero is not null && right.IsZero ? call.Raise(ErrorKind.ZeroDivisionError, byZero) : Value.Of(operation(call.Meter, left, right));
+            byZero is not null && right.IsZero
+                ? call.Raise(ErrorKind.ZeroDivisionError, byZero)
+                : Value.Of(operation(call.Meter, left, right));
     }
 
     private static Value ShiftRight(ref NativeCall call, Value left, Value right)
     {
-        if (!IsInteger(left) || !IsInteger(right)) return SingletonObject.NotImplemented;
+        if (!IsInteger(left) || !IsInteger(right))
+            return SingletonObject.NotImplemented;
         (BigInteger number, BigInteger count) = PlainData.Unwrap(left).Ref is BigIntegerObject big
-            ? ContentCache.HighPart(call.Meter, big, Integer(right)) : (Integer(left), Integer(right));
+            ? ContentCache.HighPart(call.Meter, big, Integer(right))
+            : (Integer(left), Integer(right));
         return Value.Of(IntegerArithmetic.ShiftRight(call.Meter, number, count));
     }
 
     /// <summary>A nonnegative mask selects only as many digits of the other operand as it has itself.</summary>
     private static Value And(ref NativeCall call)
     {
-        if (!IsInteger(call[1])) return SingletonObject.NotImplemented;
+        if (!IsInteger(call[1]))
+            return SingletonObject.NotImplemented;
         (BigInteger left, BigInteger right) = (Peek(ref call), Integer(call[1]));
         (left, right) = (Masked(call.Meter, call[0], right), Masked(call.Meter, call[1], left));
         ChargeBitwise(call.Meter, left, right);
@@ -102,7 +144,8 @@ internal static class IntegerMembers
         [Bounded("It truncates to one word, or takes a part that ContentCache keeps.")]
         static BigInteger Masked(Meter meter, Value value, BigInteger mask) =>
             mask.Sign < 0 || PlainData.Unwrap(value).Ref is not BigIntegerObject big ? Integer(value)
-            : mask <= long.MaxValue ? long.CreateTruncating(big.Number) : ContentCache.LowPart(meter, big, mask.GetBitLength());
+            : mask <= long.MaxValue ? long.CreateTruncating(big.Number)
+            : ContentCache.LowPart(meter, big, mask.GetBitLength());
     }
 
     private static BigInteger Or(Meter meter, BigInteger left, BigInteger right)
@@ -123,33 +166,47 @@ internal static class IntegerMembers
     private static Value Invert(ref NativeCall call) => Value.Of(-ChargedSelf(ref call) - 1);
 
     [Prepaid("It makes one pass over the receiver.")]
-    private static Value CountBits(ref NativeCall call) => call[0] is { IsInteger: true, Bits: >= 0 }
-        ? long.PopCount(call[0].Bits) : (long)BigInteger.PopCount(BigInteger.Abs(ChargedSelf(ref call)));
+    private static Value CountBits(ref NativeCall call) =>
+        call[0] is { IsInteger: true, Bits: >= 0 }
+            ? long.PopCount(call[0].Bits)
+            : (long)BigInteger.PopCount(BigInteger.Abs(ChargedSelf(ref call)));
 
-    public static bool IsInteger(Value value) => PlainData.Unwrap(value) is { IsIntegral: true } or { Ref: BigIntegerObject };
+    public static bool IsInteger(Value value) =>
+        PlainData.Unwrap(value) is { IsIntegral: true } or { Ref: BigIntegerObject };
 
     private static BigInteger Integer(Value value) => PlainData.Integer(PlainData.Unwrap(value));
 
     /// <summary>Returns the receiver without a charge, for an operation that does not read all its digits.</summary>
-    private static BigInteger Peek(ref NativeCall call) => IsInteger(call[0]) ? Integer(call[0])
-        : throw ProgramErrors.Type($"descriptor requires a 'int' object but received a '{Classes.Of(call[0]).FullName}'");
+    private static BigInteger Peek(ref NativeCall call) =>
+        IsInteger(call[0])
+            ? Integer(call[0])
+            : throw ProgramErrors.Type(
+                $"descriptor requires a 'int' object but received a '{Classes.Of(call[0]).FullName}'"
+            );
 
     /// <summary>Returns the receiver as a plain <c>int</c>.</summary>
-    private static Value Exact(ref NativeCall call) => PlainData.Unwrap(call[0]).Ref is BigIntegerObject big ? big : Value.Of(Peek(ref call));
+    private static Value Exact(ref NativeCall call) =>
+        PlainData.Unwrap(call[0]).Ref is BigIntegerObject big ? big : Value.Of(Peek(ref call));
 
     /// <summary>Charges for one pass over a large integer and for a result of the same size.</summary>
     private static BigInteger ChargedSelf(ref NativeCall call)
     {
         BigInteger number = Peek(ref call);
-        if (!call[0].IsIntegral) IntegerArithmetic.Charge(call.Meter, number.GetBitLength());
+        if (!call[0].IsIntegral)
+            IntegerArithmetic.Charge(call.Meter, number.GetBitLength());
         return number;
     }
 
     private static Value Power(ref NativeCall call, Value left, Value right)
     {
-        if (!IsInteger(left) || !IsInteger(right)) return SingletonObject.NotImplemented;
-        if (left is { IsInteger: true, Bits: > long.MinValue } && right is { IsInteger: true, Bits: >= 0 and < 64 } && call[2].IsNone
-            && (BitOperations.Log2((ulong)Math.Abs(left.Bits)) + 1) * right.Bits < 64)
+        if (!IsInteger(left) || !IsInteger(right))
+            return SingletonObject.NotImplemented;
+        if (
+            left is { IsInteger: true, Bits: > long.MinValue }
+            && right is { IsInteger: true, Bits: >= 0 and < 64 }
+            && call[2].IsNone
+            && (BitOperations.Log2((ulong)Math.Abs(left.Bits)) + 1) * right.Bits < 64
+        )
             return PowerOfWord(left.Bits, right.Bits);
         (BigInteger value, BigInteger exponent) = (Integer(left), Integer(right));
         if (!call[2].IsNone)
@@ -165,24 +222,28 @@ internal static class IntegerMembers
     private static long PowerOfWord(long value, long exponent)
     {
         long power = 1;
-        for (long count = 0; count < exponent; count++) power *= value;
+        for (long count = 0; count < exponent; count++)
+            power *= value;
         return power;
     }
 
-    private static Value TrueDivide(ref NativeCall call, Value left, Value right) => !IsInteger(left) || !IsInteger(right) ? SingletonObject.NotImplemented
+    private static Value TrueDivide(ref NativeCall call, Value left, Value right) =>
+        !IsInteger(left) || !IsInteger(right) ? SingletonObject.NotImplemented
         : Integer(right).IsZero ? call.Raise(ErrorKind.ZeroDivisionError, "division by zero")
         : IntegerArithmetic.TrueDivide(call.Meter, Integer(left), Integer(right));
 
     public static Value Divide(ref NativeCall call, Value left, Value right)
     {
-        if (!IsInteger(left) || !IsInteger(right)) return SingletonObject.NotImplemented;
+        if (!IsInteger(left) || !IsInteger(right))
+            return SingletonObject.NotImplemented;
         call.Meter.Take(TupleObject.BytesFor(2));
         if (left.IsInteger && right is { IsInteger: true, Bits: > 0 })
         {
             (long whole, long part) = Math.DivRem(left.Bits, right.Bits);
             return part < 0 ? new TupleObject(whole - 1, part + right.Bits) : new TupleObject(whole, part);
         }
-        if (Integer(right).IsZero) return call.Raise(ErrorKind.ZeroDivisionError, DivisionByZero);
+        if (Integer(right).IsZero)
+            return call.Raise(ErrorKind.ZeroDivisionError, DivisionByZero);
         (BigInteger quotient, BigInteger rest) = IntegerArithmetic.Divide(call.Meter, Integer(left), Integer(right));
         return new TupleObject(Value.Of(quotient), Value.Of(rest));
     }
@@ -190,37 +251,59 @@ internal static class IntegerMembers
     private static Value New(ref NativeCall call)
     {
         ClassObject type = call.Object<ClassObject>(0);
-        if (call[1].Ref is string digits && !call.Has(2) && TryParseDigits(digits, out long number)) return Payloads.Give(ref call, type, number);
+        if (call[1].Ref is string digits && !call.Has(2) && TryParseDigits(digits, out long number))
+            return Payloads.Give(ref call, type, number);
         if (!call.Has(1))
-            return call.Has(2) ? call.Raise(ErrorKind.TypeError, "int() missing string argument") : Payloads.Give(ref call, type, 0);
+            return call.Has(2)
+                ? call.Raise(ErrorKind.TypeError, "int() missing string argument")
+                : Payloads.Give(ref call, type, 0);
         Value value = call.Has(2) ? PlainData.Unwrap(call[1]) : BytesLike.Unwrap(call.Meter, call[1]);
-        long radix = !call.Has(2) ? 10 : call[2].Ref is BigIntegerObject ? -1 : call.Integer(2);
-        if (radix is not (0 or >= 2 and <= 36)) return call.Raise(ErrorKind.ValueError, "int() base must be >= 2 and <= 36, or 0");
-        bool converts = call[1].Ref is InstanceObject own && !call.Has(2) && call.Machine.FindUserMember(own.Class, "__int__").IsBound;
+        long radix =
+            !call.Has(2) ? 10
+            : call[2].Ref is BigIntegerObject ? -1
+            : call.Integer(2);
+        if (radix is not (0 or >= 2 and <= 36))
+            return call.Raise(ErrorKind.ValueError, "int() base must be >= 2 and <= 36, or 0");
+        bool converts =
+            call[1].Ref is InstanceObject own
+            && !call.Has(2)
+            && call.Machine.FindUserMember(own.Class, "__int__").IsBound;
         if (value.Ref is string or BytesObject or ByteArrayObject && !converts)
-            return IntegerText.Parse(call.Meter, value, (int)radix) is { IsBound: true } parsed ? Payloads.Give(ref call, type, parsed)
-                : call.Raise(ErrorKind.ValueError, $"invalid literal for int() with base {radix}: {IntegerText.Describe(value)}");
-        if (call.Has(2)) return call.Raise(ErrorKind.TypeError, "int() can't convert non-string with explicit base");
+            return IntegerText.Parse(call.Meter, value, (int)radix) is { IsBound: true } parsed
+                ? Payloads.Give(ref call, type, parsed)
+                : call.Raise(
+                    ErrorKind.ValueError,
+                    $"invalid literal for int() with base {radix}: {IntegerText.Describe(value)}"
+                );
+        if (call.Has(2))
+            return call.Raise(ErrorKind.TypeError, "int() can't convert non-string with explicit base");
         bool isOwn = value.Ref == call[1].Ref || call.Machine.FindMember(call[1], "__int__").Ref is NativeFunction;
-        if (isOwn && IsInteger(value)) return Payloads.Give(ref call, type, value.Ref is BigIntegerObject ? value : Value.Of(Integer(value)));
-        if (isOwn && value.IsFloat) return Payloads.Give(ref call, type, Value.Of(NumberText.ToInteger(value.Float)));
+        if (isOwn && IsInteger(value))
+            return Payloads.Give(ref call, type, value.Ref is BigIntegerObject ? value : Value.Of(Integer(value)));
+        if (isOwn && value.IsFloat)
+            return Payloads.Give(ref call, type, Value.Of(NumberText.ToInteger(value.Float)));
         if (value.Ref is LibraryObject && call.Machine.FindMember(value, "__int__").Ref is NativeFunction convert)
             return Payloads.Give(ref call, type, call.Call(convert, value));
         foreach (string method in new[] { "__int__", "__index__", "__trunc__" })
             if (call.Machine.FindMember(call[1], method).IsBound)
                 return Payloads.Give(ref call, type, call.Defer("int_by_method", call[1], method));
-        return call.Raise(ErrorKind.TypeError,
-            $"int() argument must be a string, a bytes-like object or a real number, not '{Classes.Of(call[1]).FullName}'");
+        return call.Raise(
+            ErrorKind.TypeError,
+            $"int() argument must be a string, a bytes-like object or a real number, not "
+                + $"'{Classes.Of(call[1]).FullName}'"
+        );
     }
 
     [Bounded("It rejects more than 18 characters.")]
     private static bool TryParseDigits(string text, out long number)
     {
         number = 0;
-        if (text.Length is 0 or > 18) return false;
+        if (text.Length is 0 or > 18)
+            return false;
         foreach (char digit in text)
         {
-            if (!char.IsAsciiDigit(digit)) return false;
+            if (!char.IsAsciiDigit(digit))
+                return false;
             number = 10 * number + digit - '0';
         }
         return true;
@@ -229,11 +312,15 @@ internal static class IntegerMembers
     private static Value Round(ref NativeCall call)
     {
         BigInteger number = ChargedSelf(ref call);
-        if (call[1].IsNone || PlainData.Unwrap(call[1]).Ref is BigIntegerObject { Number.Sign: > 0 }) return Value.Of(number);
-        if (call[1].Ref is BigIntegerObject) return 0;
+        if (call[1].IsNone || PlainData.Unwrap(call[1]).Ref is BigIntegerObject { Number.Sign: > 0 })
+            return Value.Of(number);
+        if (call[1].Ref is BigIntegerObject)
+            return 0;
         long places = -Math.Max(call.Integer(1), -long.MaxValue);
-        if (places <= 0) return Value.Of(number);
-        if (places > number.GetBitLength()) return 0;
+        if (places <= 0)
+            return Value.Of(number);
+        if (places > number.GetBitLength())
+            return 0;
         BigInteger unit = IntegerArithmetic.Power(call.Meter, 10, places);
         (BigInteger quotient, BigInteger rest) = IntegerArithmetic.Divide(call.Meter, number, unit);
         int order = rest.CompareTo(unit - rest);
@@ -247,14 +334,19 @@ internal static class IntegerMembers
         long length = call.Integer(1);
         bool isBigEndian = IsBigEndian(call.String(2));
         bool isSigned = call.Truth(3);
-        if (length < 0) return call.Raise(ErrorKind.ValueError, "length argument must be non-negative");
-        if (number.Sign < 0 && !isSigned) return call.Raise(ErrorKind.OverflowError, "can't convert negative int to unsigned");
+        if (length < 0)
+            return call.Raise(ErrorKind.ValueError, "length argument must be non-negative");
+        if (number.Sign < 0 && !isSigned)
+            return call.Raise(ErrorKind.OverflowError, "can't convert negative int to unsigned");
         if (number.GetByteCount(!isSigned) > length && !(number.IsZero && length == 0))
             return call.Raise(ErrorKind.OverflowError, "int too big to convert");
         byte[] bytes = call.Meter.NewArray<byte>(length);
-        if (number.Sign < 0) bytes.AsSpan().Fill(0xFF);
-        if (length > 0) number.TryWriteBytes(bytes, out _, !isSigned);
-        if (isBigEndian) Array.Reverse(bytes);
+        if (number.Sign < 0)
+            bytes.AsSpan().Fill(0xFF);
+        if (length > 0)
+            number.TryWriteBytes(bytes, out _, !isSigned);
+        if (isBigEndian)
+            Array.Reverse(bytes);
         return new BytesObject(bytes);
     }
 
@@ -262,17 +354,19 @@ internal static class IntegerMembers
     private static Value FromBytes(ref NativeCall call)
     {
         bool isSigned = call.Truth(3);
-        if (!BytesLike.TryGet(ref call, call[1], out ReadOnlySpan<byte> bytes)) return Iterables.Leave(ref call, 1);
+        if (!BytesLike.TryGet(ref call, call[1], out ReadOnlySpan<byte> bytes))
+            return Iterables.Leave(ref call, 1);
         IntegerArithmetic.Charge(call.Meter, 8L * bytes.Length);
         var number = new BigInteger(bytes, isUnsigned: !isSigned, isBigEndian: IsBigEndian(call.String(2)));
         ClassObject type = call.Object<ClassObject>(0);
         return type == Classes.Int ? Value.Of(number) : call.Call(type, Value.Of(number));
     }
 
-    private static bool IsBigEndian(string order) => order switch
-    {
-        "big" => true,
-        "little" => false,
-        _ => throw ProgramErrors.Value("byteorder must be either 'little' or 'big'"),
-    };
+    private static bool IsBigEndian(string order) =>
+        order switch
+        {
+            "big" => true,
+            "little" => false,
+            _ => throw ProgramErrors.Value("byteorder must be either 'little' or 'big'"),
+        };
 }

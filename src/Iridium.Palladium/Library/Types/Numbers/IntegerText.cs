@@ -18,8 +18,12 @@ internal static class IntegerText
     {
         string text = value.Ref as string ?? meter.ScratchLatin1(PlainData.Bytes(value));
         // .NET ignores trailing null characters.
-        if (radix == 10 && text.Length < 19 && !text.EndsWith('\0')
-            && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long small))
+        if (
+            radix == 10
+            && text.Length < 19
+            && !text.EndsWith('\0')
+            && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long small)
+        )
             return small;
         return TryParse(meter, text, radix, out BigInteger number) ? Value.Of(number) : default;
     }
@@ -38,19 +42,33 @@ internal static class IntegerText
     {
         number = default;
         meter.Work(2 + text.Length / 4);
-        if (!Ascii.IsValid(text)) meter.Work(text.Length - text.Length / 4);
+        if (!Ascii.IsValid(text))
+            meter.Work(text.Length - text.Length / 4);
         ReadOnlySpan<char> rest = text;
-        while (!rest.IsEmpty && Characters.IsSpace(rest[0])) rest = rest[1..];
-        while (!rest.IsEmpty && Characters.IsSpace(rest[^1])) rest = rest[..^1];
+        while (!rest.IsEmpty && Characters.IsSpace(rest[0]))
+            rest = rest[1..];
+        while (!rest.IsEmpty && Characters.IsSpace(rest[^1]))
+            rest = rest[..^1];
         bool isNegative = !rest.IsEmpty && rest[0] == '-';
-        if (!rest.IsEmpty && rest[0] is '+' or '-') rest = rest[1..];
-        int prefix = rest.Length > 1 && rest[0] == '0' ? char.ToLowerInvariant(rest[1]) switch { 'x' => 16, 'o' => 8, 'b' => 2, _ => 0 } : 0;
+        if (!rest.IsEmpty && rest[0] is '+' or '-')
+            rest = rest[1..];
+        int prefix =
+            rest.Length > 1 && rest[0] == '0'
+                ? char.ToLowerInvariant(rest[1]) switch
+                {
+                    'x' => 16,
+                    'o' => 8,
+                    'b' => 2,
+                    _ => 0,
+                }
+                : 0;
         bool isOctalOfOld = false;
         if (prefix != 0 && (radix == 0 || radix == prefix))
         {
             radix = prefix;
             rest = rest[2..];
-            if (!rest.IsEmpty && rest[0] == '_') rest = rest[1..];
+            if (!rest.IsEmpty && rest[0] == '_')
+                rest = rest[1..];
         }
         else if (radix == 0)
         {
@@ -59,10 +77,13 @@ internal static class IntegerText
             isOctalOfOld = rest.Length > 1 && rest[0] == '0';
         }
         byte[] digits = meter.Scratch<byte>(rest.Length);
-        if (!TryReadDigits(rest, radix, digits, out int count)) return false;
-        if (isOctalOfOld && digits.AsSpan(0, count).ContainsAnyExcept((byte)0)) return false;
+        if (!TryReadDigits(rest, radix, digits, out int count))
+            return false;
+        if (isOctalOfOld && digits.AsSpan(0, count).ContainsAnyExcept((byte)0))
+            return false;
         number = Combine(meter, digits.AsSpan(0, count), radix);
-        if (isNegative) number = -number;
+        if (isNegative)
+            number = -number;
         meter.TakeInteger(number);
         return true;
     }
@@ -77,7 +98,8 @@ internal static class IntegerText
         {
             if (text[offset] == '_')
             {
-                if (!follows) return false;
+                if (!follows)
+                    return false;
                 follows = false;
                 continue;
             }
@@ -88,8 +110,10 @@ internal static class IntegerText
                 >= 'A' and <= 'Z' => code - 'A' + 10,
                 _ => Characters.DecimalOf(code),
             };
-            if (digit < 0 || digit >= radix) return false;
-            if (code > 0xFFFF) offset++;
+            if (digit < 0 || digit >= radix)
+                return false;
+            if (code > 0xFFFF)
+                offset++;
             digits[count++] = (byte)digit;
             follows = true;
         }
@@ -99,14 +123,17 @@ internal static class IntegerText
     [Prepaid("The charge is quadratic, and there are at most NumberText.MaxDigits digits.")]
     private static BigInteger Combine(Meter meter, ReadOnlySpan<byte> digits, int radix)
     {
-        if (BitOperations.IsPow2(radix)) return CombineBits(meter, digits, BitOperations.Log2((uint)radix));
+        if (BitOperations.IsPow2(radix))
+            return CombineBits(meter, digits, BitOperations.Log2((uint)radix));
         if (digits.Length > NumberText.MaxDigits)
-            throw ProgramErrors.Value($"Exceeds the limit ({NumberText.MaxDigits} digits) for integer string conversion: " +
-                $"value has {digits.Length} digits; use sys.set_int_max_str_digits() to increase the limit");
+            throw ProgramErrors.Value(
+                $"Exceeds the limit ({NumberText.MaxDigits} digits) for integer string conversion: "
+                    + $"value has {digits.Length} digits; use sys.set_int_max_str_digits() to increase the limit"
+            );
         meter.Work((long)digits.Length * digits.Length / 1000);
         BigInteger number = 0;
         // Ten digits at a time fit in 64 bits in any base.
-        for (int index = 0; index < digits.Length;)
+        for (int index = 0; index < digits.Length; )
         {
             ulong part = 0;
             ulong scale = 1;

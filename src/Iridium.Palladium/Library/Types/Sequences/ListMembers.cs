@@ -48,9 +48,12 @@ internal static class ListMembers
     {
         ClassObject type = call.Object<ClassObject>(0);
         // A subclass's arguments are for its __init__.
-        if (!type.IsBuiltIn) return new ListObject(call.Meter, 0, type);
-        if (!call.Has(1)) return new ListObject(call.Meter);
-        if (Iterables.TryMakeList(ref call, call[1]) is { } list) return list;
+        if (!type.IsBuiltIn)
+            return new ListObject(call.Meter, 0, type);
+        if (!call.Has(1))
+            return new ListObject(call.Meter);
+        if (Iterables.TryMakeList(ref call, call[1]) is { } list)
+            return list;
         return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("collect", call[1]) : default;
     }
 
@@ -58,27 +61,34 @@ internal static class ListMembers
     {
         ListObject list = Self(ref call);
         list.Clear();
-        if (!call.Has(1)) return Value.None;
-        if (!Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items)) return Iterables.Leave(ref call, 1);
+        if (!call.Has(1))
+            return Value.None;
+        if (!Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items))
+            return Iterables.Leave(ref call, 1);
         list.AddRange(call.Meter, items);
         return Value.None;
     }
 
     private static Value GetItem(ref NativeCall call)
     {
-        if (RetriedCalls.NeedsIndex(call.Machine, call[1])) return RetriedCalls.After(ref call, "with_index", 1);
+        if (RetriedCalls.NeedsIndex(call.Machine, call[1]))
+            return RetriedCalls.After(ref call, "with_index", 1);
         ListObject list = Self(ref call);
-        if (call[1].Ref is SliceObject slice) return ListObject.FromChargedArray(call.Meter, SequenceItems.Take(ref call, list.Items, slice));
+        if (call[1].Ref is SliceObject slice)
+            return ListObject.FromChargedArray(call.Meter, SequenceItems.Take(ref call, list.Items, slice));
         return list[SequenceItems.ResolveIndex(call[1], list.Count, "list", "list index out of range")];
     }
 
     private static Value SetItem(ref NativeCall call)
     {
-        if (RetriedCalls.NeedsIndex(call.Machine, call[1])) return RetriedCalls.After(ref call, "with_index", 1);
+        if (RetriedCalls.NeedsIndex(call.Machine, call[1]))
+            return RetriedCalls.After(ref call, "with_index", 1);
         ListObject list = Self(ref call);
         if (call[1].Ref is not SliceObject slice)
         {
-            list[SequenceItems.ResolveIndex(call[1], list.Count, "list", "list assignment index out of range")] = call[2];
+            list[SequenceItems.ResolveIndex(call[1], list.Count, "list", "list assignment index out of range")] = call[
+                2
+            ];
             return Value.None;
         }
         if (!Iterables.TryTake(ref call, call[2], out ReadOnlySpan<Value> items))
@@ -86,31 +96,43 @@ internal static class ListMembers
                 ? Iterables.Leave(ref call, 2)
                 : call.Raise(ErrorKind.TypeError, "must assign iterable to extended slice");
         call.Work(items.Length / 8);
-        if (ReferenceEquals(call[2].Ref, list)) items = call.Meter.ScratchCopy(items);
+        if (ReferenceEquals(call[2].Ref, list))
+            items = call.Meter.ScratchCopy(items);
         SliceIndexes range = SliceIndexes.Of(slice, list.Count);
-        if (range.Step == 1) list.Replace(call.Meter, range.Start, range.Count, items);
+        if (range.Step == 1)
+            list.Replace(call.Meter, range.Start, range.Count, items);
         else if (items.Length != range.Count)
-            return call.Raise(ErrorKind.ValueError,
-                $"attempt to assign sequence of size {items.Length} to extended slice of size {range.Count}");
+            return call.Raise(
+                ErrorKind.ValueError,
+                $"attempt to assign sequence of size {items.Length} to extended slice of size {range.Count}"
+            );
         else
         {
-            for (int done = 0, index = range.Start; done < range.Count; done++, index += range.Step) list[index] = items[done];
+            for (int done = 0, index = range.Start; done < range.Count; done++, index += range.Step)
+                list[index] = items[done];
         }
         return Value.None;
     }
 
     private static Value DeleteItem(ref NativeCall call)
     {
-        if (RetriedCalls.NeedsIndex(call.Machine, call[1])) return RetriedCalls.After(ref call, "with_index", 1);
+        if (RetriedCalls.NeedsIndex(call.Machine, call[1]))
+            return RetriedCalls.After(ref call, "with_index", 1);
         ListObject list = Self(ref call);
         if (call[1].Ref is not SliceObject slice)
         {
-            list.RemoveRange(call.Meter, SequenceItems.ResolveIndex(call[1], list.Count, "list", "list assignment index out of range"), 1);
+            list.RemoveRange(
+                call.Meter,
+                SequenceItems.ResolveIndex(call[1], list.Count, "list", "list assignment index out of range"),
+                1
+            );
             return Value.None;
         }
         SliceIndexes range = SliceIndexes.Of(slice, list.Count);
-        if (range.Count == 0) return Value.None;
-        if (range.Step == 1) list.RemoveRange(call.Meter, range.Start, range.Count);
+        if (range.Count == 0)
+            return Value.None;
+        if (range.Step == 1)
+            list.RemoveRange(call.Meter, range.Start, range.Count);
         else
         {
             int step = Math.Abs(range.Step);
@@ -120,8 +142,10 @@ internal static class ListMembers
             int kept = first;
             for (int index = first, removed = 0; index < items.Length; index++)
             {
-                if (removed < range.Count && index == first + (long)removed * step) removed++;
-                else items[kept++] = items[index];
+                if (removed < range.Count && index == first + (long)removed * step)
+                    removed++;
+                else
+                    items[kept++] = items[index];
             }
             list.RemoveRange(call.Meter, kept, items.Length - kept);
         }
@@ -130,11 +154,13 @@ internal static class ListMembers
 
     private static Value Contains(ref NativeCall call) =>
         SequenceItems.TryFind(ref call, Self(ref call).Items, call[1], 0, Self(ref call).Count, out int found)
-            ? found >= 0 : call.Defer("items_contain", call[0], call[1]);
+            ? found >= 0
+            : call.Defer("items_contain", call[0], call[1]);
 
     private static Value Add(ref NativeCall call)
     {
-        if (call[1].Ref is not ListObject other) return SingletonObject.NotImplemented;
+        if (call[1].Ref is not ListObject other)
+            return SingletonObject.NotImplemented;
         return ListObject.FromChargedArray(call.Meter, call.Meter.Concat<Value>(Self(ref call).Items, other.Items));
     }
 
@@ -142,21 +168,27 @@ internal static class ListMembers
     {
         ListObject list = Self(ref call);
         if (!Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items))
-            return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("list_extend", list, call[1], result) : default;
-        if (ReferenceEquals(call[1].Ref, list)) items = call.Meter.ScratchCopy(items);
+            return call.Machine.Outcome == NativeOutcome.Nothing
+                ? call.Defer("list_extend", list, call[1], result)
+                : default;
+        if (ReferenceEquals(call[1].Ref, list))
+            items = call.Meter.ScratchCopy(items);
         call.Work(items.Length / 8);
         list.AddRange(call.Meter, items);
         return result;
     }
 
-    private static Value Multiply(ref NativeCall call) => Repetition.TryCount(call[1], out long count)
-        ? ListObject.FromChargedArray(call.Meter, SequenceItems.Repeat(ref call, Self(ref call).Items, count))
-        : SingletonObject.NotImplemented;
+    private static Value Multiply(ref NativeCall call) =>
+        Repetition.TryCount(call[1], out long count)
+            ? ListObject.FromChargedArray(call.Meter, SequenceItems.Repeat(ref call, Self(ref call).Items, count))
+            : SingletonObject.NotImplemented;
 
     private static Value MultiplyInPlace(ref NativeCall call)
     {
-        if (RetriedCalls.NeedsIndex(call.Machine, call[1])) return RetriedCalls.After(ref call, "with_index", 1);
-        if (!Repetition.TryCount(call[1], out long count)) return SingletonObject.NotImplemented;
+        if (RetriedCalls.NeedsIndex(call.Machine, call[1]))
+            return RetriedCalls.After(ref call, "with_index", 1);
+        if (!Repetition.TryCount(call[1], out long count))
+            return SingletonObject.NotImplemented;
         ListObject list = Self(ref call);
         Value[] items = SequenceItems.Repeat(ref call, list.Items, count);
         list.Replace(call.Meter, 0, list.Count, items);
@@ -177,7 +209,8 @@ internal static class ListMembers
 
     private static Value Count(ref NativeCall call) =>
         SequenceItems.TryCount(ref call, Self(ref call).Items, call[1], out int count)
-            ? count : call.Defer("items_count", call[0], call[1]);
+            ? count
+            : call.Defer("items_count", call[0], call[1]);
 
     private static Value Index(ref NativeCall call)
     {
@@ -185,7 +218,8 @@ internal static class ListMembers
         (int start, int end) = SliceIndexes.Bounds(call[2], call[3], list.Count, takesNone: false);
         if (!SequenceItems.TryFind(ref call, list.Items, call[1], start, end, out int found))
             return call.Defer("list_index", list, call[1], start, end);
-        if (found >= 0) return found;
+        if (found >= 0)
+            return found;
         var text = new Formatting.TextBuffer(call.Meter);
         return Formatting.Representation.TryAppend(ref text, call.Machine, call[1])
             ? call.Raise(ErrorKind.ValueError, $"{text.Finish()} is not in list")
@@ -196,7 +230,8 @@ internal static class ListMembers
     {
         ListObject list = Self(ref call);
         long index = call.Integer(1);
-        if (index < 0) index += list.Count;
+        if (index < 0)
+            index += list.Count;
         list.Insert(call.Meter, (int)Math.Clamp(index, 0, list.Count), call[2]);
         return Value.None;
     }
@@ -205,9 +240,12 @@ internal static class ListMembers
     {
         ListObject list = Self(ref call);
         long index = call.Integer(1);
-        if (list.Count == 0) return call.Raise(ErrorKind.IndexError, "pop from empty list");
-        if (index < 0) index += list.Count;
-        if ((ulong)index >= (ulong)list.Count) return call.Raise(ErrorKind.IndexError, "pop index out of range");
+        if (list.Count == 0)
+            return call.Raise(ErrorKind.IndexError, "pop from empty list");
+        if (index < 0)
+            index += list.Count;
+        if ((ulong)index >= (ulong)list.Count)
+            return call.Raise(ErrorKind.IndexError, "pop index out of range");
         Value item = list[(int)index];
         list.RemoveRange(call.Meter, (int)index, 1);
         return item;
@@ -218,7 +256,8 @@ internal static class ListMembers
         ListObject list = Self(ref call);
         if (!SequenceItems.TryFind(ref call, list.Items, call[1], 0, list.Count, out int found))
             return call.Defer("list_remove", list, call[1]);
-        if (found < 0) return call.Raise(ErrorKind.ValueError, "list.remove(x): x not in list");
+        if (found < 0)
+            return call.Raise(ErrorKind.ValueError, "list.remove(x): x not in list");
         list.RemoveRange(call.Meter, found, 1);
         return Value.None;
     }
@@ -234,17 +273,30 @@ internal static class ListMembers
     {
         ListObject list = Self(ref call);
         bool isReversed = call.Truth(2);
-        if (call[1].IsNone && StepwiseSort.IsNeeded(call.Meter, list.Items)) return call.Defer("list_sort_in_steps", list, isReversed);
+        if (call[1].IsNone && StepwiseSort.IsNeeded(call.Meter, list.Items))
+            return call.Defer("list_sort_in_steps", list, isReversed);
         ListObject? keys = call[1].IsNone ? list : DirectCalls.TryMap(ref call, call[1], list.Items);
-        if (keys is not null && !StepwiseSort.IsNeeded(call.Meter, keys.Items) && Sorting.TrySort(call.Meter, keys.Items, list.Items, isReversed)) return Value.None;
-        return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("list_sort", list, call[1], isReversed) : default;
+        if (
+            keys is not null
+            && !StepwiseSort.IsNeeded(call.Meter, keys.Items)
+            && Sorting.TrySort(call.Meter, keys.Items, list.Items, isReversed)
+        )
+            return Value.None;
+        return call.Machine.Outcome == NativeOutcome.Nothing
+            ? call.Defer("list_sort", list, call[1], isReversed)
+            : default;
     }
 
     /// <summary>For the prelude: exchanges the contents of two lists, and returns the second.</summary>
     public static Value SwapItems(ref NativeCall call)
     {
         (ListObject first, ListObject second) = (Self(ref call), call.Object<ListObject>(1));
-        (first.Array, first.Length, second.Array, second.Length) = (second.Array, second.Length, first.Array, first.Length);
+        (first.Array, first.Length, second.Array, second.Length) = (
+            second.Array,
+            second.Length,
+            first.Array,
+            first.Length
+        );
         return second;
     }
 }

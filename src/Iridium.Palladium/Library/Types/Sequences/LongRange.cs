@@ -14,22 +14,47 @@ internal sealed class LongRange(Value start, Value stop, Value step) : LibraryOb
     public static ClassObject Type { get; } =
         new("range", "builtins", Classes.Range, static () => new LongRange(0, 0, 1));
 
-    public static MemberTable Table { get; } = new()
-    {
-        { "__len__", "self, /", static (ref call) => ChargedSelf(ref call).Count is var count && count <= long.MaxValue ? (long)count
-            : call.Raise(ErrorKind.OverflowError, "Python int too large to convert to C ssize_t") },
-        { "__iter__", "self, /", static (ref call) => call.Defer("long_range_items", call[0]) },
-        { "__bool__", "self, /", static (ref call) => !ChargedSelf(ref call).Count.IsZero },
-        { "__reversed__", "self, /", static (ref call) => call.Defer("long_range_items", ChargedSelf(ref call).Reversed(ref call)) },
-        { "__getitem__", "self, key, /", GetItem },
-        { "__contains__", "self, key, /", static (ref call) => ChargedSelf(ref call).IndexOf(call.Meter, call[1]) is not null },
-        { "count", "self, value, /", static (ref call) => ChargedSelf(ref call).IndexOf(call.Meter, call[1]) is null ? 0 : 1 },
-        { "index", "self, value, /", static (ref call) => ChargedSelf(ref call).IndexOf(call.Meter, call[1]) is { } index
-            ? call.NewInteger(index) : call.Raise(ErrorKind.ValueError, "sequence.index(x): x not in sequence") },
-        { "start", static (ref call) => ChargedSelf(ref call)._start },
-        { "stop", static (ref call) => ChargedSelf(ref call)._stop },
-        { "step", static (ref call) => ChargedSelf(ref call)._step },
-    };
+    public static MemberTable Table { get; } =
+        new()
+        {
+            {
+                "__len__",
+                "self, /",
+                static (ref call) =>
+                    ChargedSelf(ref call).Count is var count && count <= long.MaxValue
+                        ? (long)count
+                        : call.Raise(ErrorKind.OverflowError, "Python int too large to convert to C ssize_t")
+            },
+            { "__iter__", "self, /", static (ref call) => call.Defer("long_range_items", call[0]) },
+            { "__bool__", "self, /", static (ref call) => !ChargedSelf(ref call).Count.IsZero },
+            {
+                "__reversed__",
+                "self, /",
+                static (ref call) => call.Defer("long_range_items", ChargedSelf(ref call).Reversed(ref call))
+            },
+            { "__getitem__", "self, key, /", GetItem },
+            {
+                "__contains__",
+                "self, key, /",
+                static (ref call) => ChargedSelf(ref call).IndexOf(call.Meter, call[1]) is not null
+            },
+            {
+                "count",
+                "self, value, /",
+                static (ref call) => ChargedSelf(ref call).IndexOf(call.Meter, call[1]) is null ? 0 : 1
+            },
+            {
+                "index",
+                "self, value, /",
+                static (ref call) =>
+                    ChargedSelf(ref call).IndexOf(call.Meter, call[1]) is { } index
+                        ? call.NewInteger(index)
+                        : call.Raise(ErrorKind.ValueError, "sequence.index(x): x not in sequence")
+            },
+            { "start", static (ref call) => ChargedSelf(ref call)._start },
+            { "stop", static (ref call) => ChargedSelf(ref call)._stop },
+            { "step", static (ref call) => ChargedSelf(ref call)._step },
+        };
 
     [ChargedByCaller("A division by the step; see Charge.")]
     private BigInteger Count
@@ -55,7 +80,8 @@ internal sealed class LongRange(Value start, Value stop, Value step) : LibraryOb
     public void AddParts(Parts parts)
     {
         parts.Add("range(").Add(_start).Add(", ").Add(_stop);
-        if (_step is not { IsInteger: true, Bits: 1 }) parts.Add(", ").Add(_step);
+        if (_step is not { IsInteger: true, Bits: 1 })
+            parts.Add(", ").Add(_step);
         parts.Add(")");
     }
 
@@ -63,20 +89,31 @@ internal sealed class LongRange(Value start, Value stop, Value step) : LibraryOb
     {
         hash = PlainData.HashInteger(Charge(meter).Count);
         return PlainData.TryHash(
-            meter, new TupleObject(hash, Count > 0 ? _start : Value.None, Count > 1 ? _step : Value.None), seed, out hash);
+            meter,
+            new TupleObject(hash, Count > 0 ? _start : Value.None, Count > 1 ? _step : Value.None),
+            seed,
+            out hash
+        );
     }
 
     public override bool TryEquals(Meter meter, Value other, out bool equal)
     {
-        equal = other.Ref is LongRange range && Charge(meter).Count == range.Charge(meter).Count
-            && (Count.IsZero || Bounds.Start == range.Bounds.Start && (Count.IsOne || Bounds.Step == range.Bounds.Step));
+        equal =
+            other.Ref is LongRange range
+            && Charge(meter).Count == range.Charge(meter).Count
+            && (
+                Count.IsZero || Bounds.Start == range.Bounds.Start && (Count.IsOne || Bounds.Step == range.Bounds.Step)
+            );
         return true;
     }
 
     [ChargedByCaller("A division and a multiplication by the step; see Charge.")]
-    private LongRange Reversed(ref NativeCall call) => new(
-        call.NewInteger(Bounds.Start + (Count - 1) * Bounds.Step), call.NewInteger(Bounds.Start - Bounds.Step),
-        call.NewInteger(-Bounds.Step));
+    private LongRange Reversed(ref NativeCall call) =>
+        new(
+            call.NewInteger(Bounds.Start + (Count - 1) * Bounds.Step),
+            call.NewInteger(Bounds.Start - Bounds.Step),
+            call.NewInteger(-Bounds.Step)
+        );
 
     private static LongRange ChargedSelf(ref NativeCall call) => call.Object<LongRange>(0).Charge(call.Meter);
 
@@ -91,8 +128,10 @@ internal sealed class LongRange(Value start, Value stop, Value step) : LibraryOb
     [ChargedByCaller("The count; see Charge.")]
     private BigInteger? IndexOf(Meter meter, Value value)
     {
-        if (value.IsFloat && double.IsInteger(value.Float)) value = Value.Of(new BigInteger(value.Float));
-        if (!IntegerMembers.IsInteger(value)) return null;
+        if (value.IsFloat && double.IsInteger(value.Float))
+            value = Value.Of(new BigInteger(value.Float));
+        if (!IntegerMembers.IsInteger(value))
+            return null;
         BigInteger distance = IntegerArithmetic.Add(meter, PlainData.Integer(PlainData.Unwrap(value)), -Bounds.Start);
         (BigInteger index, BigInteger rest) = IntegerArithmetic.Divide(meter, distance, Bounds.Step);
         return rest.IsZero && index >= 0 && index < Count ? index : null;
@@ -105,9 +144,13 @@ internal sealed class LongRange(Value start, Value stop, Value step) : LibraryOb
         if (call[1].Ref is SliceObject slice)
             return RangeMembers.Slice(call.Meter, slice, range.Bounds.Start, range.Bounds.Step, range.Count);
         if (!IntegerMembers.IsInteger(call[1]))
-            return call.Raise(ErrorKind.TypeError, $"range indices must be integers or slices, not {Classes.Of(call[1]).FullName}");
+            return call.Raise(
+                ErrorKind.TypeError,
+                $"range indices must be integers or slices, not {Classes.Of(call[1]).FullName}"
+            );
         BigInteger index = PlainData.Integer(PlainData.Unwrap(call[1]));
-        if (index.Sign < 0) index = IntegerArithmetic.Add(call.Meter, index, range.Count);
+        if (index.Sign < 0)
+            index = IntegerArithmetic.Add(call.Meter, index, range.Count);
         return index.Sign >= 0 && index < range.Count
             ? call.NewInteger(range.Bounds.Start + index * range.Bounds.Step)
             : call.Raise(ErrorKind.IndexError, "range object index out of range");

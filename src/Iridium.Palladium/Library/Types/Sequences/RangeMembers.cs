@@ -20,14 +20,25 @@ internal static class RangeMembers
             { "__iter__", "self, /", static (ref call) => new IteratorObject(IteratorKind.Range, call[0]) },
             { "__reversed__", "self, /", static (ref call) => Reverse(Self(ref call)) },
             { "__getitem__", "self, key, /", GetItem },
-            { "__contains__", "self, key, /", static (ref call) =>
-                IndexOf(ref call, "items_contain") is { IsBound: true } index ? index.Bits >= 0 : default(Value) },
+            {
+                "__contains__",
+                "self, key, /",
+                static (ref call) =>
+                    IndexOf(ref call, "items_contain") is { IsBound: true } index ? index.Bits >= 0 : default(Value)
+            },
             { "start", static (ref call) => Self(ref call).Start },
             { "stop", static (ref call) => Self(ref call).Stop },
             { "step", static (ref call) => Self(ref call).Step },
-            { "count", "self, value, /", static (ref call) =>
-                IndexOf(ref call, "items_count") is { IsBound: true } index
-                ? index.Bits >= 0 ? 1 : 0 : default(Value) },
+            {
+                "count",
+                "self, value, /",
+                static (ref call) =>
+                    IndexOf(ref call, "items_count") is { IsBound: true } index
+                        ? index.Bits >= 0
+                            ? 1
+                            : 0
+                        : default(Value)
+            },
             { "index", "self, value, /", Index },
         };
         Comparisons.AddTo(table, static value => value.Ref is RangeObject, isOrdered: false);
@@ -39,8 +50,14 @@ internal static class RangeMembers
     {
         var table = new MemberTable
         {
-            { "__new__", "cls, start, stop=, step=None, /", static (ref call) => call.Has(2)
-                ? new SliceObject(call[1], call[2], call[3]) : new SliceObject(Value.None, call[1], Value.None) },
+            {
+                "__new__",
+                "cls, start, stop=, step=None, /",
+                static (ref call) =>
+                    call.Has(2)
+                        ? new SliceObject(call[1], call[2], call[3])
+                        : new SliceObject(Value.None, call[1], Value.None)
+            },
             { "start", static (ref call) => call.Object<SliceObject>(0).Start },
             { "stop", static (ref call) => call.Object<SliceObject>(0).Stop },
             { "step", static (ref call) => call.Object<SliceObject>(0).Step },
@@ -56,17 +73,26 @@ internal static class RangeMembers
         bool isLong = false;
         for (int index = 1; index < 4; index++)
         {
-            if (RetriedCalls.NeedsIndex(call.Machine, call[index])) return RetriedCalls.After(ref call, "with_index", index);
+            if (RetriedCalls.NeedsIndex(call.Machine, call[index]))
+                return RetriedCalls.After(ref call, "with_index", index);
             isLong |= PlainData.Unwrap(call[index]).Ref is BigIntegerObject;
         }
         if (isLong && PlainData.Unwrap(call[3]) is not { IsIntegral: true, Bits: 0 })
-            return !call.Has(2) ? new LongRange(0, IntegerAt(ref call, 1), 1)
-                : new LongRange(IntegerAt(ref call, 1), IntegerAt(ref call, 2), call.Has(3) ? IntegerAt(ref call, 3) : 1);
-        if (!call.Has(2)) return new RangeObject(0, call.Integer(1), 1);
+            return !call.Has(2)
+                ? new LongRange(0, IntegerAt(ref call, 1), 1)
+                : new LongRange(
+                    IntegerAt(ref call, 1),
+                    IntegerAt(ref call, 2),
+                    call.Has(3) ? IntegerAt(ref call, 3) : 1
+                );
+        if (!call.Has(2))
+            return new RangeObject(0, call.Integer(1), 1);
         long step = call.Has(3) ? call.Integer(3) : 1;
-        if (step == 0) return call.Raise(ErrorKind.ValueError, "range() arg 3 must not be zero");
+        if (step == 0)
+            return call.Raise(ErrorKind.ValueError, "range() arg 3 must not be zero");
         var range = new RangeObject(call.Integer(1), call.Integer(2), step);
-        bool isCounted = range.Count < long.MaxValue || range.Start + (System.Numerics.BigInteger)range.Count * step == range.Stop;
+        bool isCounted =
+            range.Count < long.MaxValue || range.Start + (System.Numerics.BigInteger)range.Count * step == range.Stop;
         return isCounted ? range : new LongRange(range.Start, range.Stop, step);
     }
 
@@ -79,16 +105,23 @@ internal static class RangeMembers
 
     private static Value GetItem(ref NativeCall call)
     {
-        if (RetriedCalls.NeedsIndex(call.Machine, call[1])) return RetriedCalls.After(ref call, "with_index", 1);
+        if (RetriedCalls.NeedsIndex(call.Machine, call[1]))
+            return RetriedCalls.After(ref call, "with_index", 1);
         RangeObject range = Self(ref call);
-        if (call[1].Ref is SliceObject slice) return Slice(call.Meter, slice, range.Start, range.Step, range.Count);
+        if (call[1].Ref is SliceObject slice)
+            return Slice(call.Meter, slice, range.Start, range.Step, range.Count);
         Value key = PlainData.Unwrap(call[1]);
-        if (key.Ref is BigIntegerObject) key = long.MaxValue;
+        if (key.Ref is BigIntegerObject)
+            key = long.MaxValue;
         if (!key.IsIntegral)
-            return call.Raise(ErrorKind.TypeError, $"range indices must be integers or slices, not {Classes.Of(call[1]).FullName}");
+            return call.Raise(
+                ErrorKind.TypeError,
+                $"range indices must be integers or slices, not {Classes.Of(call[1]).FullName}"
+            );
         long index = key.Bits < 0 ? key.Bits + range.Count : key.Bits;
         return (ulong)index < (ulong)range.Count
-            ? range[index] : call.Raise(ErrorKind.IndexError, "range object index out of range");
+            ? range[index]
+            : call.Raise(ErrorKind.IndexError, "range object index out of range");
     }
 
     /// <summary>Slices the range given by a first value, a step and a count.</summary>
@@ -96,17 +129,22 @@ internal static class RangeMembers
     public static Value Slice(Meter meter, SliceObject slice, BigInteger first, BigInteger stride, BigInteger count)
     {
         (BigInteger start, BigInteger stop, BigInteger step) = SliceIndexes.Exactly(meter, slice, count);
-        if (first.GetBitLength() > 64) IntegerArithmetic.Charge(meter, 2 * first.GetBitLength());
+        if (first.GetBitLength() > 64)
+            IntegerArithmetic.Charge(meter, 2 * first.GetBitLength());
         return Of(first + Strides(start), first + Strides(stop), Strides(step));
 
-        BigInteger Strides(BigInteger many) => many.GetBitLength() < 64 && stride.GetBitLength() < 64
-            ? many * stride : IntegerArithmetic.Multiply(meter, many, stride);
+        BigInteger Strides(BigInteger many) =>
+            many.GetBitLength() < 64 && stride.GetBitLength() < 64
+                ? many * stride
+                : IntegerArithmetic.Multiply(meter, many, stride);
     }
 
     [Bounded("It computes only with numbers of 64 bits.")]
     private static Value Of(BigInteger start, BigInteger stop, BigInteger step) =>
-        start.GetBitLength() < 64 && stop.GetBitLength() < 64 && step.GetBitLength() < 64
-            && (stop - start) / step <= long.MaxValue
+        start.GetBitLength() < 64
+        && stop.GetBitLength() < 64
+        && step.GetBitLength() < 64
+        && (stop - start) / step <= long.MaxValue
             ? new RangeObject((long)start, (long)stop, (long)step)
             : new LongRange(Value.Of(start), Value.Of(stop), Value.Of(step));
 
@@ -115,30 +153,43 @@ internal static class RangeMembers
     {
         RangeObject range = Self(ref call);
         Value wanted = PlainData.Unwrap(call[1]);
-        if (wanted.IsFloat && wanted.Float == Math.Floor(wanted.Float) && Math.Abs(wanted.Float) < 1L << 62) wanted = (long)wanted.Float;
+        if (wanted.IsFloat && wanted.Float == Math.Floor(wanted.Float) && Math.Abs(wanted.Float) < 1L << 62)
+            wanted = (long)wanted.Float;
         if (!wanted.IsIntegral)
             return wanted.Ref is InstanceObject or LibraryObject or ComplexObject
-                ? call.Defer(prelude, range, wanted) : -1;
+                ? call.Defer(prelude, range, wanted)
+                : -1;
         Int128 distance = (Int128)wanted.Bits - range.Start;
         return distance % range.Step == 0 && distance / range.Step is var index && index >= 0 && index < range.Count
-            ? (long)index : -1;
+            ? (long)index
+            : -1;
     }
 
     private static Value Index(ref NativeCall call)
     {
         Value index = IndexOf(ref call, "range_index");
-        return !index.IsBound || index.Bits >= 0 ? index
-            : call.Raise(ErrorKind.ValueError, PlainData.Unwrap(call[1]).IsIntegral
-                ? $"{PlainData.Unwrap(call[1]).Bits} is not in range" : "sequence.index(x): x not in sequence");
+        return !index.IsBound || index.Bits >= 0
+            ? index
+            : call.Raise(
+                ErrorKind.ValueError,
+                PlainData.Unwrap(call[1]).IsIntegral
+                    ? $"{PlainData.Unwrap(call[1]).Bits} is not in range"
+                    : "sequence.index(x): x not in sequence"
+            );
     }
 
     private static Value Indices(ref NativeCall call)
     {
-        if (RetriedCalls.NeedsIndex(call.Machine, call[0])) return RetriedCalls.After(ref call, "with_index", 0);
+        if (RetriedCalls.NeedsIndex(call.Machine, call[0]))
+            return RetriedCalls.After(ref call, "with_index", 0);
         BigInteger length = PlainData.Integer(IntegerAt(ref call, 1));
-        if (length < 0) return call.Raise(ErrorKind.ValueError, "length should not be negative");
-        (BigInteger start, BigInteger stop, BigInteger step) =
-            SliceIndexes.Exactly(call.Meter, call.Object<SliceObject>(0), length);
+        if (length < 0)
+            return call.Raise(ErrorKind.ValueError, "length should not be negative");
+        (BigInteger start, BigInteger stop, BigInteger step) = SliceIndexes.Exactly(
+            call.Meter,
+            call.Object<SliceObject>(0),
+            length
+        );
         return new TupleObject(Value.Of(start), Value.Of(stop), Value.Of(step));
     }
 }

@@ -10,30 +10,44 @@ internal static class SequenceItems
     /// <param name="count">The number of items.</param>
     /// <param name="type">The type name for error messages.</param>
     /// <param name="message">The IndexError message.</param>
-    public static int ResolveIndex(Value key, int count, [Bounded("Callers pass a literal.")] string type, string message)
+    public static int ResolveIndex(
+        Value key,
+        int count,
+        [Bounded("Callers pass a literal.")] string type,
+        string message
+    )
     {
         Value plain = PlainData.Unwrap(key);
         if (!plain.IsIntegral && plain.Ref is not BigIntegerObject)
-            throw ProgramErrors.NotAnInteger(key, $"{type} indices must be integers or slices, not {Classes.Of(key).FullName}");
-        if (!plain.IsIntegral) message = "cannot fit 'int' into an index-sized integer";
+            throw ProgramErrors.NotAnInteger(
+                key,
+                $"{type} indices must be integers or slices, not {Classes.Of(key).FullName}"
+            );
+        if (!plain.IsIntegral)
+            message = "cannot fit 'int' into an index-sized integer";
         long index = plain.Bits < 0 ? plain.Bits + count : plain.Bits;
-        return plain.IsIntegral && (ulong)index < (ulong)count ? (int)index : throw new ProgramError(ErrorKind.IndexError, message);
+        return plain.IsIntegral && (ulong)index < (ulong)count
+            ? (int)index
+            : throw new ProgramError(ErrorKind.IndexError, message);
     }
 
     /// <summary>Copies the items that a slice selects.</summary>
     public static Value[] Take(ref NativeCall call, ReadOnlySpan<Value> items, SliceObject slice)
     {
         SliceIndexes range = SliceIndexes.Of(slice, items.Length);
-        if (range.Step == 1) return call.Meter.Copy(items.Slice(range.Count == 0 ? 0 : range.Start, range.Count));
+        if (range.Step == 1)
+            return call.Meter.Copy(items.Slice(range.Count == 0 ? 0 : range.Start, range.Count));
         call.Meter.Loop(range.Count);
         Value[] taken = call.Meter.NewArray<Value>(range.Count);
-        for (int done = 0, index = range.Start; done < taken.Length; done++, index += range.Step) taken[done] = items[index];
+        for (int done = 0, index = range.Start; done < taken.Length; done++, index += range.Step)
+            taken[done] = items[index];
         return taken;
     }
 
     public static Value[] Repeat(ref NativeCall call, ReadOnlySpan<Value> items, long count)
     {
-        if (count <= 0 || items.IsEmpty) return [];
+        if (count <= 0 || items.IsEmpty)
+            return [];
         Value[] repeated = call.Meter.NewArray<Value>(items.Length * Math.Min(count, int.MaxValue));
         Repetition.Fill(repeated, items);
         return repeated;
@@ -41,14 +55,23 @@ internal static class SequenceItems
 
     /// <summary>Finds a value between two indexes, giving -1 if it is absent.</summary>
     /// <returns>False if the comparison needs user code.</returns>
-    public static bool TryFind(ref NativeCall call, ReadOnlySpan<Value> items, Value wanted, int start, int end, out int found)
+    public static bool TryFind(
+        ref NativeCall call,
+        ReadOnlySpan<Value> items,
+        Value wanted,
+        int start,
+        int end,
+        out int found
+    )
     {
         found = -1;
         for (int index = start; index < end; index++)
         {
             call.Work(1);
-            if (!PlainData.TryEquals(call.Meter, items[index], wanted, out bool equal)) return false;
-            if (!equal) continue;
+            if (!PlainData.TryEquals(call.Meter, items[index], wanted, out bool equal))
+                return false;
+            if (!equal)
+                continue;
             found = index;
             return true;
         }
@@ -61,8 +84,10 @@ internal static class SequenceItems
         foreach (Value item in items)
         {
             call.Work(1);
-            if (!PlainData.TryEquals(call.Meter, item, wanted, out bool equal)) return false;
-            if (equal) count++;
+            if (!PlainData.TryEquals(call.Meter, item, wanted, out bool equal))
+                return false;
+            if (equal)
+                count++;
         }
         return true;
     }

@@ -22,7 +22,12 @@ internal static class TupleMembers
             { "__rmul__", "self, value, /", Multiply },
             { "__hash__", "self, /", static (ref call) => Hash(ref call) },
             { "count", "self, value, /", Count },
-            { "__getnewargs__", "self, /", static (ref call) => new TupleObject([call.Meter.TakeObject(new TupleObject(call.Meter.Copy(Self(ref call).Items)))]) },
+            {
+                "__getnewargs__",
+                "self, /",
+                static (ref call) =>
+                    new TupleObject([call.Meter.TakeObject(new TupleObject(call.Meter.Copy(Self(ref call).Items)))])
+            },
             { "index", "self, value, start=0, stop=9223372036854775807, /", Index },
         };
         Comparisons.AddTo(table, static value => value.Ref is TupleObject);
@@ -35,18 +40,26 @@ internal static class TupleMembers
     private static Value New(ref NativeCall call)
     {
         ClassObject type = call.Object<ClassObject>(0);
-        if (!call.Has(1)) return type.IsBuiltIn ? TupleObject.Empty : new TupleObject([], type);
-        if (type.IsBuiltIn && Classes.Of(call[1]) == Classes.Tuple) return call[1];
-        if (!Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items)) return Iterables.Leave(ref call, 1);
-        if (items.IsEmpty && type.IsBuiltIn) return TupleObject.Empty;
+        if (!call.Has(1))
+            return type.IsBuiltIn ? TupleObject.Empty : new TupleObject([], type);
+        if (type.IsBuiltIn && Classes.Of(call[1]) == Classes.Tuple)
+            return call[1];
+        if (!Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items))
+            return Iterables.Leave(ref call, 1);
+        if (items.IsEmpty && type.IsBuiltIn)
+            return TupleObject.Empty;
         return new TupleObject(call.Meter.Copy(items), type);
     }
 
     private static Value GetItem(ref NativeCall call)
     {
-        if (RetriedCalls.NeedsIndex(call.Machine, call[1])) return RetriedCalls.After(ref call, "with_index", 1);
+        if (RetriedCalls.NeedsIndex(call.Machine, call[1]))
+            return RetriedCalls.After(ref call, "with_index", 1);
         TupleObject tuple = Self(ref call);
-        if (call[1].Ref is SliceObject { Start.IsNone: true, Stop.IsNone: true, Step.IsNone: true } && tuple.Class == Classes.Tuple)
+        if (
+            call[1].Ref is SliceObject { Start.IsNone: true, Stop.IsNone: true, Step.IsNone: true }
+            && tuple.Class == Classes.Tuple
+        )
             return tuple;
         return call[1].Ref is SliceObject slice
             ? new TupleObject(SequenceItems.Take(ref call, tuple.Items, slice))
@@ -55,29 +68,36 @@ internal static class TupleMembers
 
     private static Value Contains(ref NativeCall call) =>
         SequenceItems.TryFind(ref call, Self(ref call).Items, call[1], 0, Self(ref call).Count, out int found)
-            ? found >= 0 : call.Defer("items_contain", call[0], call[1]);
+            ? found >= 0
+            : call.Defer("items_contain", call[0], call[1]);
 
     private static Value Add(ref NativeCall call)
     {
-        if (call[1].Ref is not TupleObject other) return SingletonObject.NotImplemented;
+        if (call[1].Ref is not TupleObject other)
+            return SingletonObject.NotImplemented;
         return new TupleObject(call.Meter.Concat(Self(ref call).Items, other.Items));
     }
 
-    private static Value Multiply(ref NativeCall call) => Repetition.TryCount(call[1], out long count)
-        ? count == 1 && Self(ref call).Class == Classes.Tuple ? call[0]
-        : new TupleObject(SequenceItems.Repeat(ref call, Self(ref call).Items, count))
-        : SingletonObject.NotImplemented;
+    private static Value Multiply(ref NativeCall call) =>
+        Repetition.TryCount(call[1], out long count)
+            ? count == 1 && Self(ref call).Class == Classes.Tuple
+                ? call[0]
+                : new TupleObject(SequenceItems.Repeat(ref call, Self(ref call).Items, count))
+            : SingletonObject.NotImplemented;
 
     private static Value Hash(ref NativeCall call)
     {
         // Use a plain tuple, or a subclass that builds on this method would recurse.
         var plain = new TupleObject(call.Meter.ScratchCopy(Self(ref call).Items));
-        return PlainData.TryHash(call.Meter, plain, call.Meter.Seed, out long hash) ? hash : call.Defer("hash_items", call.Meter.TakeObject(plain));
+        return PlainData.TryHash(call.Meter, plain, call.Meter.Seed, out long hash)
+            ? hash
+            : call.Defer("hash_items", call.Meter.TakeObject(plain));
     }
 
     private static Value Count(ref NativeCall call) =>
         SequenceItems.TryCount(ref call, Self(ref call).Items, call[1], out int count)
-            ? count : call.Defer("items_count", call[0], call[1]);
+            ? count
+            : call.Defer("items_count", call[0], call[1]);
 
     private static Value Index(ref NativeCall call)
     {

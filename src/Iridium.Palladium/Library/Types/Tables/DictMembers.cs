@@ -15,7 +15,11 @@ internal static class DictMembers
         var table = new MemberTable
         {
             { "__new__", "cls, *args, **kwargs", New },
-            { "__init__", "self, *args, **kwargs", static (ref call) => Fill(ref call, Self(ref call), "dict", Value.None) },
+            {
+                "__init__",
+                "self, *args, **kwargs",
+                static (ref call) => Fill(ref call, Self(ref call), "dict", Value.None)
+            },
             { "__len__", "self, /", static (ref call) => Self(ref call).Count },
             { "__iter__", "self, /", static (ref call) => new IteratorObject(IteratorKind.Keys, call[0]) },
             { "__reversed__", "self, /", static (ref call) => new IteratorObject(IteratorKind.ReversedKeys, call[0]) },
@@ -34,7 +38,11 @@ internal static class DictMembers
             { "pop", "self, key, default=, /", Pop },
             { "popitem", "self, /", PopItem },
             { "setdefault", "self, key, default=None, /", SetDefault },
-            { "update", "self, /, *args, **kwargs", static (ref call) => Fill(ref call, Self(ref call), "update", Value.None) },
+            {
+                "update",
+                "self, /, *args, **kwargs",
+                static (ref call) => Fill(ref call, Self(ref call), "update", Value.None)
+            },
             { "values", "self, /", static (ref call) => new DictViewObject(DictViewObject.Values, Self(ref call)) },
         };
         Comparisons.AddTo(table, static value => value.Ref is DictObject, isOrdered: false);
@@ -67,7 +75,8 @@ internal static class DictMembers
             Value done = Update(ref call, dict, sources[0], result);
             if (!done.IsBound && named.Count > 0 && call.Machine.Outcome == NativeOutcome.Deferred)
                 return call.Machine.TryDeferred("dict_fill_named", dict, named);
-            if (!done.IsBound) return default;
+            if (!done.IsBound)
+                return default;
         }
         return named.Count == 0 ? result : Update(ref call, dict, named, result);
     }
@@ -77,7 +86,8 @@ internal static class DictMembers
     {
         if (source.Ref is DictObject more && IteratesAsDict(ref call, more))
         {
-            if (dict.TryCopyFrom(call.Meter, more)) return result;
+            if (dict.TryCopyFrom(call.Meter, more))
+                return result;
             call.Work(HashTable.LookupFuel * more.Count);
             more.ChargeForDeletedEntries(call.Meter);
             for (int index = 0; index < more.End; index++)
@@ -87,38 +97,55 @@ internal static class DictMembers
             }
             return result;
         }
-        if (source.Ref is ZipIterator zip && zip.TryFill(call.Meter, dict)) return result;
-        if (source.Ref is HeapObject && call.Machine.FindMember(source, "keys").IsBound
-            || !Iterables.TryTake(ref call, source, out ReadOnlySpan<Value> pairs))
+        if (source.Ref is ZipIterator zip && zip.TryFill(call.Meter, dict))
+            return result;
+        if (
+            source.Ref is HeapObject && call.Machine.FindMember(source, "keys").IsBound
+            || !Iterables.TryTake(ref call, source, out ReadOnlySpan<Value> pairs)
+        )
             return call.Machine.Outcome == NativeOutcome.Nothing
-                ? call.Defer("dict_fill", dict, source, result) : default;
+                ? call.Defer("dict_fill", dict, source, result)
+                : default;
         call.Work((1 + HashTable.LookupFuel) * pairs.Length);
         dict.Reserve(call.Meter, Math.Min(pairs.Length, TableKeys.MaxReserved));
         for (int index = 0; index < pairs.Length; index++)
         {
-            if (pairs[index].Ref is TupleObject { Count: 2, Class.IsBuiltIn: true } tuple && dict.TrySet(call.Meter, tuple[0], tuple[1])) continue;
+            if (
+                pairs[index].Ref is TupleObject { Count: 2, Class.IsBuiltIn: true } tuple
+                && dict.TrySet(call.Meter, tuple[0], tuple[1])
+            )
+                continue;
             if (!Iterables.IsIterable(call.Machine, pairs[index]))
-                return call.Raise(ErrorKind.TypeError,
-                    $"cannot convert dictionary update sequence element #{index} to a sequence");
+                return call.Raise(
+                    ErrorKind.TypeError,
+                    $"cannot convert dictionary update sequence element #{index} to a sequence"
+                );
             if (!Iterables.TryGet(ref call, pairs[index], out ReadOnlySpan<Value> pair))
                 return call.Machine.Outcome == NativeOutcome.Nothing
-                    ? call.Defer("dict_fill", dict, new ListObject(call.Meter, pairs[index..]), result) : default;
+                    ? call.Defer("dict_fill", dict, new ListObject(call.Meter, pairs[index..]), result)
+                    : default;
             if (pair.Length != 2)
-                return call.Raise(ErrorKind.ValueError,
-                    $"dictionary update sequence element #{index} has length {pair.Length}; 2 is required");
+                return call.Raise(
+                    ErrorKind.ValueError,
+                    $"dictionary update sequence element #{index} has length {pair.Length}; 2 is required"
+                );
             if (!dict.TrySet(call.Meter, pair[0], pair[1]))
                 return call.Defer("dict_fill", dict, new ListObject(call.Meter, pairs[index..]), result);
         }
         return result;
     }
 
-    /// <summary>As in CPython, a subclass is read through <c>keys</c> and <c>__getitem__</c> only if it overrides <c>__iter__</c>.</summary>
+    /// <summary>
+    /// As in CPython, a subclass is read through <c>keys</c> and <c>__getitem__</c> only if it overrides
+    /// <c>__iter__</c>.
+    /// </summary>
     private static bool IteratesAsDict(ref NativeCall call, DictObject dict) =>
         dict.Class.IsBuiltIn || call.Machine.FindMember(dict, "__iter__").Ref is NativeFunction;
 
     private static Value CopyAsSeen(ref NativeCall call, DictObject dict)
     {
-        if (dict.Count == 0 || IteratesAsDict(ref call, dict)) return Copy(call.Meter, dict);
+        if (dict.Count == 0 || IteratesAsDict(ref call, dict))
+            return Copy(call.Meter, dict);
         var copy = new DictObject(call.Meter);
         return call.Defer("dict_fill", copy, dict, copy);
     }
@@ -126,57 +153,78 @@ internal static class DictMembers
     public static DictObject Copy(Meter meter, DictObject dict)
     {
         var copy = new DictObject(meter);
-        if (copy.TryCopyFrom(meter, dict)) return copy;
+        if (copy.TryCopyFrom(meter, dict))
+            return copy;
         meter.Work(dict.Count);
         dict.ChargeForDeletedEntries(meter);
         for (int index = 0; index < dict.End; index++)
-            if (dict.IsAt(index)) copy.AddFrom(meter, dict, index, dict.ItemAt(index));
+            if (dict.IsAt(index))
+                copy.AddFrom(meter, dict, index, dict.ItemAt(index));
         return copy;
     }
 
     private static Value GetItem(ref NativeCall call)
     {
         DictObject dict = Self(ref call);
-        if (!dict.TryFind(call.Meter, call[1], out int index)) return call.Defer("dict_item", dict, call[1]);
-        if (index >= 0) return dict.ItemAt(index);
+        if (!dict.TryFind(call.Meter, call[1], out int index))
+            return call.Defer("dict_item", dict, call[1]);
+        if (index >= 0)
+            return dict.ItemAt(index);
         if (dict.Class.IsBuiltIn || call.Machine.FindMember(dict, "__missing__") is not { IsBound: true } missing)
             return call.Raise(new ExceptionObject(Classes.Of(ErrorKind.KeyError), call[1]));
-        if (call.Machine.IsLibraryFunction(missing, "Counter.__missing__")) return 0;
-        return NewDefault(ref call, dict, missing) is { IsBound: true } item && dict.TrySet(call.Meter, call[1], item) ? item : call.Call(missing, dict, call[1]);
+        if (call.Machine.IsLibraryFunction(missing, "Counter.__missing__"))
+            return 0;
+        return NewDefault(ref call, dict, missing) is { IsBound: true } item && dict.TrySet(call.Meter, call[1], item)
+            ? item
+            : call.Call(missing, dict, call[1]);
     }
 
-    /// <summary>Calls the factory of a <c>defaultdict</c> if it is a built-in type. Otherwise it returns an unbound value.</summary>
+    /// <summary>
+    /// Calls the factory of a <c>defaultdict</c> if it is a built-in type. Otherwise it returns an unbound value.
+    /// </summary>
     private static Value NewDefault(ref NativeCall call, DictObject dict, Value missing) =>
-        call.Machine.IsLibraryFunction(missing, "defaultdict.__missing__") && dict.Class.Mro.Length == 3 && dict.Attributes is { } attributes
-            ? EmptyValues.Create(call.Meter, attributes.Get("default_factory")) : default;
+        call.Machine.IsLibraryFunction(missing, "defaultdict.__missing__")
+        && dict.Class.Mro.Length == 3
+        && dict.Attributes is { } attributes
+            ? EmptyValues.Create(call.Meter, attributes.Get("default_factory"))
+            : default;
 
-    private static Value SetItem(ref NativeCall call) => Self(ref call).TrySet(call.Meter, call[1], call[2])
-        ? Value.None : call.Defer("dict_set_item", call[0], call[1], call[2]);
+    private static Value SetItem(ref NativeCall call) =>
+        Self(ref call).TrySet(call.Meter, call[1], call[2])
+            ? Value.None
+            : call.Defer("dict_set_item", call[0], call[1], call[2]);
 
     private static Value DeleteItem(ref NativeCall call)
     {
         DictObject dict = Self(ref call);
-        if (!dict.TryFind(call.Meter, call[1], out int index)) return call.Defer("dict_pop", dict, call[1], false, Value.None);
-        if (index < 0) return call.Raise(new ExceptionObject(Classes.Of(ErrorKind.KeyError), call[1]));
+        if (!dict.TryFind(call.Meter, call[1], out int index))
+            return call.Defer("dict_pop", dict, call[1], false, Value.None);
+        if (index < 0)
+            return call.Raise(new ExceptionObject(Classes.Of(ErrorKind.KeyError), call[1]));
         dict.RemoveAt(call.Meter, index);
         return Value.None;
     }
 
-    private static Value Contains(ref NativeCall call) => Self(ref call).TryFind(call.Meter, call[1], out int index)
-        ? index >= 0 : call.Defer("table_contains", call[0], call[1]);
+    private static Value Contains(ref NativeCall call) =>
+        Self(ref call).TryFind(call.Meter, call[1], out int index)
+            ? index >= 0
+            : call.Defer("table_contains", call[0], call[1]);
 
     private static Value Get(ref NativeCall call)
     {
         DictObject dict = Self(ref call);
-        if (!dict.TryFind(call.Meter, call[1], out int index)) return call.Defer("dict_get", dict, call[1], call[2]);
+        if (!dict.TryFind(call.Meter, call[1], out int index))
+            return call.Defer("dict_get", dict, call[1], call[2]);
         return index >= 0 ? dict.ItemAt(index) : call[2];
     }
 
     private static Value SetDefault(ref NativeCall call)
     {
         DictObject dict = Self(ref call);
-        if (!dict.TryFind(call.Meter, call[1], out int index)) return call.Defer("dict_setdefault", dict, call[1], call[2]);
-        if (index >= 0) return dict.ItemAt(index);
+        if (!dict.TryFind(call.Meter, call[1], out int index))
+            return call.Defer("dict_setdefault", dict, call[1], call[2]);
+        if (index >= 0)
+            return dict.ItemAt(index);
         dict.TrySet(call.Meter, call[1], call[2]);
         return call[2];
     }
@@ -197,9 +245,11 @@ internal static class DictMembers
     private static Value PopItem(ref NativeCall call)
     {
         DictObject dict = Self(ref call);
-        if (dict.Count == 0) return call.Raise(ErrorKind.KeyError, "popitem(): dictionary is empty");
+        if (dict.Count == 0)
+            return call.Raise(ErrorKind.KeyError, "popitem(): dictionary is empty");
         int last = dict.End - 1;
-        for (; !dict.IsAt(last); last--) call.Work(1);
+        for (; !dict.IsAt(last); last--)
+            call.Work(1);
         call.Meter.Take(TupleObject.BytesFor(2));
         var pair = new TupleObject([dict.KeyAt(last), dict.ItemAt(last)]);
         dict.RemoveAt(call.Meter, last);
@@ -214,7 +264,8 @@ internal static class DictMembers
 
     private static Value Merge(ref NativeCall call, Value left, Value right)
     {
-        if (left.Ref is not DictObject first || right.Ref is not DictObject) return SingletonObject.NotImplemented;
+        if (left.Ref is not DictObject first || right.Ref is not DictObject)
+            return SingletonObject.NotImplemented;
         if (first.Count > 0 && !IteratesAsDict(ref call, first))
         {
             var copy = new DictObject(call.Meter);
@@ -229,12 +280,15 @@ internal static class DictMembers
     {
         ClassObject type = call.Object<ClassObject>(0);
         if (!type.IsBuiltIn || !Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> keys))
-            return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("dict_from_keys", type, call[1], call[2]) : default;
+            return call.Machine.Outcome == NativeOutcome.Nothing
+                ? call.Defer("dict_from_keys", type, call[1], call[2])
+                : default;
         var dict = new DictObject(call.Meter, type);
         call.Work(HashTable.LookupFuel * keys.Length);
         dict.Reserve(call.Meter, Math.Min(keys.Length, TableKeys.MaxReserved));
         foreach (Value key in keys)
-            if (!dict.TrySet(call.Meter, key, call[2])) return call.Defer("dict_from_keys", type, call[1], call[2]);
+            if (!dict.TrySet(call.Meter, key, call[2]))
+                return call.Defer("dict_from_keys", type, call[1], call[2]);
         return dict;
     }
 }

@@ -6,16 +6,19 @@ namespace Iridium.Palladium.Library;
 /// <summary>The methods of dict views. Key and item views are set-like.</summary>
 internal static class DictViewMembers
 {
-    /// <summary>A view of this size is not copied into a set for the sake of an operand whose length is unknown.</summary>
+    /// <summary>
+    /// A view of this size is not copied into a set for the sake of an operand whose length is unknown.
+    /// </summary>
     private const int LargeView = 64;
 
-    public static MemberTable Values { get; } = new()
-    {
-        { "__len__", "self, /", static (ref call) => Self(ref call).Dict.Count },
-        { "__iter__", "self, /", static (ref call) => Self(ref call).Iterate() },
-        { "__reversed__", "self, /", static (ref call) => Self(ref call).Iterate(reversed: true) },
-        { "mapping", static (ref call) => new MappingProxy(Self(ref call).Dict) },
-    };
+    public static MemberTable Values { get; } =
+        new()
+        {
+            { "__len__", "self, /", static (ref call) => Self(ref call).Dict.Count },
+            { "__iter__", "self, /", static (ref call) => Self(ref call).Iterate() },
+            { "__reversed__", "self, /", static (ref call) => Self(ref call).Iterate(reversed: true) },
+            { "mapping", static (ref call) => new MappingProxy(Self(ref call).Dict) },
+        };
 
     public static MemberTable Sets { get; } = MakeSets();
 
@@ -23,7 +26,8 @@ internal static class DictViewMembers
     private static MemberTable MakeSets()
     {
         var table = new MemberTable();
-        foreach ((string name, Value member) in Values) table.Add(name, member);
+        foreach ((string name, Value member) in Values)
+            table.Add(name, member);
         table.Add("__contains__", "self, key, /", Contains);
         foreach (string name in new[] { "or", "and", "sub", "xor" })
         {
@@ -42,37 +46,57 @@ internal static class DictViewMembers
     {
         DictViewObject view = Self(ref call);
         Value key = call[1];
-        if (view.Class == DictViewObject.Values) return call.Raise(ErrorKind.TypeError, "descriptor '__contains__' doesn't apply to a 'dict_values' object");
+        if (view.Class == DictViewObject.Values)
+            return call.Raise(ErrorKind.TypeError, "descriptor '__contains__' doesn't apply to a 'dict_values' object");
         if (view.Class == DictViewObject.Pairs)
         {
-            if (call[1].Ref is not TupleObject { Count: 2 } pair) return false;
+            if (call[1].Ref is not TupleObject { Count: 2 } pair)
+                return false;
             key = pair[0];
         }
-        if (!view.Dict.TryFind(call.Meter, key, out int index)) return call.Defer("view_contains", view, call[1]);
-        if (index < 0 || view.Class == DictViewObject.Keys) return index >= 0;
+        if (!view.Dict.TryFind(call.Meter, key, out int index))
+            return call.Defer("view_contains", view, call[1]);
+        if (index < 0 || view.Class == DictViewObject.Keys)
+            return index >= 0;
         return PlainData.TryEquals(call.Meter, view.Dict.ItemAt(index), ((TupleObject)call[1].Ref!)[1], out bool equal)
-            ? equal : call.Defer("view_contains", view, call[1]);
+            ? equal
+            : call.Defer("view_contains", view, call[1]);
     }
 
     private static Value Combine(ref NativeCall call, string name, Value left, Value right)
     {
         if (!Iterables.IsIterable(call.Machine, left))
             return call.Raise(ErrorKind.TypeError, $"'{Classes.Of(left).FullName}' object is not iterable");
-        if (name == "and" && Common(ref call) is { } common) return common;
-        if (name == "and" && Lopsided(ref call) is var (large, small)) return call.Defer("items_among", large, small);
+        if (name == "and" && Common(ref call) is { } common)
+            return common;
+        if (name == "and" && Lopsided(ref call) is var (large, small))
+            return call.Defer("items_among", large, small);
         string method = name switch
         {
-            "or" => "union", "and" => "intersection", "sub" => "difference", _ => "symmetric_difference",
+            "or" => "union",
+            "and" => "intersection",
+            "sub" => "difference",
+            _ => "symmetric_difference",
         };
         return TryMakeSet(ref call, left, out SetObject set) ? CallMember(ref call, method, set, right) : default;
     }
 
     private static Value Compare(ref NativeCall call, string name)
     {
-        if (call[1].Ref is not SetObject and not DictViewObject) return SingletonObject.NotImplemented;
+        if (call[1].Ref is not SetObject and not DictViewObject)
+            return SingletonObject.NotImplemented;
         (Value small, Value large) = name is "__ge__" or "__gt__" ? (call[1], call[0]) : (call[0], call[1]);
-        if (CountOf(small) is { } fewer && CountOf(large) is { } more && (name is "__eq__" or "__ne__" ? fewer != more : fewer > more)) return name == "__ne__";
-        if (TableOf(small) is { } part && TableOf(large) is { } whole && SetMembers.HasEach(call.Meter, whole, part, isIn: true) is { } isPart)
+        if (
+            CountOf(small) is { } fewer
+            && CountOf(large) is { } more
+            && (name is "__eq__" or "__ne__" ? fewer != more : fewer > more)
+        )
+            return name == "__ne__";
+        if (
+            TableOf(small) is { } part
+            && TableOf(large) is { } whole
+            && SetMembers.HasEach(call.Meter, whole, part, isIn: true) is { } isPart
+        )
         {
             return name switch
             {
@@ -82,43 +106,63 @@ internal static class DictViewMembers
                 _ => isPart,
             };
         }
-        if (IsMuchSmaller(ref call, small, large)) return call.Defer("has_all_of", large, small);
+        if (IsMuchSmaller(ref call, small, large))
+            return call.Defer("has_all_of", large, small);
         return TryMakeSet(ref call, call[0], out SetObject left) && TryMakeSet(ref call, call[1], out SetObject right)
-            ? CallMember(ref call, name, left, right) : default;
+            ? CallMember(ref call, name, left, right)
+            : default;
     }
 
     private static Value IsDisjoint(ref NativeCall call)
     {
-        if (TableOf(call[0]) is { } own && TableOf(call[1]) is { } other && SetMembers.AreDisjoint(call.Meter, own, other) is { } holds)
+        if (
+            TableOf(call[0]) is { } own
+            && TableOf(call[1]) is { } other
+            && SetMembers.AreDisjoint(call.Meter, own, other) is { } holds
+        )
             return holds;
-        if (Lopsided(ref call) is var (large, small)) return call.Defer("has_none_of", large, small);
-        return TryMakeSet(ref call, call[0], out SetObject set) ? CallMember(ref call, "isdisjoint", set, call[1]) : default;
+        if (Lopsided(ref call) is var (large, small))
+            return call.Defer("has_none_of", large, small);
+        return TryMakeSet(ref call, call[0], out SetObject set)
+            ? CallMember(ref call, "isdisjoint", set, call[1])
+            : default;
     }
 
-    /// <summary>Intersects a large view of keys with a few keys without copying it; null for other operands, or if user code must compare.</summary>
-    private static Value? Common(ref NativeCall call) => TableOf(call[0]) is { } large && TableOf(call[1]) is { } small && small.Count < large.Count / 16
-        ? SetMembers.TryIntersectWithSmall(call.Meter, large, small) : null;
+    /// <summary>
+    /// Intersects a large view of keys with a few keys without copying it; null for other operands, or if user code
+    /// must compare.
+    /// </summary>
+    private static Value? Common(ref NativeCall call) =>
+        TableOf(call[0]) is { } large && TableOf(call[1]) is { } small && small.Count < large.Count / 16
+            ? SetMembers.TryIntersectWithSmall(call.Meter, large, small)
+            : null;
 
-    /// <summary>Whether looking up the items of one collection in the other is cheaper than copying both into sets.</summary>
+    /// <summary>
+    /// Whether looking up the items of one collection in the other is cheaper than copying both into sets.
+    /// </summary>
     private static bool IsMuchSmaller(ref NativeCall call, Value small, Value large) =>
         CountOf(small) < CountOf(large) / 16 && call.Machine.HasPrelude("has_all_of");
 
     private static (Value Large, Value Small)? Lopsided(ref NativeCall call) =>
-        IsMuchSmaller(ref call, call[1], call[0]) || CountOf(call[1]) is null && CountOf(call[0]) >= LargeView && call.Machine.HasPrelude("has_all_of")
-        ? (call[0], call[1])
-        : call[1].Ref is DictViewObject && IsMuchSmaller(ref call, call[0], call[1]) ? (call[1], call[0]) : null;
+        IsMuchSmaller(ref call, call[1], call[0])
+        || CountOf(call[1]) is null && CountOf(call[0]) >= LargeView && call.Machine.HasPrelude("has_all_of")
+            ? (call[0], call[1])
+        : call[1].Ref is DictViewObject && IsMuchSmaller(ref call, call[0], call[1]) ? (call[1], call[0])
+        : null;
 
-    private static int? CountOf(Value items) => items.Ref switch
-    {
-        DictViewObject view => view.Class == DictViewObject.Values ? null : view.Dict.Count,
-        SetObject set => set.Count,
-        DictObject { Class.IsBuiltIn: true } dict => dict.Count,
-        ListObject { Class.IsBuiltIn: true } list => list.Count,
-        TupleObject { Class.IsBuiltIn: true } tuple => tuple.Count,
-        _ => null,
-    };
+    private static int? CountOf(Value items) =>
+        items.Ref switch
+        {
+            DictViewObject view => view.Class == DictViewObject.Values ? null : view.Dict.Count,
+            SetObject set => set.Count,
+            DictObject { Class.IsBuiltIn: true } dict => dict.Count,
+            ListObject { Class.IsBuiltIn: true } list => list.Count,
+            TupleObject { Class.IsBuiltIn: true } tuple => tuple.Count,
+            _ => null,
+        };
 
-    private static HashTable? TableOf(Value keys) => keys.Ref is DictViewObject view && view.Class == DictViewObject.Keys ? view.Dict : keys.Ref as SetObject;
+    private static HashTable? TableOf(Value keys) =>
+        keys.Ref is DictViewObject view && view.Class == DictViewObject.Keys ? view.Dict : keys.Ref as SetObject;
 
     /// <returns>False if the prelude must build the set, after which it retries the call.</returns>
     private static bool TryMakeSet(ref NativeCall call, Value source, out SetObject set)
@@ -134,8 +178,13 @@ internal static class DictViewMembers
             return true;
         }
         set = new SetObject(call.Meter);
-        if (Iterables.TryGet(ref call, source, out ReadOnlySpan<Value> keys) && TableKeys.TryAddAll(call.Meter, set, keys)) return true;
-        if (call.Machine.Outcome == NativeOutcome.Nothing) call.Defer("with_sets", call.Function!.Name, call[0], call[1]);
+        if (
+            Iterables.TryGet(ref call, source, out ReadOnlySpan<Value> keys)
+            && TableKeys.TryAddAll(call.Meter, set, keys)
+        )
+            return true;
+        if (call.Machine.Outcome == NativeOutcome.Nothing)
+            call.Defer("with_sets", call.Function!.Name, call[0], call[1]);
         return false;
     }
 

@@ -14,7 +14,10 @@ internal static class SetMembers
     /// </summary>
     private enum Combination
     {
-        Union, Intersection, Difference, SymmetricDifference,
+        Union,
+        Intersection,
+        Difference,
+        SymmetricDifference,
     }
 
     public static MemberTable Table { get; } = MakeTable(isFrozen: false);
@@ -29,8 +32,14 @@ internal static class SetMembers
             { "__len__", "self, /", static (ref call) => Self(ref call).Count },
             { "__iter__", "self, /", static (ref call) => new IteratorObject(IteratorKind.Members, call[0]) },
             { "__contains__", "self, key, /", Contains },
-            { "copy", "self, /", static (ref call) => Self(ref call).Class == Classes.FrozenSet
-                ? call[0] : TableKeys.Copy(call.Meter, Self(ref call), Self(ref call).IsFrozen) },
+            {
+                "copy",
+                "self, /",
+                static (ref call) =>
+                    Self(ref call).Class == Classes.FrozenSet
+                        ? call[0]
+                        : TableKeys.Copy(call.Meter, Self(ref call), Self(ref call).IsFrozen)
+            },
             { "isdisjoint", "self, other, /", static (ref call) => Compare(ref call, "set_is_disjoint") },
             { "issubset", "self, other, /", static (ref call) => Compare(ref call, "set_is_subset") },
             { "issuperset", "self, other, /", static (ref call) => Compare(ref call, "set_is_superset") },
@@ -39,11 +48,19 @@ internal static class SetMembers
         AddCombination(table, "and", "intersection", "intersection_update", Combination.Intersection, isFrozen);
         AddCombination(table, "sub", "difference", "difference_update", Combination.Difference, isFrozen);
         AddCombination(
-            table, "xor", "symmetric_difference", "symmetric_difference_update", Combination.SymmetricDifference, isFrozen);
+            table,
+            "xor",
+            "symmetric_difference",
+            "symmetric_difference_update",
+            Combination.SymmetricDifference,
+            isFrozen
+        );
         Comparisons.AddTo(table, static value => value.Ref is SetObject);
         table.AddClassMethod("__class_getitem__", "cls, key, /", GenericAlias.Of);
-        if (isFrozen) table.Add("__hash__", "self, /", Hash);
-        else AddChanges(table);
+        if (isFrozen)
+            table.Add("__hash__", "self, /", Hash);
+        else
+            AddChanges(table);
         return table;
     }
 
@@ -51,7 +68,8 @@ internal static class SetMembers
     {
         table.Add("__init__", "self, iterable=, /", Initialize);
         table.Add("add", "self, object, /", static (ref call) =>
-            Self(ref call).TryAdd(call.Meter, call[1]) ? Value.None : call.Defer("set_add", call[0], call[1]));
+            Self(ref call).TryAdd(call.Meter, call[1]) ? Value.None : call.Defer("set_add", call[0], call[1])
+        );
         table.Add("clear", "self, /", Clear);
         table.Add("discard", "self, object, /", static (ref call) => Remove(ref call, mustExist: false));
         table.Add("remove", "self, object, /", static (ref call) => Remove(ref call, mustExist: true));
@@ -60,35 +78,57 @@ internal static class SetMembers
 
     [Bounded("It builds a static table.")]
     private static void AddCombination(
-        MemberTable table, string symbol, string method, string change, Combination combination, bool isFrozen)
+        MemberTable table,
+        string symbol,
+        string method,
+        string change,
+        Combination combination,
+        bool isFrozen
+    )
     {
-        table.Add($"__{symbol}__", "self, value, /", (ref call) => IsSet(call[1])
-            ? Combine(ref call, Self(ref call), call[1], combination) : SingletonObject.NotImplemented);
-        table.Add($"__r{symbol}__", "self, value, /", (ref call) => call[1].Ref is SetObject left
-            ? Combine(ref call, left, call[0], combination) : SingletonObject.NotImplemented);
+        table.Add($"__{symbol}__", "self, value, /", (ref call) =>
+            IsSet(call[1]) ? Combine(ref call, Self(ref call), call[1], combination) : SingletonObject.NotImplemented
+        );
+        table.Add($"__r{symbol}__", "self, value, /", (ref call) =>
+            call[1].Ref is SetObject left
+                ? Combine(ref call, left, call[0], combination)
+                : SingletonObject.NotImplemented
+        );
         bool takesOne = combination == Combination.SymmetricDifference;
         table.Add(method, takesOne ? "self, other, /" : "self, /, *others", (ref call) =>
-            CombineAll(ref call, combination, method));
-        if (isFrozen) return;
+            CombineAll(ref call, combination, method)
+        );
+        if (isFrozen)
+            return;
         if (combination is Combination.Union or Combination.Difference)
         {
             bool adds = combination == Combination.Union;
-            table.Add($"__i{symbol}__", "self, value, /", (ref call) => IsSet(call[1])
-                ? Change(ref call, Self(ref call), [call[1]], adds, call[0]) : SingletonObject.NotImplemented);
+            table.Add($"__i{symbol}__", "self, value, /", (ref call) =>
+                IsSet(call[1])
+                    ? Change(ref call, Self(ref call), [call[1]], adds, call[0])
+                    : SingletonObject.NotImplemented
+            );
             table.Add(change, "self, /, *others", (ref call) =>
-                Change(ref call, Self(ref call), call.Object<TupleObject>(1).Items, adds, Value.None));
+                Change(ref call, Self(ref call), call.Object<TupleObject>(1).Items, adds, Value.None)
+            );
             return;
         }
         if (takesOne)
         {
-            table.Add($"__i{symbol}__", "self, value, /", static (ref call) => IsSet(call[1])
-                ? Toggle(ref call, call[0]) : SingletonObject.NotImplemented);
+            table.Add($"__i{symbol}__", "self, value, /", static (ref call) =>
+                IsSet(call[1]) ? Toggle(ref call, call[0]) : SingletonObject.NotImplemented
+            );
             table.Add(change, "self, other, /", static (ref call) => Toggle(ref call, Value.None));
             return;
         }
-        table.Add($"__i{symbol}__", "self, value, /", (ref call) => IsSet(call[1])
-            ? Replace(ref call, Combine(ref call, Self(ref call), call[1], combination), call[0]) : SingletonObject.NotImplemented);
-        table.Add(change, "self, /, *others", (ref call) => Replace(ref call, CombineAll(ref call, combination, method), Value.None));
+        table.Add($"__i{symbol}__", "self, value, /", (ref call) =>
+            IsSet(call[1])
+                ? Replace(ref call, Combine(ref call, Self(ref call), call[1], combination), call[0])
+                : SingletonObject.NotImplemented
+        );
+        table.Add(change, "self, /, *others", (ref call) =>
+            Replace(ref call, CombineAll(ref call, combination, method), Value.None)
+        );
     }
 
     private static SetObject Self(ref NativeCall call) => call.Object<SetObject>(0);
@@ -105,7 +145,8 @@ internal static class SetMembers
     private static Value NewFrozen(ref NativeCall call)
     {
         ClassObject type = call.Object<ClassObject>(0);
-        if (call.Has(1) && type.IsBuiltIn && call[1].Ref is SetObject { IsFrozen: true, Class.IsBuiltIn: true }) return call[1];
+        if (call.Has(1) && type.IsBuiltIn && call[1].Ref is SetObject { IsFrozen: true, Class.IsBuiltIn: true })
+            return call[1];
         var set = new SetObject(call.Meter, isFrozen: true, type);
         return call.Has(1) ? Change(ref call, set, [call[1]], adds: true, set) : set;
     }
@@ -113,41 +154,59 @@ internal static class SetMembers
     private static Value Initialize(ref NativeCall call)
     {
         Self(ref call).Clear();
-        return call.Has(1)
-            ? Change(ref call, Self(ref call), [call[1]], adds: true, Value.None) : Value.None;
+        return call.Has(1) ? Change(ref call, Self(ref call), [call[1]], adds: true, Value.None) : Value.None;
     }
 
     /// <summary>Adds or removes all items of several iterables.</summary>
-    private static Value Change(ref NativeCall call, SetObject set, scoped ReadOnlySpan<Value> sources, bool adds, Value result)
+    private static Value Change(
+        ref NativeCall call,
+        SetObject set,
+        scoped ReadOnlySpan<Value> sources,
+        bool adds,
+        Value result
+    )
     {
-        if (adds && sources is [{ Ref: GeneratorObject } generator] && set.Class == Classes.Set && call.Machine.HasPrelude("set_add_all"))
+        if (
+            adds
+            && sources is [{ Ref: GeneratorObject } generator]
+            && set.Class == Classes.Set
+            && call.Machine.HasPrelude("set_add_all")
+        )
             return call.Defer("set_add_all", set, generator, result);
         foreach (Value source in sources)
         {
             call.Work(1);
-            if (TryChange(ref call, set, source, adds)) continue;
-            return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("set_change", set, new TupleObject(call.Meter.Copy(sources)), adds, result) : default;
+            if (TryChange(ref call, set, source, adds))
+                continue;
+            return call.Machine.Outcome == NativeOutcome.Nothing
+                ? call.Defer("set_change", set, new TupleObject(call.Meter.Copy(sources)), adds, result)
+                : default;
         }
         return result;
     }
 
     private static bool TryChange(ref NativeCall call, SetObject set, Value source, bool adds)
     {
-        if (adds && TableKeys.TableOf(source) is { } other) return TryAddAll(call.Meter, set, other);
-        if (!adds && TableOf(source) is { } large && large.Count > set.Count) return TryRemoveCommon(call.Meter, set, large);
+        if (adds && TableKeys.TableOf(source) is { } other)
+            return TryAddAll(call.Meter, set, other);
+        if (!adds && TableOf(source) is { } large && large.Count > set.Count)
+            return TryRemoveCommon(call.Meter, set, large);
         return Iterables.TryGet(ref call, source, out ReadOnlySpan<Value> keys)
             && (adds ? TableKeys.TryAddAll(call.Meter, set, keys) : TableKeys.TryRemoveAll(call.Meter, set, keys));
     }
 
     private static bool TryAddAll(Meter meter, SetObject set, HashTable other)
     {
-        if (set.TryCopyFrom(meter, other)) return true;
-        if (set.Count > 0) return TryKeep(meter, set, other, set, isIn: false);
+        if (set.TryCopyFrom(meter, other))
+            return true;
+        if (set.Count > 0)
+            return TryKeep(meter, set, other, set, isIn: false);
         meter.Work(HashTable.LookupFuel * other.Count);
         other.ChargeForDeletedEntries(meter);
         set.Reserve(meter, other.Count);
         for (int index = other.Start; index < other.End; index++)
-            if (other.IsAt(index)) set.AddFrom(meter, other, index);
+            if (other.IsAt(index))
+                set.AddFrom(meter, other, index);
         return true;
     }
 
@@ -158,9 +217,12 @@ internal static class SetMembers
         set.ChargeForDeletedEntries(meter);
         for (int index = set.Start; index < set.End; index++)
         {
-            if (!set.IsAt(index)) continue;
-            if (!large.TryFindFrom(meter, set, index, out int found)) return false;
-            if (found >= 0) set.RemoveAt(meter, index);
+            if (!set.IsAt(index))
+                continue;
+            if (!large.TryFindFrom(meter, set, index, out int found))
+                return false;
+            if (found >= 0)
+                set.RemoveAt(meter, index);
         }
         return true;
     }
@@ -169,29 +231,37 @@ internal static class SetMembers
     private static HashTable? TableOf(Value keys) => keys.Ref as SetObject ?? TableKeys.TableOf(keys);
 
     /// <summary>A set used as a lookup key is treated as a frozenset.</summary>
-    private static Value AsKey(Meter meter, Value key) => key.Ref is SetObject { IsFrozen: false, Class.IsBuiltIn: true } set
-        ? TableKeys.Copy(meter, set, isFrozen: true) : key;
+    private static Value AsKey(Meter meter, Value key) =>
+        key.Ref is SetObject { IsFrozen: false, Class.IsBuiltIn: true } set
+            ? TableKeys.Copy(meter, set, isFrozen: true)
+            : key;
 
     private static Value Contains(ref NativeCall call)
     {
         Value key = AsKey(call.Meter, call[1]);
-        return Self(ref call).TryFind(call.Meter, key, out int index) ? index >= 0 : call.Defer("table_contains", call[0], key);
+        return Self(ref call).TryFind(call.Meter, key, out int index)
+            ? index >= 0
+            : call.Defer("table_contains", call[0], key);
     }
 
     private static Value Remove(ref NativeCall call, bool mustExist)
     {
         SetObject set = Self(ref call);
         Value key = AsKey(call.Meter, call[1]);
-        if (!set.TryFind(call.Meter, key, out int index)) return call.Defer("set_remove", set, key, mustExist);
-        if (index >= 0) set.RemoveAt(call.Meter, index);
-        else if (mustExist) return call.Raise(new ExceptionObject(Classes.Of(ErrorKind.KeyError), call[1]));
+        if (!set.TryFind(call.Meter, key, out int index))
+            return call.Defer("set_remove", set, key, mustExist);
+        if (index >= 0)
+            set.RemoveAt(call.Meter, index);
+        else if (mustExist)
+            return call.Raise(new ExceptionObject(Classes.Of(ErrorKind.KeyError), call[1]));
         return Value.None;
     }
 
     private static Value Pop(ref NativeCall call)
     {
         SetObject set = Self(ref call);
-        if (set.Count == 0) return call.Raise(ErrorKind.KeyError, "pop from an empty set");
+        if (set.Count == 0)
+            return call.Raise(ErrorKind.KeyError, "pop from an empty set");
         int first = set.Start;
         Value key = set.KeyAt(first);
         set.RemoveAt(call.Meter, first);
@@ -207,10 +277,12 @@ internal static class SetMembers
     private static Value Hash(ref NativeCall call)
     {
         SetObject set = Self(ref call);
-        if (set.CachedHash(call.Meter.Seed) is not 0 and var known) return known;
+        if (set.CachedHash(call.Meter.Seed) is not 0 and var known)
+            return known;
         // Use a plain set, or a subclass that builds on this method would recurse.
         Value plain = set.Class.IsBuiltIn ? set : TableKeys.Copy(call.Meter, set, isFrozen: true);
-        if (!PlainData.TryHash(call.Meter, plain, call.Meter.Seed, out long hash)) return call.Defer("hash_items", plain);
+        if (!PlainData.TryHash(call.Meter, plain, call.Meter.Seed, out long hash))
+            return call.Defer("hash_items", plain);
         set.CacheHash(call.Meter.Seed, hash);
         return hash;
     }
@@ -219,13 +291,20 @@ internal static class SetMembers
     private static Value Compare(ref NativeCall call, string request)
     {
         SetObject set = Self(ref call);
-        bool wantsNone = request == "set_is_disjoint", isSubset = request == "set_is_subset";
+        bool wantsNone = request == "set_is_disjoint",
+            isSubset = request == "set_is_subset";
         HashTable? other = TableOf(call[1]) ?? (isSubset ? TryMakeSet(ref call, call[1]) : null);
         bool? holds;
-        if (other is null) holds = isSubset ? null : HasEach(ref call, set, call[1], !wantsNone);
-        else if (wantsNone) holds = AreDisjoint(call.Meter, set, other);
-        else holds = isSubset ? HasEach(call.Meter, other, set, isIn: true) : HasEach(call.Meter, set, other, isIn: true);
-        if (holds is { } known) return known;
+        if (other is null)
+            holds = isSubset ? null : HasEach(ref call, set, call[1], !wantsNone);
+        else if (wantsNone)
+            holds = AreDisjoint(call.Meter, set, other);
+        else
+            holds = isSubset
+                ? HasEach(call.Meter, other, set, isIn: true)
+                : HasEach(call.Meter, set, other, isIn: true);
+        if (holds is { } known)
+            return known;
         return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer(request, set, call[1]) : default;
     }
 
@@ -233,30 +312,42 @@ internal static class SetMembers
     internal static bool? AreDisjoint(Meter meter, HashTable left, HashTable right) =>
         left.Count <= right.Count ? HasEach(meter, right, left, isIn: false) : HasEach(meter, left, right, isIn: false);
 
-    /// <summary>Whether a table has all keys of another, or with <paramref name="isIn"/> false, none. Null if user code must compare.</summary>
+    /// <summary>
+    /// Whether a table has all keys of another, or with <paramref name="isIn"/> false, none. Null if user code must
+    /// compare.
+    /// </summary>
     internal static bool? HasEach(Meter meter, HashTable whole, HashTable part, bool isIn)
     {
         part.ChargeForDeletedEntries(meter);
         for (int index = part.Start; index < part.End; index++)
         {
-            if (!part.IsAt(index)) continue;
+            if (!part.IsAt(index))
+                continue;
             meter.Work(HashTable.LookupFuel);
-            if (!whole.TryFindFrom(meter, part, index, out int found)) return null;
-            if (found >= 0 != isIn) return false;
+            if (!whole.TryFindFrom(meter, part, index, out int found))
+                return null;
+            if (found >= 0 != isIn)
+                return false;
         }
         return true;
     }
 
-    /// <summary>The same for the items of an iterable. An iterator is left to the prelude, which could not start it again.</summary>
+    /// <summary>
+    /// The same for the items of an iterable. An iterator is left to the prelude, which could not start it again.
+    /// </summary>
     private static bool? HasEach(ref NativeCall call, HashTable whole, Value source, bool isIn)
     {
-        if (source.Ref is IteratorObject or NativeIterator || source.Object is { Class.IsBuiltIn: false }) return null;
-        if (!Iterables.TryOpen(ref call, source, out Value iterator)) return null;
+        if (source.Ref is IteratorObject or NativeIterator || source.Object is { Class.IsBuiltIn: false })
+            return null;
+        if (!Iterables.TryOpen(ref call, source, out Value iterator))
+            return null;
         while (call.Machine.TryNext(iterator, out Value key))
         {
             call.Work(HashTable.LookupFuel);
-            if (!whole.TryFind(call.Meter, key, out int found)) return null;
-            if (found >= 0 != isIn) return false;
+            if (!whole.TryFind(call.Meter, key, out int found))
+                return null;
+            if (found >= 0 != isIn)
+                return false;
         }
         return call.Machine.Outcome == NativeOutcome.Nothing ? true : null;
     }
@@ -266,19 +357,29 @@ internal static class SetMembers
     {
         if (call[1].Ref is not TupleObject others || combination == Combination.SymmetricDifference)
             return Combine(ref call, Self(ref call), call[1], combination);
-        if (others.Count == 1) return Combine(ref call, Self(ref call), others[0], combination);
-        Value result = combination == Combination.Intersection && others.Count > 0 ? call[0]
-            : TableKeys.Copy(call.Meter, Self(ref call), Self(ref call).IsFrozen);
+        if (others.Count == 1)
+            return Combine(ref call, Self(ref call), others[0], combination);
+        Value result =
+            combination == Combination.Intersection && others.Count > 0
+                ? call[0]
+                : TableKeys.Copy(call.Meter, Self(ref call), Self(ref call).IsFrozen);
         // A copy for each argument would make `set().union(*sets)` quadratic.
         if (combination != Combination.Intersection)
-            return Change(ref call, (SetObject)result.Ref!, others.Items, adds: combination == Combination.Union, result);
+            return Change(
+                ref call,
+                (SetObject)result.Ref!,
+                others.Items,
+                adds: combination == Combination.Union,
+                result
+            );
         foreach (Value other in others.Items)
         {
             call.Work(1);
             result = Combine(ref call, (SetObject)result.Ref!, other, combination);
             if (!result.IsBound)
                 return call.Machine.Outcome == NativeOutcome.Deferred
-                    ? call.Defer("set_combine_all", call[0], others, method) : default;
+                    ? call.Defer("set_combine_all", call[0], others, method)
+                    : default;
         }
         return result;
     }
@@ -292,8 +393,10 @@ internal static class SetMembers
             Combination.Difference => "set_difference",
             _ => "set_symmetric_difference",
         };
-        HashTable? other = (combination == Combination.Difference ? TableOf(right) : null) ?? TryMakeSet(ref call, right);
-        if (other is null) return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer(method, left, right) : default;
+        HashTable? other = (combination == Combination.Difference ? TableOf(right) : null)
+            ?? TryMakeSet(ref call, right);
+        if (other is null)
+            return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer(method, left, right) : default;
         // An intersection takes as long as its smaller set, as in CPython.
         if (combination == Combination.Intersection && other.Count < left.Count / 16)
             return TryIntersectWithSmall(call.Meter, left, other) ?? call.Defer(method, left, right);
@@ -305,28 +408,42 @@ internal static class SetMembers
             Combination.Difference => left.Count,
             _ => left.Count + other.Count,
         };
-        if (combination != Combination.Union) result.Reserve(call.Meter, Math.Min(most, 8));
+        if (combination != Combination.Union)
+            result.Reserve(call.Meter, Math.Min(most, 8));
         else
         {
             call.Work(left.Count / 4);
-            if (!result.TryCopyFrom(call.Meter, left, room: Math.Min(other.Count, TableKeys.MaxReserved))) TryAddAll(call.Meter, result, left);
+            if (!result.TryCopyFrom(call.Meter, left, room: Math.Min(other.Count, TableKeys.MaxReserved)))
+                TryAddAll(call.Meter, result, left);
         }
-        if (combination != Combination.Union && !TryKeep(call.Meter, result, left, other, combination == Combination.Intersection))
+        if (
+            combination != Combination.Union
+            && !TryKeep(call.Meter, result, left, other, combination == Combination.Intersection)
+        )
             return call.Defer(method, left, right);
         bool addsOthers = combination is Combination.Union or Combination.SymmetricDifference;
-        return !addsOthers || TryKeep(call.Meter, result, other, left, isIn: false) ? result : call.Defer(method, left, right);
+        return !addsOthers || TryKeep(call.Meter, result, other, left, isIn: false)
+            ? result
+            : call.Defer(method, left, right);
     }
 
-    /// <summary>Returns a set itself, or a set of an iterable's items; null if that needs user code or raised an exception.</summary>
+    /// <summary>
+    /// Returns a set itself, or a set of an iterable's items; null if that needs user code or raised an exception.
+    /// </summary>
     private static SetObject? TryMakeSet(ref NativeCall call, Value source)
     {
-        if (source.Ref is SetObject known) return known;
-        if (!Iterables.TryGet(ref call, source, out ReadOnlySpan<Value> keys)) return null;
+        if (source.Ref is SetObject known)
+            return known;
+        if (!Iterables.TryGet(ref call, source, out ReadOnlySpan<Value> keys))
+            return null;
         var set = new SetObject(call.Meter);
         return TableKeys.TryAddAll(call.Meter, set, keys) ? set : null;
     }
 
-    /// <summary>The members of a small set that a large one has too, in the large one's order; null if the program has to compare.</summary>
+    /// <summary>
+    /// The members of a small set that a large one has too, in the large one's order; null if the program has to
+    /// compare.
+    /// </summary>
     internal static Value? TryIntersectWithSmall(Meter meter, HashTable large, HashTable small)
     {
         meter.Work((3 + HashTable.LookupFuel) * small.Count);
@@ -334,13 +451,17 @@ internal static class SetMembers
         var common = new MeteredList<(int InLarge, int InSmall)>(meter);
         for (int index = small.Start; index < small.End; index++)
         {
-            if (!small.IsAt(index)) continue;
-            if (!large.TryFindFrom(meter, small, index, out int found)) return null;
-            if (found >= 0) common.Add((found, index));
+            if (!small.IsAt(index))
+                continue;
+            if (!large.TryFindFrom(meter, small, index, out int found))
+                return null;
+            if (found >= 0)
+                common.Add((found, index));
         }
         common.Items.Sort();
         var result = new SetObject(meter, large is SetObject { IsFrozen: true });
-        foreach ((_, int index) in common) result.AddFrom(meter, small, index);
+        foreach ((_, int index) in common)
+            result.AddFrom(meter, small, index);
         return result;
     }
 
@@ -349,13 +470,20 @@ internal static class SetMembers
     {
         SetObject set = Self(ref call);
         SetObject? other = TryMakeSet(ref call, call[1]);
-        if (call.Machine.Outcome != NativeOutcome.Nothing) return default;
+        if (call.Machine.Outcome != NativeOutcome.Nothing)
+            return default;
         if (other is null || other.Count < set.Count / 16)
         {
-            if (other is not null && TryToggleFew(ref call, set, other)) return result;
-            if (call.Machine.HasPrelude("set_toggle")) return call.Defer("set_toggle", set, call[1], result);
+            if (other is not null && TryToggleFew(ref call, set, other))
+                return result;
+            if (call.Machine.HasPrelude("set_toggle"))
+                return call.Defer("set_toggle", set, call[1], result);
         }
-        return Replace(ref call, Combine(ref call, set, other is null ? call[1] : other, Combination.SymmetricDifference), result);
+        return Replace(
+            ref call,
+            Combine(ref call, set, other is null ? call[1] : other, Combination.SymmetricDifference),
+            result
+        );
     }
 
     private static bool TryToggleFew(ref NativeCall call, SetObject set, SetObject other)
@@ -363,12 +491,15 @@ internal static class SetMembers
         call.Work((1 + HashTable.LookupFuel) * other.End);
         int[] found = call.Meter.Scratch<int>(other.End);
         for (int index = 0; index < other.End; index++)
-            if (other.IsAt(index) && !set.TryFind(call.Meter, other.KeyAt(index), out found[index])) return false;
+            if (other.IsAt(index) && !set.TryFind(call.Meter, other.KeyAt(index), out found[index]))
+                return false;
         // Adding can move entries, so it comes last.
         for (int index = 0; index < other.End; index++)
-            if (other.IsAt(index) && found[index] >= 0 && set.IsAt(found[index])) set.RemoveAt(call.Meter, found[index]);
+            if (other.IsAt(index) && found[index] >= 0 && set.IsAt(found[index]))
+                set.RemoveAt(call.Meter, found[index]);
         for (int index = 0; index < other.End; index++)
-            if (other.IsAt(index) && found[index] < 0) set.AddFrom(call.Meter, other, index);
+            if (other.IsAt(index) && found[index] < 0)
+                set.AddFrom(call.Meter, other, index);
         return true;
     }
 
@@ -379,11 +510,15 @@ internal static class SetMembers
         from.ChargeForDeletedEntries(meter);
         for (int index = 0; index < from.End; index++)
         {
-            if (!from.IsAt(index)) continue;
-            if (!other.TryFindFrom(meter, from, index, out int found)) return false;
+            if (!from.IsAt(index))
+                continue;
+            if (!other.TryFindFrom(meter, from, index, out int found))
+                return false;
             // Of 1 and True an intersection has the one from the smaller set, as in CPython.
-            if (isIn && found >= 0 && other.Count <= from.Count) result.AddFrom(meter, other, found);
-            else if (found >= 0 == isIn) result.AddFrom(meter, from, index);
+            if (isIn && found >= 0 && other.Count <= from.Count)
+                result.AddFrom(meter, other, found);
+            else if (found >= 0 == isIn)
+                result.AddFrom(meter, from, index);
         }
         return true;
     }
@@ -393,7 +528,9 @@ internal static class SetMembers
     {
         SetObject set = Self(ref call);
         if (!members.IsBound)
-            return call.Machine.Outcome == NativeOutcome.Deferred ? call.Machine.TryDeferred("set_replace", set, result) : default;
+            return call.Machine.Outcome == NativeOutcome.Deferred
+                ? call.Machine.TryDeferred("set_replace", set, result)
+                : default;
         set.TakeFrom((SetObject)members.Ref!);
         return result;
     }

@@ -10,7 +10,13 @@ internal static class TableKeys
 
     /// <summary>Returns the table behind a built-in set, dict or view of keys; otherwise null.</summary>
     public static HashTable? TableOf(Value keys) =>
-        keys.Ref is DictViewObject view ? view.Class == DictViewObject.Keys ? view.Dict : null : keys.Table is { Class.IsBuiltIn: true } table ? table : null;
+        keys.Ref is DictViewObject view
+            ? view.Class == DictViewObject.Keys
+                ? view.Dict
+                : null
+            : keys.Table is { Class.IsBuiltIn: true } table
+                ? table
+                : null;
 
     /// <summary>Adds all keys.</summary>
     /// <returns>False if user code is needed. Some keys might already have been added.</returns>
@@ -19,7 +25,8 @@ internal static class TableKeys
         meter.Work(HashTable.LookupFuel * keys.Length);
         set.Reserve(meter, Math.Min(keys.Length, MaxReserved));
         foreach (Value key in keys)
-            if (!set.TryAdd(meter, key)) return false;
+            if (!set.TryAdd(meter, key))
+                return false;
         return true;
     }
 
@@ -29,8 +36,10 @@ internal static class TableKeys
         meter.Work(HashTable.LookupFuel * keys.Length);
         foreach (Value key in keys)
         {
-            if (!set.TryFind(meter, key, out int index)) return false;
-            if (index >= 0) set.RemoveAt(meter, index);
+            if (!set.TryFind(meter, key, out int index))
+                return false;
+            if (index >= 0)
+                set.RemoveAt(meter, index);
         }
         return true;
     }
@@ -39,12 +48,14 @@ internal static class TableKeys
     public static SetObject Copy(Meter meter, HashTable table, bool isFrozen = false)
     {
         var copy = new SetObject(meter, isFrozen);
-        if (copy.TryCopyFrom(meter, table)) return copy;
+        if (copy.TryCopyFrom(meter, table))
+            return copy;
         meter.Work(table.Count);
         table.ChargeForDeletedEntries(meter);
         copy.Reserve(meter, table.Count);
         for (int index = 0; index < table.End; index++)
-            if (table.IsAt(index)) copy.AddFrom(meter, table, index);
+            if (table.IsAt(index))
+                copy.AddFrom(meter, table, index);
         return copy;
     }
 }

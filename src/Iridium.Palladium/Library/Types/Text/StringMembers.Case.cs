@@ -15,47 +15,61 @@ internal static partial class StringMembers
     private static Value Upper(ref NativeCall call)
     {
         string text = call.String(0);
-        if (IsAllAscii(ref call)) return Map(ref call, text, Ascii.ToUpper);
+        if (IsAllAscii(ref call))
+            return Map(ref call, text, Ascii.ToUpper);
         return Convert(ref call, static (ref buffer, text, offset) =>
-            Casing.AppendUpper(ref buffer, Characters.CodeAt(text, offset)));
+            Casing.AppendUpper(ref buffer, Characters.CodeAt(text, offset))
+        );
     }
 
     private static Value Lower(ref NativeCall call)
     {
         string text = call.String(0);
-        return IsAllAscii(ref call)
-            ? Map(ref call, text, Ascii.ToLower) : Convert(ref call, Casing.AppendLower);
+        return IsAllAscii(ref call) ? Map(ref call, text, Ascii.ToLower) : Convert(ref call, Casing.AppendLower);
     }
 
     private static Value Fold(ref NativeCall call)
     {
         string text = call.String(0);
-        if (IsAllAscii(ref call)) return Map(ref call, text, Ascii.ToLower);
+        if (IsAllAscii(ref call))
+            return Map(ref call, text, Ascii.ToLower);
         return Convert(ref call, static (ref buffer, text, offset) =>
-            Casing.AppendFolded(ref buffer, Characters.CodeAt(text, offset)));
+            Casing.AppendFolded(ref buffer, Characters.CodeAt(text, offset))
+        );
     }
 
     private static Value SwapCase(ref NativeCall call) => Convert(ref call, static (ref buffer, text, offset) =>
-    {
-        int code = Characters.CodeAt(text, offset);
-        if (Characters.IsUpper(code)) Casing.AppendLower(ref buffer, text, offset);
-        else if (Characters.IsLower(code)) Casing.AppendUpper(ref buffer, code);
-        else buffer.AppendCode(code);
-    });
+        {
+            int code = Characters.CodeAt(text, offset);
+            if (Characters.IsUpper(code))
+                Casing.AppendLower(ref buffer, text, offset);
+            else if (Characters.IsLower(code))
+                Casing.AppendUpper(ref buffer, code);
+            else
+                buffer.AppendCode(code);
+        });
 
-    private static Value Capitalize(ref NativeCall call) => IsAllAscii(ref call)
-        ? RaiseInitials(ref call, ofWords: false) : Convert(ref call, static (ref buffer, text, offset) =>
-    {
-        if (offset == 0) Casing.AppendTitle(ref buffer, Characters.CodeAt(text, 0));
-        else Casing.AppendLower(ref buffer, text, offset);
-    });
+    private static Value Capitalize(ref NativeCall call) =>
+        IsAllAscii(ref call)
+            ? RaiseInitials(ref call, ofWords: false)
+            : Convert(ref call, static (ref buffer, text, offset) =>
+            {
+                if (offset == 0)
+                    Casing.AppendTitle(ref buffer, Characters.CodeAt(text, 0));
+                else
+                    Casing.AppendLower(ref buffer, text, offset);
+            });
 
-    private static Value Title(ref NativeCall call) => IsAllAscii(ref call)
-        ? RaiseInitials(ref call, ofWords: true) : Convert(ref call, static (ref buffer, text, offset) =>
-    {
-        if (offset > 0 && Characters.IsCased(Characters.CodeBefore(text, offset))) Casing.AppendLower(ref buffer, text, offset);
-        else Casing.AppendTitle(ref buffer, Characters.CodeAt(text, offset));
-    });
+    private static Value Title(ref NativeCall call) =>
+        IsAllAscii(ref call)
+            ? RaiseInitials(ref call, ofWords: true)
+            : Convert(ref call, static (ref buffer, text, offset) =>
+            {
+                if (offset > 0 && Characters.IsCased(Characters.CodeBefore(text, offset)))
+                    Casing.AppendLower(ref buffer, text, offset);
+                else
+                    Casing.AppendTitle(ref buffer, Characters.CodeAt(text, offset));
+            });
 
     private static bool IsAllAscii(ref NativeCall call)
     {
@@ -85,7 +99,9 @@ internal static partial class StringMembers
     /// <summary>Creates a mapped string of the same length.</summary>
     private static Value Map(ref NativeCall call, string text, MapAscii map)
     {
-        return call.Meter.NewString(text.Length, (text, map), static (room, state) => state.map(state.text, room, out _));
+        return call.Meter.NewString(text.Length, (text, map), static (room, state) =>
+            state.map(state.text, room, out _)
+        );
     }
 
     private static Value Convert(ref NativeCall call, AppendCharacter append)
@@ -103,7 +119,8 @@ internal static partial class StringMembers
     private static Value IsAlphanumeric(ref NativeCall call) =>
         All(ref call, static code => Characters.IsLetter(code) || Characters.IsNumeric(code));
 
-    private static Value IsDecimal(ref NativeCall call) => All(ref call, static code => Characters.DecimalOf(code) >= 0);
+    private static Value IsDecimal(ref NativeCall call) =>
+        All(ref call, static code => Characters.DecimalOf(code) >= 0);
 
     private static Value IsDigit(ref NativeCall call) => All(ref call, static code => Characters.DigitOf(code) >= 0);
 
@@ -114,9 +131,11 @@ internal static partial class StringMembers
 
     private static Value IsAscii(ref NativeCall call) => ContentCache.IsAscii(call.Meter, call.String(0));
 
-    private static Value IsPrintable(ref NativeCall call) => call.String(0).Length == 0 || All(ref call, Literals.IsPrintable).Bits != 0;
+    private static Value IsPrintable(ref NativeCall call) =>
+        call.String(0).Length == 0 || All(ref call, Literals.IsPrintable).Bits != 0;
 
-    private static Value IsIdentifier(ref NativeCall call) => All(ref call, Characters.ContinuesIdentifier).Bits != 0
+    private static Value IsIdentifier(ref NativeCall call) =>
+        All(ref call, Characters.ContinuesIdentifier).Bits != 0
         && Characters.StartsIdentifier(Characters.CodeAt(call.String(0), 0));
 
     /// <summary>True if there is a cased character and all cased characters are lowercase.</summary>
@@ -136,7 +155,8 @@ internal static partial class StringMembers
             call.Work(CaseWork(code));
             bool isHigh = Characters.IsUpper(code) || Characters.IsTitle(code);
             bool isLow = !isHigh && Characters.IsLower(code);
-            if (isWithinWord ? isHigh : isLow) return false;
+            if (isWithinWord ? isHigh : isLow)
+                return false;
             isWithinWord = isHigh || isLow;
             found |= isWithinWord;
         }
@@ -154,8 +174,10 @@ internal static partial class StringMembers
         {
             int code = Characters.CodeAt(text, offset);
             call.Work(CaseWork(code));
-            if (wanted(code)) found = true;
-            else if (Characters.IsCased(code)) return false;
+            if (wanted(code))
+                found = true;
+            else if (Characters.IsCased(code))
+                return false;
         }
         return found;
     }
@@ -164,12 +186,15 @@ internal static partial class StringMembers
     private static Value All(ref NativeCall call, Func<int, bool> kind)
     {
         string text = call.String(0);
-        if (text.Length == 1) return kind(text[0]);
+        if (text.Length == 1)
+            return kind(text[0]);
         for (int offset = 0, paid = 0; offset < text.Length; offset += CodePoints.IsPair(text, offset) ? 2 : 1)
         {
             // In blocks, because the first characters often decide.
-            if (offset >= paid) call.Work((paid = Math.Min(text.Length, offset + 64)) - offset);
-            if (!kind(Characters.CodeAt(text, offset))) return false;
+            if (offset >= paid)
+                call.Work((paid = Math.Min(text.Length, offset + 64)) - offset);
+            if (!kind(Characters.CodeAt(text, offset)))
+                return false;
         }
         return text.Length > 0;
     }

@@ -22,13 +22,17 @@ internal static partial class StringMembers
         string text = call.String(0);
         long width = call.Integer(1);
         if (PlainData.Unwrap(call[2]).Ref is not string fill)
-            return call.Raise(ErrorKind.TypeError,
-                $"The fill character must be a unicode character, not {Classes.Of(call[2]).FullName}");
+            return call.Raise(
+                ErrorKind.TypeError,
+                $"The fill character must be a unicode character, not {Classes.Of(call[2]).FullName}"
+            );
         if (call.Meter.CodePoints.Length(fill) != 1)
             return call.Raise(ErrorKind.TypeError, "The fill character must be exactly one character long");
         long missing = Math.Max(width, 0) - call.Meter.CodePoints.Length(text);
-        if (missing <= 0) return text;
-        if (missing > MaxUnits) return call.MemoryError();
+        if (missing <= 0)
+            return text;
+        if (missing > MaxUnits)
+            return call.MemoryError();
         long left = before(missing);
         return call.Meter.NewString(text.Length + missing * fill.Length, (text, fill, left), static (room, state) =>
         {
@@ -42,15 +46,18 @@ internal static partial class StringMembers
     [ChargedByCaller("The room.")]
     private static void Fill(Span<char> room, string fill)
     {
-        if (fill.Length == 1) room.Fill(fill[0]);
-        else Repetition.Fill(room, fill);
+        if (fill.Length == 1)
+            room.Fill(fill[0]);
+        else
+            Repetition.Fill(room, fill);
     }
 
     private static Value FillWithZeros(ref NativeCall call)
     {
         string text = call.String(0);
         long missing = Math.Clamp(call.Integer(1), 0, int.MaxValue) - call.Meter.CodePoints.Length(text);
-        if (missing <= 0) return text;
+        if (missing <= 0)
+            return text;
         return call.Meter.NewString(text.Length + missing, text, static (room, text) =>
         {
             int sign = text is ['+' or '-', ..] ? 1 : 0;
@@ -77,8 +84,10 @@ internal static partial class StringMembers
                 continue;
             }
             buffer.Append(unit);
-            if (unit is '\n' or '\r') column = 0;
-            else if (!char.IsLowSurrogate(unit)) column++;
+            if (unit is '\n' or '\r')
+                column = 0;
+            else if (!char.IsLowSurrogate(unit))
+                column++;
         }
         return buffer.Finish();
     }
@@ -89,7 +98,9 @@ internal static partial class StringMembers
 
     private static Value StripRight(ref NativeCall call) => Strip(ref call, atStart: false, atEnd: true);
 
-    [Amortized("It charges for each character that it strips: for whitespace afterwards, so at most one pass is unpaid.")]
+    [Amortized(
+        "It charges for each character that it strips: for whitespace afterwards, so at most one pass is unpaid."
+    )]
     private static Value Strip(ref NativeCall call, bool atStart, bool atEnd)
     {
         string text = call.String(0);
@@ -100,17 +111,21 @@ internal static partial class StringMembers
         int end = text.Length;
         if (characters is null)
         {
-            while (atStart && start < end && Characters.IsSpace(text[start])) start++;
-            while (atEnd && end > start && Characters.IsSpace(text[end - 1])) end--;
+            while (atStart && start < end && Characters.IsSpace(text[start]))
+                start++;
+            while (atEnd && end > start && Characters.IsSpace(text[end - 1]))
+                end--;
             call.Meter.Loop(start + text.Length - end);
         }
         else
         {
-            while (atStart && start < end && Size(call.Meter, text, start, characters) is > 0 and var size) start += size;
+            while (atStart && start < end && Size(call.Meter, text, start, characters) is > 0 and var size)
+                start += size;
             while (atEnd && end > start)
             {
                 int last = end - 1 > start && CodePoints.IsPair(text, end - 2) ? end - 2 : end - 1;
-                if (Size(call.Meter, text, last, characters) == 0) break;
+                if (Size(call.Meter, text, last, characters) == 0)
+                    break;
                 end = last;
             }
         }
@@ -138,12 +153,17 @@ internal static partial class StringMembers
         for (int offset = 0; offset < text.Length; offset++)
         {
             int code = Characters.CodeAt(text, offset);
-            if (code > 0xFFFF) offset++;
-            if (!table.TryFind(call.Meter, code, out int index)) return call.Defer("translate_by_table", text, table);
+            if (code > 0xFFFF)
+                offset++;
+            if (!table.TryFind(call.Meter, code, out int index))
+                return call.Defer("translate_by_table", text, table);
             Value replacement = index < 0 ? code : table.ItemAt(index);
-            if (replacement.Ref is string part) buffer.Append(part);
-            else if (replacement.IsInteger && replacement.Bits is >= 0 and <= 0x10FFFF) buffer.AppendCode((int)replacement.Bits);
-            else if (replacement.IsInteger) return call.Raise(ErrorKind.ValueError, "character mapping must be in range(0x110000)");
+            if (replacement.Ref is string part)
+                buffer.Append(part);
+            else if (replacement.IsInteger && replacement.Bits is >= 0 and <= 0x10FFFF)
+                buffer.AppendCode((int)replacement.Bits);
+            else if (replacement.IsInteger)
+                return call.Raise(ErrorKind.ValueError, "character mapping must be in range(0x110000)");
             else if (!replacement.IsNone)
                 return call.Raise(ErrorKind.TypeError, "character mapping must return integer, None or str");
         }
@@ -161,7 +181,8 @@ internal static partial class StringMembers
             given.ChargeForDeletedEntries(call.Meter);
             for (int index = 0; index < given.End; index++)
             {
-                if (!given.IsAt(index)) continue;
+                if (!given.IsAt(index))
+                    continue;
                 Value key = given.KeyAt(index);
                 if (key.Ref is string character)
                 {
@@ -176,7 +197,10 @@ internal static partial class StringMembers
             return table;
         }
         if (PlainData.Unwrap(call[0]).Ref is not string from)
-            return call.Raise(ErrorKind.TypeError, "first maketrans argument must be a string if there is a second argument");
+            return call.Raise(
+                ErrorKind.TypeError,
+                "first maketrans argument must be a string if there is a second argument"
+            );
         (string to, string removed) = (call.String(1), call.Has(2) ? call.String(2) : "");
         if (call.Meter.CodePoints.Length(from) != call.Meter.CodePoints.Length(to))
             return call.Raise(ErrorKind.ValueError, "the first two maketrans arguments must have equal length");
@@ -185,8 +209,10 @@ internal static partial class StringMembers
         {
             (int code, int replacement) = (Characters.CodeAt(from, offset), Characters.CodeAt(to, other));
             table.TrySet(call.Meter, code, replacement);
-            if (code > 0xFFFF) offset++;
-            if (replacement > 0xFFFF) other++;
+            if (code > 0xFFFF)
+                offset++;
+            if (replacement > 0xFFFF)
+                other++;
         }
         for (int offset = 0; offset < removed.Length; offset += CodePoints.IsPair(removed, offset) ? 2 : 1)
             table.TrySet(call.Meter, Characters.CodeAt(removed, offset), Value.None);

@@ -20,9 +20,12 @@ internal static partial class StringMembers
     {
         string text = call.String(0);
         string part = call.String(1);
-        if (!TryRange(ref call, text, 2, out int start, out int end)) return -1;
+        if (!TryRange(ref call, text, 2, out int start, out int end))
+            return -1;
         ReadOnlySpan<char> whole = text.AsSpan(start, end - start);
-        int offset = isLast ? SubstringSearch.LastIndexOf(call.Meter, whole, part) : SubstringSearch.IndexOf(call.Meter, whole, part);
+        int offset = isLast
+            ? SubstringSearch.LastIndexOf(call.Meter, whole, part)
+            : SubstringSearch.IndexOf(call.Meter, whole, part);
         return offset < 0 ? -1 : call.Meter.CodePoints.IndexOf(text, start + offset);
     }
 
@@ -30,8 +33,10 @@ internal static partial class StringMembers
     {
         string text = call.String(0);
         string part = call.String(1);
-        if (!TryRange(ref call, text, 2, out int start, out int end)) return 0;
-        if (part.Length > 0) return SubstringSearch.Count(call.Meter, text.AsSpan(start, end - start), part);
+        if (!TryRange(ref call, text, 2, out int start, out int end))
+            return 0;
+        if (part.Length > 0)
+            return SubstringSearch.Count(call.Meter, text.AsSpan(start, end - start), part);
         CodePoints points = call.Meter.CodePoints;
         return points.IndexOf(text, end) - points.IndexOf(text, start) + 1;
     }
@@ -44,23 +49,31 @@ internal static partial class StringMembers
     {
         string text = call.String(0);
         bool isInside = TryRange(ref call, text, 2, out int start, out int end);
-        if (PlainData.Unwrap(call[1]).Ref is string part) return isInside && Has(call.Meter, text.AsSpan(start, end - start), part, atEnd);
+        if (PlainData.Unwrap(call[1]).Ref is string part)
+            return isInside && Has(call.Meter, text.AsSpan(start, end - start), part, atEnd);
         if (call[1].Ref is not TupleObject parts)
-            return call.Raise(ErrorKind.TypeError,
-                $"{method} first arg must be str or a tuple of str, not {Classes.Of(call[1]).FullName}");
+            return call.Raise(
+                ErrorKind.TypeError,
+                $"{method} first arg must be str or a tuple of str, not {Classes.Of(call[1]).FullName}"
+            );
         call.Work(parts.Count);
         foreach (Value one in parts.Items)
         {
             if (PlainData.Unwrap(one).Ref is not string candidate)
-                return call.Raise(ErrorKind.TypeError, $"tuple for {method} must only contain str, not {Classes.Of(one).FullName}");
-            if (isInside && Has(call.Meter, text.AsSpan(start, end - start), candidate, atEnd)) return true;
+                return call.Raise(
+                    ErrorKind.TypeError,
+                    $"tuple for {method} must only contain str, not {Classes.Of(one).FullName}"
+                );
+            if (isInside && Has(call.Meter, text.AsSpan(start, end - start), candidate, atEnd))
+                return true;
         }
         return false;
     }
 
     private static bool Has(Meter meter, ReadOnlySpan<char> text, string part, bool atEnd)
     {
-        if (part.Length > text.Length) return false;
+        if (part.Length > text.Length)
+            return false;
         meter.Scan<char>(part.Length);
         return atEnd ? text.EndsWith(part, StringComparison.Ordinal) : text.StartsWith(part, StringComparison.Ordinal);
     }
@@ -70,10 +83,12 @@ internal static partial class StringMembers
     private static bool TryRange(ref NativeCall call, string text, int first, out int start, out int end)
     {
         (start, end) = (0, text.Length);
-        if (call[first].IsNone && call[first + 1].IsNone) return true;
+        if (call[first].IsNone && call[first + 1].IsNone)
+            return true;
         CodePoints points = call.Meter.CodePoints;
         (start, end) = SliceIndexes.Bounds(call[first], call[first + 1], points.Length(text));
-        if (start > end) return false;
+        if (start > end)
+            return false;
         (start, end) = (points.OffsetOf(text, start), points.OffsetOf(text, end));
         return true;
     }
@@ -81,8 +96,10 @@ internal static partial class StringMembers
     private static Value Contains(ref NativeCall call)
     {
         if (PlainData.Unwrap(call[1]).Ref is not string part)
-            return call.Raise(ErrorKind.TypeError,
-                $"'in <string>' requires string as left operand, not {Classes.Of(call[1]).FullName}");
+            return call.Raise(
+                ErrorKind.TypeError,
+                $"'in <string>' requires string as left operand, not {Classes.Of(call[1]).FullName}"
+            );
         string text = call.String(0);
         return SubstringSearch.IndexOf<char>(call.Meter, text, part) >= 0;
     }
@@ -93,10 +110,13 @@ internal static partial class StringMembers
         string old = call.String(1);
         string replacement = call.String(2);
         long max = call.Integer(3);
-        if (max < 0) max = long.MaxValue;
-        if (old.Length == 0) return Intersperse(ref call, text, replacement, max);
+        if (max < 0)
+            max = long.MaxValue;
+        if (old.Length == 0)
+            return Intersperse(ref call, text, replacement, max);
         long count = Math.Min(SubstringSearch.Count<char>(call.Meter, text, old), max);
-        if (count == 0) return text;
+        if (count == 0)
+            return text;
         long length = text.Length + count * (replacement.Length - old.Length);
         call.Work(count);
         return call.Meter.NewString(length, (text, old, replacement, count, meter: call.Meter), static (room, state) =>
@@ -128,7 +148,8 @@ internal static partial class StringMembers
             {
                 state.replacement.CopyTo(room);
                 room = room[state.replacement.Length..];
-                if (offset >= state.text.Length) return;
+                if (offset >= state.text.Length)
+                    return;
                 int size = CodePoints.IsPair(state.text, offset) ? 2 : 1;
                 state.text.AsSpan(offset, size).CopyTo(room);
                 room = room[size..];

@@ -13,20 +13,26 @@ internal static partial class StringMembers
     {
         string text = call.String(0);
         long max = call.Integer(2);
-        if (max < 0) max = long.MaxValue;
+        if (max < 0)
+            max = long.MaxValue;
         call.Work(text.Length / 8);
         var parts = new ListObject(call.Meter, text.Length < 16 ? 4 : 8);
         if (call[1].IsNone)
         {
-            if (fromRight && max < long.MaxValue) SplitWordsRight(ref call, parts, text, max);
-            else SplitWords(ref call, parts, text, max);
+            if (fromRight && max < long.MaxValue)
+                SplitWordsRight(ref call, parts, text, max);
+            else
+                SplitWords(ref call, parts, text, max);
             return parts;
         }
         if (PlainData.Unwrap(call[1]).Ref is not string separator)
             return call.Raise(ErrorKind.TypeError, $"must be str or None, not {Classes.Of(call[1]).FullName}");
-        if (separator.Length == 0) return call.Raise(ErrorKind.ValueError, "empty separator");
-        if (fromRight) SplitPartsRight(ref call, parts, text, separator, max);
-        else SplitParts(ref call, parts, text, separator, max);
+        if (separator.Length == 0)
+            return call.Raise(ErrorKind.ValueError, "empty separator");
+        if (fromRight)
+            SplitPartsRight(ref call, parts, text, separator, max);
+        else
+            SplitParts(ref call, parts, text, separator, max);
         return parts;
     }
 
@@ -63,15 +69,18 @@ internal static partial class StringMembers
         int index = 0;
         while (true)
         {
-            while (index < text.Length && Characters.IsSpace(text[index])) index++;
-            if (index == text.Length) return;
+            while (index < text.Length && Characters.IsSpace(text[index]))
+                index++;
+            if (index == text.Length)
+                return;
             int start = index;
             if (max-- == 0)
             {
                 parts.Add(call.Meter, Piece(ref call, text.AsSpan(start)));
                 return;
             }
-            while (index < text.Length && !Characters.IsSpace(text[index])) index++;
+            while (index < text.Length && !Characters.IsSpace(text[index]))
+                index++;
             parts.Add(call.Meter, known.Get(call.Meter, text.AsSpan(start, index - start)));
         }
     }
@@ -82,10 +91,13 @@ internal static partial class StringMembers
         int end = text.Length;
         while (true)
         {
-            while (end > 0 && Characters.IsSpace(text[end - 1])) end--;
-            if (end == 0) break;
+            while (end > 0 && Characters.IsSpace(text[end - 1]))
+                end--;
+            if (end == 0)
+                break;
             int start = end;
-            while (start > 0 && (max == 0 || !Characters.IsSpace(text[start - 1]))) start--;
+            while (start > 0 && (max == 0 || !Characters.IsSpace(text[start - 1])))
+                start--;
             if (max-- == 0)
             {
                 parts.Add(call.Meter, Piece(ref call, text.AsSpan(0, end)));
@@ -107,8 +119,12 @@ internal static partial class StringMembers
         while (!rest.IsEmpty)
         {
             int end = rest.IndexOfAny(Characters.LineEnds);
-            if (end < 0) end = rest.Length;
-            int next = end == rest.Length ? end : rest[end] == '\r' && end + 1 < rest.Length && rest[end + 1] == '\n' ? end + 2 : end + 1;
+            if (end < 0)
+                end = rest.Length;
+            int next =
+                end == rest.Length ? end
+                : rest[end] == '\r' && end + 1 < rest.Length && rest[end + 1] == '\n' ? end + 2
+                : end + 1;
             lines.Add(call.Meter, Piece(ref call, rest[..(keepsEnds ? next : end)]));
             rest = rest[next..];
         }
@@ -124,10 +140,14 @@ internal static partial class StringMembers
         string text = call.String(0);
         if (PlainData.Unwrap(call[1]).Ref is not string separator)
             return call.Raise(ErrorKind.TypeError, $"must be str, not {Classes.Of(call[1]).FullName}");
-        if (separator.Length == 0) return call.Raise(ErrorKind.ValueError, "empty separator");
+        if (separator.Length == 0)
+            return call.Raise(ErrorKind.ValueError, "empty separator");
         call.Meter.Take(TupleObject.BytesFor(3));
-        int index = isLast ? SubstringSearch.LastIndexOf<char>(call.Meter, text, separator) : SubstringSearch.IndexOf<char>(call.Meter, text, separator);
-        if (index < 0) return isLast ? new TupleObject(["", "", text]) : new TupleObject([text, "", ""]);
+        int index = isLast
+            ? SubstringSearch.LastIndexOf<char>(call.Meter, text, separator)
+            : SubstringSearch.IndexOf<char>(call.Meter, text, separator);
+        if (index < 0)
+            return isLast ? new TupleObject(["", "", text]) : new TupleObject([text, "", ""]);
         Value before = Piece(ref call, text.AsSpan(0, index));
         return new TupleObject([before, separator, Piece(ref call, text.AsSpan(index + separator.Length))]);
     }
@@ -139,17 +159,24 @@ internal static partial class StringMembers
             return Iterables.IsIterable(call.Machine, call[1]) || call.Machine.Outcome != NativeOutcome.Nothing
                 ? Iterables.Leave(ref call, 1)
                 : call.Raise(ErrorKind.TypeError, "can only join an iterable");
-        if (items.IsEmpty) return "";
+        if (items.IsEmpty)
+            return "";
         call.Work(items.Length);
         long length = (long)separator.Length * (items.Length - 1);
         for (int index = 0; index < items.Length; index++)
         {
-            if (items[index].Ref is string text) length += text.Length;
-            else if (PlainData.Unwrap(items[index]).Ref is string payload) length += payload.Length;
-            else return call.Raise(ErrorKind.TypeError,
-                $"sequence item {index}: expected str instance, {Classes.Of(items[index]).FullName} found");
+            if (items[index].Ref is string text)
+                length += text.Length;
+            else if (PlainData.Unwrap(items[index]).Ref is string payload)
+                length += payload.Length;
+            else
+                return call.Raise(
+                    ErrorKind.TypeError,
+                    $"sequence item {index}: expected str instance, {Classes.Of(items[index]).FullName} found"
+                );
         }
-        if (items.Length == 1 && items[0].Ref is string) return items[0];
+        if (items.Length == 1 && items[0].Ref is string)
+            return items[0];
         return call.Meter.NewString(length, new JoinState(separator, items), static (room, state) =>
         {
             for (int index = 0; index < state.Items.Length; index++)
@@ -160,8 +187,10 @@ internal static partial class StringMembers
                     room = room[state.Separator.Length..];
                 }
                 string text = state.Items[index].Ref as string ?? (string)PlainData.Unwrap(state.Items[index]).Ref!;
-                if (text.Length == 1) room[0] = text[0];
-                else text.CopyTo(room);
+                if (text.Length == 1)
+                    room[0] = text[0];
+                else
+                    text.CopyTo(room);
                 room = room[text.Length..];
             }
         });

@@ -81,18 +81,29 @@ internal static partial class StringMembers
     {
         ClassObject type = call.Object<ClassObject>(0);
         Value text;
-        if (!call.Has(1)) text = "";
-        else if (!call.Has(2) && !call.Has(3)) text = OutputFunctions.Text(ref call, call[1]);
+        if (!call.Has(1))
+            text = "";
+        else if (!call.Has(2) && !call.Has(3))
+            text = OutputFunctions.Text(ref call, call[1]);
         else if (BytesLike.CanRead(call[1]))
-            text = Encodings.Decode(ref call, BytesLike.Read(call[1]), EncodingAt(ref call, 2, "str"), ErrorsAt(ref call, 3, "str"));
-        else if (call[1].Ref is string) return call.Raise(ErrorKind.TypeError, "decoding str is not supported");
-        else return call.Raise(ErrorKind.TypeError,
-            $"decoding to str: need a bytes-like object, {Classes.Of(call[1]).FullName} found");
+            text = Encodings.Decode(
+                ref call,
+                BytesLike.Read(call[1]),
+                EncodingAt(ref call, 2, "str"),
+                ErrorsAt(ref call, 3, "str")
+            );
+        else if (call[1].Ref is string)
+            return call.Raise(ErrorKind.TypeError, "decoding str is not supported");
+        else
+            return call.Raise(
+                ErrorKind.TypeError,
+                $"decoding to str: need a bytes-like object, {Classes.Of(call[1]).FullName} found"
+            );
         return Payloads.Give(ref call, type, text);
     }
 
-    private static Value Encode(ref NativeCall call) => Encodings.Encode(
-        ref call, call.String(0), EncodingAt(ref call, 1, "encode"), ErrorsAt(ref call, 2, "encode"));
+    private static Value Encode(ref NativeCall call) =>
+        Encodings.Encode(ref call, call.String(0), EncodingAt(ref call, 1, "encode"), ErrorsAt(ref call, 2, "encode"));
 
     /// <summary>Reads an encoding name argument, which defaults to UTF-8.</summary>
     public static string EncodingAt(ref NativeCall call, int index, string function) =>
@@ -102,29 +113,39 @@ internal static partial class StringMembers
         NamedString(ref call, index, function, "errors", "strict");
 
     private static string NamedString(ref NativeCall call, int index, string function, string name, string none) =>
-        !call.Has(index) ? none : PlainData.Unwrap(call[index]).Ref as string
-            ?? throw ProgramErrors.Type($"{function}() argument '{name}' must be str, not " +
-                $"{(function == "str" ? Classes.Of(call[index]).FullName : call.TypeNameAt(index))}");
+        !call.Has(index)
+            ? none
+            : PlainData.Unwrap(call[index]).Ref as string
+                ?? throw ProgramErrors.Type(
+                    $"{function}() argument '{name}' must be str, not "
+                        + $"{(function == "str" ? Classes.Of(call[index]).FullName : call.TypeNameAt(index))}"
+                );
 
     private static Value GetItem(ref NativeCall call)
     {
-        if (RetriedCalls.NeedsIndex(call.Machine, call[1])) return RetriedCalls.After(ref call, "with_index", 1);
+        if (RetriedCalls.NeedsIndex(call.Machine, call[1]))
+            return RetriedCalls.After(ref call, "with_index", 1);
         string text = call.String(0);
         CodePoints points = call.Meter.CodePoints;
         int length = points.Length(text);
         if (call[1].Ref is not SliceObject slice)
         {
             Value key = PlainData.Unwrap(call[1]);
-            if (key.Ref is BigIntegerObject) return call.Raise(ErrorKind.IndexError, "cannot fit 'int' into an index-sized integer");
+            if (key.Ref is BigIntegerObject)
+                return call.Raise(ErrorKind.IndexError, "cannot fit 'int' into an index-sized integer");
             if (!key.IsIntegral)
-                return call.Raise(ErrorKind.TypeError, $"string indices must be integers, not '{Classes.Of(call[1]).FullName}'");
+                return call.Raise(
+                    ErrorKind.TypeError,
+                    $"string indices must be integers, not '{Classes.Of(call[1]).FullName}'"
+                );
             long index = key.Bits < 0 ? key.Bits + length : key.Bits;
             return (ulong)index >= (ulong)length
                 ? call.Raise(ErrorKind.IndexError, "string index out of range")
                 : CodePoints.At(text, points.OffsetOf(text, (int)index));
         }
         SliceIndexes range = SliceIndexes.Of(slice, length);
-        if (range.Count == length && range.Step == 1) return text;
+        if (range.Count == length && range.Step == 1)
+            return text;
         if (range.Step == 1)
         {
             int start = points.OffsetOf(text, range.Start);
@@ -143,8 +164,10 @@ internal static partial class StringMembers
         var buffer = new Formatting.TextBuffer(call.Meter);
         for (int done = 0, index = range.Start; done < range.Count; done++, index += range.Step)
         {
-            if (isSimple) buffer.Append(text[index]);
-            else buffer.AppendCode(Characters.CodeAt(text, points.OffsetOf(text, index)));
+            if (isSimple)
+                buffer.Append(text[index]);
+            else
+                buffer.AppendCode(Characters.CodeAt(text, points.OffsetOf(text, index)));
         }
         return buffer.Finish();
     }
@@ -155,17 +178,22 @@ internal static partial class StringMembers
         string text = call.String(0);
         if (PlainData.Unwrap(call[1]).Ref is not string other)
             return SingletonObject.NotImplemented;
-        if (text.Length > 0 && other.Length > 0) call.Meter.Reserve(ValueMachine.StringBytes((long)text.Length + other.Length));
+        if (text.Length > 0 && other.Length > 0)
+            call.Meter.Reserve(ValueMachine.StringBytes((long)text.Length + other.Length));
         return string.Concat(text, other);
     }
 
     private static Value Multiply(ref NativeCall call)
     {
         string text = call.String(0);
-        if (!Repetition.TryCount(call[1], out long count)) return SingletonObject.NotImplemented;
-        if (count <= 0 || text.Length == 0) return "";
-        if (count == 1) return text;
-        if (count > MaxUnits) return call.MemoryError();
+        if (!Repetition.TryCount(call[1], out long count))
+            return SingletonObject.NotImplemented;
+        if (count <= 0 || text.Length == 0)
+            return "";
+        if (count == 1)
+            return text;
+        if (count > MaxUnits)
+            return call.MemoryError();
         return call.Meter.NewString(text.Length * count, text, static (room, text) => Repetition.Fill(room, text));
     }
 }

@@ -15,8 +15,10 @@ internal readonly struct WordCache(int length)
 
     public Value Get(Meter meter, ReadOnlySpan<char> word)
     {
-        if (word.Length <= 1) return meter.CopyString(word);
-        if (_words is null || word.Length > MaxLength) return Make(meter, word);
+        if (word.Length <= 1)
+            return meter.CopyString(word);
+        if (_words is null || word.Length > MaxLength)
+            return Make(meter, word);
         ref string? known = ref _words[(word[0] * 31 + word[^1] * 7 + word[word.Length / 2] + word.Length) & 255];
         return known is not null && word.SequenceEqual(known) ? known : known = Make(meter, word);
     }
