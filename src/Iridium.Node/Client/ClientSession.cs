@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using Iridium.Node.Options;
 using Iridium.Node.Shell;
+using Iridium.Node.Terminal;
 
 namespace Iridium.Node.Client;
 
@@ -49,6 +50,10 @@ internal sealed record ClientSession(
         // A plan must be seen before the error, the question or the wait that follows it.
         Output.Flush();
     }
+
+    /// <summary>Shows progress on standard error until the result is disposed. JSON output shows none.</summary>
+    public ProgressBar ShowProgress(string label, string unit) =>
+        new(Json ? TextWriter.Null : Errors, ProgressBar.ErrorColumns, TimeProvider.System, Sanitize(label), unit);
 
     /// <summary>Confirms a change that has no response. JSON output stays empty.</summary>
     public void Confirm(string text)

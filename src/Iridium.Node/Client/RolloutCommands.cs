@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Iridium.Node.Options;
 using Iridium.Node.Programs;
+using Iridium.Node.Terminal;
 
 namespace Iridium.Node.Client;
 
@@ -160,7 +161,7 @@ internal sealed class RolloutCommands
 
     private static async Task UpgradeAsync(ClientSession session, string path)
     {
-        JsonElement summary = await FollowAsync(session, path, null, "Checked");
+        JsonElement summary = await FollowAsync(session, path, null, "Upgrading");
         session.Print(
             summary,
             $"Upgraded {summary.Number("upgraded"):N0} instances; {summary.Number("rejected"):N0} rejected the "
@@ -177,37 +178,23 @@ internal sealed class RolloutCommands
             );
     }
 
-    /// <summary>Runs a long operation, and shows its progress on a terminal.</summary>
+    /// <summary>Runs a long operation, and shows its progress.</summary>
     private static async Task<JsonElement> FollowAsync(
         ClientSession session,
         string path,
         JsonObject? body,
-        string verb
+        string label
     )
     {
         JsonElement result = default;
-        bool isShown = false;
-        try
+        using ProgressBar bar = session.ShowProgress(label, "instances");
+        await foreach (JsonElement progress in session.Api.ReadEventsAsync(path, HttpMethod.Post, body?.ToJsonString()))
         {
-            await foreach (
-                JsonElement progress in session.Api.ReadEventsAsync(path, HttpMethod.Post, body?.ToJsonString())
-            )
-            {
-                result = progress.Field("result");
-                if (session.Json || Console.IsErrorRedirected || progress.Number("total") == 0)
-                    continue;
-                session.Errors.Write(
-                    $"\r{verb} {progress.Number("completed"):N0} of {progress.Number("total"):N0} instances"
-                );
-                isShown = true;
-            }
-            return result;
+            result = progress.Field("result");
+            if (progress.Number("total") > 0)
+                bar.Report(progress.Number("completed"), progress.Number("total"));
         }
-        finally
-        {
-            if (isShown)
-                session.Errors.Write("\r\e[K");
-        }
+        return result;
     }
 
     private static string Describe(JsonElement deployment)
@@ -259,7 +246,7 @@ internal sealed class RolloutCommands
         );
         if (!skipsPlan)
         {
-            JsonElement result = await FollowAsync(session, $"{path}/plan", body, "Tried"),
+            JsonElement result = await FollowAsync(session, $"{path}/plan", body, "Planning"),
                 plan = result.Field("plan");
             (long from, long rejected, bool failsToStart) = (
                 plan.Number("fromVersion"),
