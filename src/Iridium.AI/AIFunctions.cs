@@ -15,9 +15,24 @@ public static class AIFunctions
     /// Inside <c>async def</c> the function is awaited, so several calls can run concurrently. Elsewhere it blocks.
     /// </remarks>
     /// <returns><paramref name="host"/>, for chaining.</returns>
-    /// <exception cref="ArgumentException">A function with the same name is already registered.</exception>
+    /// <exception cref="ArgumentException">
+    /// A function with the same name is already registered, or the function requires approval: it is, or delegates to,
+    /// an <see cref="ApprovalRequiredAIFunction"/>.
+    /// </exception>
     public static HostFunctions Add(this HostFunctions host, AIFunction function)
     {
+        ArgumentNullException.ThrowIfNull(host);
+        ArgumentNullException.ThrowIfNull(function);
+        // Only the chat client enforces an approval, and a script's calls do not pass through it.
+        if (function.GetService<ApprovalRequiredAIFunction>() is not null)
+        {
+            throw new ArgumentException(
+                $"The tool '{function.Name}' requires approval, but a script would call it without asking. "
+                    + "Give it to the model directly, in ChatOptions.Tools. To approve whole scripts instead, pass the "
+                    + "tool without its ApprovalRequiredAIFunction, and wrap the PythonTool in one.",
+                nameof(function)
+            );
+        }
         HostParameter[] parameters = [.. ParametersOf(function.JsonSchema)];
         return host.Add(
             new HostFunction(HostFunctions.MainModule, NameOf(function), parameters, typeof(object), Call)

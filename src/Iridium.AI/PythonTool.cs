@@ -41,6 +41,10 @@ public sealed class PythonTool : AIFunction
     /// <param name="limits">
     /// The limits per script. The default is 1,000,000,000 fuel, 64 MiB of memory and 1 MiB of output.
     /// </param>
+    /// <exception cref="ArgumentException">
+    /// Two functions have the same name, or one requires approval: it is, or delegates to, an
+    /// <see cref="ApprovalRequiredAIFunction"/>.
+    /// </exception>
     public PythonTool(IEnumerable<AIFunction> functions, Limits? limits = null)
     {
         _limits = limits ?? new Limits { Fuel = 1_000_000_000, Output = 1 << 20 };

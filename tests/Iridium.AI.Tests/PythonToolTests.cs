@@ -51,6 +51,32 @@ public sealed class PythonToolTests
         Assert.Equal(["search lamp 2", "reserve lamp-2 red"], _calls);
     }
 
+    [Theory, InlineData(0), InlineData(1), InlineData(3)]
+    public void A_tool_that_requires_approval_is_rejected(int wrappers)
+    {
+        AIFunction tool = new ApprovalRequiredAIFunction(_shop[1]);
+        for (int count = 0; count < wrappers; count++)
+            tool = new Wrapper(tool);
+
+        ArgumentException ofTool = Assert.Throws<ArgumentException>(() => new PythonTool([_shop[0], tool]));
+        ArgumentException ofHost = Assert.Throws<ArgumentException>(() => new HostFunctions().Add(tool));
+
+        Assert.Contains("'reserve' requires approval", ofTool.Message);
+        Assert.Contains("ChatOptions.Tools", ofHost.Message);
+    }
+
+    [Fact]
+    public async Task A_script_that_requires_approval_as_a_whole_does_not_run_without_it()
+    {
+        IChatClient client = new ScriptedModel("reserve('a', [])", "Done.").AsBuilder().UseFunctionInvocation().Build();
+        var tool = new ApprovalRequiredAIFunction(new PythonTool([new Wrapper(_shop[1])]));
+
+        ChatResponse response = await client.GetResponseAsync("Reserve it.", new ChatOptions { Tools = [tool] });
+
+        Assert.Single(response.Messages.SelectMany(message => message.Contents).OfType<ToolApprovalRequestContent>());
+        Assert.Empty(_calls);
+    }
+
     [Theory]
     [InlineData("reserve('a')", "reserve() missing 1 required positional argument: 'options'")]
     [InlineData("import requests\nprint(search_articles('x'))\nrequests.get('http://x')", "No module named 'requests'")]
@@ -152,4 +178,6 @@ public sealed class PythonToolTests
 
         public void Dispose() { }
     }
+
+    private sealed class Wrapper(AIFunction inner) : DelegatingAIFunction(inner);
 }
