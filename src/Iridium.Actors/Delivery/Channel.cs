@@ -12,6 +12,7 @@ internal sealed class Channel
     private readonly LinkedList<PendingRequest> _all = [];
     private readonly LinkedList<PendingRequest> _unaccepted = [];
     private LinkedListNode<PendingRequest>? _nextToSend;
+    private Dictionary<string, PendingRequest>? _unacceptedByKey;
     private int _inFlight;
 
     public bool IsEmpty => _all.Count == 0;
@@ -36,7 +37,17 @@ internal sealed class Channel
             _unaccepted.AddLast(request)
         );
         _nextToSend ??= request.InUnaccepted;
+        if (request.MergeKey is { } key)
+            (_unacceptedByKey ??= []).TryAdd(key, request);
     }
+
+    /// <summary>
+    /// Returns the call that a new one repeats with its idempotency key, unless that has been accepted.
+    /// </summary>
+    public PendingRequest? FindOriginal(PendingRequest retry) =>
+        retry.MergeKey is { } key && _unacceptedByKey?.GetValueOrDefault(key) is { } first && first.IsRepeatedBy(retry)
+            ? first
+            : null;
 
     /// <summary>Returns the next request to transmit, if the window has room.</summary>
     public PendingRequest? TakeNext()
@@ -58,6 +69,8 @@ internal sealed class Channel
             _nextToSend = node.Next;
         _unaccepted.Remove(node);
         request.InUnaccepted = null;
+        if (request.MergeKey is { } key && _unacceptedByKey!.GetValueOrDefault(key) == request)
+            _unacceptedByKey!.Remove(key);
     }
 
     public void Remove(PendingRequest request)

@@ -18,7 +18,16 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
     /// <summary>How long to wait for a response before a request is presumed lost.</summary>
     private const int RetryMilliseconds = 1000;
 
-    /// <summary>The same shortly after a node was removed, when shards are moving and losses are likely.</summary>
+    /// <summary>
+    /// How often that wait doubles while a request gets no response. The recipient is then more likely stalled than
+    /// gone, and copies would only add to its load.
+    /// </summary>
+    private const int MaxDoublings = 2;
+
+    /// <summary>How often a request is repeated at once after <see cref="Resend"/>, before it backs off.</summary>
+    private const int ImmediateResends = 3;
+
+    /// <summary>The wait shortly after a node was removed, when shards are moving and losses are likely.</summary>
     private const int FailoverRetryMilliseconds = 150;
 
     private const int FailoverMilliseconds = 3000;
@@ -59,6 +68,8 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
 
     private static long Now => Environment.TickCount64;
 
+    private bool IsFailingOver => Now < _failoverUntil;
+
     protected override void PreStart()
     {
         Context.System.EventStream.Subscribe<ClusterView>(Self);
@@ -78,13 +89,18 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
 
     private void OnSubmit(PendingRequest request)
     {
-        _pending.Add(request.Correlation = ++_correlations, request);
         if (!_recipients.TryGetValue(request.Program, out Recipient? recipient))
         {
             if (_recipients.Count >= _maxRecipients)
                 RemoveIdleRecipients();
             _recipients.Add(request.Program, recipient = new Recipient());
         }
+        if (recipient.FindOriginal(request) is { } original)
+        {
+            original.Merge(request);
+            return;
+        }
+        _pending.Add(request.Correlation = ++_correlations, request);
         recipient.Add(request);
         if (!_isTicking)
             ScheduleTick();
@@ -100,6 +116,8 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
             return;
         if (reply.Instance != 0)
             request.Recipient!.Activation = sender;
+        request.HasReply = true;
+        request.Timeouts = 0;
         switch (reply.Body)
         {
             case LargeBody large:
@@ -120,7 +138,7 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
                 if (reply.Instance == 0)
                     request.Recipient!.Activation = null;
                 if (request.IsInFlight && reply.Attempt == request.Attempt)
-                    Retransmit([request]);
+                    OnResend(request);
                 break;
             case Failed { Kind: FailureKind.CallNotFound }
                 when request.Body is GetResult get && request.Recipient!.IsUndelivered(CallKey.Parse(get.Key)):
@@ -164,31 +182,56 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
             Now + ReminderMilliseconds,
             null
         );
+        request.Resends = 0;
         // The channel may have been rewound since the transmission that was accepted.
         request.IsInFlight = true;
         if (channel is not null)
             Pump(channel);
     }
 
+    private void OnResend(PendingRequest request)
+    {
+        request.Resends++;
+        if (request.Resends <= ImmediateResends)
+            Retransmit([request]);
+        else
+            BackOff(request, request.Resends - ImmediateResends);
+    }
+
     private void OnBusy(PendingRequest request, string reason)
     {
-        long retryAt =
-            Now + Math.Min(10 << Math.Min(request.Attempt, 10), Now < _failoverUntil ? FailoverRetryMilliseconds : 500);
-        (request.BusyReason, request.RetryAt) = (reason, retryAt);
+        request.BusyReason = reason;
+        BackOff(request, request.Attempt);
+    }
+
+    /// <summary>Pauses a request and the rest of its channel, twice as long after each failure.</summary>
+    private void BackOff(PendingRequest request, int failures)
+    {
+        long retryAt = Now + Math.Min(10 << Math.Min(failures, 10), IsFailingOver ? FailoverRetryMilliseconds : 500);
+        request.RetryAt = retryAt;
         if (request.InUnaccepted is null)
             return;
         Channel channel = request.Channel!;
         channel.Rewind(pause: true);
         channel.FirstUnaccepted!.RetryAt = retryAt;
+        channel.FirstUnaccepted.HasReply = true;
     }
 
     private void OnDetach(PendingRequest request)
     {
+        if (request.Original is { } original)
+        {
+            original.Dismiss(request);
+            FinishIfAbandoned(original);
+            return;
+        }
         if (!_pending.ContainsKey(request.Correlation) || request.Body is not Invoke { Mode: CallMode.Call } invoke)
             return;
-        if (request.IsAccepted && invoke.IdempotencyKey is not null)
+        // The result of a call with an idempotency key is retained anyway, so its recipient need not be told.
+        if (invoke.IdempotencyKey is not null)
         {
-            Finish(request, new Accepted());
+            request.IsDetached = true;
+            FinishIfAbandoned(request);
             return;
         }
         // A new correlation ignores the responses to the call, which would not prove that its result is retained.
@@ -196,7 +239,13 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
         _pending.Add(request.Correlation = ++_correlations, request);
         request.Body = invoke with { Mode = CallMode.Send, Arguments = request.IsAccepted ? [] : invoke.Arguments };
         if (request.IsInFlight)
-            Retransmit([request]);
+            Transmit(request);
+    }
+
+    private void FinishIfAbandoned(PendingRequest request)
+    {
+        if (request is { IsAccepted: true, AwaitsResult: false })
+            Finish(request, new Accepted());
     }
 
     private void OnDeactivated(ProgramId program)
@@ -218,7 +267,11 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
             .. _pending.Values.Where(request => request.RetryAt <= now && request.InUnaccepted?.Previous is null),
         ];
         foreach (PendingRequest request in timedOut)
+        {
             request.Recipient!.Activation = null;
+            if (!request.HasReply && !IsFailingOver)
+                request.Timeouts++;
+        }
         Retransmit(timedOut);
         _isTicking = false;
         if (_pending.Count > 0)
@@ -266,10 +319,15 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
             ? new GetResult(request.Key.ToString(), Waits: true)
             : request.Body;
         request.IsInFlight = true;
+        request.HasReply = false;
         request.Attempt++;
         request.RetryAt =
             Now
-            + (Now < _failoverUntil ? FailoverRetryMilliseconds : RetryMilliseconds)
+            + (
+                IsFailingOver
+                    ? FailoverRetryMilliseconds
+                    : RetryMilliseconds << Math.Min(request.Timeouts, MaxDoublings)
+            )
             + TransferMilliseconds(
                 body switch
                 {

@@ -11,6 +11,8 @@ internal sealed class PendingRequest(ProgramId program, IRequest body)
         TaskCreationOptions.RunContinuationsAsynchronously
     );
 
+    private HashSet<PendingRequest>? _retries;
+
     public ProgramId Program => program;
 
     public IRequest Body { get; set; } = body;
@@ -36,7 +38,29 @@ internal sealed class PendingRequest(ProgramId program, IRequest body)
     public Task<IResponse> Response => _completion.Task;
 
     /// <summary>Why the recipient last said that it was busy.</summary>
-    public string? BusyReason { get; set; }
+    public string? BusyReason
+    {
+        get => Original?.BusyReason ?? field;
+        set;
+    }
+
+    /// <summary>
+    /// The earlier call with the same idempotency key that this one has merged into. This one is never transmitted, and
+    /// gets that call's response.
+    /// </summary>
+    public PendingRequest? Original { get; private set; }
+
+    /// <summary>Whether the caller of a call with an idempotency key has stopped waiting.</summary>
+    public bool IsDetached { get; set; }
+
+    /// <summary>Whether the latest transmission has had a reply.</summary>
+    public bool HasReply { get; set; }
+
+    /// <summary>How many transmissions in a row have had no reply in time.</summary>
+    public int Timeouts { get; set; }
+
+    /// <summary>How many transmissions have had the reply <see cref="Resend"/> since it was last accepted.</summary>
+    public int Resends { get; set; }
 
     public long Correlation { get; set; }
 
@@ -65,15 +89,47 @@ internal sealed class PendingRequest(ProgramId program, IRequest body)
     public bool IsOrdered => Body is Invoke or WriteLine;
 
     /// <summary>Whether another response follows <see cref="Accepted"/>.</summary>
-    public bool AwaitsResult => Body is Invoke { Mode: CallMode.Call } or GetResult { Waits: true } or ReadUpdates;
+    public bool AwaitsResult =>
+        (!IsDetached || _retries is { Count: > 0 })
+        && Body is Invoke { Mode: CallMode.Call } or GetResult { Waits: true } or ReadUpdates;
+
+    /// <summary>The idempotency key by which a client's retries can merge into it; otherwise null.</summary>
+    public string? MergeKey => Owner is null && !FailsWhenBusy ? (Body as Invoke)?.IdempotencyKey : null;
 
     public CallKey Key => CallKey.Of(Sender, Number, (Body as Invoke)?.IdempotencyKey);
 
     public CallId CallId => new(Program.Name, Key.ToString());
 
+    /// <summary>Returns whether a call with the same idempotency key asks for the same as this one.</summary>
+    public bool IsRepeatedBy(PendingRequest retry) =>
+        Body is Invoke first
+        && retry.Body is Invoke second
+        && first.Mode == second.Mode
+        && first.Function == second.Function
+        && first.Arguments.AsSpan().SequenceEqual(second.Arguments)
+        && Creation == retry.Creation;
+
+    public void Merge(PendingRequest retry)
+    {
+        retry.Original = this;
+        (_retries ??= []).Add(retry);
+    }
+
+    /// <summary>Ends a retry whose caller has stopped waiting. This request is still delivered.</summary>
+    public void Dismiss(PendingRequest retry)
+    {
+        _retries!.Remove(retry);
+        retry.Complete(new Accepted());
+    }
+
     public void Complete(IResponse response)
     {
         Permit?.Dispose();
         _completion.TrySetResult(response);
+        if (_retries is null)
+            return;
+        foreach (PendingRequest retry in _retries)
+            retry.Complete(response);
+        _retries.Clear();
     }
 }

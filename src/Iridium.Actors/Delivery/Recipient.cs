@@ -26,6 +26,9 @@ internal sealed class Recipient
     /// <summary>Returns whether a client of this node has submitted a call that has no final response yet.</summary>
     public bool IsUndelivered(CallKey key) => _ofNode?.Requests.Any(request => request.Key == key) == true;
 
+    /// <inheritdoc cref="Channel.FindOriginal"/>
+    public PendingRequest? FindOriginal(PendingRequest retry) => _ofNode?.FindOriginal(retry);
+
     public void Add(PendingRequest request)
     {
         request.Recipient = this;

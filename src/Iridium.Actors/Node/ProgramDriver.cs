@@ -103,6 +103,9 @@ internal sealed class ProgramDriver : IRuntimeObserver, IDisposable
     /// <summary>When to try again to run a paused program; otherwise null.</summary>
     public TimeSpan? RetryAfter => _pause?.Retry;
 
+    /// <summary>The memory that the program's <see cref="StoredKeys"/> hold.</summary>
+    public long KeyBytes { get; set; }
+
     public bool IsPaused => _pause is not null;
 
     /// <summary>Whether a final exit has been released.</summary>
@@ -154,7 +157,7 @@ internal sealed class ProgramDriver : IRuntimeObserver, IDisposable
         // The second copy is for a snapshot, or for the one by which a call is undone.
         _node.Memory.Update(
             _memory,
-            MemoryBudget.BaseBytes + 2 * LiveBytes + Subscriptions.Bytes,
+            MemoryBudget.BaseBytes + 2 * LiveBytes + Subscriptions.Bytes + KeyBytes,
             activity,
             isBlocked: !CanRun
         );

@@ -90,14 +90,39 @@ internal sealed class ProgramJournal(Activation activation, NodeServices node)
         return runtime;
     }
 
-    public async Task<CallResult?> FindResultAsync(string key)
+    /// <summary>
+    /// Reads stored results. It waits for the end of an outage, which an in-memory program must survive.
+    /// </summary>
+    public async Task<CallResult?[]> FindResultsAsync(string[] keys, CancellationToken stopped)
     {
         if (!IsNamed)
-            return null;
+            return new CallResult?[keys.Length];
+        while (true)
+        {
+            try
+            {
+                IProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
+                StoredResult?[] found = await store
+                    .FindResultsAsync(_record.Instance, keys, node.Clock.Now)
+                    .ConfigureAwait(false);
+                return [.. found.Select(one => one is null ? null : CallResult.Parser.ParseFrom(one.Data.Span))];
+            }
+            catch (StoreUnavailableException)
+            {
+                await Task.Delay(StoreSession.RetryInterval, stopped).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>Reads what <see cref="StoredKeys.Load"/> needs.</summary>
+    /// <returns>Null if the program has too many results.</returns>
+    public async Task<IReadOnlyList<ulong>?> HashResultKeysAsync()
+    {
         IProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
-        return await store.FindResultAsync(_record.Instance, key, node.Clock.Now).ConfigureAwait(false) is { } stored
-            ? CallResult.Parser.ParseFrom(stored.Data.Span)
-            : null;
+        IReadOnlyList<ulong> hashes = await store
+            .HashResultKeysAsync(_record.Instance, StoredKeys.MaxLoaded + 1)
+            .ConfigureAwait(false);
+        return hashes.Count > StoredKeys.MaxLoaded ? null : hashes;
     }
 
     /// <summary>

@@ -1,5 +1,3 @@
-using Akka.Actor;
-using Iridium.Actors.Delivery;
 using Iridium.Actors.Protocol;
 using Iridium.Actors.Runtime;
 
@@ -7,83 +5,205 @@ namespace Iridium.Actors.Node;
 
 /// <summary>
 /// Holds a program's requests, in order, while it starts or while the first of them needs something fetched: a large
-/// body from another node, or a stored result.
+/// body from another node, or a stored result. It decides what to fetch, and its <see cref="VmActor"/> fetches it.
 /// </summary>
-internal sealed class RequestQueue(ProgramJournal journal, ActorSystem system, IActorRef actor, bool isNew)
+/// <remarks>
+/// Results are looked up for all queued requests at once, long before most of them are handled. A call with the same
+/// key can complete in between, and its result leaves the runtime's memory when it is committed. Therefore
+/// <see cref="ResultsStored"/> updates the lookups, and a lookup always shows what the store holds now.
+/// </remarks>
+/// <param name="isNew">Whether the program is being created, and so has no stored results.</param>
+internal sealed class RequestQueue(bool isNew)
 {
     private const int MaxRequests = 2000;
 
-    private readonly Queue<Requester> _queue = [];
-    private Fetched? _head;
-    private bool _mayHaveStoredResults = !isNew;
+    private const int MaxBatchLookups = 256;
 
-    /// <param name="Requester">Null if a large body could not be fetched.</param>
-    public readonly record struct Fetched(Requester? Requester, bool IsLookedUp, CallResult? Stored);
+    /// <summary>With a second batch, a request does not have to wait for the round trip of another.</summary>
+    private const int MaxBatchesInFlight = 2;
+
+    private readonly Queue<Entry> _queue = [];
+    private readonly Dictionary<CallKey, Lookup> _lookups = [];
+    private readonly List<Lookup> _unsent = [];
+    private int _batchesInFlight;
+    private bool _hasUnexamined;
+    private bool _isTransferring;
+
+    /// <summary>A request that can be handled.</summary>
+    /// <param name="Stored">The stored result under its key, if it has one.</param>
+    public readonly record struct Ready(Requester Requester, CallResult? Stored);
+
+    public StoredKeys Keys { get; } = new(isComplete: isNew);
 
     public bool IsEmpty => _queue.Count == 0;
 
-    public bool IsFetching { get; private set; }
-
+    /// <summary>Adds a request. If an earlier attempt of it is queued, the request takes that place instead.</summary>
+    /// <returns>False if the queue is full.</returns>
     public bool TryAdd(Requester requester)
     {
+        if (FindEarlierAttempt(requester) is { } earlier)
+        {
+            // The queued body may have been transferred already.
+            earlier.Requester = requester with { Request = requester.Request with { Body = earlier.Body } };
+            return true;
+        }
         if (_queue.Count >= MaxRequests)
             return false;
-        _queue.Enqueue(requester);
+        _queue.Enqueue(new Entry(requester));
+        _hasUnexamined = true;
         return true;
     }
 
     /// <summary>Returns whether an earlier attempt of the same request is queued.</summary>
-    public bool Contains(Requester requester) =>
-        _queue.Any(queued =>
-            queued.Request.Correlation == requester.Request.Correlation && Equals(queued.Address, requester.Address)
-        );
+    public bool Contains(Requester requester) => FindEarlierAttempt(requester) is not null;
 
-    public void ResultsStored() => _mayHaveStoredResults = true;
-
-    public void Complete(Fetched fetched) => (_head, IsFetching) = (fetched, false);
-
-    /// <summary>Returns the next request that is ready to be handled, or starts to fetch what it needs.</summary>
-    public Fetched? TryTake(ProgramRuntime runtime)
+    /// <summary>Removes the first request, if it needs nothing more fetched.</summary>
+    /// <param name="keyToLookUp">The runtime's <see cref="ProgramRuntime.KeyToLookUp"/>.</param>
+    public Ready? TryTake(Func<Request, CallKey?> keyToLookUp)
     {
-        while (!IsFetching && _queue.TryPeek(out Requester? first))
+        if (!_queue.TryPeek(out Entry? first))
+            return null;
+        CallKey? key = KeyOf(first, keyToLookUp);
+        bool lacksLookup = key is not null && first.Lookup is null;
+        bool isBlocked = first.Body is LargeBody || _lookups.Count > 0;
+        if (lacksLookup || (isBlocked && _hasUnexamined))
+            Examine(keyToLookUp);
+        if (first.Body is LargeBody || (key is not null && !first.Lookup!.IsDone))
+            return null;
+        _queue.Dequeue();
+        if (first.Lookup is { } lookup)
+            Release(lookup);
+        return new Ready(first.Requester, key is null ? null : first.Lookup!.Result);
+    }
+
+    /// <summary>Returns the lookups to make in one round trip; null if there are none to make now.</summary>
+    public Lookup[]? TakeLookups()
+    {
+        if (_unsent.Count == 0 || _batchesInFlight == MaxBatchesInFlight)
+            return null;
+        Lookup[] batch = [.. _unsent.Take(MaxBatchLookups)];
+        _unsent.RemoveRange(0, batch.Length);
+        _batchesInFlight++;
+        Keys.CountLookups(batch.Length);
+        return batch;
+    }
+
+    /// <param name="results">What the store held for each lookup of the batch.</param>
+    public void CompleteLookups(Lookup[] batch, IReadOnlyList<CallResult?> results)
+    {
+        _batchesInFlight--;
+        foreach ((Lookup lookup, CallResult? result) in batch.Zip(results))
         {
-            (Fetched head, _head) = (_head ?? new Fetched(first, IsLookedUp: false, null), null);
-            if (head.Requester is not { } requester)
-            {
-                runtime.Respond(_queue.Dequeue(), new Busy("its arguments could not be transferred"));
-            }
-            else if (requester.Request.Body is LargeBody large)
-            {
-                IsFetching = true;
-                LargeBodies
-                    .Of(system)
-                    .FetchAsync<Request>(large)
-                    .PipeTo(actor, success: whole => new Fetched(
-                        whole is null ? null : requester with { Request = whole },
-                        IsLookedUp: false,
-                        null
-                    ));
-            }
-            else if (!head.IsLookedUp && _mayHaveStoredResults && runtime.KeyToLookUp(requester.Request) is { } key)
-            {
-                IsFetching = true;
-                journal
-                    .FindResultAsync(key.ToString())
-                    .PipeTo(actor, success: stored => new Fetched(requester, IsLookedUp: true, stored));
-            }
-            else
-            {
-                _queue.Dequeue();
-                return head;
-            }
+            // A commit that has completed the lookup meanwhile is more recent than this read.
+            if (!lookup.IsDone)
+                lookup.Complete(result);
         }
-        return null;
+    }
+
+    /// <summary>Notes the results that a commit has stored, and that the runtime no longer knows.</summary>
+    public void ResultsStored(IReadOnlyList<(CallKey Key, CallResult Result)> results)
+    {
+        foreach ((CallKey key, CallResult result) in results)
+        {
+            Keys.Add(key);
+            _lookups.GetValueOrDefault(key)?.Complete(result);
+        }
+    }
+
+    /// <summary>Returns the body to fetch for the first request; null if there is none to fetch now.</summary>
+    public LargeBody? TakeTransfer()
+    {
+        if (_isTransferring || !_queue.TryPeek(out Entry? first) || first.Body is not LargeBody large)
+            return null;
+        _isTransferring = true;
+        return large;
+    }
+
+    public void CompleteTransfer(IRequest body)
+    {
+        _isTransferring = false;
+        Entry first = _queue.Peek();
+        first.Requester = first.Requester with { Request = first.Requester.Request with { Body = body } };
+    }
+
+    /// <summary>Removes the request whose body could not be fetched.</summary>
+    public Requester FailTransfer()
+    {
+        _isTransferring = false;
+        return _queue.Dequeue().Requester;
     }
 
     public List<Requester> TakeAll()
     {
-        List<Requester> all = [.. _queue];
+        List<Requester> all = [.. _queue.Select(entry => entry.Requester)];
         _queue.Clear();
+        _lookups.Clear();
+        _unsent.Clear();
         return all;
+    }
+
+    private Entry? FindEarlierAttempt(Requester requester) =>
+        requester.Request.Attempt > 1
+            ? _queue.FirstOrDefault(queued =>
+                queued.Requester.Request.Correlation == requester.Request.Correlation
+                && Equals(queued.Requester.Address, requester.Address)
+            )
+            : null;
+
+    private CallKey? KeyOf(Entry entry, Func<Request, CallKey?> keyToLookUp) =>
+        keyToLookUp(entry.Requester.Request) is { } key && Keys.MayContain(key) ? key : null;
+
+    /// <summary>Gives a lookup to each request that needs one. Requests with the same key share it.</summary>
+    private void Examine(Func<Request, CallKey?> keyToLookUp)
+    {
+        _hasUnexamined = false;
+        foreach (Entry entry in _queue)
+        {
+            if (entry.Lookup is not null || KeyOf(entry, keyToLookUp) is not { } key)
+                continue;
+            if (!_lookups.TryGetValue(key, out Lookup? lookup))
+            {
+                lookup = new Lookup(key);
+                _lookups.Add(key, lookup);
+                _unsent.Add(lookup);
+            }
+            entry.Lookup = lookup;
+            lookup.Requests++;
+        }
+    }
+
+    private void Release(Lookup lookup)
+    {
+        lookup.Requests--;
+        if (lookup.Requests == 0)
+            _lookups.Remove(lookup.Key);
+    }
+
+    /// <summary>What the store holds under one key.</summary>
+    public sealed class Lookup(CallKey key)
+    {
+        public CallKey Key => key;
+
+        public bool IsDone { get; private set; }
+
+        public CallResult? Result { get; private set; }
+
+        /// <summary>The number of queued requests that share it.</summary>
+        public int Requests { get; set; }
+
+        public void Complete(CallResult? result)
+        {
+            Result = result;
+            IsDone = true;
+        }
+    }
+
+    private sealed class Entry(Requester requester)
+    {
+        public Requester Requester { get; set; } = requester;
+
+        public IRequest Body => Requester.Request.Body;
+
+        public Lookup? Lookup { get; set; }
     }
 }

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Akka.Actor;
+using Iridium.Actors.Delivery;
 using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
@@ -46,6 +47,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
     private readonly MemoryBudget.Reservation _memory;
     private readonly TurnScheduler.Ticket _ticket;
     private readonly RequestQueue _requests;
+    private readonly Func<Request, CallKey?> _keyToLookUp;
     private readonly HashSet<IActorRef> _correspondents = [];
     private readonly CancellationTokenSource _stopped = new();
     private IActorRef? _latestCorrespondent;
@@ -75,7 +77,8 @@ internal sealed class VmActor : UntypedActor, IWithTimers
         _ticket = new TurnScheduler.Ticket(activation.Tenant.Turns, () =>
             self.Tell(ProgramDriver.Turn.Instance, ActorRefs.NoSender)
         );
-        _requests = new RequestQueue(_journal, Context.System, self, activation.IsNew);
+        _requests = new RequestQueue(activation.IsNew);
+        _keyToLookUp = request => Runtime.KeyToLookUp(request);
     }
 
     /// <summary>The sender is the program's entity, which gets the reply <see cref="Activated"/>.</summary>
@@ -99,6 +102,14 @@ internal sealed class VmActor : UntypedActor, IWithTimers
     public sealed record Ended(Activation Activation, bool IsRetired);
 
     private sealed record Loaded(StoredProgram? Program);
+
+    private sealed record LookedUp(RequestQueue.Lookup[] Batch, CallResult?[] Results);
+
+    /// <param name="Hashes">Null if the keys could not be read, so that each is looked up.</param>
+    private sealed record KeysRead(IReadOnlyList<ulong>? Hashes);
+
+    /// <param name="Body">Null if it could not be fetched.</param>
+    private sealed record Transferred(IRequest? Body);
 
     private sealed record Committed(CommitOutcome Outcome);
 
@@ -189,8 +200,17 @@ internal sealed class VmActor : UntypedActor, IWithTimers
             case CommitFailed failed:
                 OnCommitFailed(failed.Cause);
                 break;
-            case RequestQueue.Fetched fetched:
-                _requests.Complete(fetched);
+            case LookedUp found:
+                _requests.CompleteLookups(found.Batch, found.Results);
+                break;
+            case KeysRead { Hashes: { } hashes }:
+                _requests.Keys.Load(hashes);
+                break;
+            case Transferred { Body: { } body }:
+                _requests.CompleteTransfer(body);
+                break;
+            case Transferred:
+                Runtime.Respond(_requests.FailTransfer(), new Busy("its arguments could not be transferred"));
                 break;
             case HostCallRunner.HostCallCompleted call:
                 _driver!.Complete(call);
@@ -445,19 +465,21 @@ internal sealed class VmActor : UntypedActor, IWithTimers
             // Missed timers come before the requests that activated the program.
             if ((!_journal.IsClaimed || Runtime.NextWakeUp <= _node.Clock.Now) && !_activation.Tenant.IsSuspended)
                 Runtime.Tick(_node.Clock.Now);
-            while (_requests.TryTake(Runtime) is { } next)
+            while (_requests.TryTake(_keyToLookUp) is { } next)
             {
-                if (driver.TryHandle(next.Requester!, next.Stored))
+                if (driver.TryHandle(next.Requester, next.Stored))
                     continue;
                 OnPassivate(Passivation.Ordinary);
                 return;
             }
+            Fetch();
             driver.Run(hasTurn, mayRun: !_mustCommitFirst);
             if (_probation is not null && _journal.Crashes!.IsOnProbation)
                 CheckProbation();
-            if (_commit is null && (_journal.IsClaimed || !_requests.IsFetching))
+            if (_commit is null && (_journal.IsClaimed || _requests.IsEmpty))
                 Commit();
         }
+        driver.KeyBytes = _requests.Keys.Bytes;
         driver.Publish(mayRun: !_mustCommitFirst);
         if (Runtime.IsLive)
             driver.PerformEffects();
@@ -465,6 +487,25 @@ internal sealed class VmActor : UntypedActor, IWithTimers
             ContinueAfter(delay);
         if (driver.HasExited && Runtime is { IsIdle: true, IsSettled: true, NextWakeUp: null } && _commit is null)
             OnExited();
+    }
+
+    /// <summary>Starts to fetch what the queued requests need. It does not wait for the commit in flight.</summary>
+    private void Fetch()
+    {
+        if (_requests.TakeTransfer() is { } large)
+            LargeBodies
+                .Of(Context.System)
+                .FetchAsync<Request>(large)
+                .PipeTo(Self, success: whole => new Transferred(whole?.Body));
+        while (_requests.TakeLookups() is { } batch)
+            _journal
+                .FindResultsAsync([.. batch.Select(lookup => lookup.Key.ToString())], _stopped.Token)
+                .PipeTo(Self, success: results => new LookedUp(batch, results));
+        // Until the claim is committed, the previous activation could still store a result.
+        if (_journal.IsClaimed && _requests.Keys.TakeLoadRequest())
+            _journal
+                .HashResultKeysAsync()
+                .PipeTo(Self, success: hashes => new KeysRead(hashes), failure: _ => new KeysRead(null));
     }
 
     private void ContinueAfter(TimeSpan delay)
@@ -548,9 +589,8 @@ internal sealed class VmActor : UntypedActor, IWithTimers
             return;
         }
         _journal.Committed();
+        _requests.ResultsStored(Runtime.ResultsInFlight);
         Runtime.Committed();
-        if (commit.Results.Count > 0)
-            _requests.ResultsStored();
         // The next suspect starts only when this one's marker is cleared.
         if (_probation is not null && commit.State?.Crashes is { IsOnProbation: false })
         {

@@ -6,6 +6,14 @@ internal static class CatalogReads
 {
     private const int Page = 500;
 
+    /// <summary>Returns a retained result unless it had expired at <paramref name="now"/>.</summary>
+    public static async Task<StoredResult?> FindResultAsync(
+        this IProgramStore store,
+        long instance,
+        string key,
+        DateTimeOffset now
+    ) => (await store.FindResultsAsync(instance, [key], now).ConfigureAwait(false))[0];
+
     /// <summary>Reads all rows that match a query, page by page.</summary>
     public static async IAsyncEnumerable<ProgramRecord> ReadProgramsAsync(
         this IProgramStore store,

@@ -49,8 +49,14 @@ internal interface IProgramStore : IAsyncDisposable
     /// </summary>
     Task<IReadOnlyList<OutputChunk>> ReadOutputAsync(long instance, long offset, int maxCharacters);
 
-    /// <summary>Returns a retained result unless it had expired at <paramref name="now"/>.</summary>
-    Task<StoredResult?> FindResultAsync(long instance, string key, DateTimeOffset now);
+    /// <summary>
+    /// Reads the retained result of each key, in one round trip. It is null if there is none, or if it had expired at
+    /// <paramref name="now"/>.
+    /// </summary>
+    Task<StoredResult?[]> FindResultsAsync(long instance, IReadOnlyList<string> keys, DateTimeOffset now);
+
+    /// <summary>Returns the <see cref="ResultTable.HashOf"/> of the keys of a program's retained results.</summary>
+    Task<IReadOnlyList<ulong>> HashResultKeysAsync(long instance, int limit);
 
     Task SetPreferredNodeAsync(long instance, string? alias);
 

@@ -1,3 +1,4 @@
+using System.IO.Hashing;
 using System.Security.Cryptography;
 using Iridium.Actors.Persistence.Sql;
 
@@ -38,13 +39,36 @@ internal static class ResultTable
         );
     }
 
-    public static Task<StoredResult?> FindAsync(SqlDatabase database, long instance, string key, DateTimeOffset now) =>
-        database.FindAsync(
-            "SELECT expires_at, data FROM iridium_call WHERE instance = $1 AND key = $2 AND expires_at > $3",
-            row => new StoredResult(key, row.Time(), row.Bytes()),
+    public static async Task<StoredResult?[]> FindAsync(
+        SqlDatabase database,
+        long instance,
+        IReadOnlyList<string> keys,
+        DateTimeOffset now
+    )
+    {
+        SqlQuery<StoredResult>[] queries = await database
+            .ReadAsync(transaction => ValueTask.FromResult(keys.Select(key => Find(transaction, key)).ToArray()))
+            .ConfigureAwait(false);
+        return [.. queries.Select(query => query.Rows.SingleOrDefault())];
+
+        SqlQuery<StoredResult> Find(SqlTransaction transaction, string key) =>
+            transaction.Add(
+                "SELECT expires_at, data FROM iridium_call WHERE instance = $1 AND key = $2 AND expires_at > $3",
+                row => new StoredResult(key, row.Time(), row.Bytes()),
+                instance,
+                EncodeKey(key),
+                now
+            );
+    }
+
+    public static ulong HashOf(string key) => XxHash3.HashToUInt64(EncodeKey(key));
+
+    public static Task<IReadOnlyList<ulong>> HashKeysAsync(SqlDatabase database, long instance, int limit) =>
+        database.QueryAsync(
+            "SELECT key FROM iridium_call WHERE instance = $1 LIMIT $2",
+            row => XxHash3.HashToUInt64(row.Bytes()),
             instance,
-            EncodeKey(key),
-            now
+            limit
         );
 
     /// <summary>Deletes one page of expired results.</summary>

@@ -56,8 +56,11 @@ internal sealed class SqlProgramStore : IProgramStore
     public Task<IReadOnlyList<OutputChunk>> ReadOutputAsync(long instance, long offset, int maxCharacters) =>
         OutputTable.ReadAsync(_database, instance, offset, maxCharacters);
 
-    public Task<StoredResult?> FindResultAsync(long instance, string key, DateTimeOffset now) =>
-        ResultTable.FindAsync(_database, instance, key, now);
+    public Task<StoredResult?[]> FindResultsAsync(long instance, IReadOnlyList<string> keys, DateTimeOffset now) =>
+        ResultTable.FindAsync(_database, instance, keys, now);
+
+    public Task<IReadOnlyList<ulong>> HashResultKeysAsync(long instance, int limit) =>
+        ResultTable.HashKeysAsync(_database, instance, limit);
 
     public Task SetPreferredNodeAsync(long instance, string? alias) =>
         _database.ExecuteAsync(

@@ -134,6 +134,9 @@ internal sealed class ProgramRuntime
     public bool IsBetweenSteps =>
         !Upgrades.IsDue && (_context.Template.ProgramKind != ProgramKind.Service || !_executor.Current!.IsRunning);
 
+    /// <summary>The results that the commit in flight stores. <see cref="Committed"/> drops them from memory.</summary>
+    public IReadOnlyList<(CallKey Key, CallResult Result)> ResultsInFlight => _inFlight?.Results ?? [];
+
     public RecordedLimits Limits => _executor.Limits;
 
     public long OutputEnd => _output.End;

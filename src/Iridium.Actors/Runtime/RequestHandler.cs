@@ -10,6 +10,14 @@ internal sealed class RequestHandler(ProgramContext context, Inbox inbox, Schedu
     /// <summary>Three hundred years. A longer delay would not be a valid date.</summary>
     private const long MaxDelayMilliseconds = 10_000_000_000_000;
 
+    private const int MaxRetryingSenders = 1000;
+
+    /// <summary>
+    /// For each sender, the number of its latest call that repeated an idempotency key. Such a call is not journaled,
+    /// but the sender's next request follows it. Forgetting a number only makes the sender transmit that request again.
+    /// </summary>
+    private Dictionary<long, long>? _latestRetries;
+
     /// <summary>
     /// Either an event that accepts the request, or a response, or neither if the requester now waits for a pending
     /// call.
@@ -34,7 +42,9 @@ internal sealed class RequestHandler(ProgramContext context, Inbox inbox, Schedu
         return key is { } wanted && !inbox.Knows(wanted) ? key : null;
     }
 
-    public bool IsOutOfOrder(Request request) => request.Previous > inbox.Deduplication.Latest(request.Sender);
+    public bool IsOutOfOrder(Request request) =>
+        request.Previous > inbox.Deduplication.Latest(request.Sender)
+        && request.Previous > (_latestRetries?.GetValueOrDefault(request.Sender) ?? 0);
 
     /// <param name="stored">The stored result for <see cref="KeyToLookUp"/>, if there is one.</param>
     /// <param name="ended">The response to new calls if the program has ended.</param>
@@ -167,6 +177,8 @@ internal sealed class RequestHandler(ProgramContext context, Inbox inbox, Schedu
     {
         Call? pending = inbox.FindPending(key);
         CallResult? result = inbox.FindResult(key) ?? stored;
+        if (key.IdempotencyKey is not null)
+            NoteRetry(requester.Request);
         if (
             key.IdempotencyKey is not null
             && Call.HashOf(invoke.Function, invoke.Arguments)
@@ -197,6 +209,13 @@ internal sealed class RequestHandler(ProgramContext context, Inbox inbox, Schedu
                 : null,
             new Accepted()
         );
+    }
+
+    private void NoteRetry(Request request)
+    {
+        if (_latestRetries is null || _latestRetries.Count > MaxRetryingSenders)
+            _latestRetries = [];
+        _latestRetries[request.Sender] = Math.Max(_latestRetries.GetValueOrDefault(request.Sender), request.Number);
     }
 
     private Failed NotFound() =>

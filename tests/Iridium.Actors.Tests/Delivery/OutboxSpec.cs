@@ -1,0 +1,97 @@
+using Akka.Actor;
+using Akka.TestKit.Xunit2;
+using Iridium.Actors.Cluster;
+using Iridium.Actors.Delivery;
+using Iridium.Actors.Protocol;
+
+namespace Iridium.Actors.Tests.Delivery;
+
+/// <summary>What an outbox transmits. The test actor stands in for the program.</summary>
+public sealed class OutboxSpec : TestKit
+{
+    private readonly Outbox _outbox;
+    private readonly IActorRef _actor;
+
+    public OutboxSpec()
+    {
+        var membership = new Membership(Sys, new NodeOptions { Alias = "a" }, []);
+        var routes = new Routes(Sys, membership) { Entities = TestActor };
+        _actor = Sys.ActorOf(Props.Create(() => new OutboxActor(routes, membership)));
+        _outbox = new Outbox(1, [_actor]);
+    }
+
+    [Fact]
+    public async Task Retries_merge_into_the_call_that_is_in_flight_and_get_its_result()
+    {
+        PendingRequest first = Submit("key");
+        _outbox.Detach(first);
+        PendingRequest abandoned = Submit("key");
+        _outbox.Detach(abandoned);
+        PendingRequest waiting = Submit("key");
+        PendingRequest conflicting = Submit("key", function: "other");
+
+        List<Request> sent = await ReceiveUpToAsync(conflicting);
+        Assert.Equal([first.Number, conflicting.Number], sent.Select(request => request.Number).Distinct());
+        var result = new Returned([1]);
+        _actor.Tell(sent[0].ReplyWith(new Accepted()));
+        _actor.Tell(sent[0].ReplyWith(result));
+
+        Assert.Same(result, await waiting.Response.WaitAsync(TestNode.Patience));
+        Assert.IsType<Accepted>(await abandoned.Response.WaitAsync(TestNode.Patience));
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("key")]
+    public async Task A_caller_that_stops_waiting_does_not_cause_the_other_calls_to_be_repeated(string? key)
+    {
+        Submit("before");
+        PendingRequest[] calls = [.. Enumerable.Range(0, 50).Select(index => Submit(key is null ? null : $"{index}"))];
+        foreach (PendingRequest call in calls)
+            _outbox.Detach(call);
+
+        List<Request> sent = await ReceiveUpToAsync(Submit("after"));
+
+        // A slow machine may add a round for a timeout, but not one for each caller.
+        Assert.InRange(sent.Max(request => request.Attempt), 1, 10);
+    }
+
+    [Fact]
+    public async Task A_request_without_a_reply_is_repeated_less_and_less_often()
+    {
+        long began = Environment.TickCount64;
+        Submit(null);
+
+        await FishForMessageAsync<Request>(request => request.Attempt == 3, TestNode.Patience);
+
+        Assert.InRange(Environment.TickCount64 - began, 1000 + 2000, long.MaxValue);
+    }
+
+    [Fact]
+    public async Task A_request_that_is_sent_back_again_and_again_backs_off()
+    {
+        long began = Environment.TickCount64;
+        Submit(null);
+
+        for (int attempt = 1; attempt <= 9; attempt++)
+            _actor.Tell((await ExpectMsgAsync<Request>(TestNode.Patience)).ReplyWith(new Resend()));
+
+        Assert.InRange(Environment.TickCount64 - began, 20 + 40 + 80 + 160 + 320, long.MaxValue);
+    }
+
+    private PendingRequest Submit(string? key, string function = "add") =>
+        _outbox.Submit(
+            new PendingRequest(
+                ProgramId.Create("tenant", "p"),
+                new Invoke(function, [], CallMode.Call) { IdempotencyKey = key }
+            )
+        );
+
+    private async Task<List<Request>> ReceiveUpToAsync(PendingRequest last)
+    {
+        List<Request> sent = [];
+        while (sent.LastOrDefault()?.Number != last.Number)
+            sent.Add(await ExpectMsgAsync<Request>(TestNode.Patience));
+        return sent;
+    }
+}
