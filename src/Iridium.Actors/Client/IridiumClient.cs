@@ -265,7 +265,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         var program = new ProgramId(tenant, id.Program);
         // A stored result needs no activation, and is there even if the program cannot run.
         if (
-            node.Session.Store is { } store
+            node.Session.ReachableStore is { } store
             && await store.FindProgramAsync(program).WaitAsync(cancellationToken).ConfigureAwait(false) is { } record
             && await store.FindResultAsync(record.Instance, id.Key, node.Clock.Now).ConfigureAwait(false) is { } stored
         )

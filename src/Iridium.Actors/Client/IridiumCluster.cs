@@ -57,7 +57,7 @@ internal sealed class IridiumCluster : IIridiumCluster
             return $"The node has not joined its cluster yet. {node.Membership.JoinProblem ?? (session.IsConfigured ? session.Problem : null)}".TrimEnd();
         if (!session.IsConfigured)
             return null;
-        if (session.Problem is { } problem)
+        if ((session.Problem ?? session.Writes.Problem) is { } problem)
             return problem;
         if (session.Store is null || (!session.HasLease && (!session.IsStandalone || session.IsDemanded)))
             return "The node is opening its store.";

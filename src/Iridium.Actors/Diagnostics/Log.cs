@@ -120,6 +120,22 @@ internal static partial class Log
         string reason
     );
 
+    [LoggerMessage(
+        50,
+        LogLevel.Warning,
+        "Node {Node} has not renewed its lease although the store is available, so the other nodes take its durable "
+            + "programs. Check its connection to the store"
+    )]
+    public static partial void LeaseRevoked(this ILogger logger, string node);
+
+    [LoggerMessage(
+        51,
+        LogLevel.Warning,
+        "This node has lost its lease, and leaves its programs to the other nodes. "
+            + "It forwards calls until it has a new lease"
+    )]
+    public static partial void LeaseForfeited(this ILogger logger);
+
     [LoggerMessage(10, LogLevel.Information, "Recovering {Count} programs of node {Node}, which has failed")]
     public static partial void Recovering(this ILogger logger, int count, string node);
 }

@@ -56,6 +56,8 @@ internal sealed class GuardianActor : ReceiveActor
         node.Tenants.Outbox = node.Outbox;
         node.Watches = new WatchDelivery(node.Session, node.Outbox);
         routes.LocalNode = Context.ActorOf(Props.Create(() => new NodeActor(node)), Routes.NodeActorName);
+        node.Session.DropActivations = programs =>
+            routes.LocalNode.Ask(new NodeActor.Drop(programs), Timeout.InfiniteTimeSpan);
         if (node.Membership.HasClustering)
             Context.ActorOf(Props.Create(() => new LargeBodyActor()), LargeBodies.ActorName);
         if (node.Session.IsStandalone)

@@ -19,6 +19,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     private readonly NodeServices _node;
     private readonly Placement _placement;
     private readonly ScriptNumbers _numbers;
+    private readonly AuditSchedule _audits = new();
     private readonly Dictionary<ProgramId, Child> _programs = [];
     private readonly Dictionary<ProgramId, List<(Activate Request, IActorRef Entity)>> _activating = [];
     private readonly Dictionary<(long Sender, long Number), ProgramId> _spawned = [];
@@ -38,8 +39,11 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         Receive<Request>(OnRequest);
         Receive<Verified>(OnVerified);
         Receive<OpenSession>(OnOpenSession);
-        Receive<VmActor.Ended>(ended => OnEnded(ended.Activation.Id, Sender, ended.IsRetired));
-        Receive<ChildFailed>(failed => OnEnded(failed.Id, failed.Actor, isRetired: false));
+        Receive<VmActor.Ended>(ended => OnEnded(ended.Activation.Id, Sender, ended.IsRetired, ended.IsInDoubt));
+        Receive<ChildFailed>(failed => OnEnded(failed.Id, failed.Actor, isRetired: false, isInDoubt: true));
+        Receive<Drop>(drop => OnDrop(drop.Programs));
+        Receive<ListInstances>(_ => Sender.Tell(Named.Select(child => child.Activation.Record.Instance).ToHashSet()));
+        Receive<Audited>(audited => _audits.Complete(audited.IsSettled, Environment.TickCount64));
         Receive<Vacate>(OnVacate);
         Receive<TenantRegistry.Changed>(changed => OnTenantChanged(changed.Tenant));
         Receive<StoreSession.LeaseChanged>(OnLeaseChanged);
@@ -58,6 +62,14 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     /// </param>
     public sealed record Vacate(bool IsStopping);
 
+    /// <summary>
+    /// Ends the activations of programs that the node has forfeited, without a commit. The reply is <see cref="Done"/>.
+    /// </summary>
+    public sealed record Drop(Forfeiture Programs);
+
+    /// <summary>The reply is the set of the instance ids of the active named programs.</summary>
+    public sealed record ListInstances;
+
     public sealed record Child(Activation Activation, IActorRef Actor, (long, long)? SpawnedBy = null);
 
     private sealed record Placed(ProgramId Program, Placement.Decision Decision, long Announcements = 0);
@@ -67,6 +79,8 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     private sealed record ChildFailed(ProgramId Id, IActorRef Actor);
 
     private sealed record Rebalance;
+
+    private sealed record Audited(bool IsSettled);
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -105,6 +119,17 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         // This node may have missed an announcement, and the node that deployed may have failed before it made one.
         if (Interlocked.Exchange(ref _offeredRevision, _node.Session.Revision) != _node.Session.Revision)
             _ = OfferUpgradesAsync(Named);
+        if (_node.Session is { HasLease: true, Store: { } store })
+            AuditIfDue(store);
+    }
+
+    private void AuditIfDue(IProgramStore store)
+    {
+        if (!_audits.TryStart(Environment.TickCount64))
+            return;
+        new OwnershipAuditor(_node)
+            .AuditAsync(store)
+            .PipeTo(Self, success: isSettled => new Audited(isSettled), failure: _ => new Audited(IsSettled: false));
     }
 
     private async Task<IResponse> OfferUpgradesAsync(IEnumerable<Child> programs)
@@ -135,6 +160,11 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         if (_programs.TryGetValue(id, out Child? child) && !child.Activation.IsEnding)
         {
             child.Actor.Tell(new VmActor.Attach(), entity);
+        }
+        // An earlier placement may still be waiting for the store, and must not hold up the forwarding.
+        else if (_node.Session is { IsCutOff: true, IsStandalone: false })
+        {
+            Pass(_placement.WithoutStore(request), entity);
         }
         else if (child?.Activation.Description is { Status: ProgramStatus.Stalled, Detail: { } reason })
         {
@@ -180,16 +210,23 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         }
         _activating.Remove(placed.Program, out List<(Activate Request, IActorRef Entity)>? waiting);
         IActorRef entity = waiting![0].Entity;
-        if (placed.Decision.Redirect is var (peer, request))
-            _node.Routes.NodeOf(peer).Tell(request, entity);
-        else if (placed.Decision.Here is not { } activation)
-            entity.Tell(new NotActivated(placed.Decision.Response!));
+        if (placed.Decision.Here is not { } activation)
+            Pass(placed.Decision, entity);
         else if (_isStopping || !_node.Membership.View.Self.Profile.AcceptsNamedPrograms)
             entity.Tell(new NotActivated(new Resend()));
         else
             Start(activation).Actor.Tell(new VmActor.Attach(), entity);
         foreach ((Activate Request, IActorRef Entity) other in waiting.Skip(1))
             OnActivate(other.Request, other.Entity);
+    }
+
+    /// <summary>Carries out a decision that the program is not activated on this node.</summary>
+    private void Pass(Placement.Decision decision, IActorRef entity)
+    {
+        if (decision.Redirect is var (peer, request))
+            _node.Routes.NodeOf(peer).Tell(request, entity);
+        else
+            entity.Tell(new NotActivated(decision.Response!));
     }
 
     private Child Start(Activation activation, (long, long)? spawnedBy = null)
@@ -206,8 +243,10 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         );
     }
 
-    private void OnEnded(ProgramId id, IActorRef actor, bool isRetired)
+    private void OnEnded(ProgramId id, IActorRef actor, bool isRetired, bool isInDoubt)
     {
+        if (isInDoubt)
+            _audits.NoteDoubt(Environment.TickCount64);
         if (!_programs.TryGetValue(id, out Child? child) || !child.Actor.Equals(actor))
             return;
         if (isRetired)
@@ -488,10 +527,24 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
 
     private void OnLeaseChanged(StoreSession.LeaseChanged changed)
     {
-        if (changed.HasLease)
+        if (changed.Status != LeaseStatus.None)
             return;
         foreach (Child child in Named.Where(IsDurable))
             child.Actor.Tell(new VmActor.Passivate(Passivation.Shutdown));
+    }
+
+    private void OnDrop(Forfeiture programs)
+    {
+        IActorRef sender = Sender;
+        // The placements in flight have read rows that are no longer valid, and the store may still name this node in
+        // others.
+        _announcements++;
+        _audits.NoteDoubt(Environment.TickCount64);
+        var drop = new VmActor.Drop(programs);
+        ILookup<bool, Child> mustEnd = Named.ToLookup(child => programs == Forfeiture.All || IsDurable(child));
+        foreach (Child child in mustEnd[false])
+            child.Actor.Tell(drop);
+        End(mustEnd[true], _ => drop, () => sender.Tell(new Done(), ActorRefs.NoSender));
     }
 
     /// <summary>Tells programs to end their activations, and acts when all have.</summary>

@@ -78,8 +78,12 @@ internal sealed class Placement(NodeServices node)
             ? all[XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(program.Name)) % all.Length]
             : null;
 
-    private Decision WithoutStore(Activate request)
+    /// <summary>Decides for a node that has no lease. It does not use the store.</summary>
+    public Decision WithoutStore(Activate request)
     {
+        // The sender has found this node in the catalog, and would send the request back until the program is released.
+        if (request.Hops > 0 && node.Session.IsCutOff)
+            return Wait($"its node {node.Alias} cannot reach the store");
         ClusterView view = node.Membership.View;
         Peer[] others = [.. view.Nodes.Where(peer => peer.Profile.Id != node.Id && peer.Profile.StoreId is not null)];
         if (
@@ -161,6 +165,11 @@ internal sealed class Placement(NodeServices node)
         {
             state = state with { Status = ProgramStatus.Lost, Owner = null, WakeAt = null, EndedAt = node.Clock.Now };
             await store.OverwriteAsync(record, state).ConfigureAwait(false);
+        }
+        // The sweep deletes a program that has ended only if it has no owner.
+        else if (!record.Origin.IsDurable && state.Owner is not null)
+        {
+            await store.OverwriteAsync(record, state with { Owner = null }).ConfigureAwait(false);
         }
         // A service that never started does not keep its name, and start() takes over the name of one that has ended.
         if (

@@ -305,6 +305,24 @@ internal sealed class ProgramJournal(Activation activation, NodeServices node)
         return Task.FromResult(CommitOutcome.Committed);
     }
 
+    /// <summary>
+    /// Repeats a commit of an in-memory program, whose earlier attempt has failed with an unknown outcome.
+    /// </summary>
+    public async Task<CommitOutcome> RewriteAsync(ProgramCommit commit)
+    {
+        CommitOutcome outcome = await WriteAsync(commit).ConfigureAwait(false);
+        if (
+            outcome == CommitOutcome.Committed
+            || commit.Kind != CommitKind.Create
+            || node.Session.Store is not { } store
+        )
+            return outcome;
+        // If the earlier attempt has created the row, this one was rejected because of it.
+        ProgramRecord? current = await store.FindProgramAsync(activation.Id).ConfigureAwait(false);
+        bool isOwn = current?.Instance == commit.Program.Instance && current.Epoch == commit.Program.Epoch;
+        return isOwn ? CommitOutcome.Committed : outcome;
+    }
+
     public void Committed() => IsClaimed = true;
 
     /// <summary>Withdraws the usage that was not committed, which the next activation will count again.</summary>

@@ -10,8 +10,8 @@ namespace Iridium.Actors.Node;
 
 /// <summary>
 /// Does the cluster's background work: it activates passivated programs for their timers, recovers the programs of
-/// failed nodes, delivers watches, and applies retention. Only the oldest node with a lease does this work. Everything
-/// is idempotent, so an overlap does no harm.
+/// nodes that have failed or lost their leases, delivers watches, and applies retention. Only the oldest node with a
+/// lease does this work. Everything is idempotent, so an overlap does no harm.
 /// </summary>
 /// <remarks>
 /// It is not a cluster singleton, because the oldest member may have no store, and a node without a cluster needs it
@@ -72,6 +72,7 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers
         _node
             .Membership.View.Nodes.FirstOrDefault(peer =>
                 peer is { IsAvailable: true, Profile.AcceptsNamedPrograms: true }
+                && !_node.Membership.View.Self.Profile.RevokedNodes.Contains(peer.Profile.Id)
             )
             ?.Profile.Id == _node.Id;
 
@@ -205,6 +206,11 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers
                 _node.Logger.Recovering(released, dead.Alias);
             else
                 await _node.Session.RefreshAsync().ConfigureAwait(false);
+            hasMore |= released > 0;
+        }
+        foreach (NodeRecord revoked in _node.Session.Nodes.Where(node => node.IsRevoked))
+        {
+            int released = await store.ReleaseRevokedAsync(revoked.Id, _node.Clock.Now, Page).ConfigureAwait(false);
             hasMore |= released > 0;
         }
         if (hasMore || sweeps)

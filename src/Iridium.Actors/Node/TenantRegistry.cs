@@ -74,7 +74,7 @@ internal sealed class TenantRegistry(
         {
             if (onlyIfStale && !IsStale(tenant))
                 return;
-            long revision = session.Store is null ? RemoteRevision : session.Revision;
+            long revision = session.ReachableStore is null ? RemoteRevision : session.Revision;
             IResponse? response =
                 revision != RemoteRevision ? await DescribeAsync(tenant.Name).ConfigureAwait(false)
                 : FindReader() is not { } reader ? null
@@ -148,7 +148,7 @@ internal sealed class TenantRegistry(
         membership.View.Nodes.FirstOrDefault(peer => peer is { IsAvailable: true, Profile.AcceptsNamedPrograms: true });
 
     private bool IsStale(Tenant tenant) =>
-        session.Store is null
+        session.ReachableStore is null
             ? FindReader() is not null && (tenant.Revision != RemoteRevision || IsOld(tenant))
             : tenant.Revision != session.Revision || (tenant.Limits.MaxStoredBytes is not null && IsOld(tenant));
 

@@ -91,6 +91,11 @@ internal sealed class VmActor : UntypedActor, IWithTimers
     /// </summary>
     public sealed record Discard(ProgramStatus Status);
 
+    /// <summary>
+    /// The node has forfeited programs. If this is one of them, its activation ends without a commit.
+    /// </summary>
+    public sealed record Drop(Forfeiture Programs);
+
     /// <summary>What held the program back may be over.</summary>
     public sealed record Continue;
 
@@ -99,7 +104,8 @@ internal sealed class VmActor : UntypedActor, IWithTimers
     public sealed record Interact(Action<ProgramRuntime?> Callback);
 
     /// <summary>Tells the NodeActor that the activation has ended. A retired script stays, for its output.</summary>
-    public sealed record Ended(Activation Activation, bool IsRetired);
+    /// <param name="IsInDoubt">Whether the program's row may name this node as its owner, now or later.</param>
+    public sealed record Ended(Activation Activation, bool IsRetired, bool IsInDoubt = false);
 
     private sealed record Loaded(StoredProgram? Program);
 
@@ -175,6 +181,9 @@ internal sealed class VmActor : UntypedActor, IWithTimers
             case Discard discard:
                 OnDiscard(discard.Status);
                 break;
+            case Drop drop:
+                OnDrop(drop.Programs);
+                break;
             case CheckIdle:
                 Timers.StartSingleTimer(nameof(CheckIdle), message, _node.Options.Node.PassivateAfter);
                 break;
@@ -245,6 +254,9 @@ internal sealed class VmActor : UntypedActor, IWithTimers
             case Discard discard:
                 OnDiscard(discard.Status);
                 break;
+            case Drop drop:
+                OnDrop(drop.Programs);
+                break;
             case Status.Failure failure:
                 Fail(failure.Cause);
                 break;
@@ -269,6 +281,9 @@ internal sealed class VmActor : UntypedActor, IWithTimers
             case Discard discard:
                 OnDiscard(discard.Status);
                 break;
+            case Drop drop:
+                OnDrop(drop.Programs);
+                break;
             default:
                 Deactivated(message);
                 break;
@@ -291,7 +306,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
             case Released released:
                 OnReleased(released.State);
                 break;
-            case Discard:
+            case Discard or Drop:
                 Deactivate();
                 break;
             default:
@@ -392,7 +407,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
     private void OnLoaded(StoredProgram? program)
     {
         if (program is null)
-            Deactivate();
+            Deactivate(isInDoubt: true);
         else
             Start(_journal.Recover(ContextOf(), program), program.OutputEnd);
     }
@@ -552,26 +567,26 @@ internal sealed class VmActor : UntypedActor, IWithTimers
 
     private void Write(ProgramCommit commit)
     {
+        Task<CommitOutcome> writing = _commit is null ? _journal.WriteAsync(commit) : _journal.RewriteAsync(commit);
         (_commit, _activation.IsCommitting) = (commit, true);
         IActorRef self = Self;
-        _journal
-            .WriteAsync(commit)
-            .ContinueWith(
-                write =>
-                    self.Tell(
-                        write.IsCompletedSuccessfully
-                            ? new Committed(write.Result)
-                            : new CommitFailed(write.Exception?.InnerException ?? new TaskCanceledException()),
-                        ActorRefs.NoSender
-                    ),
-                CancellationToken.None,
-                TaskContinuationOptions.ExecuteSynchronously,
-                TaskScheduler.Default
-            );
+        writing.ContinueWith(
+            write =>
+                self.Tell(
+                    write.IsCompletedSuccessfully
+                        ? new Committed(write.Result)
+                        : new CommitFailed(write.Exception?.InnerException ?? new TaskCanceledException()),
+                    ActorRefs.NoSender
+                ),
+            CancellationToken.None,
+            TaskContinuationOptions.ExecuteSynchronously,
+            TaskScheduler.Default
+        );
     }
 
     private void OnCommitFailed(Exception cause)
     {
+        _node.Session.Writes.NoteFailedCommit();
         // An in-memory program has no journal to recover from, so it waits for the store instead.
         if (!IsDurable && cause is StoreUnavailableException)
             Timers.StartSingleTimer(nameof(RetryCommit), new RetryCommit(), StoreSession.RetryInterval);
@@ -621,7 +636,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
         }
         else if (!_journal.IsClaimed)
             _node.Catalog.InvalidateDeployments();
-        Deactivate();
+        Deactivate(isInDoubt: outcome != CommitOutcome.TooManyPrograms);
     }
 
     private void OnCheckIdle()
@@ -703,6 +718,16 @@ internal sealed class VmActor : UntypedActor, IWithTimers
             Deactivate();
     }
 
+    private void OnDrop(Forfeiture programs)
+    {
+        // The callers get no response, because a commit in flight may have succeeded. They repeat their calls, and the
+        // next activation recognizes those that it has. Nothing has left an in-memory program before its claim either.
+        if (IsDurable || !_journal.IsClaimed)
+            Deactivate();
+        else if (programs == Forfeiture.All)
+            OnDiscard(ProgramStatus.Lost);
+    }
+
     /// <summary>
     /// Ends the activation after a failure of the host. Nothing that was not committed has left the program, so it is
     /// simply dropped.
@@ -747,14 +772,15 @@ internal sealed class VmActor : UntypedActor, IWithTimers
             _node.Logger.ProgramFaulted(_activation.Id.Tenant, _activation.Id.Name, state.LastFailure!.Message);
         if (state is { Status: ProgramStatus.Lost })
             _node.Watches.Nudge();
-        Deactivate();
+        // Without a row to fence, a creation that is still on its way to the store can succeed later.
+        Deactivate(isInDoubt: state is null);
     }
 
-    private void Deactivate()
+    private void Deactivate(bool isInDoubt = false)
     {
         Close();
         Enter(Deactivated);
-        Context.Parent.Tell(new Ended(_activation, IsRetired: false));
+        Context.Parent.Tell(new Ended(_activation, IsRetired: false, isInDoubt));
         NotifyCorrespondents();
         Timers.StartSingleTimer(nameof(Linger), PoisonPill.Instance, Linger);
     }

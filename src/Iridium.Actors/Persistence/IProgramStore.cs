@@ -151,11 +151,38 @@ internal interface IProgramStore : IAsyncDisposable
     /// </summary>
     Task<IReadOnlyList<DueProgram>> ListDueProgramsAsync(DateTimeOffset until, DueProgram? after, int limit);
 
+    /// <summary>Reads the leases, and grants none.</summary>
+    Task<LeaseRenewal> ReadLeasesAsync();
+
     /// <summary>
-    /// Registers a node or renews its lease, if <paramref name="isAllowed"/> agrees. The callback sees all registered
-    /// nodes, and runs under a lock that excludes every other node's renewal.
+    /// Renews a node's lease unless it is revoked or older than <paramref name="maxAge"/>. It takes one round trip, and
+    /// locks only that node's row.
     /// </summary>
-    Task<LeaseRenewal> RenewLeaseAsync(NodeRecord node, Func<IReadOnlyList<NodeRecord>, bool> isAllowed);
+    Task<LeaseRenewal> ExtendLeaseAsync(long node, TimeSpan maxAge);
+
+    /// <summary>Registers a node, or renews its lease even if that is revoked.</summary>
+    /// <param name="isAllowed">
+    /// Decides from all registered nodes, under a lock that excludes every other such decision. Null grants the lease
+    /// in one round trip, without that lock.
+    /// </param>
+    Task<LeaseRenewal> RenewLeaseAsync(NodeRecord node, Func<IReadOnlyList<NodeRecord>, bool>? isAllowed);
+
+    /// <summary>Revokes a node's lease, unless it has been renewed since it was read.</summary>
+    /// <returns>Whether this call revoked it.</returns>
+    Task<bool> RevokeLeaseAsync(NodeRecord node);
+
+    /// <summary>Writes to the journal as a commit does, and removes what it wrote in the same transaction.</summary>
+    Task ProbeAsync(long node);
+
+    /// <summary>Reads all programs whose rows name a node as their owner.</summary>
+    Task<IReadOnlyList<(long Instance, ProgramId Id)>> ListOwnedAsync(long node);
+
+    /// <summary>
+    /// Releases one page of a node's durable programs, and fences their activations, if its lease is revoked. They
+    /// become due at <paramref name="now"/>.
+    /// </summary>
+    /// <returns>The number of programs released.</returns>
+    Task<int> ReleaseRevokedAsync(long node, DateTimeOffset now, int limit);
 
     /// <summary>
     /// Releases one page of the programs that a node owns, and fences their activations. Durable programs keep their

@@ -10,9 +10,15 @@ namespace Iridium.Actors.Persistence;
 /// </summary>
 internal static class LeasePolicy
 {
-    public static readonly TimeSpan RenewInterval = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan RenewInterval = TimeSpan.FromSeconds(1);
 
-    public static readonly TimeSpan Duration = 3 * RenewInterval;
+    public static readonly TimeSpan Duration = TimeSpan.FromSeconds(6);
+
+    /// <summary>
+    /// A younger lease is renewed without regard to other nodes. Another cluster could take an older one for expired
+    /// before the renewal commits.
+    /// </summary>
+    public static readonly TimeSpan MaxExtensionAge = Duration - 2 * RenewInterval;
 
     /// <summary>Identifies the machine, or container, in which a process id has its meaning.</summary>
     private static readonly string Machine =
@@ -21,7 +27,7 @@ internal static class LeasePolicy
     public static string CurrentProcess { get; } = $"{Machine}/{Environment.ProcessId}";
 
     /// <summary>
-    /// Returns whether a registered node has ended. A member never has, even if it cannot reach the store.
+    /// Returns whether a registered node has ended. A member never has, even if its lease is revoked.
     /// </summary>
     public static bool IsDead(NodeRecord node, ClusterView view)
     {
@@ -38,14 +44,16 @@ internal static class LeasePolicy
     }
 
     /// <summary>Returns a node of another cluster that holds the store; null if this node may use it.</summary>
-    public static NodeRecord? FindRival(IReadOnlyList<NodeRecord> nodes, ClusterView view)
-    {
-        NodeRecord[] holders = [.. nodes.Where(node => node.Age <= Duration && !IsDead(node, view))];
-        bool isOurs = holders.Any(node =>
-            view.Find(node.Id) is { } peer ? peer.IsReachable : view.MemberAddresses.Contains(node.Address)
-        );
-        return isOurs ? null : holders.FirstOrDefault();
-    }
+    public static NodeRecord? FindRival(IReadOnlyList<NodeRecord> nodes, ClusterView view) =>
+        IsHeldByOwnCluster(nodes, view) ? null : nodes.FirstOrDefault(node => IsHolder(node, view));
+
+    /// <summary>Returns whether this node or a member holds the store, so that no other cluster can claim it.</summary>
+    public static bool IsHeldByOwnCluster(IReadOnlyList<NodeRecord> nodes, ClusterView view) =>
+        nodes
+            .Where(node => IsHolder(node, view))
+            .Any(node =>
+                view.Find(node.Id) is { } peer ? peer.IsReachable : view.MemberAddresses.Contains(node.Address)
+            );
 
     /// <summary>
     /// Returns whether a process is known to have ended, which only a process on the same machine can be.
@@ -67,4 +75,6 @@ internal static class LeasePolicy
             return true;
         }
     }
+
+    private static bool IsHolder(NodeRecord node, ClusterView view) => node.Age <= Duration && !IsDead(node, view);
 }

@@ -2,30 +2,81 @@ using Iridium.Actors.Persistence.Sql;
 
 namespace Iridium.Actors.Persistence;
 
-/// <summary>The nodes that find their cluster through the store. An advisory lock serializes all changes.</summary>
+/// <summary>
+/// The nodes that find their cluster through the store. An advisory lock serializes all changes, except the ordinary
+/// heartbeat of a member, which must not wait for another node.
+/// </summary>
 internal sealed class MembershipTable(SqlDatabase database)
 {
     private const string Operation = "lease";
 
-    public static async ValueTask<List<MemberRecord>> ReadAsync(SqlTransaction transaction) =>
-        await transaction
-            .QueryAsync(
-                "SELECT id, alias, address, process, ABS({now} - renewed_at), is_admitted, problem FROM "
-                    + "iridium_member ORDER BY id",
-                row => new MemberRecord(
-                    new NodeRecord(row.Long(), row.Text(), row.Text(), row.Text())
-                    {
-                        Age = TimeSpan.FromTicks(row.Long()),
-                    },
-                    row.Bool(),
-                    row.TextOrNull()
-                )
-            )
-            .ConfigureAwait(false);
+    public static async ValueTask<List<MemberRecord>> ReadAsync(SqlTransaction transaction)
+    {
+        SqlQuery<MemberRecord> members = Read(transaction);
+        await transaction.FlushAsync().ConfigureAwait(false);
+        return members.Rows;
+    }
 
     /// <summary>Writes a node's heartbeat, and applies the decision of <see cref="MembershipPolicy"/>.</summary>
-    /// <returns>What the node must do, and the rows as they were before.</returns>
-    public Task<(MemberAction Action, List<MemberRecord> Rows)> HeartbeatAsync(
+    /// <returns>What the node must do, and the rows from which that was decided.</returns>
+    public async Task<(MemberAction Action, List<MemberRecord> Rows)> HeartbeatAsync(
+        MemberSituation situation,
+        string? problem
+    )
+    {
+        if (situation.WasAdmitted)
+        {
+            SqlQuery<MemberRecord> members = await database
+                .WriteAsync(Operation, transaction =>
+                {
+                    transaction.Add("UPDATE iridium_member SET renewed_at = {now} WHERE id = $1", situation.Self.Id);
+                    return ValueTask.FromResult(Read(transaction));
+                })
+                .ConfigureAwait(false);
+            if (MembershipPolicy.Decide(situation, members.Rows) is { Evicted: [] } decision)
+                return (decision.Action, members.Rows);
+        }
+        return await DecideAsync(situation, problem).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Evicts the members on the other side of a partition, unless they have evicted this node first.
+    /// </summary>
+    /// <returns>Whether this node is still admitted.</returns>
+    public Task<bool> TryEvictAsync(long self, IReadOnlySet<string> addresses) =>
+        database.WriteAsync(Operation, async transaction =>
+        {
+            transaction.Lock(AdvisoryLock.Members);
+            List<MemberRecord> members = (await ReadAsync(transaction).ConfigureAwait(false)).FindAll(row =>
+                row.IsAdmitted
+            );
+            if (!members.Exists(row => row.Node.Id == self))
+                return false;
+            foreach (
+                MemberRecord row in members.Where(row => row.Node.Id != self && addresses.Contains(row.Node.Address))
+            )
+                Delete(transaction, row.Node.Id);
+            return true;
+        });
+
+    public Task RemoveAsync(long id) => database.WriteAsync(Operation, transaction =>
+        {
+            transaction.Lock(AdvisoryLock.Members);
+            return ValueTask.FromResult(Delete(transaction, id));
+        });
+
+    private static SqlQuery<MemberRecord> Read(SqlTransaction transaction) =>
+        transaction.Add(
+            "SELECT id, alias, address, process, ABS({now} - renewed_at), is_admitted, problem FROM "
+                + "iridium_member ORDER BY id",
+            row => new MemberRecord(
+                new NodeRecord(row.Long(), row.Text(), row.Text(), row.Text()) { Age = TimeSpan.FromTicks(row.Long()) },
+                row.Bool(),
+                row.TextOrNull()
+            )
+        );
+
+    private Task<(MemberAction Action, List<MemberRecord> Rows)> DecideAsync(
         MemberSituation situation,
         string? problem
     ) => database.WriteAsync(Operation, async transaction =>
@@ -52,32 +103,6 @@ internal sealed class MembershipTable(SqlDatabase database)
                 isAdmitted ? null : problem
             );
             return (decision.Action, rows);
-        });
-
-    /// <summary>
-    /// Evicts the members on the other side of a partition, unless they have evicted this node first.
-    /// </summary>
-    /// <returns>Whether this node is still admitted.</returns>
-    public Task<bool> TryEvictAsync(long self, IReadOnlySet<string> addresses) =>
-        database.WriteAsync(Operation, async transaction =>
-        {
-            transaction.Lock(AdvisoryLock.Members);
-            List<MemberRecord> members = (await ReadAsync(transaction).ConfigureAwait(false)).FindAll(row =>
-                row.IsAdmitted
-            );
-            if (!members.Exists(row => row.Node.Id == self))
-                return false;
-            foreach (
-                MemberRecord row in members.Where(row => row.Node.Id != self && addresses.Contains(row.Node.Address))
-            )
-                Delete(transaction, row.Node.Id);
-            return true;
-        });
-
-    public Task RemoveAsync(long id) => database.WriteAsync(Operation, transaction =>
-        {
-            transaction.Lock(AdvisoryLock.Members);
-            return ValueTask.FromResult(Delete(transaction, id));
         });
 
     private static SqlStatement Delete(SqlTransaction transaction, long id) =>

@@ -142,8 +142,23 @@ internal sealed class SqlProgramStore : IProgramStore
     public Task<IReadOnlyList<DueProgram>> ListDueProgramsAsync(DateTimeOffset until, DueProgram? after, int limit) =>
         CatalogQueries.ListDueAsync(_database, until, after, limit);
 
-    public Task<LeaseRenewal> RenewLeaseAsync(NodeRecord node, Func<IReadOnlyList<NodeRecord>, bool> isAllowed) =>
-        _database.WriteAsync("lease", transaction => LeaseTable.RenewAsync(transaction, node, isAllowed));
+    public Task<LeaseRenewal> ReadLeasesAsync() => LeaseTable.ReadAsync(_database);
+
+    public Task<LeaseRenewal> ExtendLeaseAsync(long node, TimeSpan maxAge) =>
+        LeaseTable.ExtendAsync(_database, node, maxAge);
+
+    public Task<LeaseRenewal> RenewLeaseAsync(NodeRecord node, Func<IReadOnlyList<NodeRecord>, bool>? isAllowed) =>
+        LeaseTable.RenewAsync(_database, node, isAllowed);
+
+    public Task<bool> RevokeLeaseAsync(NodeRecord node) => LeaseTable.RevokeAsync(_database, node);
+
+    public Task ProbeAsync(long node) => LeaseTable.ProbeAsync(_database, node);
+
+    public Task<IReadOnlyList<(long Instance, ProgramId Id)>> ListOwnedAsync(long node) =>
+        LeaseTable.ListOwnedAsync(_database, node);
+
+    public Task<int> ReleaseRevokedAsync(long node, DateTimeOffset now, int limit) =>
+        _database.WriteAsync("release", transaction => LeaseTable.ReleaseRevokedAsync(transaction, node, now, limit));
 
     public Task<int> ReleaseNodeAsync(long node, DateTimeOffset now, int limit) =>
         _database.WriteAsync("release", transaction => LeaseTable.ReleaseAsync(transaction, node, now, limit));

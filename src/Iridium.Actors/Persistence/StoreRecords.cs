@@ -219,6 +219,12 @@ internal sealed record NodeRecord(long Id, string Alias, string Address, string 
     /// <summary>How long ago it renewed its lease, by the database's clock.</summary>
     public TimeSpan Age { get; init; }
 
+    /// <summary>When it renewed its lease, by the database's clock.</summary>
+    public DateTimeOffset RenewedAt { get; init; }
+
+    /// <summary>Whether another member has ended its lease, in order to take its durable programs.</summary>
+    public bool IsRevoked { get; init; }
+
     /// <summary>
     /// The qualified names of its host functions. They are written for operators, and not read back by a renewal.
     /// </summary>
@@ -232,7 +238,7 @@ internal sealed record NodeRecord(long Id, string Alias, string Address, string 
 }
 
 /// <summary>The result of renewing a node's lease.</summary>
-/// <param name="IsGranted">Whether the node is registered.</param>
+/// <param name="IsGranted">Whether the lease was taken or renewed.</param>
 /// <param name="Nodes">All registered nodes, including expired ones.</param>
 /// <param name="Now">The database's clock.</param>
 /// <param name="Revision">Changes whenever a tenant's limits or suspension or any deployment changes.</param>

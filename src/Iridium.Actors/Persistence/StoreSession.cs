@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Diagnostics;
 using Akka.Actor;
 using Iridium.Actors.Cluster;
@@ -28,13 +29,21 @@ internal sealed class StoreSession(
         "This node has no store, which named programs need. "
         + "Call UseSqlite, UsePostgreSql or UseInMemoryStore, or set iridium.store.location.";
 
+    private const string NotRenewed = "The node has not been able to renew its lease on the store.";
+
     /// <summary>How long to wait before an operation that failed in an outage is tried again.</summary>
     public static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(500);
 
     private const int ReleasePage = 500;
 
     private readonly SemaphoreSlim _turn = new(1);
+    private readonly Lock _leaseLock = new();
+    private readonly LeaseState _lease = new(membership.View.Self.Profile.Id);
+    private readonly long _startedAt = Stopwatch.GetTimestamp();
     private readonly HashSet<long> _reportedMismatches = [];
+    private volatile Task _dropping = Task.CompletedTask;
+    private volatile LeaseStatus _status;
+    private string? _problem = store is null ? NotConfigured : null;
     private string? _mismatch;
     private string? _reported;
     private string? _lostTo;
@@ -46,8 +55,13 @@ internal sealed class StoreSession(
     private volatile bool _isDraining;
     private volatile bool _isClosed;
 
-    /// <summary>Published on the event stream when the node has gained or lost its lease.</summary>
-    public sealed record LeaseChanged(bool HasLease);
+    /// <summary>Published on the event stream when the status of the node's lease has changed.</summary>
+    public sealed record LeaseChanged(LeaseStatus Status);
+
+    /// <summary>Ends activations without a commit. The guardian sets it before the first refresh.</summary>
+    public Func<Forfeiture, Task> DropActivations { get; set; } = null!;
+
+    public WriteProbe Writes { get; } = new();
 
     /// <summary>Whether a node without a cluster wants the lease.</summary>
     public bool IsDemanded => _isDemanded;
@@ -57,11 +71,19 @@ internal sealed class StoreSession(
     /// <summary>The store, if it is open and is the cluster's.</summary>
     public IProgramStore? Store => _isOpen && _mismatch is null ? store : null;
 
-    /// <summary>Whether the node may activate programs. An outage of the store does not change it.</summary>
-    public bool HasLease { get; private set; }
+    /// <summary>
+    /// The <see cref="Store"/>, unless another node should be asked because this one is cut off from it.
+    /// </summary>
+    public IProgramStore? ReachableStore => IsCutOff ? null : Store;
+
+    /// <summary>Whether the node may activate programs.</summary>
+    public bool HasLease => _status == LeaseStatus.Held;
+
+    /// <summary>Whether the node had a lease, and has failed to renew it.</summary>
+    public bool IsCutOff => _status is LeaseStatus.Expired or LeaseStatus.Forfeited;
 
     /// <summary>Why the node cannot use the store at the moment; null if it can.</summary>
-    public string? Problem { get; private set; } = store is null ? NotConfigured : null;
+    public string? Problem => _problem ?? (IsCutOff ? NotRenewed : null);
 
     /// <summary>
     /// Whether <see cref="Problem"/> needs an operator, so that callers should be told rather than wait.
@@ -74,7 +96,7 @@ internal sealed class StoreSession(
             && Stopwatch.GetElapsedTime(_deniedSince) > LeasePolicy.Duration + LeasePolicy.RenewInterval
         );
 
-    /// <summary>The registered nodes, as of the latest renewal.</summary>
+    /// <summary>The registered nodes, as of the latest renewal. Their ages do not include an outage.</summary>
     public IReadOnlyList<NodeRecord> Nodes { get; private set; } = [];
 
     /// <inheritdoc cref="LeaseRenewal.Revision"/>
@@ -100,8 +122,30 @@ internal sealed class StoreSession(
     }
 
     /// <summary>Reads the registered nodes without taking a lease.</summary>
-    public async Task<IReadOnlyList<NodeRecord>> PeekAsync() =>
-        (await store!.RenewLeaseAsync(Self, _ => false).ConfigureAwait(false)).Nodes;
+    public async Task<IReadOnlyList<NodeRecord>> PeekAsync()
+    {
+        await _turn.WaitAsync().ConfigureAwait(false);
+        try
+        {
+            Observe(await store!.ReadLeasesAsync().ConfigureAwait(false));
+            return Nodes;
+        }
+        catch (StoreUnavailableException)
+        {
+            UpdateLease(lease => lease.NoteFailure());
+            throw;
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    /// <summary>Lets the lease expire, or be forfeited. It does not wait for a renewal, which may hang.</summary>
+    public void CheckLease() => UpdateLease(_ => { });
+
+    /// <summary>Checks whether the store takes commits, if that is in doubt.</summary>
+    public Task ProbeAsync() => Store is { } open ? Writes.RunAsync(open, Self.Id) : Task.CompletedTask;
 
     /// <summary>
     /// Opens the store if necessary, and takes or renews the lease. Failures become <see cref="Problem"/>.
@@ -123,10 +167,11 @@ internal sealed class StoreSession(
             await NoteDeploymentsAsync(store).ConfigureAwait(false);
             SetProblem(FindMismatch() ?? (WantsLease() ? await RenewAsync(store).ConfigureAwait(false) : null));
             if (_mismatch is not null)
-                SetLease(false);
+                ReturnLease();
         }
         catch (Exception failure) when (failure is StoreUnavailableException or InvalidDataException)
         {
+            UpdateLease(lease => lease.NoteFailure());
             SetProblem(failure.Message);
         }
         finally
@@ -156,7 +201,7 @@ internal sealed class StoreSession(
     public void SetDraining(bool isDraining)
     {
         _isDraining = isDraining;
-        Advertise();
+        CheckLease();
     }
 
     /// <summary>
@@ -169,9 +214,10 @@ internal sealed class StoreSession(
         await _turn.WaitAsync().ConfigureAwait(false);
         try
         {
-            if (!HasLease)
+            bool isRegistered = _status != LeaseStatus.None;
+            ReturnLease();
+            if (!isRegistered)
                 return;
-            SetLease(false);
             while (
                 await store!
                     .ReleaseNodeAsync(membership.View.Self.Profile.Id, clock.Now, ReleasePage)
@@ -210,10 +256,12 @@ internal sealed class StoreSession(
 
     private NodeRecord Self => NodeRecord.Of(membership.View.Self);
 
+    private TimeSpan Now => Stopwatch.GetElapsedTime(_startedAt);
+
     private bool WantsLease() =>
         !_isSuspended
         && (
-            HasLease
+            _status != LeaseStatus.None
             || (IsStandalone ? _isDemanded : membership.View is { IsUp: true, IsComplete: true, AliasHolder: null })
         );
 
@@ -272,42 +320,135 @@ internal sealed class StoreSession(
         return _mismatch;
     }
 
+    /// <returns>Why the lease was denied; otherwise null.</returns>
     private async Task<string?> RenewAsync(IProgramStore renewed)
+    {
+        TimeSpan began = Now;
+        LeaseRenewal renewal = await (
+            _status is LeaseStatus.Held or LeaseStatus.Expired
+                ? renewed.ExtendLeaseAsync(Self.Id, LeasePolicy.MaxExtensionAge)
+                : renewed.ReadLeasesAsync()
+        ).ConfigureAwait(false);
+        clock.Synchronize(renewal.Now, Now - began);
+        Observe(renewal);
+        NodeRecord? rival = null;
+        if (!renewal.IsGranted)
+        {
+            await _dropping.ConfigureAwait(false);
+            began = Now;
+            (renewal, rival) = await AcquireAsync(renewed).ConfigureAwait(false);
+            Observe(renewal);
+        }
+        if (rival is not null)
+            return Deny(rival);
+        _deniedSince = 0;
+        if (!renewal.IsGranted)
+            return NotRenewed;
+        UpdateLease(lease => lease.Grant(began));
+        await RevokeLapsedAsync(renewed).ConfigureAwait(false);
+        return null;
+    }
+
+    /// <summary>
+    /// Takes a lease that is new, forfeited, or too old to be extended without a look at the other nodes.
+    /// </summary>
+    private async Task<(LeaseRenewal Renewal, NodeRecord? Rival)> AcquireAsync(IProgramStore acquired)
     {
         ClusterView view = membership.View;
         NodeRecord? rival = null;
-        long began = Stopwatch.GetTimestamp();
-        LeaseRenewal renewal = await renewed
-            .RenewLeaseAsync(Self, nodes => (rival = LeasePolicy.FindRival(nodes, view)) is null)
-            .ConfigureAwait(false);
-        clock.Synchronize(renewal.Now, Stopwatch.GetElapsedTime(began));
-        (Nodes, Revision) = (renewal.Nodes, renewal.Revision);
-        _deniedSince =
-            renewal.IsGranted ? 0
-            : _deniedSince == 0 ? began
-            : _deniedSince;
-        SetLease(renewal.IsGranted);
-        return renewal.IsGranted
-            ? null
-            : $"The store ({renewed.Description}) is in use by another cluster, that of node {rival!.Alias} at "
-                + $"{rival.Address}. Join it, or set another iridium.store.location.";
+        Task<LeaseRenewal> renewal =
+            !LeasePolicy.IsHeldByOwnCluster(Nodes, view) ? acquired.RenewLeaseAsync(Self, IsFree)
+            : _status is LeaseStatus.Held or LeaseStatus.Expired ? acquired.ExtendLeaseAsync(Self.Id, TimeSpan.MaxValue)
+            : acquired.RenewLeaseAsync(Self, isAllowed: null);
+        return (await renewal.ConfigureAwait(false), rival);
+
+        bool IsFree(IReadOnlyList<NodeRecord> nodes)
+        {
+            lock (_leaseLock)
+                rival = LeasePolicy.FindRival(_lease.DiscountOutage(nodes, Now), view);
+            return rival is null;
+        }
     }
 
-    private void SetLease(bool hasLease)
+    private string Deny(NodeRecord rival)
     {
-        if (HasLease == hasLease)
-            return;
-        HasLease = hasLease;
-        Advertise();
-        system.EventStream.Publish(new LeaseChanged(hasLease));
+        if (_deniedSince == 0)
+            _deniedSince = Stopwatch.GetTimestamp();
+        UpdateLease(lease => lease.Release());
+        return $"The store ({store!.Description}) is in use by another cluster, that of node {rival.Alias} at "
+            + $"{rival.Address}. Join it, or set another iridium.store.location.";
     }
 
-    private void Advertise() =>
-        membership.UpdateProfile(profile => profile with { AcceptsNamedPrograms = HasLease && !_isDraining });
+    private async Task RevokeLapsedAsync(IProgramStore renewed)
+    {
+        IReadOnlyList<NodeRecord> lapsed;
+        lock (_leaseLock)
+            lapsed = _lease.FindLapsed(Nodes, membership.View);
+        foreach (NodeRecord node in lapsed)
+        {
+            // A renewal that is stuck in the store has locked its node's row, which is not an outage for this node.
+            Task<bool> revocation = renewed.RevokeLeaseAsync(node);
+            await ((Task)revocation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (revocation is not { IsCompletedSuccessfully: true, Result: true })
+                continue;
+            logger.LeaseRevoked(node.Alias);
+            UpdateLease(_ => Nodes = [.. Nodes.Select(one => one.Id == node.Id ? one with { IsRevoked = true } : one)]);
+        }
+    }
+
+    private void Observe(LeaseRenewal renewal)
+    {
+        Revision = renewal.Revision;
+        UpdateLease(lease =>
+        {
+            lease.Observe(renewal.Nodes, Now);
+            Nodes = lease.DiscountOutage(renewal.Nodes, Now);
+        });
+    }
+
+    private void ReturnLease() =>
+        UpdateLease(lease =>
+        {
+            lease.Release();
+            lease.StopObserving();
+        });
+
+    /// <summary>Gives the lease's state machine an input and the current time, and performs the effects.</summary>
+    private void UpdateLease(Action<LeaseState> input)
+    {
+        lock (_leaseLock)
+        {
+            input(_lease);
+            _lease.Advance(membership.View, Now);
+            LeaseStatus before = _status;
+            _status = _lease.Status;
+            // The node stops activating programs before it drops those that it has.
+            Advertise();
+            if (_lease.TakeForfeiture() is var forfeited and not Forfeiture.None)
+            {
+                logger.LeaseForfeited();
+                _dropping = DropActivations(forfeited);
+            }
+            if (_status != before)
+                system.EventStream.Publish(new LeaseChanged(_status));
+        }
+    }
+
+    private void Advertise()
+    {
+        ImmutableArray<long> revoked = [.. Nodes.Where(node => node.IsRevoked).Select(node => node.Id)];
+        membership.UpdateProfile(profile =>
+            profile with
+            {
+                AcceptsNamedPrograms = HasLease && !_isDraining,
+                RevokedNodes = revoked.SequenceEqual(profile.RevokedNodes) ? profile.RevokedNodes : revoked,
+            }
+        );
+    }
 
     private void SetProblem(string? problem)
     {
-        Problem = problem;
+        _problem = problem;
         // The lease of a cluster that was killed takes a few seconds to expire, which is not worth a warning.
         string? reported = _deniedSince != 0 && !IsProblemLasting ? null : problem;
         if (reported == _reported || _isClosed)

@@ -21,4 +21,9 @@ internal sealed record NodeProfile(long Id, string Alias, ImmutableArray<string>
 
     /// <summary>Whether it holds a lease on that store and is not draining.</summary>
     public bool AcceptsNamedPrograms { get; init; }
+
+    /// <summary>
+    /// The ids of the nodes whose leases are revoked. They cannot read that from the store themselves.
+    /// </summary>
+    public ImmutableArray<long> RevokedNodes { get; init; } = [];
 }

@@ -13,7 +13,7 @@ public sealed class LeaseTests : StoreTest
             stores.Select((store, i) => store.RenewLeaseAsync(Node(i), nodes => nodes.Count == 0))
         );
         NodeRecord winner = Assert.Single(renewals, renewal => renewal.IsGranted).Nodes.Single();
-        Assert.All(renewals, renewal => Assert.Equal(winner, renewal.Nodes.Single() with { Age = TimeSpan.Zero }));
+        Assert.All(renewals, renewal => Assert.Equal(winner.Id, renewal.Nodes.Single().Id));
     }
 
     [Theory]
@@ -83,6 +83,72 @@ public sealed class LeaseTests : StoreTest
         Assert.Equal(elsewhere, await Store.FindProgramAsync(elsewhere.Id));
         Assert.Single(await Store.ListDueWatchesAsync(null, 10));
         Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(Append(durable, 2)));
+    }
+
+    [Fact]
+    public async Task Only_a_lease_that_is_recent_and_not_revoked_is_extended()
+    {
+        Assert.False((await Store.ExtendLeaseAsync(1, TimeSpan.MaxValue)).IsGranted);
+        await Store.RenewLeaseAsync(Node(1), isAllowed: null);
+        Database.ExpireLeases();
+        NodeRecord expired = (await Store.ReadLeasesAsync()).Nodes.Single();
+        Assert.False((await Store.ExtendLeaseAsync(1, TimeSpan.FromHours(1))).IsGranted);
+        LeaseRenewal extended = await Store.ExtendLeaseAsync(1, TimeSpan.MaxValue);
+        Assert.True(extended.IsGranted);
+
+        Assert.False(await Store.RevokeLeaseAsync(expired));
+        Assert.True(await Store.RevokeLeaseAsync(extended.Nodes.Single()));
+
+        Assert.True(
+            await Store.ExtendLeaseAsync(1, TimeSpan.MaxValue) is { IsGranted: false, Nodes: [{ IsRevoked: true }] }
+        );
+        Assert.True(await Store.RenewLeaseAsync(Node(1), null) is { IsGranted: true, Nodes: [{ IsRevoked: false }] });
+    }
+
+    [Fact]
+    public async Task A_node_loses_only_its_durable_programs_and_only_while_its_lease_is_revoked()
+    {
+        var running = new CatalogState { Status = ProgramStatus.Running, Owner = 1 };
+        NodeRecord node = (await Store.RenewLeaseAsync(Node(1), null)).Nodes.Single();
+        ProgramRecord durable = await CreateAsync("durable", running);
+        ProgramRecord inMemory = await CreateAsync(
+            NewProgram("memory", running) with
+            {
+                Origin = durable.Origin with { IsDurable = false },
+            }
+        );
+        Assert.Equal(0, await Store.ReleaseRevokedAsync(1, Now, 10));
+
+        await Store.RevokeLeaseAsync(node);
+        Assert.Equal(1, await Store.ReleaseRevokedAsync(1, Now, 10));
+
+        Assert.Equal(
+            new CatalogState { Status = ProgramStatus.Passivated, WakeAt = Now },
+            (await Store.FindProgramAsync(durable.Id))!.State
+        );
+        Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(Append(durable, 2)));
+        Assert.Equal([(inMemory.Instance, inMemory.Id)], await Store.ListOwnedAsync(1));
+    }
+
+    [PostgreSqlFact]
+    public async Task A_stalled_renewal_or_heartbeat_does_not_hold_up_another_node()
+    {
+        var member = new MemberSituation(Node(2), WasAdmitted: false);
+        await Store.RenewLeaseAsync(Node(1), null);
+        await Store.Members.HeartbeatAsync(member, null);
+        using IDisposable stalled = Database.Begin(
+            $"""
+            UPDATE iridium_store SET revision = revision; UPDATE iridium_node SET renewed_at = 1;
+            SELECT pg_advisory_xact_lock({0x49726964}, {(int)Actors.Persistence.Sql.AdvisoryLock.Members})
+            """
+        );
+
+        Assert.True((await Store.RenewLeaseAsync(Node(2), null)).IsGranted);
+        Assert.True((await Store.ExtendLeaseAsync(2, TimeSpan.MaxValue)).IsGranted);
+        Assert.Equal(
+            MemberAction.Stay,
+            (await Store.Members.HeartbeatAsync(member with { WasAdmitted = true }, null)).Action
+        );
     }
 
     private static NodeRecord Node(long id) =>

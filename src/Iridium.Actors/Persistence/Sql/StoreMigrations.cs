@@ -19,7 +19,7 @@ internal static class StoreMigrations
         -- The nodes that host programs.
         CREATE TABLE iridium_node (
             id {key}, alias TEXT NOT NULL, address TEXT NOT NULL, process TEXT NOT NULL, renewed_at BIGINT NOT NULL,
-            iridium_version TEXT NOT NULL, host_functions TEXT NOT NULL);
+            iridium_version TEXT NOT NULL, host_functions TEXT NOT NULL, is_revoked BIGINT NOT NULL DEFAULT 0);
 
         -- The nodes that find their cluster through the store.
         CREATE TABLE iridium_member (

@@ -1,0 +1,124 @@
+using Iridium.Actors.Persistence;
+
+namespace Iridium.Actors.Tests.Programs;
+
+/// <summary>Row 28 of the reliability table: members of a healthy cluster lose the store.</summary>
+public sealed class CutOffNodeSpec : IAsyncLifetime
+{
+    private const string Alarm = """
+        from iridium import send
+        rings = 0
+        def arm(): send(ring, after=1)
+        def ring():
+            global rings
+            rings += 1
+        """;
+
+    private readonly TestStore _store = new();
+    private readonly FaultyStore[] _faults = [new(), new()];
+    private readonly TaskCompletionSource _silence = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Microsoft.Extensions.Time.Testing.FakeTimeProvider _time = new(DateTimeOffset.UtcNow);
+    private TestNode _oldest = null!;
+    private TestNode _other = null!;
+
+    public async Task InitializeAsync()
+    {
+        _oldest = await StartAsync("oldest", _faults[0]);
+        _other = await StartAsync("other", _faults[1]);
+        await TestNode.JoinAsync(_oldest, _other);
+        await _oldest.DeployAsync("counter", Sources.Counter);
+        await _oldest.DeployAsync("volatile", Sources.Counter, isDurable: false);
+    }
+
+    public async Task DisposeAsync()
+    {
+        _silence.TrySetResult();
+        await Task.WhenAll(_oldest.CrashAsync(), _other.CrashAsync());
+        await _oldest.DisposeAsync();
+        await _other.DisposeAsync();
+        _store.Dispose();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_others_take_its_programs_and_the_scheduler_and_it_forwards_calls(bool isSilent)
+    {
+        IProgramHandle inDoubt = await StartOnOldestAsync("counter", "in-doubt");
+        IProgramHandle idle = await StartOnOldestAsync("counter", "idle");
+        IProgramHandle inMemory = await StartOnOldestAsync("volatile", "kept");
+        IProgramHandle alarm = await _oldest.DeployAsync("alarm", Alarm);
+        await alarm.StartAsync("oldest");
+        await alarm.Call("arm");
+
+        // The connection fails while the reply to a commit is on its way.
+        Func<FaultyStore.Operation, Task> fault = isSilent ? _ => _silence.Task : FaultyStore.Refuse;
+        _faults[0].After = operation =>
+            operation.Commit?.Program.Id == inDoubt.Id ? (_faults[0].Before = fault)(operation) : Task.CompletedTask;
+        Task<int> call = inDoubt.Call<int>("add", 1);
+        await TestNode.Until(() => _faults[0].Before == fault);
+        _time.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.Equal(2, await call);
+        await TestNode.Until(_other.Client.GetProgram(alarm.Id), described =>
+            described is { Node: "other", NextWakeUp: null }
+        );
+        Assert.Equal(1, await alarm.QueryAsync<int>("rings"));
+        Assert.Equal(2, await _other.Client.GetProgram(idle.Id).Call<int>("add", 1));
+        Assert.Equal(2, await idle.QueryAsync<int>("total"));
+        Assert.All(await AddToNewInstancesAsync("while-cut-off"), total => Assert.Equal(1, total));
+        Assert.False(_oldest.Cluster.Status.IsReady);
+
+        _faults[0].Before = _faults[0].After = FaultyStore.Pass;
+        _silence.SetResult();
+        await TestNode.Until(() => _other.Services.Membership.View.Find("oldest")!.Profile.AcceptsNamedPrograms);
+        Assert.Equal(2, await inMemory.Call<int>("add", 1));
+        await idle.MoveAsync("oldest");
+        Assert.Equal(3, await idle.Call<int>("add", 1));
+    }
+
+    [Fact]
+    public async Task Nothing_moves_after_a_general_outage_even_if_one_node_returns_later()
+    {
+        IProgramHandle durable = await StartOnOldestAsync("counter", "kept");
+        IProgramHandle inMemory = await StartOnOldestAsync("volatile", "kept");
+        long epochs = _store.Scalar("SELECT SUM(epoch % 1000003) FROM iridium_program");
+
+        _faults[0].Before = _faults[1].Before = FaultyStore.Refuse;
+        await TestNode.Until(() => _oldest.Services.Session.IsCutOff && _other.Services.Session.IsCutOff);
+        _faults[1].Before = FaultyStore.Pass;
+        await TestNode.Until(() => _other.Services.Session.HasLease);
+        await _other.Services.Session.RefreshAsync();
+        _faults[0].Before = FaultyStore.Pass;
+        await TestNode.Until(() => _oldest.Services.Session.HasLease);
+
+        Assert.Equal(2, await durable.Call<int>("add", 1));
+        Assert.Equal(2, await inMemory.Call<int>("add", 1));
+        Assert.Equal(epochs, _store.Scalar("SELECT SUM(epoch % 1000003) FROM iridium_program"));
+        Assert.DoesNotContain(_faults[1].Operations, one => one.Name == nameof(IProgramStore.RevokeLeaseAsync));
+    }
+
+    private Task<TestNode> StartAsync(string alias, FaultyStore faults) =>
+        TestNode.StartAsync(
+            _store.Location,
+            alias,
+            build: iridium => faults.Install(iridium, _store.Location),
+            time: _time
+        );
+
+    private async Task<IProgramHandle> StartOnOldestAsync(string deployment, string key)
+    {
+        IProgramHandle program = _oldest.Client.GetProgram(deployment, key);
+        await program.StartAsync("oldest");
+        await program.Call("add", 1);
+        return program;
+    }
+
+    /// <summary>Calls enough instances that both nodes have the shards of some.</summary>
+    private Task<int[]> AddToNewInstancesAsync(string prefix) =>
+        Task.WhenAll(
+            Enumerable
+                .Range(0, 10)
+                .Select(key => _oldest.Client.GetProgram("counter", $"{prefix}{key}").Call<int>("add", 1))
+        );
+}
