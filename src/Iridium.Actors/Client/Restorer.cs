@@ -146,8 +146,9 @@ internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices
                 Owner = null,
                 Detail = Placement.RestoringDetail,
             };
-            if (await store.OverwriteAsync(record, state).ConfigureAwait(false))
-                return (record with { Epoch = record.Epoch + 1, State = state }, record.State);
+            ProgramRecord fenced = record.WithNewEpoch() with { State = state };
+            if (await store.ReplaceAsync(record, fenced).ConfigureAwait(false))
+                return (fenced, record.State);
         }
     }
 
@@ -189,13 +190,13 @@ internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices
             },
             now
         );
-        ProgramRecord record = fenced with
+        ProgramRecord record = fenced.WithNewEpoch() with
         {
-            Epoch = fenced.Epoch + 1,
             Origin = Activation.OriginOf(restored, restored.Hash, fenced.Origin.CreatedAt),
         };
         ProgramCommit commit = ProgramJournal.CommitOf(record, CommitKind.Activate, taken, now, node.Options.Store) with
         {
+            PreviousEpoch = fenced.Epoch,
             OriginBlobs = [],
             State = fenced.State with
             {

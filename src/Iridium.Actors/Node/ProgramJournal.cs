@@ -21,7 +21,7 @@ internal sealed class ProgramJournal(Activation activation, NodeServices node)
     private static readonly TimeSpan MaxAwaitRetry = TimeSpan.FromHours(4);
 
     private readonly SnapshotPolicy _snapshots = new(node.Options.Store.SnapshotInterval);
-    private ProgramRecord _record = activation.Record with { Epoch = activation.Record.Epoch + 1 };
+    private ProgramRecord _record = activation.Record.WithNewEpoch();
     private CatalogState _state = activation.Record.State with
     {
         Owner = node.Id,
@@ -66,7 +66,13 @@ internal sealed class ProgramJournal(Activation activation, NodeServices node)
         {
             if (
                 !await store
-                    .OverwriteAsync(activation.Record, _state with { Status = ActiveStatus(_state.Status) })
+                    .ReplaceAsync(
+                        activation.Record,
+                        _record with
+                        {
+                            State = _state with { Status = ActiveStatus(_state.Status) },
+                        }
+                    )
                     .ConfigureAwait(false)
             )
                 return null;
@@ -249,6 +255,8 @@ internal sealed class ProgramJournal(Activation activation, NodeServices node)
             : activation.IsNew ? CommitKind.Create
             : CommitKind.Activate;
         ProgramCommit commit = CommitOf(_record, kind, taken, now, node.Options.Store, activation.Tenant.MaxPrograms);
+        if (kind == CommitKind.Activate)
+            commit = commit with { PreviousEpoch = activation.Record.Epoch };
         // The point before an upgrade is kept for a restore, as a failure is for the debugger.
         if (taken.Snapshot is not null && (_hasFailedSinceSnapshot || _originBlobs is not null))
             (commit, _hasFailedSinceSnapshot) = (commit with { PinsHistory = true }, false);
@@ -285,6 +293,7 @@ internal sealed class ProgramJournal(Activation activation, NodeServices node)
         new(record, kind)
         {
             MaxPrograms = maxPrograms,
+            JournalEnd = record.Origin.IsDurable ? taken.SequenceNr : 0,
             Entry = taken.Entry is null ? null : new StoredEntry(taken.SequenceNr, now, taken.Entry),
             Snapshot = taken.Snapshot is null ? null : new StoredEntry(taken.SequenceNr, now, taken.Snapshot),
             Output = taken.Output,

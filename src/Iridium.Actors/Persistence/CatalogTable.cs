@@ -2,7 +2,7 @@ using Iridium.Actors.Persistence.Sql;
 
 namespace Iridium.Actors.Persistence;
 
-/// <summary>A catalog row that this transaction has locked, together with its tenant's.</summary>
+/// <summary>A catalog row that this transaction has locked.</summary>
 internal sealed record LockedProgram(long Instance, long Tenant, long Origin, long BilledBytes, ProgramRecord Record);
 
 /// <summary>Reads and writes single rows of the catalog.</summary>
@@ -30,23 +30,21 @@ internal static class CatalogTable
         );
 
     /// <summary>Inserts the row unless its name or instance is taken. The first entry is billed at once.</summary>
-    public static SqlStatement Insert(SqlTransaction transaction, long tenant, long origin, ProgramCommit commit) =>
+    public static SqlStatement Insert(SqlTransaction transaction, OriginKey origin, ProgramCommit commit) =>
         transaction.Add(
-            """
-            INSERT INTO iridium_program (instance, epoch, status, owner, wake_at, ended_at, exit_code, restarts, calls,
-                fuel, memory_bytes,
-                failures, crashes, detail, last_failure, held_version, rejection, tenant, name, origin, created_at,
-                preferred_node, billed_bytes, billed_sequence)
-            SELECT $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20, $21, $22,
-                $23, $24
-            WHERE NOT EXISTS (SELECT 1 FROM iridium_tombstone WHERE instance = $1)
+            $"""
+            INSERT INTO iridium_program (tenant, origin, instance, epoch, status, owner, wake_at, ended_at, exit_code,
+                restarts, calls, fuel, memory_bytes, failures, crashes, detail, last_failure, held_version, rejection,
+                name, created_at, preferred_node, billed_bytes, billed_sequence)
+            SELECT o.tenant, o.id, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20, $21, $22, $23, $24,
+                $25, $26, $27, $28, $29
+            {OriginTable.ByKey} AND NOT EXISTS (SELECT 1 FROM iridium_tombstone WHERE instance = $8)
             ON CONFLICT DO NOTHING
             """,
             [
+                .. origin.ToArguments(),
                 .. StateArguments(commit),
-                tenant,
                 commit.Program.Id.Name,
-                origin,
                 commit.Program.Origin.CreatedAt,
                 commit.Program.PreferredNode,
                 commit.Entry?.Data.Length ?? 0,
@@ -70,21 +68,12 @@ internal static class CatalogTable
             StateArguments(commit)
         );
 
-    public static void SetOrigin(SqlTransaction transaction, long instance, long origin) =>
-        transaction.Add("UPDATE iridium_program SET origin = $2 WHERE instance = $1", instance, origin);
-
     /// <summary>
-    /// Locks programs and their tenants, in the order that all transactions use, and returns those that still exist.
+    /// Locks programs, in the order that all transactions use, and returns those that still exist.
     /// </summary>
     public static async ValueTask<List<LockedProgram>> LockAsync(SqlTransaction transaction, IEnumerable<long> programs)
     {
         long[] instances = [.. programs];
-        transaction.Add(
-            "SELECT id FROM iridium_tenant WHERE id IN (SELECT tenant FROM iridium_program WHERE instance {in "
-                + "$1}) ORDER BY name {lock}",
-            _ => true,
-            instances
-        );
         transaction.Add(
             "SELECT instance FROM iridium_program WHERE instance {in $1} ORDER BY instance {lock}",
             _ => true,

@@ -4,230 +4,215 @@ namespace Iridium.Actors.Persistence;
 
 /// <summary>Writes the commits of different programs in one transaction.</summary>
 /// <remarks>
-/// Each commit begins with one guard statement, which locks the program's row, checks the epoch and writes either one
-/// row or none. The rest of the commit is written only if it wrote one. Under read committed, a guard that had to wait
-/// for the lock checks the row again, so it sees a concurrent activation or deletion. To avoid deadlocks, every
-/// transaction in the store locks tenants first, by name, and then programs, by instance.
+/// <para>
+/// Each commit begins with one guard statement, which locks the program's row, checks its epoch and the end of its
+/// journal, and writes either one row or none. The rest of the commit is written only if it wrote one. Under read
+/// committed, a guard that had to wait for the lock checks the row again, so it sees a concurrent activation or
+/// deletion.
+/// </para>
+/// <para>
+/// Commits of different programs never wait for each other, with one exception. The creations of a tenant that has a
+/// limit of programs take turns at the very end of their transactions, so that the limit is exact.
+/// </para>
+/// <para>
+/// The <see cref="SqlTransaction.Subject"/> of each statement is the list of the commits that it is written for.
+/// </para>
 /// </remarks>
 internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions options)
 {
-    private readonly Dictionary<string, TenantChange> _tenants = [];
-    private readonly Dictionary<OriginKey, long?> _origins = [];
-    private readonly List<long> _newOrigins = [];
-
-    public async ValueTask<bool> WriteAsync(List<PendingCommit> commits)
+    public async ValueTask<bool> WriteAsync(List<PendingCommit> commits, CommitMode mode)
     {
-        commits.Sort((left, right) => left.Instance.CompareTo(right.Instance));
-        bool changesTenants = commits.Exists(commit => commit.ChangesTenant);
-        if (changesTenants)
-            await LockTenantsAsync(commits).ConfigureAwait(false);
+        if (mode != CommitMode.Waiting)
+            transaction.AvoidWaiting();
 
-        List<PendingCommit> nearLimit = [];
+        // All transactions lock programs in this order, which avoids deadlocks.
+        commits = [.. commits.OrderBy(commit => commit.Instance)];
         foreach (PendingCommit commit in commits)
-        {
-            (commit.Guard, commit.Rejection) = (null, CommitOutcome.Fenced);
-            if (commit.Commit.OriginBlobs is not null && _origins[OriginKey.Of(commit.Commit.Program)] is null)
-                continue;
-            if (commit.Commit.Kind != CommitKind.Create)
-                commit.Guard = GuardEpoch(commit);
-            else if (!TryGuardCreation(commit))
-                nearLimit.Add(commit);
-        }
-
-        // Entries alone need nothing but their guards, which go to the server together with COMMIT.
-        if (!changesTenants && !commits.Exists(commit => commit.HasAttachments))
-            return true;
-        await transaction.FlushAsync().ConfigureAwait(false);
-        foreach (PendingCommit commit in nearLimit)
-            await CreateNearLimitAsync(commit).ConfigureAwait(false);
-        List<PendingCommit> accepted = commits.FindAll(commit => commit.Outcome == CommitOutcome.Committed);
-        await WriteDataAsync(accepted).ConfigureAwait(false);
-        WriteCatalog(accepted);
-        if (_newOrigins.Count > 0 && accepted.Count < commits.Count)
-            OriginTable.DeleteUnused(transaction, [.. _newOrigins]);
+            commit.Reset();
+        if (mode == CommitMode.Optimistic)
+            await WriteOptimisticallyAsync(commits).ConfigureAwait(false);
+        else
+            await WriteCheckedAsync(commits).ConfigureAwait(false);
         return true;
     }
 
-    private async ValueTask LockTenantsAsync(List<PendingCommit> commits)
-    {
-        var tenants = commits
-            .Where(commit => commit.ChangesTenant)
-            .Select(commit => commit.Tenant)
-            .Distinct()
-            .Order(StringComparer.Ordinal)
-            .Select(name => (Name: name, Query: TenantTable.Lock(transaction, name)))
-            .ToList();
-        var origins = commits
-            .Select(pending => pending.Commit)
-            .Where(commit => commit.Kind == CommitKind.Create || commit.OriginBlobs is not null)
-            .GroupBy(commit => OriginKey.Of(commit.Program))
-            .Select(same =>
-                (same.Key, Blobs: same.First().OriginBlobs ?? [], Query: OriginTable.Find(transaction, same.Key))
-            )
-            .ToList();
-        await transaction.FlushAsync().ConfigureAwait(false);
-        foreach ((string name, SqlQuery<LockedTenant> query) in tenants)
-        {
-            if (query.Rows is [var tenant])
-                _tenants[name] = new TenantChange(tenant);
-        }
-        foreach (
-            (
-                OriginKey key,
-                IReadOnlyList<ReadOnlyMemory<byte>> blobs,
-                SqlQuery<(long? Id, bool IsDeployed)> query
-            ) in origins
-        )
-        {
-            (long? id, bool isDeployed) = query.Rows[0];
+    private static IEnumerable<PendingCommit[]> ByOrigin(IEnumerable<PendingCommit> commits) =>
+        commits
+            .Where(commit => commit.Origin is not null)
+            .GroupBy(commit => commit.Origin)
+            .Select(same => same.ToArray());
 
-            // A deployment that was found without its tenant's lock was added just now, and could be deleted again.
-            bool canCreate = key.Deployment.Length == 0 || (isDeployed && _tenants.ContainsKey(key.Tenant));
-            _origins[key] = canCreate ? await FindOrAddOriginAsync(key, id).ConfigureAwait(false) : null;
-            if (!canCreate || id is not null)
-                continue;
-            foreach (ReadOnlyMemory<byte> blob in blobs)
+    private static IEnumerable<PendingCommit[]> ByTenant(IEnumerable<PendingCommit> commits) =>
+        commits
+            .GroupBy(commit => commit.Tenant)
+            .OrderBy(same => same.Key, StringComparer.Ordinal)
+            .Select(same => same.ToArray());
+
+    /// <summary>Sends everything at once, and has the database roll back if a guard fails.</summary>
+    private async ValueTask WriteOptimisticallyAsync(List<PendingCommit> commits)
+    {
+        foreach (PendingCommit[] same in ByOrigin(commits))
+            transaction.Require(await HoldOriginAsync(same).ConfigureAwait(false));
+        foreach (PendingCommit commit in commits)
+        {
+            Guard(commit);
+            if (!commit.IsOnlyGuard)
+                transaction.Require(commit.Guard!);
+        }
+        await WriteRestAsync(commits).ConfigureAwait(false);
+        foreach (PendingCommit[] creations in ByTenant(commits.Where(commit => commit.IsLimited)))
+        {
+            transaction.Subject = creations;
+            TenantTable.RequireAtMost(transaction, creations[0].Tenant, creations.Min(one => one.Commit.MaxPrograms));
+        }
+    }
+
+    /// <summary>
+    /// Waits for the guards, and writes the rest of those commits that have passed. All have one tenant.
+    /// </summary>
+    private async ValueTask WriteCheckedAsync(List<PendingCommit> commits)
+    {
+        Dictionary<OriginKey, SqlQuery<long>> origins = [];
+        foreach (PendingCommit[] same in ByOrigin(commits))
+            origins[same[0].Origin!] = await HoldOriginAsync(same).ConfigureAwait(false);
+        if (origins.Count > 0)
+            await transaction.FlushAsync().ConfigureAwait(false);
+        List<PendingCommit> possible = commits.FindAll(commit =>
+            commit.Origin is null || origins[commit.Origin].Count > 0
+        );
+        foreach (PendingCommit commit in possible.Where(commit => !commit.IsLimited))
+            Guard(commit);
+        await GuardLimitedAsync([.. possible.Where(commit => commit.IsLimited)]).ConfigureAwait(false);
+        await transaction.FlushAsync().ConfigureAwait(false);
+
+        List<PendingCommit> accepted = commits.FindAll(commit => commit.Outcome == CommitOutcome.Committed);
+        await WriteRestAsync(accepted).ConfigureAwait(false);
+        foreach (PendingCommit[] rejected in ByOrigin(commits.Except(accepted)))
+        {
+            transaction.Subject = rejected;
+            if (!accepted.Exists(commit => commit.Origin == rejected[0].Origin))
+                OriginTable.DeleteUnused(transaction, [.. origins[rejected[0].Origin!].Rows]);
+        }
+    }
+
+    /// <summary>Guards as many creations as their tenant has room for.</summary>
+    private async ValueTask GuardLimitedAsync(PendingCommit[] creations)
+    {
+        if (creations.Length == 0)
+            return;
+        transaction.Subject = creations;
+        long programs = await TenantTable.LockQuotaAsync(transaction, creations[0].Tenant).ConfigureAwait(false);
+        long room = creations.Min(creation => creation.Commit.MaxPrograms) - programs;
+        while (room > 0 && creations.Length > 0)
+        {
+            // A creation whose name is taken leaves its room to the next.
+            PendingCommit[] tried = creations[..(int)Math.Min(room, creations.Length)];
+            creations = creations[tried.Length..];
+            foreach (PendingCommit creation in tried)
+                Guard(creation);
+            await transaction.FlushAsync().ConfigureAwait(false);
+            room -= tried.Count(creation => creation.Outcome == CommitOutcome.Committed);
+        }
+        foreach (PendingCommit creation in creations)
+            creation.Namesake = CatalogTable.Find(transaction, creation.Commit.Program.Id);
+    }
+
+    /// <summary>Interns the origin of some commits, and keeps it from being deleted.</summary>
+    /// <returns>A query for its id, which finds none if its version has been deleted.</returns>
+    private async ValueTask<SqlQuery<long>> HoldOriginAsync(PendingCommit[] commits)
+    {
+        transaction.Subject = commits;
+        OriginKey origin = commits[0].Origin!;
+        SqlStatement insert = OriginTable.Intern(transaction, origin);
+        if (commits.Select(commit => commit.Commit.OriginBlobs).FirstOrDefault(blobs => blobs is [_, ..]) is { } blobs)
+        {
+            // The blobs can be large, so they are sent only for a new origin.
+            await transaction.FlushAsync().ConfigureAwait(false);
+            foreach (ReadOnlyMemory<byte> blob in insert.Changes > 0 ? blobs : [])
                 BlobTable.Put(transaction, BlobHash.Of(blob.Span), blob);
         }
+        return OriginTable.Hold(transaction, origin);
     }
 
-    private async ValueTask<long> FindOrAddOriginAsync(OriginKey key, long? id)
+    private void Guard(PendingCommit pending)
     {
-        if (_tenants.TryGetValue(key.Tenant, out TenantChange? tenant))
+        transaction.Subject = pending.Alone;
+        ProgramCommit commit = pending.Commit;
+        long epoch = commit.Kind == CommitKind.Activate ? commit.PreviousEpoch : commit.Program.Epoch;
+        pending.Guard = (commit.Kind, pending.Entry) switch
         {
-            if (id is not null)
-                return id.Value;
-        }
-        else
-        {
-            _tenants[key.Tenant] = tenant = new TenantChange(
-                await TenantTable.CreateAndLockAsync(transaction, key.Tenant).ConfigureAwait(false)
-            );
-        }
-        _newOrigins.Add(await OriginTable.AddAsync(transaction, tenant.Row.Id, key).ConfigureAwait(false));
-        return _newOrigins[^1];
-    }
-
-    private SqlStatement GuardEpoch(PendingCommit commit)
-    {
-        long epoch = commit.Commit.Program.Epoch;
-        return (commit.Commit.Kind, commit.Entry) switch
-        {
-            (CommitKind.Append, { } entry) => HistoryTables.Append(transaction, commit.Instance, epoch, entry),
-            (CommitKind.Activate, { } entry) => HistoryTables.AppendAfterRecovery(
-                transaction,
-                commit.Instance,
-                epoch - 1,
-                entry
-            ),
-            (var kind, _) => transaction.Add(
-                "UPDATE iridium_program SET epoch = epoch WHERE instance = $1 AND epoch = $2",
-                commit.Instance,
-                kind == CommitKind.Activate ? epoch - 1 : epoch
-            ),
+            (CommitKind.Create, _) => CatalogTable.Insert(transaction, pending.Origin!, commit),
+            (CommitKind.Append, { } entry) => HistoryTables.Append(transaction, pending.Instance, epoch, entry),
+            (_, { } entry) => HistoryTables.AppendAfterRecovery(transaction, pending.Instance, epoch, entry),
+            _ => HistoryTables.CheckEnd(transaction, pending.Instance, epoch, commit.JournalEnd),
         };
     }
 
-    /// <returns>False if the tenant is at its limit, provided that all earlier creations succeed.</returns>
-    private bool TryGuardCreation(PendingCommit commit)
+    private async ValueTask WriteRestAsync(List<PendingCommit> accepted)
     {
-        if (_origins[OriginKey.Of(commit.Commit.Program)] is not { } origin)
-            return true;
-        TenantChange tenant = _tenants[commit.Tenant];
-        if (tenant.Row.Programs + tenant.Creations.Count >= commit.Commit.MaxPrograms)
-            return false;
-        commit.Guard = CatalogTable.Insert(transaction, tenant.Row.Id, origin, commit.Commit);
-        tenant.Creations.Add(commit.Guard);
-        return true;
-    }
-
-    private async ValueTask CreateNearLimitAsync(PendingCommit commit)
-    {
-        _tenants[commit.Tenant].Creations.RemoveAll(guard => guard.Changes == 0);
-        SqlQuery<ProgramRecord>? existing = TryGuardCreation(commit)
-            ? null
-            : CatalogTable.Find(transaction, commit.Commit.Program.Id);
-        await transaction.FlushAsync().ConfigureAwait(false);
-        if (existing is { Rows: [] })
-            commit.Rejection = CommitOutcome.TooManyPrograms;
-    }
-
-    private async ValueTask WriteDataAsync(List<PendingCommit> accepted)
-    {
-        List<(long Instance, SqlQuery<HistoryBounds> Bounds)> snapshots = [];
-        foreach (PendingCommit pending in accepted)
+        List<(PendingCommit Commit, SqlQuery<HistoryBounds> Bounds)> snapshots = [];
+        foreach (PendingCommit commit in accepted)
         {
-            (ProgramCommit commit, long instance) = (pending.Commit, pending.Instance);
-            if (commit.Kind == CommitKind.Create && pending.Entry is { } entry)
-                HistoryTables.Insert(transaction, instance, entry);
-            if (commit.Output.Count > 0)
-                OutputTable.Append(transaction, instance, commit.Output, options.MaxOutputCharacters);
-            foreach (StoredResult result in commit.Results)
-                ResultTable.Put(transaction, instance, result);
-            if (pending.Snapshot is not { } snapshot)
-                continue;
-            HistoryTables.PutSnapshot(transaction, instance, snapshot);
-            if (commit.PinsHistory)
-                HistoryRetention.Pin(transaction, instance, snapshot.SequenceNr, options.MaxPinnedHistoryBytes);
-            DateTimeOffset cutoff = HistoryRetention.Cutoff(snapshot.Timestamp, options.HistoryRetention);
-            snapshots.Add(
-                (instance, HistoryRetention.FindBounds(transaction, instance, options.MaxHistoryBytes, cutoff))
-            );
+            transaction.Subject = commit.Alone;
+            WriteData(commit);
+            if (commit.Snapshot is { } snapshot)
+                snapshots.Add((commit, WriteSnapshot(commit, snapshot)));
         }
-        if (snapshots.Count == 0)
-            return;
-        await transaction.FlushAsync().ConfigureAwait(false);
-        foreach ((long instance, SqlQuery<HistoryBounds> bounds) in snapshots)
-            HistoryRetention.Prune(transaction, instance, bounds.Rows);
+        if (snapshots.Count > 0)
+            await transaction.FlushAsync().ConfigureAwait(false);
+        foreach ((PendingCommit commit, SqlQuery<HistoryBounds> bounds) in snapshots)
+        {
+            transaction.Subject = commit.Alone;
+            HistoryRetention.Prune(transaction, commit.Instance, bounds.Rows);
+        }
+        foreach (PendingCommit[] commits in ByTenant(accepted.Where(commit => commit.ChangesTenant)))
+            WriteCatalog(commits);
     }
 
-    private void WriteCatalog(List<PendingCommit> accepted)
+    private void WriteData(PendingCommit pending)
     {
-        foreach (
-            IGrouping<string, PendingCommit> commits in accepted
-                .Where(commit => commit.ChangesTenant)
-                .GroupBy(commit => commit.Tenant)
-        )
-        {
-            long tenant = _tenants[commits.Key].Row.Id;
-            var usage = new TenantUsage(0, 0, 0, 0);
-            List<ProgramCommit> checkpoints = [];
-            foreach (PendingCommit pending in commits)
-            {
-                ProgramCommit commit = pending.Commit;
-                bool isNew = commit.Kind == CommitKind.Create;
-                usage = new TenantUsage(
-                    usage.Programs + (isNew ? 1 : 0),
-                    usage.Calls + commit.UsedCalls,
-                    usage.Fuel + commit.UsedFuel,
-                    usage.StoredBytes + (isNew ? pending.Entry?.Data.Length ?? 0 : 0)
-                );
+        ProgramCommit commit = pending.Commit;
+        if (commit.Kind == CommitKind.Create && pending.Entry is { } entry)
+            HistoryTables.Insert(transaction, pending.Instance, entry);
+        if (commit.Output.Count > 0)
+            OutputTable.Append(transaction, pending.Instance, commit.Output, options.MaxOutputCharacters);
+        foreach (StoredResult result in commit.Results)
+            ResultTable.Put(transaction, pending.Instance, result);
+    }
 
-                // A new row already has its state and the size of its first entry.
-                if (commit.State is not null && (!isNew || pending.HasAttachments))
-                    checkpoints.Add(commit);
-                if (commit.OriginBlobs is not null)
-                    CatalogTable.SetOrigin(
-                        transaction,
-                        pending.Instance,
-                        _origins[OriginKey.Of(commit.Program)]!.Value
-                    );
-                if (commit.State?.Status >= ProgramStatus.Completed)
-                    WatchTable.MakeDue(transaction, tenant, commit.Program.Id.Name);
-            }
-            TenantTable.AddUsage(
-                transaction,
-                tenant,
-                usage,
-                [.. checkpoints.Select(commit => commit.Program.Instance)]
-            );
-            foreach (ProgramCommit commit in checkpoints)
+    private SqlQuery<HistoryBounds> WriteSnapshot(PendingCommit commit, PackedEntry snapshot)
+    {
+        HistoryTables.PutSnapshot(transaction, commit.Instance, snapshot);
+        if (commit.Commit.PinsHistory)
+            HistoryRetention.Pin(transaction, commit.Instance, snapshot.SequenceNr, options.MaxPinnedHistoryBytes);
+        DateTimeOffset cutoff = HistoryRetention.Cutoff(snapshot.Timestamp, options.HistoryRetention);
+        return HistoryRetention.FindBounds(transaction, commit.Instance, options.MaxHistoryBytes, cutoff);
+    }
+
+    /// <summary>Writes the usage and the catalog rows of one tenant's commits.</summary>
+    private void WriteCatalog(PendingCommit[] commits)
+    {
+        string tenant = commits[0].Tenant;
+        PendingCommit[] creations = [.. commits.Where(commit => commit.Commit.Kind == CommitKind.Create)];
+        var usage = new TenantUsage(
+            creations.Length,
+            commits.Sum(commit => commit.Commit.UsedCalls),
+            commits.Sum(commit => commit.Commit.UsedFuel),
+            creations.Sum(creation => (long)(creation.Entry?.Data.Length ?? 0))
+        );
+        long[] checkpoints = [.. commits.Where(commit => commit.IsCheckpoint).Select(commit => commit.Instance)];
+        transaction.Subject = commits;
+        TenantTable.AddUsage(transaction, tenant, usage, checkpoints);
+        foreach (PendingCommit pending in commits)
+        {
+            transaction.Subject = pending.Alone;
+            ProgramCommit commit = pending.Commit;
+            if (pending.IsCheckpoint)
                 CatalogTable.Checkpoint(transaction, commit);
+            if (commit.OriginBlobs is not null)
+                OriginTable.Assign(transaction, pending.Origin!, pending.Instance);
+            if (commit.State?.Status >= ProgramStatus.Completed)
+                WatchTable.MakeDue(transaction, commit.Program.Id);
         }
-    }
-
-    private sealed record TenantChange(LockedTenant Row)
-    {
-        public List<SqlStatement> Creations { get; } = [];
     }
 }

@@ -4,18 +4,12 @@ using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.Persistence;
 
-/// <summary>Group commit: one transaction at a time holds the commits that arrived during the previous one.</summary>
+/// <summary>Group commit: it writes the batches that a <see cref="CommitQueue"/> forms. It is thread-safe.</summary>
 internal sealed class CommitWriter(SqlDatabase database, StoreOptions options, ILogger logger)
 {
-    private const int MaxBatchCommits = 512;
-
-    // A larger commit has a transaction of its own, so that it fails alone.
-    private const long MaxBatchBytes = 4 << 20;
-
     private readonly Lock _gate = new();
-    private readonly Queue<PendingCommit> _queue = new();
+    private readonly CommitQueue _queue = new(database.Lanes);
     private TaskCompletionSource? _drained;
-    private bool _isWriting;
 
     public Task<CommitOutcome> CommitAsync(ProgramCommit commit)
     {
@@ -23,10 +17,10 @@ internal sealed class CommitWriter(SqlDatabase database, StoreOptions options, I
             throw new ArgumentException($"{commit.Kind} requires a state.", nameof(commit));
 
         // Compressing or hashing much data would hold up the caller.
-        return
-            commit.Snapshot?.Data.Length >= PackedEntry.MinCompressedBytes || commit.Entry?.Data.Length > MaxBatchBytes
-            ? Task.Run(() => Enqueue(commit))
-            : Enqueue(commit);
+        bool isLarge =
+            commit.Snapshot?.Data.Length >= PackedEntry.MinCompressedBytes
+            || commit.Entry?.Data.Length > CommitQueue.MaxBatchBytes;
+        return isLarge ? Task.Run(() => Enqueue(commit)) : Enqueue(commit);
     }
 
     /// <summary>Completes when no commit is queued or being written.</summary>
@@ -34,79 +28,90 @@ internal sealed class CommitWriter(SqlDatabase database, StoreOptions options, I
     {
         lock (_gate)
         {
-            return _isWriting
-                ? (_drained ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task
-                : Task.CompletedTask;
+            if (_queue.IsEmpty)
+                return Task.CompletedTask;
+            _drained ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            return _drained.Task;
         }
+    }
+
+    /// <summary>Returns the mode in which to repeat a commit of a batch that a conflict has rolled back.</summary>
+    private static CommitMode ModeAfter(SqlConflictException conflict, CommitMode mode, PendingCommit commit)
+    {
+        var causes = conflict.Statement?.Subject as IReadOnlyList<PendingCommit>;
+        if (conflict.IsBlocked)
+            return causes is null || causes.Contains(commit) ? CommitMode.Waiting : mode;
+
+        // Rejections come in groups, and each would cost the whole batch another round trip.
+        return commit.Tenant == causes![0].Tenant && !commit.IsOnlyGuard ? CommitMode.Checked : mode;
     }
 
     private Task<CommitOutcome> Enqueue(ProgramCommit commit)
     {
         var pending = new PendingCommit(commit);
         lock (_gate)
-        {
-            _queue.Enqueue(pending);
-            if (_isWriting)
-                return pending.Task;
-            _isWriting = true;
-        }
-        _ = WriteQueueAsync();
+            _queue.Add(pending);
+        StartBatches();
         return pending.Task;
     }
 
-    private async Task WriteQueueAsync()
+    private void StartBatches()
     {
         while (TakeBatch() is { } batch)
-            await WriteAsync(batch).ConfigureAwait(false);
+            _ = WriteAsync(batch);
     }
 
-    private List<PendingCommit>? TakeBatch()
+    private CommitQueue.Batch? TakeBatch()
     {
         lock (_gate)
         {
-            if (_queue.Count == 0)
-            {
-                _isWriting = false;
-                _drained?.SetResult();
-                _drained = null;
-                return null;
-            }
-            List<PendingCommit> batch = [];
-            HashSet<long> instances = [];
-            long bytes = 0;
-
-            // A second commit of a program must see all effects of its first, so it starts the next batch.
-            while (
-                batch.Count < MaxBatchCommits
-                && _queue.TryPeek(out PendingCommit? next)
-                && ((bytes += next.Bytes) <= MaxBatchBytes || batch.Count == 0)
-                && instances.Add(next.Instance)
-            )
-            {
-                batch.Add(_queue.Dequeue());
-            }
-            return batch;
+            if (!_queue.IsEmpty)
+                return _queue.Take();
+            _drained?.SetResult();
+            _drained = null;
+            return null;
         }
     }
 
-    private async Task WriteAsync(List<PendingCommit> batch)
+    private async Task WriteAsync(CommitQueue.Batch batch)
+    {
+        try
+        {
+            await WriteAsync(batch.Commits, batch.Mode).ConfigureAwait(false);
+            lock (_gate)
+                _queue.Complete(batch);
+        }
+        catch (SqlConflictException conflict)
+        {
+            IEnumerable<PendingCommit> unfinished = batch.Commits.Where(commit => !commit.Task.IsCompleted);
+            lock (_gate)
+                _queue.Repeat(batch, unfinished, commit => ModeAfter(conflict, batch.Mode, commit));
+        }
+
+        // A store that fails at once must not make this recursive.
+        if (!System.Runtime.CompilerServices.RuntimeHelpers.TryEnsureSufficientExecutionStack())
+            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        StartBatches();
+    }
+
+    private async Task WriteAsync(List<PendingCommit> commits, CommitMode mode)
     {
         try
         {
             await database
-                .WriteAsync("commit", transaction => new CommitBatch(transaction, options).WriteAsync(batch))
+                .WriteAsync("commit", transaction => new CommitBatch(transaction, options).WriteAsync(commits, mode))
                 .ConfigureAwait(false);
-            foreach (PendingCommit commit in batch)
+            foreach (PendingCommit commit in commits)
                 commit.SetResult(commit.Outcome);
         }
-        catch (StoreUnavailableException error) when (batch.Count > 1 && database.IsRejection(error.InnerException))
+        catch (StoreUnavailableException error) when (commits.Count > 1 && database.IsRejection(error.InnerException))
         {
             // Nothing was written. Bisecting finds the commits that the database rejects, and lets the others through.
-            logger.LogDebug("Splitting a batch of {Count} commits: {Reason}", batch.Count, error.Message);
-            await WriteAsync(batch[..(batch.Count / 2)]).ConfigureAwait(false);
-            await WriteAsync(batch[(batch.Count / 2)..]).ConfigureAwait(false);
+            logger.LogDebug("Splitting a batch of {Count} commits: {Reason}", commits.Count, error.Message);
+            await WriteAsync(commits[..(commits.Count / 2)], mode).ConfigureAwait(false);
+            await WriteAsync(commits[(commits.Count / 2)..], mode).ConfigureAwait(false);
         }
-        catch (Exception error)
+        catch (Exception error) when (error is not SqlConflictException)
         {
             var failure =
                 error as StoreUnavailableException
@@ -114,26 +119,17 @@ internal sealed class CommitWriter(SqlDatabase database, StoreOptions options, I
                     $"A write to the store {database.Location} failed: {error.Message}",
                     error
                 );
-            foreach (PendingCommit commit in batch)
+            foreach (PendingCommit commit in commits.Concat(TakeTimedOut()))
                 commit.SetException(failure);
-            FailTimedOut(failure);
         }
     }
 
     /// <summary>
-    /// Fails the commits that have waited long behind a failed batch, so that their timeouts do not add up.
+    /// Takes the commits that have waited long behind a failed batch. They fail too, so that timeouts do not add up.
     /// </summary>
-    private void FailTimedOut(StoreUnavailableException failure)
+    private List<PendingCommit> TakeTimedOut()
     {
         lock (_gate)
-        {
-            while (
-                _queue.TryPeek(out PendingCommit? next)
-                && Stopwatch.GetElapsedTime(next.QueuedAt) > database.Timeout / 6
-            )
-            {
-                _queue.Dequeue().SetException(failure);
-            }
-        }
+            return _queue.Remove(commit => Stopwatch.GetElapsedTime(commit.QueuedAt) > database.Timeout / 6);
     }
 }

@@ -88,7 +88,10 @@ internal sealed class Deletions(SqlDatabase database)
             && program.Record.Origin.Deployment == program.Record.Id.Name
         );
         foreach (LockedProgram script in scripts)
+        {
+            TenantTable.Lock(transaction, script.Record.Id.Tenant);
             DeploymentTable.Delete(transaction, script.Tenant, script.Record.Origin.Deployment);
+        }
         if (scripts.Count > 0)
             LeaseTable.AdvanceRevision(transaction);
     }
@@ -98,6 +101,7 @@ internal sealed class Deletions(SqlDatabase database)
     {
         if (await TenantTable.LockAsync(transaction, tenant).ConfigureAwait(false) is not { Id: var id })
             return false;
+        transaction.Add("SELECT id FROM iridium_tenant WHERE id = $1 {exclusive}", _ => true, id);
         List<string> deployments = await transaction
             .QueryAsync(
                 "SELECT name FROM iridium_deployment WHERE tenant = $1 LIMIT $2",
@@ -122,6 +126,7 @@ internal sealed class Deletions(SqlDatabase database)
                 && await DeletePageAsync(transaction, "tenant = $1", id).ConfigureAwait(false) < PageSize
             )
             {
+                transaction.Add("DELETE FROM iridium_usage WHERE tenant = $1", id);
                 transaction.Add("DELETE FROM iridium_tenant WHERE id = $1", id);
             }
         }

@@ -6,8 +6,13 @@ namespace Iridium.Actors.Persistence;
 internal static class HistoryTables
 {
     private const string InsertEntry = "INSERT INTO iridium_journal (instance, sequence, written_at, checksum, data)";
-    private const string IfEpoch =
-        "SELECT instance, $2, $3, $4, $5 FROM iridium_program WHERE instance = $1 AND epoch = $6";
+
+    // A store that has gone back in time lacks the predecessor, and must not get a journal with a hole.
+    private const string IfEpoch = """
+        SELECT instance, $2, $3, $4, $5 FROM iridium_program WHERE instance = $1 AND epoch = $6 AND ($2 = 1
+            OR EXISTS (SELECT 1 FROM iridium_journal j WHERE j.instance = $1 AND j.sequence = $2 - 1)
+            OR EXISTS (SELECT 1 FROM iridium_snapshot s WHERE s.instance = $1 AND s.sequence = $2 - 1))
+        """;
     private const string SelectEntries =
         "SELECT sequence, written_at, checksum, length(data), data FROM iridium_journal WHERE instance = $1";
     private const string SelectSnapshots =
@@ -23,7 +28,7 @@ internal static class HistoryTables
             entry.Data
         );
 
-    /// <summary>Inserts an entry if the program has the epoch and the sequence number is free.</summary>
+    /// <summary>Inserts an entry if the program has the epoch, and the entry directly follows the last one.</summary>
     public static SqlStatement Append(SqlTransaction transaction, long instance, long epoch, PackedEntry entry) =>
         transaction.Add(
             $$"""{{InsertEntry}} {{IfEpoch}} {lock} ON CONFLICT DO NOTHING""",
@@ -58,6 +63,23 @@ internal static class HistoryTables
             entry.Checksum,
             entry.Data,
             epoch
+        );
+
+    /// <summary>
+    /// Locks a program's row, and counts it as changed, if it has the epoch and its history ends at a sequence number.
+    /// </summary>
+    /// <param name="end">0 for any.</param>
+    public static SqlStatement CheckEnd(SqlTransaction transaction, long instance, long epoch, long end) =>
+        transaction.Add(
+            """
+            UPDATE iridium_program SET epoch = epoch WHERE instance = $1 AND epoch = $2 AND ($3 = 0 OR $3 = (
+                SELECT MAX(sequence) FROM (
+                    SELECT MAX(sequence) AS sequence FROM iridium_journal WHERE instance = $1
+                    UNION ALL SELECT MAX(sequence) FROM iridium_snapshot WHERE instance = $1) latest))
+            """,
+            instance,
+            epoch,
+            end
         );
 
     public static void PutSnapshot(SqlTransaction transaction, long instance, PackedEntry snapshot)

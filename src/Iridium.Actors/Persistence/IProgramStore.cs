@@ -15,6 +15,15 @@ internal interface IProgramStore : IAsyncDisposable
 
     MembershipTable Members { get; }
 
+    /// <inheritdoc cref="Sql.SqlDatabase.Generation"/>
+    long Generation { get; }
+
+    /// <inheritdoc cref="Sql.SqlDatabase.HasGoneBack"/>
+    bool HasGoneBack { get; }
+
+    /// <inheritdoc cref="Sql.SqlDatabase.AcceptRewindAsync"/>
+    Task AcceptRewindAsync();
+
     /// <summary>
     /// Creates or migrates the schema if necessary, and returns the store's unique id. It can be retried after a
     /// failure.

@@ -26,65 +26,69 @@ internal sealed record OriginKey(
             origin.IsDurable
         );
     }
+
+    /// <summary>The first seven arguments of a statement that uses <see cref="OriginTable.ByKey"/>.</summary>
+    public SqlValue[] ToArguments() => [Tenant, Deployment, Version, Template.Hex, Image.Hex, (long)Kind, IsDurable];
 }
 
 /// <summary>
-/// Interns origins, so that a catalog row holds one small integer in their place. Callers hold the tenant's lock.
+/// Interns origins, so that a catalog row holds one small integer in their place.
 /// </summary>
 internal static class OriginTable
 {
+    /// <summary>Selects the origin <c>o</c> with the key of <see cref="OriginKey.ToArguments"/>.</summary>
+    public const string ByKey = """
+        FROM iridium_tenant t JOIN iridium_origin o ON o.tenant = t.id WHERE t.name = $1 AND o.deployment = $2
+            AND o.version = $3 AND o.template = $4 AND o.image = $5 AND o.kind = $6 AND o.is_durable = $7
+        """;
+
+    private const string IsDeployed = """
+        ($2 = '' OR EXISTS (
+            SELECT 1 FROM iridium_deployment d WHERE d.tenant = t.id AND d.name = $2 AND d.version = $3 {share}))
+        """;
+
     private const string HasPrograms = "EXISTS (SELECT 1 FROM iridium_program p WHERE p.origin = iridium_origin.id)";
 
     /// <summary>
     /// While its version exists, the history of a program that has left an origin may need the origin's blobs.
     /// </summary>
-    private const string Unused = $"""
-        NOT {HasPrograms} AND NOT EXISTS (SELECT 1 FROM iridium_deployment d
+    private const string HasVersion = """
+        EXISTS (SELECT 1 FROM iridium_deployment d
             WHERE d.tenant = iridium_origin.tenant AND d.name = iridium_origin.deployment
                 AND d.version = iridium_origin.version)
         """;
 
-    /// <summary>Returns one row: the origin's id if it is interned, and whether its version is deployed.</summary>
-    public static SqlQuery<(long? Id, bool IsDeployed)> Find(SqlTransaction transaction, OriginKey key) =>
-        transaction.Add(
-            $"""
-            SELECT (SELECT id FROM iridium_origin WHERE tenant = {TenantTable.IdByName} AND deployment = $2
-                AND version = $3
-                    AND template = $4 AND image = $5 AND kind = $6 AND is_durable = $7),
-                (SELECT version FROM iridium_deployment WHERE tenant = {TenantTable.IdByName} AND name = $2
-                AND version = $3)
+    /// <summary>
+    /// Adds an origin if it is new and its version is deployed. One without a deployment adds its tenant.
+    /// </summary>
+    public static SqlStatement Intern(SqlTransaction transaction, OriginKey key)
+    {
+        if (key.Deployment.Length == 0)
+            TenantTable.Create(transaction, key.Tenant);
+        return transaction.Add(
+            $$"""
+            INSERT INTO iridium_origin (tenant, deployment, version, template, image, kind, is_durable)
+            SELECT t.id, $2, $3, $4, $5, $6, $7 FROM iridium_tenant t
+            WHERE t.name = $1 AND NOT EXISTS (SELECT 1 {{ByKey}}) AND {{IsDeployed}} {share}
+            ON CONFLICT DO NOTHING
             """,
-            row => (row.LongOrNull(), row.LongOrNull() is not null),
-            key.Tenant,
-            key.Deployment,
-            key.Version,
-            key.Template.Hex,
-            key.Image.Hex,
-            (long)key.Kind,
-            key.IsDurable
+            key.ToArguments()
         );
+    }
 
-    public static async ValueTask<long> AddAsync(SqlTransaction transaction, long tenant, OriginKey key) =>
-        (
-            await transaction
-                .QueryAsync(
-                    """
-                    INSERT INTO iridium_origin (tenant, deployment, version, template, image, kind, is_durable)
-                        VALUES ($1, $2, $3, $4, $5, $6, $7)
-                    ON CONFLICT (tenant, deployment, version, template, image, kind, is_durable) DO UPDATE SET kind = $6
-                        RETURNING id
-                    """,
-                    row => row.Long(),
-                    tenant,
-                    key.Deployment,
-                    key.Version,
-                    key.Template.Hex,
-                    key.Image.Hex,
-                    (long)key.Kind,
-                    key.IsDurable
-                )
-                .ConfigureAwait(false)
-        )[0];
+    /// <summary>
+    /// Returns an origin's id if its version is deployed. The origin, the version and the tenant then cannot be deleted
+    /// until the transaction has ended.
+    /// </summary>
+    public static SqlQuery<long> Hold(SqlTransaction transaction, OriginKey key) =>
+        transaction.Add($$"""SELECT o.id {{ByKey}} AND {{IsDeployed}} {share}""", row => row.Long(), key.ToArguments());
+
+    /// <summary>Gives a program an origin that the transaction holds.</summary>
+    public static void Assign(SqlTransaction transaction, OriginKey key, long instance) =>
+        transaction.Add(
+            $"UPDATE iridium_program SET origin = (SELECT o.id {ByKey}) WHERE instance = $8",
+            [.. key.ToArguments(), instance]
+        );
 
     /// <summary>Returns the origins that have programs.</summary>
     public static ValueTask<List<long>> ListAsync(
@@ -104,14 +108,24 @@ internal static class OriginTable
         );
 
     public static void DeleteUnused(SqlTransaction transaction, long[] origins) =>
-        BlobTable.DeleteReferences(transaction, "iridium_origin", $$"""id {in $1} AND {{Unused}}""", origins);
+        DeleteUnused(transaction, "id {in $1}", [origins]);
 
     public static void DeleteUnused(SqlTransaction transaction, long tenant, string deployment) =>
+        DeleteUnused(transaction, "tenant = $1 AND deployment = $2", [tenant, deployment]);
+
+    private static void DeleteUnused(SqlTransaction transaction, string condition, SqlValue[] arguments)
+    {
+        // The lock waits for creations in flight, and for other deletions. Only a later statement sees their effects.
+        transaction.Add(
+            $$"""SELECT id FROM iridium_origin WHERE {{condition}} AND NOT {{HasVersion}} ORDER BY id {exclusive}""",
+            _ => true,
+            arguments
+        );
         BlobTable.DeleteReferences(
             transaction,
             "iridium_origin",
-            $"tenant = $1 AND deployment = $2 AND {Unused}",
-            tenant,
-            deployment
+            $"{condition} AND NOT {HasVersion} AND NOT {HasPrograms}",
+            arguments
         );
+    }
 }

@@ -10,6 +10,8 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
         : base(TaskCreationOptions.RunContinuationsAsynchronously)
     {
         Commit = commit;
+        if (commit.Kind == CommitKind.Create || commit.OriginBlobs is not null)
+            Origin = OriginKey.Of(commit.Program);
         if (commit.Entry is { } entry)
             Entry = PackedEntry.Pack(Instance, entry, compress: false);
         if (commit.Snapshot is { } snapshot)
@@ -22,6 +24,9 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
     }
 
     public ProgramCommit Commit { get; }
+
+    /// <summary>The origin that it gives to the program; null if the program keeps its origin.</summary>
+    public OriginKey? Origin { get; }
 
     public PackedEntry? Entry { get; }
 
@@ -40,13 +45,39 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
 
     public bool ChangesTenant => Commit.State is not null || Commit.UsedCalls != 0 || Commit.UsedFuel != 0;
 
+    /// <summary>Whether its guard is all that it writes, so that nothing depends on the guard's success.</summary>
+    public bool IsOnlyGuard => !HasAttachments && !ChangesTenant;
+
+    /// <summary>Whether it creates a program of a tenant that has a limit of programs.</summary>
+    public bool IsLimited => Commit is { Kind: CommitKind.Create, MaxPrograms: < long.MaxValue };
+
+    /// <summary>
+    /// Whether it updates the catalog row. A new row already has its state and its first entry's size.
+    /// </summary>
+    public bool IsCheckpoint => Commit.State is not null && (Commit.Kind != CommitKind.Create || HasAttachments);
+
+    /// <summary>A list of only this commit.</summary>
+    public PendingCommit[] Alone => field ??= [this];
+
     /// <summary>
     /// The statement that changes one row if the commit is accepted; null if it was rejected without one.
     /// </summary>
     public SqlStatement? Guard { get; set; }
 
-    /// <summary>The outcome if it is not accepted.</summary>
-    public CommitOutcome Rejection { get; set; }
+    /// <summary>
+    /// For a creation beyond its tenant's limit: the query for an existing program with the same name.
+    /// </summary>
+    public SqlQuery<ProgramRecord>? Namesake { get; set; }
 
-    public CommitOutcome Outcome => Guard?.Changes == 1 ? CommitOutcome.Committed : Rejection;
+    public CommitOutcome Outcome =>
+        Guard?.Changes == 1 ? CommitOutcome.Committed
+        : Namesake is { Count: 0 } ? CommitOutcome.TooManyPrograms
+        : CommitOutcome.Fenced;
+
+    /// <summary>Forgets the statements of a transaction that was rolled back.</summary>
+    public void Reset()
+    {
+        Guard = null;
+        Namesake = null;
+    }
 }

@@ -35,6 +35,12 @@ internal sealed class SqlProgramStore : IProgramStore
 
     public MembershipTable Members { get; }
 
+    public long Generation => _database.Generation;
+
+    public bool HasGoneBack => _database.HasGoneBack;
+
+    public Task AcceptRewindAsync() => _database.AcceptRewindAsync();
+
     public Task<string> OpenAsync() => _database.OpenAsync();
 
     public Task<CommitOutcome> CommitAsync(ProgramCommit commit) => _writer.CommitAsync(commit);

@@ -6,7 +6,7 @@ namespace Iridium.Actors.Persistence;
 /// </param>
 /// <param name="Id">The program's name.</param>
 /// <param name="Origin">What it was created from.</param>
-/// <param name="Epoch">The number of its latest activation. Commits of earlier ones are fenced.</param>
+/// <param name="Epoch">The fencing token of its latest activation. Commits with another one are fenced.</param>
 /// <param name="State">What its latest checkpoint recorded.</param>
 /// <param name="PreferredNode">The alias of the node to activate it on, if that is available.</param>
 internal sealed record ProgramRecord(
@@ -16,7 +16,14 @@ internal sealed record ProgramRecord(
     long Epoch,
     CatalogState State,
     string? PreferredNode
-);
+)
+{
+    /// <summary>
+    /// Returns the row with an epoch for a new activation. The epoch is random, because a counter would repeat after
+    /// the store has gone back in time.
+    /// </summary>
+    public ProgramRecord WithNewEpoch() => this with { Epoch = Random.Shared.NextInt64(1L << 62) };
+}
 
 /// <summary>The part of a catalog row that is set when the program is created, upgraded or restored.</summary>
 /// <param name="Deployment">Empty for a program that an unnamed script started.</param>
@@ -111,7 +118,15 @@ internal sealed record ProgramCommit(ProgramRecord Program, CommitKind Kind)
     /// <summary>For <see cref="CommitKind.Create"/>: the tenant's limit of programs.</summary>
     public long MaxPrograms { get; init; } = long.MaxValue;
 
-    /// <summary>The next journal entry.</summary>
+    /// <summary>For <see cref="CommitKind.Activate"/>: the epoch that the row must have.</summary>
+    public long PreviousEpoch { get; init; }
+
+    /// <summary>
+    /// For a commit without an <see cref="Entry"/>: the sequence number at which the journal must end; 0 for any.
+    /// </summary>
+    public long JournalEnd { get; init; }
+
+    /// <summary>The next journal entry. Its predecessor must be stored.</summary>
     public StoredEntry? Entry { get; init; }
 
     /// <summary>
@@ -156,7 +171,9 @@ internal enum CommitKind
     /// </summary>
     Create,
 
-    /// <summary>Requires the row to have the previous epoch, and advances it.</summary>
+    /// <summary>
+    /// Requires the row to have <see cref="ProgramCommit.PreviousEpoch"/>, and gives it the commit's epoch.
+    /// </summary>
     Activate,
 }
 
@@ -165,7 +182,8 @@ internal enum CommitOutcome
     Committed,
 
     /// <summary>
-    /// A requirement of <see cref="CommitKind"/> failed, or the sequence number is taken. Nothing was written.
+    /// A requirement of <see cref="CommitKind"/> failed, or the journal does not end where the commit expects. Nothing
+    /// was written.
     /// </summary>
     Fenced,
 

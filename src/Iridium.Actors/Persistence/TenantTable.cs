@@ -3,9 +3,9 @@ using Iridium.Actors.Persistence.Sql;
 namespace Iridium.Actors.Persistence;
 
 /// <summary>
-/// A tenant's row. Its lock serializes everything that creates, ends, watches or deletes the tenant's programs.
+/// A tenant's row. Its lock serializes the changes to the tenant's limits and deployments. Commits do not take it.
 /// </summary>
-internal sealed record LockedTenant(long Id, long Programs);
+internal sealed record LockedTenant(long Id);
 
 /// <summary>Tenants, with their limits and usage.</summary>
 internal static class TenantTable
@@ -13,11 +13,31 @@ internal static class TenantTable
     /// <summary>The id of the tenant whose name is the first argument.</summary>
     public const string IdByName = "(SELECT id FROM iridium_tenant WHERE name = $1)";
 
-    private const string Select = """
+    private const string OfTenant = "FROM iridium_usage u WHERE u.tenant = iridium_tenant.id";
+
+    private const string Programs = $"(SELECT CAST(COALESCE(SUM(u.programs), 0) AS BIGINT) {OfTenant})";
+
+    private const string Select = $"""
         SELECT name, max_programs, max_stored_bytes, max_program_memory_bytes, max_memory_bytes, max_fuel_per_call,
-            max_fuel_per_second,
-            max_calls_per_second, max_concurrent_host_calls, programs, calls, fuel, stored_bytes, is_suspended
+            max_fuel_per_second, max_calls_per_second, max_concurrent_host_calls, {Programs},
+            (SELECT CAST(COALESCE(SUM(u.calls), 0) AS BIGINT) {OfTenant}),
+            (SELECT CAST(COALESCE(SUM(u.fuel), 0) AS BIGINT) {OfTenant}),
+            (SELECT CAST(COALESCE(SUM(u.stored_bytes), 0) AS BIGINT) {OfTenant}), is_suspended
         FROM iridium_tenant
+        """;
+
+    // It takes a row that no other transaction holds, or else the new slot $7, so it never waits.
+    private const string InsertUsage = $$"""
+        INSERT INTO iridium_usage (tenant, slot, programs, calls, fuel, stored_bytes)
+        SELECT id, COALESCE((SELECT u.slot {{OfTenant}} LIMIT 1 {skip_locked}), $7), $2, $3, $4,
+            $5 + (SELECT COALESCE(SUM({{StoredBytes.Unbilled}}), 0) FROM iridium_program WHERE instance {in $6})
+        FROM iridium_tenant
+        """;
+
+    private const string OrAddUsage = """
+        ON CONFLICT (tenant, slot) DO UPDATE SET programs = iridium_usage.programs + excluded.programs,
+            calls = iridium_usage.calls + excluded.calls, fuel = iridium_usage.fuel + excluded.fuel,
+            stored_bytes = iridium_usage.stored_bytes + excluded.stored_bytes
         """;
 
     public static Task<TenantDescription?> FindAsync(SqlDatabase database, string tenant) =>
@@ -27,7 +47,7 @@ internal static class TenantTable
         database.QueryAsync($"{Select} WHERE name > $1 ORDER BY name LIMIT $2", Read, after ?? "", limit);
 
     public static SqlQuery<LockedTenant> Lock(SqlTransaction transaction, string tenant) =>
-        transaction.Add("SELECT id, programs FROM iridium_tenant WHERE name = $1 {lock}", ReadLocked, tenant);
+        transaction.Add("SELECT id FROM iridium_tenant WHERE name = $1 {lock}", ReadLocked, tenant);
 
     public static async ValueTask<LockedTenant?> LockAsync(SqlTransaction transaction, string tenant)
     {
@@ -36,48 +56,76 @@ internal static class TenantTable
         return query.Rows.SingleOrDefault();
     }
 
+    /// <summary>Adds a tenant if it does not exist. It takes no lock on one that does.</summary>
+    public static void Create(SqlTransaction transaction, string tenant) =>
+        transaction.Add(
+            """
+            INSERT INTO iridium_tenant (name) SELECT $1 WHERE NOT EXISTS (SELECT 1 FROM iridium_tenant WHERE name = $1)
+            ON CONFLICT DO NOTHING
+            """,
+            tenant
+        );
+
     public static async ValueTask<LockedTenant> CreateAndLockAsync(SqlTransaction transaction, string tenant) =>
         (
             await transaction
                 .QueryAsync(
-                    "INSERT INTO iridium_tenant (name) VALUES ($1) ON CONFLICT (name) DO UPDATE SET programs = "
-                        + "iridium_tenant.programs RETURNING id, programs",
+                    """
+                    INSERT INTO iridium_tenant (name) VALUES ($1)
+                    ON CONFLICT (name) DO UPDATE SET is_suspended = iridium_tenant.is_suspended RETURNING id
+                    """,
                     ReadLocked,
                     tenant
                 )
                 .ConfigureAwait(false)
         )[0];
 
+    /// <summary>Keeps other transactions from creating programs of a tenant that has a limit of programs.</summary>
+    /// <returns>The number of its programs.</returns>
+    public static async ValueTask<long> LockQuotaAsync(SqlTransaction transaction, string tenant)
+    {
+        transaction.Lock(AdvisoryLock.Quota, tenant);
+        List<long> programs = await transaction
+            .QueryAsync($"SELECT {Programs} FROM iridium_tenant WHERE name = $1", row => row.Long(), tenant)
+            .ConfigureAwait(false);
+        return programs.SingleOrDefault();
+    }
+
+    /// <summary>
+    /// Makes the transaction fail if the tenant would have more programs than this. It takes the same lock as
+    /// <see cref="LockQuotaAsync"/>, so it should directly precede the commit.
+    /// </summary>
+    public static void RequireAtMost(SqlTransaction transaction, string tenant, long maxPrograms)
+    {
+        transaction.Lock(AdvisoryLock.Quota, tenant);
+        transaction.Require(
+            transaction.Add(
+                $"SELECT id FROM iridium_tenant WHERE name = $1 AND {Programs} <= $2",
+                _ => true,
+                tenant,
+                maxPrograms
+            )
+        );
+    }
+
+    /// <summary>Adds to a tenant's usage, without waiting for any other transaction.</summary>
     /// <param name="billed">
     /// Programs whose <see cref="StoredBytes.Unbilled"/> are added too. The caller must then mark them as billed.
     /// </param>
     public static void AddUsage(SqlTransaction transaction, long tenant, TenantUsage usage, long[] billed) =>
-        transaction.Add(
-            $$"""
-            UPDATE iridium_tenant SET programs = programs + $2, calls = calls + $3, fuel = fuel + $4,
-                stored_bytes = stored_bytes + $5 + (SELECT COALESCE(SUM({{StoredBytes.Unbilled}}), 0)
-                FROM iridium_program WHERE instance {in $6})
-            WHERE id = $1
-            """,
-            tenant,
-            usage.Programs,
-            usage.Calls,
-            usage.Fuel,
-            usage.StoredBytes,
-            billed
-        );
+        transaction.Add($"{InsertUsage} WHERE id = $1 {OrAddUsage}", UsageArguments(tenant, usage, billed));
+
+    /// <inheritdoc cref="AddUsage(SqlTransaction, long, TenantUsage, long[])"/>
+    public static void AddUsage(SqlTransaction transaction, string tenant, TenantUsage usage, long[] billed) =>
+        transaction.Add($"{InsertUsage} WHERE name = $1 {OrAddUsage}", UsageArguments(tenant, usage, billed));
 
     public static Task AddUsageAsync(SqlDatabase database, string tenant, long calls, long fuel) =>
-        database.ExecuteAsync(
-            "usage",
-            """
-            INSERT INTO iridium_tenant (name, calls, fuel) VALUES ($1, $2, $3)
-            ON CONFLICT (name) DO UPDATE SET calls = iridium_tenant.calls + $2, fuel = iridium_tenant.fuel + $3
-            """,
-            tenant,
-            calls,
-            fuel
-        );
+        database.WriteAsync("usage", transaction =>
+        {
+            Create(transaction, tenant);
+            AddUsage(transaction, tenant, new TenantUsage(0, calls, fuel, 0), []);
+            return ValueTask.FromResult(true);
+        });
 
     public static Task UpdateAsync(SqlDatabase database, string tenant, TenantLimits? limits, bool? isSuspended) =>
         database.WriteAsync("tenant", async transaction =>
@@ -109,7 +157,10 @@ internal static class TenantTable
             return LeaseTable.AdvanceRevision(transaction);
         });
 
-    private static LockedTenant ReadLocked(SqlRow row) => new(row.Long(), row.Long());
+    private static SqlValue[] UsageArguments(SqlValue tenant, TenantUsage usage, long[] billed) =>
+        [tenant, usage.Programs, usage.Calls, usage.Fuel, usage.StoredBytes, billed, Random.Shared.NextInt64()];
+
+    private static LockedTenant ReadLocked(SqlRow row) => new(row.Long());
 
     private static TenantDescription Read(SqlRow row) =>
         new(

@@ -2,32 +2,39 @@ using Iridium.Actors.Persistence.Sql;
 
 namespace Iridium.Actors.Persistence;
 
-/// <summary>Watches. Adding one and ending a program both hold the tenant's lock, so no end is missed.</summary>
+/// <summary>Watches. Adding one and ending a program both lock the program's row, so no end is missed.</summary>
 internal static class WatchTable
 {
-    public static Task AddAsync(SqlDatabase database, WatchRecord watch) =>
-        database.WriteAsync("watch", async transaction =>
+    public static Task AddAsync(SqlDatabase database, WatchRecord watch) => database.WriteAsync("watch", transaction =>
         {
-            LockedTenant tenant = await TenantTable
-                .CreateAndLockAsync(transaction, watch.Watched.Tenant)
-                .ConfigureAwait(false);
-            return transaction.Add(
+            TenantTable.Create(transaction, watch.Watched.Tenant);
+            SqlStatement insert = transaction.Add(
                 """
                 INSERT INTO iridium_watch (key, tenant, watched, target, function, arguments, is_due)
-                    VALUES ($1, $2, $3, $4, $5, $6,
-                    CASE WHEN (SELECT status FROM iridium_program WHERE tenant = $2 AND name = $3) < $7 THEN 0
-                    ELSE 1 END)
+                SELECT $1, t.id, $3, $4, $5, $6,
+                    CASE WHEN (SELECT status FROM iridium_program WHERE tenant = t.id AND name = $3 {lock}) < $7
+                    THEN 0 ELSE 1 END
+                FROM iridium_tenant t WHERE t.name = $2 {share}
                 ON CONFLICT DO NOTHING
                 """,
                 ColumnCodec.Encode(watch.Key),
-                tenant.Id,
+                watch.Watched.Tenant,
                 watch.Watched.Name,
                 ColumnCodec.Encode(watch.Target),
                 ColumnCodec.Encode(watch.Function),
                 watch.Arguments,
                 (long)ProgramStatus.Completed
             );
+            return ValueTask.FromResult(insert);
         });
+
+    public static void MakeDue(SqlTransaction transaction, ProgramId watched) =>
+        transaction.Add(
+            $"UPDATE iridium_watch SET is_due = 1 WHERE tenant = {TenantTable.IdByName} AND watched = $2 AND "
+                + $"is_due = 0",
+            watched.Tenant,
+            watched.Name
+        );
 
     public static void MakeDue(SqlTransaction transaction, long tenant, string watched) =>
         transaction.Add(

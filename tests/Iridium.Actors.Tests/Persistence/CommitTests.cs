@@ -171,6 +171,31 @@ public sealed class CommitTests : StoreTest
     }
 
     [Fact]
+    public async Task No_commit_is_accepted_unless_the_journal_ends_where_it_expects()
+    {
+        ProgramRecord program = await CreateAsync("p");
+        await CommitAsync(Append(program, 2));
+        ProgramCommit[] fenced =
+        [
+            Append(program, 4),
+            Activation(program, 4),
+            Checkpoint(program, Passivated) with
+            {
+                JournalEnd = 3,
+            },
+            Activation(program, 0) with
+            {
+                Entry = null,
+                JournalEnd = 1,
+            },
+        ];
+        foreach (ProgramCommit commit in fenced)
+            Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(commit));
+        await CommitAsync(Checkpoint(program, Passivated) with { JournalEnd = 2 });
+        Assert.Equal([1, 2], await JournalAsync(program));
+    }
+
+    [Fact]
     public async Task The_limit_of_programs_is_exact_within_a_batch_and_across_nodes()
     {
         await CreateAsync("taken");
@@ -233,8 +258,8 @@ public sealed class CommitTests : StoreTest
             await QueueTogetherAsync([.. Enumerable.Range(0, 100).Select(i => Creation(NewProgram($"p{i}")))])
         );
 
-        // The blocker's creation and its append come first.
-        Assert.InRange(transactions, 2, 3);
+        // The blocker's creation and its append come first. PostgreSQL also has free lanes for two of the commits.
+        Assert.InRange(transactions, 2, TestStore.IsPostgreSql ? 5 : 3);
     }
 
     [Fact]

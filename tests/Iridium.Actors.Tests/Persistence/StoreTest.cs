@@ -67,6 +67,7 @@ public abstract class StoreTest : IAsyncLifetime
     private protected static ProgramCommit Activation(ProgramRecord program, long sequenceNr) =>
         new(program with { Epoch = program.Epoch + 1 }, CommitKind.Activate)
         {
+            PreviousEpoch = program.Epoch,
             Entry = Entry(sequenceNr),
             State = Passivated,
         };

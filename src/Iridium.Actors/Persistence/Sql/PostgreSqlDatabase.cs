@@ -10,20 +10,16 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
 {
     private const int MaxAttempts = 3;
 
-    // A node that freezes within a transaction must not keep its locks. Every query has an index, and a plan that was
-    // cached while a table was small must not scan it later.
-    private const string LocalSettings = """
-        SELECT set_config('idle_in_transaction_session_timeout', '5000', true), set_config('enable_seqscan', 'off',
-            true),
-            set_config('jit', 'off', true), set_config('search_path', COALESCE($1, current_setting('search_path')),
-            true)
-        """;
+    /// <summary>How long a transaction may wait for its node while another transaction waits for a lock.</summary>
+    private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(2);
 
     private readonly NpgsqlConnectionStringBuilder _settings;
     private readonly string? _searchPath;
     private readonly SemaphoreSlim _readers;
+    private readonly PostgreSqlMonitor _monitor;
     private volatile NpgsqlDataSource _source;
     private volatile bool _isDisposed;
+    private long _vacuumedAt = Environment.TickCount64;
 
     public PostgreSqlDatabase(StoreLocation location, ILogger logger)
         : base(location, logger)
@@ -31,22 +27,36 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
         _settings = new NpgsqlConnectionStringBuilder(location.Target);
 
         // PgBouncer rejects it as a startup parameter.
-        (_searchPath, _settings.SearchPath) = (_settings.SearchPath, null);
+        _searchPath = _settings.SearchPath;
+        _settings.SearchPath = null;
+        var unpooled = new NpgsqlConnectionStringBuilder(_settings.ConnectionString)
+        {
+            Pooling = false,
+            CommandTimeout = 4,
+        };
+        _monitor = new PostgreSqlMonitor(CreateSource(unpooled), location, logger);
+
+        // A transaction has its own deadline.
+        _settings.CommandTimeout = 0;
+        _settings.IncludeFailedBatchedCommand = true;
 
         // A burst of reads must leave connections for commits and leases.
-        _readers = new SemaphoreSlim(Math.Max(1, _settings.MaxPoolSize * 2 / 3));
-        _source = CreateSource();
+        _readers = new SemaphoreSlim(Math.Max(1, _settings.MaxPoolSize / 2));
+        _source = CreateSource(_settings);
     }
+
+    public override int Lanes => Math.Max(1, _settings.MaxPoolSize / 4);
 
     // Data exception, integrity violation, insufficient resources, limit exceeded, corruption.
     public override bool IsRejection(Exception? cause) =>
         cause is PostgresException { InvariantSeverity: "ERROR" } error
         && error.SqlState[..2] is "22" or "23" or "53" or "54" or "XX";
 
-    public override ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         _isDisposed = true;
-        return _source.DisposeAsync();
+        await _monitor.DisposeAsync().ConfigureAwait(false);
+        await _source.DisposeAsync().ConfigureAwait(false);
     }
 
     protected override async Task<T> RunAsync<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite)
@@ -56,46 +66,7 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
             await _readers.WaitAsync(timeout.Token).ConfigureAwait(false);
         try
         {
-            for (int attempt = 1; ; attempt++)
-            {
-                ObjectDisposedException.ThrowIf(_isDisposed, this);
-                NpgsqlConnection connection = await _source.OpenConnectionAsync(timeout.Token).ConfigureAwait(false);
-                await using (connection.ConfigureAwait(false))
-                {
-                    var transaction = new PostgreSqlTransaction(connection, timeout.Token);
-                    try
-                    {
-                        transaction.Add(
-                            isWrite
-                                ? "BEGIN ISOLATION LEVEL READ COMMITTED"
-                                : "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"
-                        );
-                        transaction.Add(LocalSettings, _ => true, _searchPath);
-                        T result = await body(transaction).ConfigureAwait(false);
-                        await transaction.CommitAsync().ConfigureAwait(false);
-                        return result;
-                    }
-                    catch (NpgsqlException error)
-                    {
-                        // After a restart or a failover, the other pooled connections are useless too.
-                        bool isStale =
-                            connection.FullState != System.Data.ConnectionState.Open
-                            || error.SqlState == PostgresErrorCodes.ReadOnlySqlTransaction;
-                        if (isStale)
-                            _source.Clear();
-                        bool canRetry =
-                            error.SqlState == PostgresErrorCodes.DeadlockDetected
-                            || (isStale && !IsAmbiguous(error, transaction, isWrite));
-                        if (!canRetry || attempt == MaxAttempts)
-                            throw;
-                        Logger.LogDebug(
-                            "Repeating a transaction on {Store} that was rolled back: {Reason}",
-                            Location,
-                            error.Message
-                        );
-                    }
-                }
-            }
+            return await RunUntilCommittedAsync(body, isWrite, timeout.Token).ConfigureAwait(false);
         }
         finally
         {
@@ -120,11 +91,22 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
         }
         _settings.MaxAutoPrepare = 128;
         _settings.AutoPrepareMinUsages = 2;
-        await Interlocked.Exchange(ref _source, CreateSource()).DisposeAsync().ConfigureAwait(false);
+        ReplacePool(_source);
     }
 
-    /// <summary>Autovacuum does it.</summary>
-    protected override Task<bool> VacuumAsync() => Task.FromResult(false);
+    /// <summary>
+    /// Autovacuum does the work, but an open transaction holds it back. So this ends those that their nodes have given
+    /// up, even if they block nobody.
+    /// </summary>
+    protected override async Task<bool> VacuumAsync()
+    {
+        long now = Environment.TickCount64;
+        if (now - _vacuumedAt < Timeout.TotalMilliseconds)
+            return false;
+        _vacuumedAt = now;
+        await _monitor.EndStalledAsync(Timeout).ConfigureAwait(false);
+        return false;
+    }
 
     protected override string? Advise(Exception error) =>
         error switch
@@ -149,15 +131,78 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
             _ => null,
         };
 
-    // A server that shuts down leaves its notice on each idle connection. If that is the first reply, no statement was
-    // run.
-    private static bool IsAmbiguous(NpgsqlException error, PostgreSqlTransaction transaction, bool isWrite) =>
-        isWrite
-        && transaction.IsCommitting
-        && (transaction.HasReply || error.SqlState != PostgresErrorCodes.AdminShutdown);
+    /// <summary>Repeats a transaction as long as it has certainly been rolled back for a passing reason.</summary>
+    private async Task<T> RunUntilCommittedAsync<T>(
+        Func<SqlTransaction, ValueTask<T>> body,
+        bool isWrite,
+        CancellationToken timeout
+    )
+    {
+        int lostConnections = 0;
+        while (true)
+        {
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            NpgsqlDataSource pool = _source;
+            NpgsqlConnection connection;
+            try
+            {
+                connection = await pool.OpenConnectionAsync(timeout).ConfigureAwait(false);
+            }
+            catch (Exception error) when (pool != _source && error is NpgsqlException or ObjectDisposedException)
+            {
+                continue;
+            }
+            var transaction = new PostgreSqlTransaction(connection, _monitor, isWrite, _searchPath, timeout);
+            try
+            {
+                T result = await body(transaction).ConfigureAwait(false);
+                await transaction.CommitAsync().ConfigureAwait(false);
+                return result;
+            }
+            catch (PostgresException error) when (PostgreSqlTransaction.IsBlocked(error))
+            {
+                Logger.LogDebug(
+                    "Repeating a transaction on {Store} that waited for a lock: {Reason}",
+                    Location,
+                    error.Message
+                );
+            }
+            catch (NpgsqlException error) when (transaction.HasLostServer(error))
+            {
+                // After a restart, a failover or a silent connection, the other pooled connections are useless too.
+                ReplacePool(pool);
+                if (transaction.MayHaveCommitted(error) || ++lostConnections == MaxAttempts)
+                    throw;
+                Logger.LogDebug(
+                    "Repeating a transaction on {Store} that lost its connection: {Reason}",
+                    Location,
+                    error.Message
+                );
+                continue;
+            }
+            finally
+            {
+                transaction.Close();
+            }
+            await _monitor.EndStalledAsync(MaxSilence).WaitAsync(timeout).ConfigureAwait(false);
+        }
+    }
 
-    private NpgsqlDataSource CreateSource() =>
-        new NpgsqlSlimDataSourceBuilder(_settings.ConnectionString) { Name = Location.ToString() }
+    /// <summary>
+    /// Starts an empty pool, unless another transaction has just done so. Clearing the old one would not be enough,
+    /// because a silent connection keeps its place in it.
+    /// </summary>
+    private void ReplacePool(NpgsqlDataSource old)
+    {
+        if (_isDisposed || old != _source)
+            return;
+        NpgsqlDataSource created = CreateSource(_settings);
+        NpgsqlDataSource unused = Interlocked.CompareExchange(ref _source, created, old) == old ? old : created;
+        _ = Task.Run(unused.Dispose);
+    }
+
+    private NpgsqlDataSource CreateSource(NpgsqlConnectionStringBuilder settings) =>
+        new NpgsqlSlimDataSourceBuilder(settings.ConnectionString) { Name = Location.ToString() }
             .EnableArrays()
             .EnableTransportSecurity()
             .EnableIntegratedSecurity()

@@ -1,33 +1,114 @@
 using System.Collections.Concurrent;
+using System.IO.Hashing;
+using System.Text;
 using Npgsql;
 using NpgsqlTypes;
 
 namespace Iridium.Actors.Persistence.Sql;
 
 /// <summary>Collects statements and sends them as one batch, including <c>BEGIN</c> and <c>COMMIT</c>.</summary>
-internal sealed class PostgreSqlTransaction(NpgsqlConnection connection, CancellationToken cancellationToken)
-    : SqlTransaction
+internal sealed class PostgreSqlTransaction : SqlTransaction
 {
-    // "Irid" in ASCII: the first half of the key of every advisory lock.
+    /// <summary>The first half of the key of each transaction's marker; see <see cref="PostgreSqlMonitor"/>.</summary>
+    public const int MarkerSpace = LockSpace - 1;
+
+    // "Irid" in ASCII: the first half of the key of an advisory lock.
     private const int LockSpace = 0x49726964;
 
-    private static readonly ConcurrentDictionary<string, string> Translations = new();
+    private const int LockTimeoutArgument = 1;
 
+    /// <summary>The slowest transfer of arguments that is not mistaken for silence.</summary>
+    private const int MinBytesPerMillisecond = 500;
+
+    // SQL has no statement that raises an error, but this cast fails with a text that explains it in the server's log.
+    private const string RequireOneRow =
+        "SELECT CAST(CASE COUNT(*) WHEN 1 THEN '1' ELSE 'Iridium has fenced a write' END AS INTEGER) FROM required";
+
+    // A node that freezes within a transaction must not keep its locks. Every query has an index, and a plan that was
+    // cached while a table was small must not scan it later.
+    private static readonly string LocalSettings = $"""
+        SELECT set_config('search_path', COALESCE($1, current_setting('search_path')), true),
+            set_config('lock_timeout', $2, true), set_config('idle_in_transaction_session_timeout', '5000', true),
+            set_config('enable_seqscan', 'off', true), set_config('jit', 'off', true),
+            pg_advisory_xact_lock_shared({MarkerSpace}, CAST($3 AS INTEGER))
+        """;
+
+    /// <summary>How often a round trip without a reply asks whether the server works on it.</summary>
+    private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(1.25);
+
+    private static readonly ConcurrentDictionary<(string Sql, bool IsRequired), string> Translations = new();
+
+    private readonly NpgsqlConnection _connection;
+    private readonly PostgreSqlMonitor _monitor;
+    private readonly bool _isWrite;
+    private readonly CancellationToken _timeout;
+    private readonly CancellationTokenSource _abandoned = new();
+    private readonly int _marker = Random.Shared.Next();
+    private readonly SqlStatement _settings;
     private readonly List<SqlStatement> _pending = [];
+    private readonly HashSet<SqlStatement> _required = [];
+    private Task _roundTrip = Task.CompletedTask;
+    private int _rowsRead;
+    private bool _hasReply;
+    private bool _isCommitting;
+    private bool _isSilent;
+    private bool _avoidsWaiting;
 
-    /// <summary>Whether the server has replied to any statement.</summary>
-    public bool HasReply { get; private set; }
+    /// <param name="connection">An open connection, which <see cref="Close"/> closes.</param>
+    /// <param name="timeout">Ends the wait for a reply.</param>
+    public PostgreSqlTransaction(
+        NpgsqlConnection connection,
+        PostgreSqlMonitor monitor,
+        bool isWrite,
+        string? searchPath,
+        CancellationToken timeout
+    )
+    {
+        _connection = connection;
+        _monitor = monitor;
+        _isWrite = isWrite;
+        _timeout = timeout;
+        Add(isWrite ? "BEGIN ISOLATION LEVEL READ COMMITTED" : "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY");
+        _settings = Add(LocalSettings, _ => true, searchPath, "1s", _marker);
+    }
 
-    /// <summary>Whether the commit may have reached the server.</summary>
-    public bool IsCommitting { get; private set; }
+    /// <summary>Returns whether a transaction was rolled back because of another one's locks.</summary>
+    public static bool IsBlocked(PostgresException error) =>
+        error.SqlState is PostgresErrorCodes.LockNotAvailable or PostgresErrorCodes.DeadlockDetected;
 
-    public override void Lock(AdvisoryLock name) =>
-        Add($"SELECT pg_advisory_xact_lock({LockSpace}, {(int)name})", _ => true);
+    /// <summary>Returns whether an error means that the connection no longer leads to the primary server.</summary>
+    public bool HasLostServer(NpgsqlException error) =>
+        _isSilent
+        || _connection.FullState != System.Data.ConnectionState.Open
+        || error.SqlState == PostgresErrorCodes.ReadOnlySqlTransaction;
+
+    /// <summary>Returns whether the transaction may have changed the store, although it has lost the server.</summary>
+    public bool MayHaveCommitted(NpgsqlException error)
+    {
+        // A server that shuts down leaves its notice on each idle connection. If that is the first reply, no statement
+        // was run.
+        bool wasNeverRun = !_hasReply && error.SqlState == PostgresErrorCodes.AdminShutdown;
+        return _isWrite && _isCommitting && !wasNeverRun;
+    }
+
+    public override void Lock(AdvisoryLock name) => Lock(LockSpace, (int)name);
+
+    /// <remarks>Names with the same hash share a lock, which costs only time.</remarks>
+    public override void Lock(AdvisoryLock kind, string name) =>
+        Lock(LockSpace + (int)kind, (int)XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(name)));
+
+    public override void Require(SqlStatement statement) => _required.Add(statement);
+
+    public override void AvoidWaiting()
+    {
+        _avoidsWaiting = true;
+        _settings.Arguments[LockTimeoutArgument] = "100ms";
+    }
 
     public ValueTask CommitAsync()
     {
         Add("COMMIT");
-        IsCommitting = true;
+        _isCommitting = true;
         return FlushAsync();
     }
 
@@ -35,34 +116,136 @@ internal sealed class PostgreSqlTransaction(NpgsqlConnection connection, Cancell
     {
         if (_pending.Count == 0)
             return;
-        using NpgsqlBatch batch = connection.CreateBatch();
+        long bytes = _pending.Sum(statement => statement.Arguments.Sum(argument => (long)argument.Bytes.Length));
+        _roundTrip = ExecuteAsync();
+        await WaitForReplyAsync(TimeSpan.FromMilliseconds(bytes / MinBytesPerMillisecond)).ConfigureAwait(false);
+        await _roundTrip.ConfigureAwait(false);
+        _pending.Clear();
+    }
+
+    /// <summary>Gives up the connection. It never waits for the server, which may not reply.</summary>
+    public void Close()
+    {
+        if (_isCommitting && _roundTrip.IsCompletedSuccessfully)
+            _connection.Dispose();
+        else
+            _ = RollBackAsync();
+    }
+
+    protected override void Enqueue(SqlStatement statement) => _pending.Add(statement);
+
+    private static string Translate((string Sql, bool IsRequired) statement)
+    {
+        string sql = SqlDialect.PostgreSql.Translate(statement.Sql);
+        if (!statement.IsRequired)
+            return sql;
+        string returning = sql.StartsWith("SELECT", StringComparison.Ordinal) ? "" : " RETURNING 1";
+        return $"WITH required AS ({sql}{returning}) {RequireOneRow}";
+    }
+
+    private void Lock(int space, int key) =>
+        Add("SELECT pg_advisory_xact_lock(CAST($1 AS INTEGER), CAST($2 AS INTEGER))", _ => true, space, key);
+
+    /// <summary>
+    /// Waits as long as the server works on the round trip, or cannot be reached by a new connection either. A reply
+    /// can be on its way during one probe, so it takes two in a row to show that the connection is silent.
+    /// </summary>
+    /// <param name="transfer">How long the arguments may take to reach the server.</param>
+    private async ValueTask WaitForReplyAsync(TimeSpan transfer)
+    {
+        bool wasUnattended = false;
+        for (TimeSpan wait = ProbeInterval + transfer; ; wait = ProbeInterval)
+        {
+            int rowsRead = Volatile.Read(ref _rowsRead);
+            await _roundTrip.WaitAsync(wait, _timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (_roundTrip.IsCompleted)
+                return;
+            _timeout.ThrowIfCancellationRequested();
+            Task<bool> probe = _monitor.IsUnattendedAsync(_marker);
+            await Task.WhenAny(_roundTrip, probe).WaitAsync(_timeout).ConfigureAwait(false);
+            if (_roundTrip.IsCompleted)
+                return;
+            bool isUnattended = await probe.ConfigureAwait(false) && Volatile.Read(ref _rowsRead) == rowsRead;
+            _isSilent = isUnattended && wasUnattended;
+            if (_isSilent)
+                throw new NpgsqlException("A connection has gone silent");
+            wasUnattended = isUnattended;
+        }
+    }
+
+    private async Task ExecuteAsync()
+    {
+        using NpgsqlBatch batch = _connection.CreateBatch();
         foreach (SqlStatement statement in _pending)
         {
-            var command = new NpgsqlBatchCommand(Translations.GetOrAdd(statement.Sql, SqlDialect.PostgreSql.Translate));
+            var command = new NpgsqlBatchCommand(
+                Translations.GetOrAdd((statement.Sql, _required.Contains(statement)), Translate)
+            );
             foreach (SqlValue argument in statement.Arguments)
                 command.Parameters.Add(ToParameter(argument));
             batch.BatchCommands.Add(command);
         }
-        NpgsqlDataReader reader = await batch.ExecuteReaderAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            await ReadResultsAsync(batch).ConfigureAwait(false);
+        }
+        catch (PostgresException error) when (ConflictOf(error, batch) is { } conflict)
+        {
+            throw conflict;
+        }
+        for (int i = 0; i < _pending.Count; i++)
+            _pending[i].Changes = _required.Contains(_pending[i]) ? 1 : batch.BatchCommands[i].RecordsAffected;
+    }
+
+    private async Task ReadResultsAsync(NpgsqlBatch batch)
+    {
+        NpgsqlDataReader reader = await batch.ExecuteReaderAsync(_abandoned.Token).ConfigureAwait(false);
         await using (reader.ConfigureAwait(false))
         {
-            HasReply = true;
+            _hasReply = true;
             var row = new Row(reader);
             foreach (SqlStatement statement in _pending)
             {
-                if (!statement.ReturnsRows)
+                bool isRequired = _required.Contains(statement);
+                if (!statement.ReturnsRows && !isRequired)
                     continue;
-                while (await reader.ReadAsync(cancellationToken).ConfigureAwait(false))
+                while (!isRequired && await reader.ReadAsync(_abandoned.Token).ConfigureAwait(false))
+                {
                     statement.Read(row);
-                await reader.NextResultAsync(cancellationToken).ConfigureAwait(false);
+                    _rowsRead++;
+                }
+                await reader.NextResultAsync(_abandoned.Token).ConfigureAwait(false);
             }
         }
-        for (int i = 0; i < _pending.Count; i++)
-            _pending[i].Changes = batch.BatchCommands[i].RecordsAffected;
-        _pending.Clear();
     }
 
-    protected override void Enqueue(SqlStatement statement) => _pending.Add(statement);
+    private SqlConflictException? ConflictOf(PostgresException error, NpgsqlBatch batch)
+    {
+        SqlStatement? failed = error.BatchCommand is { } command
+            ? _pending.ElementAtOrDefault(batch.BatchCommands.IndexOf(command))
+            : null;
+        if (_avoidsWaiting && IsBlocked(error))
+            return new SqlConflictException(failed, isBlocked: true);
+        bool isUnmet =
+            error.SqlState == PostgresErrorCodes.InvalidTextRepresentation
+            && failed is not null
+            && _required.Contains(failed);
+        return isUnmet ? new SqlConflictException(failed, isBlocked: false) : null;
+    }
+
+    private async Task RollBackAsync()
+    {
+        // Npgsql cancels by blocking its caller on a new connection, for as long as the server is paused.
+        if (!_roundTrip.IsCompleted)
+            _ = Task.Factory.StartNew(
+                _abandoned.Cancel,
+                default,
+                TaskCreationOptions.LongRunning,
+                TaskScheduler.Default
+            );
+        await _roundTrip.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _connection.DisposeAsync().AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
 
     private static NpgsqlParameter ToParameter(SqlValue value) =>
         value switch

@@ -15,11 +15,23 @@ namespace Iridium.Actors.Persistence.Sql;
 internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IAsyncDisposable
 {
     private readonly Lock _gate = new();
+    private readonly ReceiptChain _receipts = new();
     private Task<string>? _opening;
 
     public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(30);
 
     public StoreLocation Location => location;
+
+    /// <summary>The number of batches of commits that can usefully be in flight at once.</summary>
+    public virtual int Lanes => 1;
+
+    /// <inheritdoc cref="ReceiptChain.Generation"/>
+    public long Generation => _receipts.Generation;
+
+    /// <summary>
+    /// Whether the store has gone back in time. All writes then fail, until <see cref="AcceptRewindAsync"/>.
+    /// </summary>
+    public bool HasGoneBack => _receipts.IsBroken;
 
     protected ILogger Logger => logger;
 
@@ -59,20 +71,65 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
 
     /// <summary>Runs a write transaction, which is on disk when the task completes.</summary>
     /// <param name="operation">What the transaction is for, as a tag of the metrics.</param>
+    /// <exception cref="SqlConflictException">The body has asked for it.</exception>
     public async Task<T> WriteAsync<T>(string operation, Func<SqlTransaction, ValueTask<T>> body)
     {
         await OpenAsync().ConfigureAwait(false);
         long start = Stopwatch.GetTimestamp();
+        ReceiptChain.Receipt receipt = _receipts.Begin();
+        WriteOutcome outcome = WriteOutcome.Unknown;
         try
         {
-            T result = await TranslateErrorsAsync(RunAsync(body, isWrite: true)).ConfigureAwait(false);
+            T result = await TranslateErrorsAsync(RunAsync(WithReceipt, isWrite: true)).ConfigureAwait(false);
+            outcome = WriteOutcome.Committed;
             StoreMetrics.RecordTransaction(location.Dialect.Name, operation, start, error: null);
             return result;
+        }
+        catch (SqlConflictException unmet) when (unmet is { IsBlocked: false, Statement.Subject: ReceiptChain.Receipt })
+        {
+            outcome = WriteOutcome.WentBack;
+            throw new StoreUnavailableException(
+                $"The store {location} has gone back in time, so this write was rejected. Try again."
+            );
         }
         catch (StoreUnavailableException error)
         {
             StoreMetrics.RecordTransaction(location.Dialect.Name, operation, start, error.InnerException ?? error);
             throw;
+        }
+        finally
+        {
+            _receipts.End(receipt, outcome);
+        }
+
+        ValueTask<T> WithReceipt(SqlTransaction transaction)
+        {
+            receipt.Write(transaction);
+            return body(transaction);
+        }
+    }
+
+    /// <summary>
+    /// Continues from what a store that has gone back now holds, and makes all other processes notice. The caller must
+    /// first drop everything that it remembers of the store.
+    /// </summary>
+    public async Task AcceptRewindAsync()
+    {
+        (_, long generation) = await TranslateErrorsAsync(RunAsync(ReplaceGeneration, isWrite: true))
+            .ConfigureAwait(false);
+        _receipts.Restart(generation);
+
+        // If the generation differs already, another process has noticed first, and replacing it would disturb that
+        // one. The revision is random too, because the next numbers may have been used in the lost history.
+        ValueTask<(string, long)> ReplaceGeneration(SqlTransaction transaction)
+        {
+            transaction.Add(
+                "UPDATE iridium_store SET revision = $2, generation = CASE generation WHEN $1 THEN $2 ELSE "
+                    + "generation END",
+                Generation,
+                Random.Shared.NextInt64(1L << 62)
+            );
+            return StoreSchema.ReadIdentityAsync(transaction);
         }
     }
 
@@ -118,7 +175,12 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
     {
         int version = await TranslateErrorsAsync(RunAsync(ReadVersionAsync, isWrite: false)).ConfigureAwait(false);
         await TranslateErrorsAsync(ConfigureAndMigrateAsync(version)).ConfigureAwait(false);
-        return await TranslateErrorsAsync(RunAsync(StoreSchema.ReadIdAsync, isWrite: false)).ConfigureAwait(false);
+        (string id, long generation) = await TranslateErrorsAsync(
+                RunAsync(StoreSchema.ReadIdentityAsync, isWrite: false)
+            )
+            .ConfigureAwait(false);
+        _receipts.Restart(generation);
+        return id;
     }
 
     private ValueTask<int> ReadVersionAsync(SqlTransaction transaction) =>

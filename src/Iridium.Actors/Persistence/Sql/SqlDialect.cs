@@ -11,6 +11,10 @@ internal sealed class SqlDialect
     private static readonly (string Name, string Sqlite, string PostgreSql)[] Placeholders =
     [
         ("lock", "", "FOR NO KEY UPDATE"),
+        ("skip_locked", "", "FOR NO KEY UPDATE SKIP LOCKED"),
+        // A shared lock keeps a row from being deleted, as a foreign key would. Only an exclusive one waits for it.
+        ("share", "", "FOR KEY SHARE"),
+        ("exclusive", "", "FOR UPDATE"),
         ("in", "IN (SELECT value FROM json_each(*))", "= ANY(*)"),
         ("index", "INDEXED BY *", ""),
         ("rows", "rowid IN (SELECT rowid *)", "ctid = ANY(ARRAY(SELECT ctid *))"),

@@ -6,6 +6,9 @@ namespace Iridium.Actors.Persistence.Sql;
 /// </summary>
 internal abstract class SqlTransaction
 {
+    /// <summary>What the statements that are added from now on are written for.</summary>
+    public object? Subject { get; set; }
+
     /// <summary>Adds a statement that returns no rows.</summary>
     /// <param name="sql">SQL with the placeholders of <see cref="SqlDialect"/>.</param>
     public SqlStatement Add(string sql, params SqlValue[] arguments) => Submit(new SqlStatement(sql, arguments));
@@ -26,6 +29,21 @@ internal abstract class SqlTransaction
     /// </summary>
     public virtual void Lock(AdvisoryLock name) { }
 
+    /// <summary>Like <see cref="Lock(AdvisoryLock)"/>, for one of many locks of a kind.</summary>
+    public virtual void Lock(AdvisoryLock kind, string name) { }
+
+    /// <summary>
+    /// Makes the transaction fail with a <see cref="SqlConflictException"/> unless the statement that was just added
+    /// changes or returns exactly one row. Later statements can rely on it without a round trip.
+    /// </summary>
+    public abstract void Require(SqlStatement statement);
+
+    /// <summary>
+    /// Makes the transaction fail with a <see cref="SqlConflictException"/> instead of waiting long for a lock. It
+    /// must be called before the first round trip.
+    /// </summary>
+    public virtual void AvoidWaiting() { }
+
     public abstract ValueTask FlushAsync();
 
     protected abstract void Enqueue(SqlStatement statement);
@@ -33,6 +51,7 @@ internal abstract class SqlTransaction
     private T Submit<T>(T statement)
         where T : SqlStatement
     {
+        statement.Subject = Subject;
         Enqueue(statement);
         return statement;
     }
@@ -43,6 +62,9 @@ internal enum AdvisoryLock
     Schema = 1,
     Blobs = 2,
     Members = 3,
+
+    /// <summary>A tenant's limit of programs.</summary>
+    Quota = 4,
 }
 
 /// <summary>A statement and, once it has run, its result.</summary>
@@ -55,6 +77,12 @@ internal class SqlStatement(string sql, SqlValue[] arguments)
     /// <summary>The number of rows that it inserted, updated or deleted.</summary>
     public int Changes { get; set; }
 
+    /// <inheritdoc cref="SqlTransaction.Subject"/>
+    public object? Subject { get; set; }
+
+    /// <summary>The number of rows that it returned or changed.</summary>
+    public virtual int Count => Changes;
+
     public virtual bool ReturnsRows => false;
 
     public virtual void Read(SqlRow row) { }
@@ -64,6 +92,8 @@ internal class SqlStatement(string sql, SqlValue[] arguments)
 internal sealed class SqlQuery<T>(string sql, SqlValue[] arguments, Func<SqlRow, T> map) : SqlStatement(sql, arguments)
 {
     public List<T> Rows { get; } = [];
+
+    public override int Count => Rows.Count;
 
     public override bool ReturnsRows => true;
 

@@ -75,12 +75,19 @@ internal sealed class SqliteSession : SqlTransaction, IDisposable
         }
         finally
         {
+            Subject = null;
             if (raw.sqlite3_get_autocommit(_handle) == 0)
                 Add("ROLLBACK");
         }
     }
 
     public long ReadPragma(string name) => Add($"PRAGMA {name}", row => row.Long()).Rows[0];
+
+    public override void Require(SqlStatement statement)
+    {
+        if (statement.Count != 1)
+            throw new SqlConflictException(statement, isBlocked: false);
+    }
 
     public override ValueTask FlushAsync() => ValueTask.CompletedTask;
 

@@ -95,7 +95,8 @@ internal sealed class StoreLocation
         {
             throw Invalid("its settings are not separated by semicolons");
         }
-        SetDefault("Maximum Pool Size", Math.Max(12, settings.MinPoolSize));
+        SetDefault("Maximum Pool Size", Math.Max(16, settings.MinPoolSize));
+        SetDefault("Timeout", 4);
         SetDefault("Application Name", "Iridium");
         SetDefault("No Reset On Close", true);
         SetDefault("GSS Encryption Mode", "Disable");

@@ -13,8 +13,12 @@ internal static class StoreMigrations
     private const string Version1 = """
         -- Times are 100-nanosecond ticks since 1970 (UTC). Strings that programs control are bytes, because they can
         -- contain NUL.
-        CREATE TABLE iridium_store (id TEXT NOT NULL PRIMARY KEY, revision BIGINT NOT NULL);
-        INSERT INTO iridium_store (id, revision) VALUES ({uuid}, 0);
+        -- The generation changes whenever a node finds that the store has gone back in time.
+        CREATE TABLE iridium_store (id TEXT NOT NULL PRIMARY KEY, revision BIGINT NOT NULL, generation BIGINT NOT NULL);
+        INSERT INTO iridium_store (id, revision, generation) VALUES ({uuid}, 0, 0);
+
+        -- The latest write transactions of each process. Its next write requires them.
+        CREATE TABLE iridium_receipt (id {key}, written_at BIGINT NOT NULL);
 
         -- The nodes that host programs.
         CREATE TABLE iridium_node (
@@ -28,11 +32,14 @@ internal static class StoreMigrations
 
         CREATE TABLE iridium_tenant (
             id {identity}, name {name} NOT NULL UNIQUE, is_suspended BIGINT NOT NULL DEFAULT 0,
-            programs BIGINT NOT NULL DEFAULT 0, calls BIGINT NOT NULL DEFAULT 0, fuel BIGINT NOT NULL DEFAULT 0,
-            stored_bytes BIGINT NOT NULL DEFAULT 0,
             max_programs BIGINT, max_stored_bytes BIGINT, max_program_memory_bytes BIGINT, max_memory_bytes BIGINT,
             max_fuel_per_call BIGINT, max_fuel_per_second BIGINT, max_calls_per_second BIGINT,
             max_concurrent_host_calls BIGINT);
+
+        -- A tenant's usage is the sum of its rows. A transaction adds to a row that no other holds, or to a new one.
+        CREATE TABLE iridium_usage (
+            tenant BIGINT NOT NULL, slot BIGINT NOT NULL, programs BIGINT NOT NULL, calls BIGINT NOT NULL,
+            fuel BIGINT NOT NULL, stored_bytes BIGINT NOT NULL, PRIMARY KEY (tenant, slot));
 
         CREATE TABLE iridium_blob (hash {name} NOT NULL PRIMARY KEY, data {bytes} NOT NULL);
 

@@ -64,9 +64,11 @@ internal static class StoreSchema
         return current < Version;
     }
 
-    public static async ValueTask<string> ReadIdAsync(SqlTransaction transaction) =>
+    public static async ValueTask<(string Id, long Generation)> ReadIdentityAsync(SqlTransaction transaction) =>
         (
-            await transaction.QueryAsync("SELECT id FROM iridium_store", row => row.Text()).ConfigureAwait(false)
+            await transaction
+                .QueryAsync("SELECT id, generation FROM iridium_store", row => (row.Text(), row.Long()))
+                .ConfigureAwait(false)
         ).Single();
 
     /// <summary>Returns all migrations as one script. PostgreSQL's skips those that are already applied.</summary>

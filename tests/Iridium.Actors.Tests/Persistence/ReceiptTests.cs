@@ -1,0 +1,50 @@
+using Iridium.Actors.Persistence;
+
+namespace Iridium.Actors.Tests.Persistence;
+
+public sealed class ReceiptTests : StoreTest
+{
+    [Fact]
+    public async Task After_one_lost_write_no_process_writes_until_it_has_accepted_the_loss()
+    {
+        ProgramRecord program = await CreateAsync("p");
+        IProgramStore bystander = Connect();
+        await bystander.PutBlobAsync(Bytes(1, 1));
+        Database.Execute("CREATE TABLE backup AS SELECT * FROM iridium_receipt");
+        await Store.UpdateTenantAsync(Tenant, null, isSuspended: false);
+        Database.Execute("DELETE FROM iridium_receipt WHERE id NOT IN (SELECT id FROM backup)");
+
+        foreach (IProgramStore store in (IProgramStore[])[Store, bystander])
+        {
+            Assert.False(store.HasGoneBack);
+            var error = await Assert.ThrowsAsync<StoreUnavailableException>(() =>
+                store.CommitAsync(Append(program, 2))
+            );
+            Assert.Contains("gone back in time", error.Message);
+            Assert.True(store.HasGoneBack);
+            await store.AcceptRewindAsync();
+        }
+
+        Assert.Equal(Store.Generation, bystander.Generation);
+        await CommitAsync(Append(program, 2));
+        Assert.Equal(CommitOutcome.Committed, await bystander.CommitAsync(Append(program, 3)));
+    }
+
+    [Fact]
+    public async Task Concurrent_writes_raise_no_alarm_and_leave_few_receipts()
+    {
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, 4)
+                .Select(async _ =>
+                {
+                    for (int i = 0; i < 150; i++)
+                        await Store.AddUsageAsync(Tenant, calls: 1, fuel: 0);
+                })
+        );
+
+        Assert.Equal(600, (await UsageAsync()).Calls);
+        Assert.InRange(Database.Count("iridium_receipt"), 1, 400);
+        Assert.InRange(Database.Count("iridium_usage"), 1, 8);
+    }
+}
