@@ -78,10 +78,21 @@ public sealed record DeployOptions
     /// </summary>
     public bool Force { get; init; }
 
-    /// <summary>Whether to deploy without trying the upgrade on copies first.</summary>
+    /// <summary>
+    /// Whether to deploy although replayed calls are newly failing, or the source reads an undefined name.
+    /// <see cref="Force"/> does not imply it.
+    /// </summary>
+    public bool AllowFailures { get; init; }
+
+    /// <summary>
+    /// Whether to deploy without trying the upgrade on copies first. An undefined name still rejects the deploy.
+    /// </summary>
     public bool SkipPlan { get; init; }
 
-    /// <summary>How many instances the plan tries. The default is 100; <see cref="int.MaxValue"/> tries all.</summary>
+    /// <summary>
+    /// How many instances the plan tries, as far as it gets in 20 seconds. The default is 100.
+    /// <see cref="int.MaxValue"/> tries all, without a time limit.
+    /// </summary>
     public int PlanInstances { get; init; } = 100;
 
     /// <summary>How many recent calls of each instance the plan replays, from 0 to 10,000. The default is 20.</summary>

@@ -41,10 +41,42 @@ public sealed record DeploymentPlan(string Deployment, int FromVersion, int ToVe
     /// <summary>The recent calls that were replayed on the new code.</summary>
     public long ReplayedCalls { get; init; }
 
-    /// <summary>The replayed calls that had another result, or made other calls.</summary>
-    public long DifferentCalls { get; init; }
+    /// <summary>The replayed calls that failed on the current version, and succeed on the new one.</summary>
+    public long FixedCalls { get; init; }
 
-    /// <summary>Up to 100 of the calls that differed, covering as many functions as possible.</summary>
+    /// <summary>
+    /// The replayed calls that fail only on the new version, or that crash where the current version raises an
+    /// exception of its own.
+    /// </summary>
+    public long NewlyFailingCalls { get; init; }
+
+    /// <summary>The other replayed calls that had another result, or made other calls.</summary>
+    public long ChangedCalls { get; init; }
+
+    /// <summary>
+    /// The newly failing calls, in up to 100 groups with one exception type and line, the largest first.
+    /// </summary>
+    public ImmutableArray<NewFailure> NewFailures { get; init; } = [];
+
+    /// <summary>
+    /// The first 100 places where the deployment's own modules read a name that is certainly undefined, each as an
+    /// error message with its file and line.
+    /// </summary>
+    public ImmutableArray<string> UndefinedNames { get; init; } = [];
+
+    /// <summary>
+    /// Whether a call is newly failing or a name is undefined, so that the deploy needs
+    /// <see cref="DeployOptions.AllowFailures"/>.
+    /// </summary>
+    public bool HasFailures => NewlyFailingCalls > 0 || !UndefinedNames.IsEmpty;
+
+    /// <summary>
+    /// Whether a copy rejected the upgrade or a new instance cannot start, so that the deploy needs
+    /// <see cref="DeployOptions.Force"/>.
+    /// </summary>
+    public bool HasRejections => Rejected > 0 || StartFailure is not null;
+
+    /// <summary>Up to 100 of the fixed and changed calls, covering as many functions as possible.</summary>
     public ImmutableArray<ReplayDifference> Differences { get; init; } = [];
 
     /// <summary>The fuel that the plan used, which was charged to the tenant.</summary>
@@ -58,15 +90,8 @@ public sealed record DeploymentPlan(string Deployment, int FromVersion, int ToVe
         if (FromVersion == ToVersion)
             return $"{Deployment}: version {FromVersion} has this source already";
         CultureInfo culture = CultureInfo.InvariantCulture;
-        var text = new StringBuilder(
-            FromVersion == 0
-                ? $"{Deployment}: new deployment"
-                : string.Create(
-                    culture,
-                    $"{Deployment}: version {FromVersion} -> {ToVersion}, tried on {Tried:N0} of "
-                        + $"{Instances:N0} instances"
-                )
-        );
+        var text = new StringBuilder(Headline());
+        AppendFailures(text);
         foreach (PlanItem item in Items)
             text.Append(culture, $"\n  {LabelOf(item.Kind), -9} {Indent(item.Text)}");
         IGrouping<string, UpgradeRejection>[] reasons =
@@ -84,20 +109,67 @@ public sealed record DeploymentPlan(string Deployment, int FromVersion, int ToVe
             text.Append(culture, $"\n  {"rejected", -9} a new instance: {Indent(StartFailure)}");
         if (ReplayedCalls == 0)
             return text.ToString();
-        string?[] counts =
+        long different = FixedCalls + ChangedCalls;
+        (long Count, string What)[] groups =
         [
-            ReplayedCalls > DifferentCalls
-                ? string.Create(culture, $"{ReplayedCalls - DifferentCalls:N0} the same")
-                : null,
-            DifferentCalls > 0 ? string.Create(culture, $"{DifferentCalls:N0} different") : null,
+            (ReplayedCalls - NewlyFailingCalls - different, "the same"),
+            (NewlyFailingCalls, "newly failing"),
+            (different, "different"),
         ];
+        string counts = string.Join(
+            ", ",
+            groups
+                .Where(group => group.Count > 0)
+                .Select(group => string.Create(culture, $"{group.Count:N0} {group.What}"))
+        );
         text.Append(
             culture,
-            $"\nReplayed {ReplayedCalls:N0} recent {(ReplayedCalls == 1 ? "call" : "calls")}: {string.Join(", ", counts.OfType<string>())}"
+            $"\nReplayed {ReplayedCalls:N0} recent {(ReplayedCalls == 1 ? "call" : "calls")}: {counts}"
         );
         foreach (ReplayDifference difference in Differences.Take(MaxShown))
             text.Append(culture, $"\n  {difference.Program}  {difference.Call}  {difference.Description}");
         return text.ToString();
+    }
+
+    private string Headline()
+    {
+        if (FromVersion == 0)
+            return $"{Deployment}: new deployment";
+        CultureInfo culture = CultureInfo.InvariantCulture;
+        string calls =
+            ReplayedCalls == 0
+                ? "no calls replayed"
+                : string.Create(
+                    culture,
+                    $"calls: {FixedCalls:N0} fixed, {NewlyFailingCalls:N0} newly failing, {ChangedCalls:N0} changed"
+                );
+        return string.Create(
+            culture,
+            $"{Deployment}: version {FromVersion} -> {ToVersion}, tried on {Tried:N0} of {Instances:N0} "
+                + $"instances; {calls}"
+        );
+    }
+
+    private void AppendFailures(StringBuilder text)
+    {
+        CultureInfo culture = CultureInfo.InvariantCulture;
+        foreach (NewFailure failure in NewFailures.Take(MaxShown))
+        {
+            string error = $"{failure.Location}  {failure.Error}".TrimStart();
+            string calls =
+                failure.Calls == 1 ? "1 call:" : string.Create(culture, $"{failure.Calls:N0} calls, such as");
+            text.Append(
+                culture,
+                $"\n  {"failing", -9} {Indent($"{error}\n{calls} {failure.Program}  {failure.Call}")}"
+            );
+        }
+        long unlisted = NewlyFailingCalls - NewFailures.Take(MaxShown).Sum(failure => failure.Calls);
+        if (unlisted > 0)
+            text.Append(culture, $"\n  {"failing", -9} {unlisted:N0} more");
+        foreach (string name in UndefinedNames.Take(MaxShown))
+            text.Append(culture, $"\n  {"undefined", -9} {name}");
+        if (UndefinedNames.Length > MaxShown)
+            text.Append(culture, $"\n  {"undefined", -9} {UndefinedNames.Length - MaxShown:N0} more");
     }
 
     private static string Indent(string text) =>
@@ -141,4 +213,16 @@ public enum PlanItemKind
 /// <param name="Program">The instance's name.</param>
 /// <param name="Call">The call with its arguments, such as <c>add(5)</c>.</param>
 /// <param name="Description">The first difference, such as <c>5 -> 10</c>.</param>
-public sealed record ReplayDifference(string Program, string Call, string Description);
+public sealed record ReplayDifference(string Program, string Call, string Description)
+{
+    /// <summary>Whether the call failed on the current version, and succeeds on the new one.</summary>
+    public bool IsFixed { get; init; }
+}
+
+/// <summary>Recent calls that would newly fail on the new version, with one exception type at one line.</summary>
+/// <param name="Location">The file and line, such as <c>shop.py:12</c>; empty if the failure has none.</param>
+/// <param name="Error">The error of the first such call, such as <c>KeyError: 'tea'</c>.</param>
+/// <param name="Calls">How many of the replayed calls fail in this way.</param>
+/// <param name="Program">The instance of the first such call.</param>
+/// <param name="Call">That call with its arguments, such as <c>price('tea')</c>.</param>
+public sealed record NewFailure(string Location, string Error, long Calls, string Program, string Call);

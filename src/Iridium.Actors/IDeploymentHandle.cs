@@ -65,7 +65,7 @@ public interface IDeploymentHandle
     /// <param name="options">As for <see cref="IIridiumClient.DeployAsync"/>.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="DeploymentRejectedException">
-    /// There is no earlier version, a copy rejected the upgrade, or another deploy came first.
+    /// There is no earlier version, the plan rejected it, or another deploy came first.
     /// </exception>
     Task<Deployment> RollbackAsync(DeployOptions? options = null, CancellationToken cancellationToken = default);
 

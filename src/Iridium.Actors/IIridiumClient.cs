@@ -57,8 +57,8 @@ public interface IIridiumClient
     /// </param>
     /// <exception cref="InvalidScriptException">The source has errors.</exception>
     /// <exception cref="DeploymentRejectedException">
-    /// A copy rejected the upgrade, the version drops a migration that an instance has not run, or another deploy came
-    /// first.
+    /// A copy rejected the upgrade, a replayed call is newly failing, a name is undefined, the version drops a
+    /// migration that an instance has not run, or another deploy came first.
     /// </exception>
     /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
     Task<Deployment> DeployAsync(

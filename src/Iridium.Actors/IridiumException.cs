@@ -31,10 +31,10 @@ public sealed class ProgramRejectedException(string message) : IridiumException(
 
 /// <summary>A deployment was rejected. Nothing was changed.</summary>
 /// <param name="message">Why it was rejected.</param>
-/// <param name="plan">The plan, if copies of instances rejected the upgrade.</param>
+/// <param name="plan">The plan, if it is what rejected the deployment.</param>
 public sealed class DeploymentRejectedException(string message, DeploymentPlan? plan = null) : IridiumException(message)
 {
-    /// <summary>The plan, if copies of instances rejected the upgrade; otherwise <see langword="null"/>.</summary>
+    /// <summary>The plan, if it is what rejected the deployment; otherwise <see langword="null"/>.</summary>
     public DeploymentPlan? Plan => plan;
 }
 

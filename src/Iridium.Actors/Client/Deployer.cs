@@ -1,7 +1,9 @@
+using System.Collections.Immutable;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
 using Iridium.Actors.Runtime;
+using Iridium.Palladium.Upgrades;
 using Iridium.Vm.Image;
 using Iridium.Vm.Isa;
 
@@ -20,6 +22,22 @@ internal sealed record Candidate(
     public Template Template => Code.Template;
 
     public bool IsUnchanged => Template.RolledBackTo == 0 && Previous?.Template.IsEquivalentTo(Template) == true;
+
+    /// <inheritdoc cref="DeploymentPlan.UndefinedNames"/>
+    /// <remarks>The first version of a script is run as any script is, and fails when it reaches such a name.</remarks>
+    public ImmutableArray<string> FindUndefinedNames() =>
+        Previous is null && Template.ProgramKind != ProgramKind.Service
+            ? []
+            :
+            [
+                .. UndefinedNames
+                    .Find(Code.Image, Previous?.Image)
+                    .Take(100)
+                    .Select(error =>
+                        $"{error.File}:{error.Line}  {error.Kind}: {error.Message}"
+                        + (error.Hint is null ? "" : $"; {error.Hint}")
+                    ),
+            ];
 }
 
 /// <summary>
@@ -117,9 +135,10 @@ internal sealed class Deployer(
         if (candidate.IsUnchanged)
             return new DeploymentPlan(name, from, from);
         await CheckMigrationsAsync(candidate, cancellationToken).ConfigureAwait(false);
-        return await new Planner(tenant, context, node, store, candidate, options)
+        DeploymentPlan plan = await new Planner(tenant, context, node, store, candidate, options)
             .RunAsync(cancellationToken)
             .ConfigureAwait(false);
+        return plan with { UndefinedNames = candidate.FindUndefinedNames() };
     }
 
     public async Task<Deployment> DeployAsync(
@@ -136,19 +155,7 @@ internal sealed class Deployer(
             await CheckMigrationsAsync(candidate, cancellationToken).ConfigureAwait(false);
         else
             plan = await PlanAsync(candidate, options, cancellationToken).ConfigureAwait(false);
-        if (plan is { Rejections: [var first, ..] } && !options.Force)
-        {
-            throw new DeploymentRejectedException(
-                $"{plan.Rejected:N0} of {plan.Tried:N0} instances would reject version {plan.ToVersion} of "
-                    + $"'{name}', so nothing was deployed. {first.Program}: {first.Reason}",
-                plan
-            );
-        }
-        if (plan is { StartFailure: { } failure } && !options.Force)
-            throw new DeploymentRejectedException(
-                $"A new instance of '{name}' could not start, so nothing was deployed. {failure}",
-                plan
-            );
+        PlanGate.Check(plan ?? PlanWithoutCopies(candidate), options);
         Template template = candidate.Template;
         var record = new DeploymentRecord(
             tenant,
@@ -257,6 +264,13 @@ internal sealed class Deployer(
                 nameof(options)
             );
     }
+
+    /// <summary>Undefined names are found without trying anything, so they count even if the plan is skipped.</summary>
+    private DeploymentPlan PlanWithoutCopies(Candidate candidate) =>
+        new(name, candidate.Template.Version - 1, candidate.Template.Version)
+        {
+            UndefinedNames = candidate.FindUndefinedNames(),
+        };
 
     /// <param name="settings">
     /// A template whose settings the version takes; null for those of the current version.

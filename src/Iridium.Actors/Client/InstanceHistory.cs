@@ -84,21 +84,52 @@ internal sealed class InstanceHistory(ProgramContext context, StoredHistory stor
     }
 
     /// <summary>
-    /// Returns the shortest span with this many calls, or the longest since the program's latest upgrade or restore.
+    /// Returns the shortest span with this many calls, or the longest since the program's latest upgrade or restore. A
+    /// span that has a call is not extended beyond what a plan replays.
     /// </summary>
-    public Span Recent(int calls)
+    /// <param name="end">The sequence number of the span's last entry.</param>
+    /// <returns>Null if that entry is not retained.</returns>
+    public Span? Recent(int calls, long end = long.MaxValue)
     {
-        Span recent = Latest!;
-        while (
-            Events(recent).Count(UpgradeTrial.IsCall) < calls
-            && recent.Snapshot is not null
-            && UpTo(long.MaxValue, recent.SequenceNr - 1) is { } longer
-            && !Events(longer).Any(happened => happened is { Upgraded: not null } or { Restored: not null })
-        )
+        if (UpTo(end) is not { } recent)
+            return null;
+        ProgramEvent[] added = [.. recent.Entries.SelectMany(EventsOf)];
+        int found = 0;
+        int events = 0;
+        while (true)
+        {
+            found += added.Count(UpgradeTrial.IsCall);
+            events += added.Length;
+            bool isEnough = found >= calls || (found > 0 && events > UpgradeTrial.MaxEvents);
+            if (isEnough || recent.Snapshot is null || UpTo(end, recent.SequenceNr - 1) is not { } longer)
+                return recent;
+            added = [.. longer.Entries.Take(longer.Entries.Count - recent.Entries.Count).SelectMany(EventsOf)];
+            if (added.Any(happened => happened is { Upgraded: not null } or { Restored: not null }))
+                return recent;
             recent = longer;
-        return recent;
-
-        static IEnumerable<ProgramEvent> Events(Span span) =>
-            span.Entries.SelectMany(entry => JournalEntry.Parser.ParseFrom(entry.Span).Events);
+        }
     }
+
+    /// <summary>
+    /// Returns the span of the latest calls if the program has been upgraded since. Otherwise, or if it has been
+    /// restored since, returns null.
+    /// </summary>
+    public Span? BeforeUpgrade(int calls)
+    {
+        long? upgrade = null;
+        foreach (StoredEntry entry in stored.Entries.Reverse())
+        {
+            ProgramEvent[] events = [.. EventsOf(entry.Data)];
+            if (events.Any(happened => happened.Restored is not null))
+                return null;
+            if (events.Any(happened => happened.Upgraded is not null))
+                upgrade = entry.SequenceNr;
+            else if (events.Any(UpgradeTrial.IsCall))
+                return upgrade is null ? null : Recent(calls, upgrade.Value - 1);
+        }
+        return null;
+    }
+
+    private static IEnumerable<ProgramEvent> EventsOf(ReadOnlyMemory<byte> entry) =>
+        JournalEntry.Parser.ParseFrom(entry.Span).Events;
 }

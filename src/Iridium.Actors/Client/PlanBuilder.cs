@@ -1,4 +1,5 @@
 using System.Globalization;
+using Iridium.Actors.Protocol;
 using Iridium.Actors.Runtime;
 using Iridium.Palladium;
 
@@ -16,12 +17,15 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
     private readonly OrderedDictionary<WaitingCode, long> _waiting = [];
     private readonly List<UpgradeRejection> _rejections = [];
     private readonly OrderedDictionary<string, List<ReplayDifference>> _differences = [];
+    private readonly OrderedDictionary<(string Type, string Location), NewFailure> _failures = [];
     private (long Count, string First) _skipped;
     private long _tried;
     private long _rejected;
     private bool _hasTriedReplay;
     private long _replayed;
-    private long _different;
+    private long _fixed;
+    private long _failing;
+    private long _changed;
 
     public long Instances => instances;
 
@@ -33,6 +37,9 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
 
     /// <inheritdoc cref="DeploymentPlan.StartFailure"/>
     public string? StartFailure { get; set; }
+
+    /// <summary>The picked instances that were left out because the plan's time had run out.</summary>
+    public long Unreached { get; set; }
 
     /// <summary>Tries the upgrade on a copy of one instance, and replays this many of its calls.</summary>
     public void Try(UpgradeTrial trial, InstanceHistory history, int calls)
@@ -51,9 +58,26 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
         )
             return;
         _hasTriedReplay |= history.Context.Template.IsDurable;
-        InstanceHistory.Span recent = history.Recent(calls);
-        Add(trial.ReplayCalls(recent.Snapshot, recent.Entries, calls));
+        InstanceHistory.Span recent = history.Recent(calls)!;
+        ReplayResult replay = trial.ReplayCalls(recent.Snapshot, recent.Entries, calls);
+        // Otherwise a deploy that closely follows another would not be checked at all.
+        if (replay.Calls == 0 && history.BeforeUpgrade(calls) is { } earlier)
+            replay = ReplayEarlierCalls(trial, earlier, calls);
+        Add(replay);
         Add(PlanItemKind.Warning, trial.Warnings);
+    }
+
+    private static ReplayResult ReplayEarlierCalls(UpgradeTrial trial, InstanceHistory.Span earlier, int calls)
+    {
+        try
+        {
+            return trial.ReplayEarlierCalls(earlier.Snapshot, earlier.Entries, calls);
+        }
+        catch (Exception unreadable) when (unreadable is InvalidDataException or ReplayDivergenceException)
+        {
+            // Another release may have written that history. The instance itself has been tried.
+            return ReplayResult.None;
+        }
     }
 
     private void Add(ProgramId program, UpgradeOutcome outcome)
@@ -81,17 +105,41 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
             _waiting[place] = _waiting.GetValueOrDefault(place) + 1;
     }
 
-    private void Add((int Calls, List<ReplayDifference> Differences) replay)
+    private void Add(ReplayResult replay)
     {
-        (_replayed, _different) = (_replayed + replay.Calls, _different + replay.Differences.Count);
-        foreach (ReplayDifference difference in replay.Differences)
+        _replayed += replay.Calls;
+        foreach ((_, ReplayDifference difference, Failed? failure) in replay.Findings)
         {
-            string function = difference.Call.Split('(')[0];
-            if (_differences.Count < MaxListed)
-                _differences.TryAdd(function, []);
-            if (_differences.GetValueOrDefault(function) is { Count: < MaxListed } same)
-                same.Add(difference);
+            if (failure is null)
+                Add(difference);
+            else
+                Add(difference, failure);
         }
+    }
+
+    private void Add(ReplayDifference difference)
+    {
+        if (difference.IsFixed)
+            _fixed++;
+        else
+            _changed++;
+        string function = difference.Call.Split('(')[0];
+        if (_differences.Count < MaxListed)
+            _differences.TryAdd(function, []);
+        if (_differences.GetValueOrDefault(function) is { Count: < MaxListed } same)
+            same.Add(difference);
+    }
+
+    private void Add(ReplayDifference example, Failed failure)
+    {
+        _failing++;
+        string location = ReplayFinding.LocationOf(failure);
+        // A failure without a line, such as that of a removed function, is told apart by its message.
+        (string, string) key = (location.Length > 0 ? failure.Type : example.Description, location);
+        if (_failures.TryGetValue(key, out NewFailure? known))
+            _failures[key] = known with { Calls = known.Calls + 1 };
+        else if (_failures.Count < MaxListed)
+            _failures[key] = new NewFailure(location, example.Description, Calls: 1, example.Program, example.Call);
     }
 
     public void Skip(ProgramId program, string reason) =>
@@ -110,7 +158,10 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
             Items = [.. Items(), .. Warnings()],
             NewMigrations = previous.Version == 0 ? [] : [.. next.Migrations.Except(previous.Migrations)],
             ReplayedCalls = _replayed,
-            DifferentCalls = _different,
+            FixedCalls = _fixed,
+            NewlyFailingCalls = _failing,
+            ChangedCalls = _changed,
+            NewFailures = [.. _failures.Values.OrderByDescending(failure => failure.Calls)],
             Fuel = Fuel,
             Differences =
             [
@@ -195,6 +246,13 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
             );
         if (_skipped.Count > 0)
             warnings.Add(Format($"{_skipped.Count:N0} of the picked instances could not be tried. {_skipped.First}"));
+        if (Unreached > 0)
+        {
+            warnings.Add(
+                Format($"the plan ran out of time, and did not try {Unreached:N0} of the picked instances; ")
+                    + "a plan of all instances (--all) has no time limit"
+            );
+        }
         return warnings.Select(warning => new PlanItem(PlanItemKind.Warning, warning));
     }
 

@@ -34,6 +34,12 @@ internal sealed class Planner(
     /// </summary>
     private static readonly SemaphoreSlim Turn = new(1);
 
+    /// <summary>
+    /// A plan begins no further instance after this time, so that it replies before its request times out. The work for
+    /// one instance is bounded by <see cref="UpgradeTrial"/>, so a busy node tries fewer instances, but never none.
+    /// </summary>
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(20);
+
     /// <summary>The stored statuses of programs that have not ended.</summary>
     public static ImmutableArray<ProgramStatus> LiveStatuses { get; } =
     [ProgramStatus.Running, ProgramStatus.Passivated, ProgramStatus.Stalled, ProgramStatus.Faulted];
@@ -49,6 +55,8 @@ internal sealed class Planner(
         var plan = new PlanBuilder(candidate, versions.Sum(version => version.Instances));
         (long completed, long total) = (0, Math.Min(options.PlanInstances, plan.Instances));
         RecordedLimits limits = (await node.Tenants.GetAsync(tenant).ConfigureAwait(false)).ProgramLimits;
+        DateTimeOffset deadline =
+            options.PlanInstances == int.MaxValue ? DateTimeOffset.MaxValue : node.Clock.Now + TimeLimit;
         try
         {
             await foreach (ProgramRecord program in PickAsync(versions, cancellationToken).ConfigureAwait(false))
@@ -73,6 +81,11 @@ internal sealed class Planner(
                 // again.
                 if (plan.FuelOfRejections >= limits.CallFuel)
                     break;
+                if (node.Clock.Now >= deadline)
+                {
+                    plan.Unreached = total - completed;
+                    break;
+                }
             }
             if (plan.Rejected == 0 && candidate.Template.ProgramKind == ProgramKind.Service)
                 await WithinLimitsAsync(
@@ -164,6 +177,7 @@ internal sealed class Planner(
         }
     }
 
+    /// <summary>A canary is planned for all keys, because its promotion has no plan of its own.</summary>
     private IAsyncEnumerable<ProgramRecord> PickAsync(
         IReadOnlyList<VersionUsage> versions,
         CancellationToken cancellationToken
@@ -172,10 +186,7 @@ internal sealed class Planner(
         IAsyncEnumerable<ProgramRecord> Read(int? version) =>
             store
                 .ReadProgramsAsync(tenant, new ProgramQuery { Deployment = Name, Version = version }, cancellationToken)
-                .Where(program =>
-                    program.State.Status < ProgramStatus.Completed
-                    && (options.CanaryPercent is not { } percent || Rollout.IsInCanary(program.Id, percent))
-                );
+                .Where(program => program.State.Status < ProgramStatus.Completed);
 
         if (options.PlanInstances >= versions.Sum(version => version.Instances))
             return Read(null);

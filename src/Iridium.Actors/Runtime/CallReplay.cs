@@ -11,11 +11,26 @@ namespace Iridium.Actors.Runtime;
 /// </summary>
 internal sealed class CallReplay
 {
+    /// <summary>
+    /// A replay takes no further event once it has used this much fuel. A call that is running still gets all of its
+    /// own, so that an endless loop in the new code shows as a failure.
+    /// </summary>
+    private const long MaxFuel = 500_000_000;
+
     private readonly ProgramEvent[] _events;
     private readonly CallReplay? _baseline;
     private readonly Action<ProgramRuntime, DateTimeOffset> _drain;
     private readonly List<Input> _inputs = [];
     private readonly List<Exchange> _exchanges = [];
+
+    /// <summary>The exchanges that have not been given a result.</summary>
+    private readonly List<Exchange> _pending = [];
+
+    /// <summary>The baseline's exchanges in their order. A null part of the key stands for any value.</summary>
+    private readonly Dictionary<(string Name, int? Input, uint? Checksum), Queue<Exchange>> _candidates = [];
+
+    /// <summary>The first failure of each function that had no caller.</summary>
+    private readonly OrderedDictionary<string, TaskFailure> _taskFailures = [];
     private int _position;
     private int _current = -1;
 
@@ -33,7 +48,14 @@ internal sealed class CallReplay
     {
         (Runtime, _events, _baseline, _drain) = (runtime, events, baseline, drain);
         foreach (Exchange exchange in baseline?._exchanges ?? [])
+        {
             exchange.Match = null;
+            foreach ((string, int?, uint?) key in KeysOf(exchange))
+            {
+                _candidates.TryAdd(key, []);
+                _candidates[key].Enqueue(exchange);
+            }
+        }
         Now = StartOf(events);
         runtime.Activate(Now);
     }
@@ -47,7 +69,15 @@ internal sealed class CallReplay
 
         /// <summary>Whether it never ran, because an earlier call waits for a result that was not recorded.</summary>
         public bool IsSkipped { get; init; }
+
+        public bool IsTimer { get; init; }
+
+        /// <inheritdoc cref="IsDoubtful(Failed)"/>
+        public bool HasDoubtfulFailure { get; set; }
     }
+
+    /// <param name="IsOfTimer">Whether it is also the response of an input.</param>
+    private sealed record TaskFailure(Failed Failure, bool IsDoubtful, bool IsOfTimer);
 
     /// <summary>A call to a host function or another program.</summary>
     /// <param name="Input">The index of the input that caused it.</param>
@@ -68,13 +98,17 @@ internal sealed class CallReplay
 
         /// <summary>The index of the event that has its result.</summary>
         public int CompletedAt { get; set; }
-
-        public bool IsDone { get; set; }
     }
 
     public ProgramRuntime Runtime { get; }
 
     public DateTimeOffset Now { get; private set; }
+
+    /// <summary>Whether <see cref="Run"/> has applied all events.</summary>
+    public bool IsComplete => _position == _events.Length;
+
+    /// <summary>Whether the new code waits for the result of a request that the old code did not make.</summary>
+    public bool LacksResult => _baseline is not null && _pending.Exists(exchange => exchange.Match is null);
 
     private DataPreview Preview => new(Runtime.Execution.Current!.Machine);
 
@@ -85,7 +119,9 @@ internal sealed class CallReplay
 
     public void Run()
     {
-        for (_position = 0; _position < _events.Length; _position++)
+        long maxFuel = Runtime.Execution.Fuel + MaxFuel;
+        int end = _baseline?._position ?? _events.Length;
+        for (_position = 0; _position < end && Runtime.Execution.Fuel < maxFuel; _position++)
         {
             ProgramEvent happened = _events[_position];
             // A call reads the clock after it was accepted, so the reading follows it in the journal.
@@ -97,7 +133,7 @@ internal sealed class CallReplay
             if (happened.CallAccepted is { Function.Length: > 0 } call)
                 Invoke(call);
             else if (happened.HasTimerFired)
-                Begin($"timer {Runtime.Timers.FirstOrDefault()?.Function}()");
+                Begin($"timer {Runtime.Timers.FirstOrDefault()?.Function}()", isTimer: true);
             else if (_baseline is null && happened.HostResult is { RetryDue: 0 } result)
                 Record(result);
             if (happened.ClockRead is null || _events.ElementAtOrDefault(_position + 1) is not { HasTimerFired: true })
@@ -105,22 +141,34 @@ internal sealed class CallReplay
         }
     }
 
-    /// <summary>
-    /// Returns how many calls both versions ran, and the first difference of each, with the call's index.
-    /// </summary>
-    public (int Calls, List<(int Call, ReplayDifference Difference)> Differences) Compare(string program)
+    /// <summary>Returns how many calls both versions ran, and the first difference of each.</summary>
+    public ReplayResult Compare(string program)
     {
-        (int calls, List<(int, ReplayDifference)> differences) = (0, []);
+        List<ReplayFinding> findings = [.. CompareTasks(program)];
         // Tasks that were waiting at the start can make calls before any input does.
         if (DifferenceOfCalls(-1) is { } early)
-            (calls, differences) = (1, [(-1, new ReplayDifference(program, "a waiting task", early))]);
+            findings.Add(new ReplayFinding(-1, new ReplayDifference(program, "a waiting task", early)));
+        int calls = findings.Count;
         for (int index = 0; index < _inputs.Count && !_inputs[index].IsSkipped; index++, calls++)
         {
-            if (DifferenceOf(index) is { } description)
-                differences.Add((index, new ReplayDifference(program, _baseline!._inputs[index].Label, description)));
+            if (CompareInput(program, index) is { } finding)
+                findings.Add(finding);
         }
-        return (calls, differences);
+        return new ReplayResult(calls, findings);
     }
+
+    /// <summary>
+    /// The same request in the same call is the best match, another request to the same function the next best, and
+    /// the same request in another call the last.
+    /// </summary>
+    private static (string, int?, uint?)[] KeysOf(Exchange exchange) =>
+        [
+            (exchange.Name, exchange.Input, exchange.Checksum),
+            (exchange.Name, exchange.Input, null),
+            (exchange.Name, null, exchange.Checksum),
+        ];
+
+    private static string FirstLineOf(Failed failure) => failure.Message.Split('\n')[0];
 
     private static DateTimeOffset? TimeOf(ProgramEvent happened) =>
         happened switch
@@ -139,6 +187,57 @@ internal sealed class CallReplay
             (Failed left, Failed right) => left.Message == right.Message,
             _ => one is null && other is null,
         };
+
+    private ReplayFinding? CompareInput(string program, int index)
+    {
+        (Input was, Input now) = (_baseline!._inputs[index], _inputs[index]);
+        // A failure comes before the requests that it has prevented, which would otherwise be the first difference.
+        if (
+            now is { Response: Failed failure, HasDoubtfulFailure: false }
+            && ReplayFinding.IsWorse(was.Response as Failed, failure)
+        )
+            return new ReplayFinding(index, new ReplayDifference(program, was.Label, now.Result!), failure);
+        if (DifferenceOf(index) is not { } description)
+            return null;
+        bool succeeds = now.Response is Returned || now is { IsTimer: true, Response: null };
+        var difference = new ReplayDifference(program, was.Label, description)
+        {
+            IsFixed = was.Response is Failed && succeeds,
+        };
+        return new ReplayFinding(index, difference);
+    }
+
+    /// <summary>Compares the failures of tasks that nobody awaits. They belong to no input.</summary>
+    private IEnumerable<ReplayFinding> CompareTasks(string program)
+    {
+        foreach ((string function, TaskFailure now) in _taskFailures)
+        {
+            Failed? was = _baseline!._taskFailures.GetValueOrDefault(function)?.Failure;
+            if (now is { IsOfTimer: false, IsDoubtful: false } && ReplayFinding.IsWorse(was, now.Failure))
+            {
+                var difference = new ReplayDifference(program, $"task {function}()", FirstLineOf(now.Failure));
+                yield return new ReplayFinding(-1, difference, now.Failure);
+            }
+        }
+        if (_position < _baseline!._position || LacksResult)
+            yield break;
+        foreach ((string function, TaskFailure was) in _baseline._taskFailures)
+        {
+            if (was.IsOfTimer || _taskFailures.ContainsKey(function))
+                continue;
+            string description = $"{FirstLineOf(was.Failure)} -> no error";
+            yield return new ReplayFinding(
+                -1,
+                new ReplayDifference(program, $"task {function}()", description) { IsFixed = true }
+            );
+        }
+    }
+
+    /// <summary>
+    /// Whether the replay itself may have caused a failure. A request without a recorded result times out, and leaves
+    /// undone what later calls rely on.
+    /// </summary>
+    private bool IsDoubtful(Failed failure) => LacksResult && !ReplayFinding.IsOfCode(failure);
 
     private string? DifferenceOfCalls(int index)
     {
@@ -163,7 +262,7 @@ internal sealed class CallReplay
             return difference;
         (Input was, Input now) = (_baseline!._inputs[index], _inputs[index]);
         // A timer has no caller, so only its failure is a response.
-        string none = was.Label.StartsWith("timer ", StringComparison.Ordinal) ? "no error" : "still waiting";
+        string none = was.IsTimer ? "no error" : "still waiting";
         // Previews are shortened, so they can look alike, or differ only in where they were cut.
         return AreSame(was.Response, now.Response)
             ? null
@@ -183,18 +282,10 @@ internal sealed class CallReplay
         static bool IsShortened(string? preview) => preview!.Contains("...", StringComparison.Ordinal);
     }
 
-    private void Begin(string label)
+    private void Begin(string label, bool isTimer = false)
     {
-        bool isSkipped =
-            _baseline is not null
-            && (
-                _inputs is [.., { IsSkipped: true }]
-                || (
-                    Runtime.Execution.Current!.IsRunning
-                    && _exchanges.Exists(exchange => exchange is { IsDone: false, Match: null })
-                )
-            );
-        _inputs.Add(new Input(label) { IsSkipped = isSkipped });
+        bool isSkipped = _inputs is [.., { IsSkipped: true }] || (Runtime.Execution.Current!.IsRunning && LacksResult);
+        _inputs.Add(new Input(label) { IsSkipped = isSkipped, IsTimer = isTimer });
         if (!Runtime.Execution.Current!.IsRunning)
             _current = _inputs.Count - 1;
     }
@@ -217,7 +308,7 @@ internal sealed class CallReplay
 
     private void Record(HostResult result)
     {
-        if (_exchanges.Find(exchange => exchange.Number == result.Number && exchange.Result is null) is { } made)
+        if (_pending.Find(exchange => exchange.Number == result.Number && exchange.Result is null) is { } made)
             (made.Result, made.CompletedAt) = (result, _position);
     }
 
@@ -232,25 +323,19 @@ internal sealed class CallReplay
             _drain(Runtime, Now);
             while (Runtime.TryTakeEffect(out ProgramEffect? effect))
                 Observe(effect);
-            foreach (
-                (_, ProgramFailure failure) in Runtime
-                    .TakeFailures()
-                    .Where(_ => _current >= 0 && _inputs[_current].Response is null)
-            )
-                Respond(_inputs[_current], new Failed(FailureKind.Raised, failure.Message));
-        } while (_exchanges.Find(HasResult) is { } ready && Complete(ready));
+            foreach ((_, ProgramFailure failure) in Runtime.TakeFailures())
+                Observe(failure);
+        } while (_pending.Find(HasResult) is { } ready && Complete(ready));
     }
 
     private bool HasResult(Exchange made) =>
-        !made.IsDone
-        && (
-            made.Effect is ProgramEffect.Send { Invoke.Mode: CallMode.OneWay }
-            || (made.Match ?? made) is { Result: not null } source && source.CompletedAt <= _position
-        );
+        made.Effect is ProgramEffect.Send { Invoke.Mode: CallMode.OneWay }
+        || (made.Match ?? made) is { Result: not null } source && source.CompletedAt <= _position;
 
     private bool Complete(Exchange made)
     {
-        (made.IsDone, _current) = (true, made.Input);
+        _pending.RemoveAt(_pending.FindIndex(exchange => ReferenceEquals(exchange, made)));
+        _current = made.Input;
         HostResult? result = (_baseline is null ? made : made.Match)?.Result;
         if (made.Effect is ProgramEffect.Send send)
         {
@@ -265,6 +350,21 @@ internal sealed class CallReplay
         else
             Runtime.CompleteHostCall(made.Number, result!.ToData(), Now);
         return true;
+    }
+
+    private void Observe(ProgramFailure reported)
+    {
+        // A call that exceeds a limit is reported here too, although its caller has been told.
+        if (_inputs.Exists(input => !input.IsTimer && IsResponse(input.Response)))
+            return;
+        var failure = new Failed(FailureKind.Raised, reported.Message, reported.Type, reported.Traceback);
+        bool isOfTimer = _current >= 0 && _inputs[_current] is { IsTimer: true, Response: null };
+        if (isOfTimer)
+            Respond(_inputs[_current], failure);
+        _taskFailures.TryAdd(reported.Function, new TaskFailure(failure, IsDoubtful(failure), isOfTimer));
+
+        bool IsResponse(IResponse? response) =>
+            response is Failed { Kind: FailureKind.Limit } told && told.Traceback == reported.Traceback;
     }
 
     private void Observe(ProgramEffect effect)
@@ -305,11 +405,12 @@ internal sealed class CallReplay
         }
     }
 
-    private void Respond(Input input, IResponse response) =>
-        (input.Response, input.Result) = (
-            response,
-            response is Returned returned ? Preview.Value(returned.Value) : ((Failed)response).Message.Split('\n')[0]
-        );
+    private void Respond(Input input, IResponse response)
+    {
+        input.Response = response;
+        input.Result = response is Returned returned ? Preview.Value(returned.Value) : FirstLineOf((Failed)response);
+        input.HasDoubtfulFailure = response is Failed failure && IsDoubtful(failure);
+    }
 
     private void Add(string name, string text, byte[] arguments, long number, ProgramEffect effect)
     {
@@ -323,14 +424,20 @@ internal sealed class CallReplay
             effect
         );
         _exchanges.Add(made);
-        // The same request in the same call is the best match, and another request to the same function the next best.
-        made.Match = _baseline
-            ?._exchanges.Where(other =>
-                other.Match is null
-                && other.Name == name
-                && (other.Input == _current || other.Checksum == made.Checksum)
-            )
-            .MinBy(other => (other.Input != _current, other.Checksum != made.Checksum));
+        _pending.Add(made);
+        made.Match = KeysOf(made).Select(TakeCandidate).FirstOrDefault(match => match is not null);
         made.Match?.Match = made;
+    }
+
+    private Exchange? TakeCandidate((string, int?, uint?) key)
+    {
+        Queue<Exchange>? candidates = _candidates.GetValueOrDefault(key);
+        while (candidates is { Count: > 0 })
+        {
+            Exchange candidate = candidates.Dequeue();
+            if (candidate.Match is null)
+                return candidate;
+        }
+        return null;
     }
 }

@@ -13,13 +13,32 @@ internal sealed class UpgradeTrial(
     CancellationToken cancellationToken
 )
 {
+    /// <summary>
+    /// The most events of one instance that are replayed. A long workflow has one for each host call.
+    /// </summary>
+    public const int MaxEvents = 5_000;
+
     private const int SliceFuel = 1_000_000;
+
+    /// <summary>The fuel that the search for a point between calls may use.</summary>
+    private const long MaxSearchFuel = 500_000_000;
+
+    private const string TooLong =
+        "the recent calls did too much work to be replayed in full, so a failure in the rest does not show here";
+
+    private const string NotRecorded =
+        "the new code makes a request that has no recorded result, so a failure after it does not show here";
+
+    private readonly List<string> _warnings = [];
 
     /// <summary>The copy of the present state after its upgrade; null if that state lacks a call.</summary>
     private Machine? _upgraded;
 
-    /// <summary>Where the upgraded state has another form than the replay on the new code gave it.</summary>
-    public IReadOnlyList<string> Warnings { get; private set; } = [];
+    /// <summary>
+    /// What the replay has left out, and where the upgraded state has another form than the replay on the new code gave
+    /// it.
+    /// </summary>
+    public IEnumerable<string> Warnings => _warnings.Distinct();
 
     /// <summary>The fuel that all copies have used so far.</summary>
     public long Fuel { get; private set; }
@@ -66,20 +85,84 @@ internal sealed class UpgradeTrial(
     /// <param name="snapshot">
     /// The state before <paramref name="entries"/>, which all ran on the program's current version.
     /// </param>
-    public (int Calls, List<ReplayDifference> Differences) ReplayCalls(
+    public ReplayResult ReplayCalls(
         ReadOnlyMemory<byte>? snapshot,
         IReadOnlyList<ReadOnlyMemory<byte>> entries,
         int calls
     )
     {
+        if (Record(snapshot, entries, calls) is not { } recording)
+            return ReplayResult.None;
+        if (ReplayUpgraded(recording, offer) is not { } after)
+            return ReplayResult.None;
+        ReplayResult result = after.Compare(context.Id.Name);
+        if (after.LacksResult)
+            _warnings.Add(NotRecorded);
+        if (!after.IsComplete || recording.IsCut)
+            _warnings.Add(TooLong);
+        else if (_upgraded is not null && after.Runtime.Execution.Current is { IsRunning: false } replayed)
+            _warnings.AddRange(StateShape.Compare(_upgraded.Values!, replayed.Machine.Values!));
+        if (result.Findings.Count == 0)
+            return result;
+        // Any upgrade changes the heap, and so the point at which a limit is reached. A difference that unchanged code
+        // has too says nothing about the new code.
+        IReadOnlyList<ReplayFinding> ofAnyUpgrade = ReplayUpgraded(recording, CurrentCodeAs(offer.Version))
+            ?.Compare(context.Id.Name)
+            .Findings
+            ?? [];
+        return result with { Findings = [.. result.Findings.Where(finding => !ofAnyUpgrade.Any(finding.IsLike))] };
+    }
+
+    /// <summary>
+    /// Runs calls that an earlier version has served on the current and on the new code. Their results may have changed
+    /// since, so only the calls that fail on the new code alone are returned.
+    /// </summary>
+    /// <param name="snapshot">
+    /// The state before <paramref name="entries"/>, which all ran on one earlier version.
+    /// </param>
+    public ReplayResult ReplayEarlierCalls(
+        ReadOnlyMemory<byte>? snapshot,
+        IReadOnlyList<ReadOnlyMemory<byte>> entries,
+        int calls
+    )
+    {
+        if (Record(snapshot, entries, calls) is not { } recording)
+            return ReplayResult.None;
+        UpgradeOffer current = CurrentCodeAs(context.Template.Version);
+        ReplayFinding[] failures = NewFailuresOf(ReplayUpgraded(recording, current, offer));
+        if (failures.Length == 0 || ReplayUpgraded(recording, current) is not { } control)
+            return ReplayResult.None;
+        failures = [.. failures.Where(IsNotAmong(NewFailuresOf(control)))];
+        return new ReplayResult(failures.Length, failures);
+
+        ReplayFinding[] NewFailuresOf(CallReplay? replay) =>
+            [.. replay?.Compare(context.Id.Name).Findings.Where(finding => finding.NewFailure is not null) ?? []];
+
+        static Func<ReplayFinding, bool> IsNotAmong(ReplayFinding[] known) =>
+            finding =>
+                !known.Any(other => other.Input == finding.Input && other.Difference.Call == finding.Difference.Call);
+    }
+
+    public static bool IsCall(ProgramEvent happened) =>
+        happened.CallAccepted is { Function.Length: > 0 } || happened.HasTimerFired;
+
+    private static long Limits(ProgramRuntime copy) => Math.Min(copy.Limits.CallFuel, long.MaxValue / 4);
+
+    /// <summary>Replays the latest calls of a history on the code that served them.</summary>
+    /// <returns>Null if the history has no call that follows a point between calls.</returns>
+    private Recording? Record(ReadOnlyMemory<byte>? snapshot, IReadOnlyList<ReadOnlyMemory<byte>> entries, int calls)
+    {
         JournalEntry[] parsed = [.. entries.Select(entry => JournalEntry.Parser.ParseFrom(entry.Span))];
-        int first = parsed.Length;
-        for (int found = 0; first > 0 && found < calls; )
-            found += parsed[--first].Events.Count(IsCall);
-        // The upgrade needs a point between calls, so the comparison begins at the first such point from there on.
-        for (; parsed.Skip(first).Any(entry => entry.Events.Any(IsCall)); first++)
+        long searchLimit = Fuel + MaxSearchFuel;
+        // The upgrade needs a point between calls, so the comparison begins at the first such point.
+        foreach (int first in FindStarts(parsed, calls))
         {
-            ProgramEvent[] events = [.. parsed.Skip(first).SelectMany(entry => entry.Events)];
+            if (Fuel >= searchLimit)
+            {
+                _warnings.Add(TooLong);
+                break;
+            }
+            ProgramEvent[] events = [.. parsed.Skip(first).SelectMany(entry => entry.Events).Take(MaxEvents + 1)];
             // A program's first calls are committed together with its creation, before its top-level code has finished.
             bool isFromStart = snapshot is null && first == 0;
             ProgramRuntime old = Replay(
@@ -94,62 +177,71 @@ internal sealed class UpgradeTrial(
             }
             for (long limit = Fuel + Limits(old); Fuel < limit && Run(old, () => old.RunCopy(engine, SliceFuel)); )
                 continue;
-            if (!old.Execution.Current!.IsRunning && !old.Execution.HasEnded)
-                return Compare(old.Fork().Snapshot, events);
+            if (old.Execution.Current!.IsRunning || old.Execution.HasEnded)
+                continue;
+            byte[] start = old.Fork().Snapshot;
+            var before = new CallReplay(ProgramRuntime.Recover(context, start, 0, [], 0), events, null, Drain);
+            before.Run();
+            return new Recording(start, events, before);
         }
-        return (0, []);
+        return null;
     }
 
-    public static bool IsCall(ProgramEvent happened) =>
-        happened.CallAccepted is { Function.Length: > 0 } || happened.HasTimerFired;
-
-    private static long Limits(ProgramRuntime copy) => Math.Min(copy.Limits.CallFuel, long.MaxValue / 4);
-
-    private (int, List<ReplayDifference>) Compare(byte[] start, ProgramEvent[] events)
+    /// <summary>
+    /// Returns the entries at which the replay of the latest calls can begin, the earliest first. It goes back no more
+    /// than <see cref="MaxEvents"/>, except to find the latest call.
+    /// </summary>
+    private List<int> FindStarts(JournalEntry[] entries, int calls)
     {
-        var before = new CallReplay(ProgramRuntime.Recover(context, start, 0, [], 0), events, null, Drain);
-        before.Run();
-        (int calls, List<(int Call, ReplayDifference Difference)> differences) = CompareUpgraded(
-            offer,
-            start,
-            events,
-            before
-        );
-        if (differences.Count > 0)
+        List<int> starts = [];
+        int found = 0;
+        int events = 0;
+        for (int index = entries.Length - 1; index >= 0 && found < calls; index--)
         {
-            // Any upgrade changes the heap, and so the point at which a limit is reached. A difference that unchanged
-            // code has too says nothing about the new code.
-            var unchanged = new ProgramVersion(
-                new Template(context.Template) { Version = offer.Version, Prunes = false },
-                context.Image!
-            );
-            differences.RemoveAll(
-                CompareUpgraded(offer with { Target = unchanged }, start, events, before).Differences.Contains
-            );
+            events += entries[index].Events.Count;
+            int accepted = entries[index].Events.Count(IsCall);
+            if (found > 0 && events > MaxEvents)
+            {
+                if (entries.Take(index + 1).Any(entry => entry.Events.Any(IsCall)))
+                    _warnings.Add(TooLong);
+                break;
+            }
+            found += accepted;
+            // The start of a history can be the only point before its calls at which no call is running.
+            if (accepted > 0 || (index == 0 && found > 0))
+                starts.Add(index);
         }
-        return (calls, [.. differences.Select(one => one.Difference)]);
+        starts.Reverse();
+        return starts;
     }
 
-    private (int Calls, List<(int Call, ReplayDifference Difference)> Differences) CompareUpgraded(
-        UpgradeOffer target,
-        byte[] start,
-        ProgramEvent[] events,
-        CallReplay before
-    )
+    private UpgradeOffer CurrentCodeAs(int version) =>
+        offer with
+        {
+            Target = new ProgramVersion(
+                new Template(context.Template) { Version = version, Prunes = false },
+                context.Image!
+            ),
+        };
+
+    /// <summary>
+    /// Upgrades the state at the start of a recording to each version in turn, and replays the calls.
+    /// </summary>
+    /// <returns>
+    /// Null if that state rejects an upgrade, which can happen although the present state accepts it.
+    /// </returns>
+    private CallReplay? ReplayUpgraded(Recording recording, params UpgradeOffer[] versions)
     {
-        var after = new CallReplay(ProgramRuntime.Recover(context, start, 0, [], 0), events, before, Drain);
-        // An earlier state can reject an upgrade that the present one accepts.
-        if (Upgrade(after.Runtime, target, after.Now) is not { Rejection: null })
-            return (0, []);
-        after.Runtime.SetRandomPosition(ProgramSnapshot.Parser.ParseFrom(start).RandomNumbers);
+        ProgramRuntime copy = ProgramRuntime.Recover(context, recording.Start, 0, [], 0);
+        var after = new CallReplay(copy, recording.Events, recording.Baseline, Drain);
+        foreach (UpgradeOffer version in versions)
+        {
+            if (Upgrade(copy, version, after.Now) is not { Rejection: null })
+                return null;
+        }
+        copy.SetRandomPosition(ProgramSnapshot.Parser.ParseFrom(recording.Start).RandomNumbers);
         after.Run();
-        if (
-            ReferenceEquals(target, offer)
-            && _upgraded is not null
-            && after.Runtime.Execution.Current is { IsRunning: false } replayed
-        )
-            Warnings = StateShape.Compare(_upgraded.Values!, replayed.Machine.Values!);
-        return after.Compare(context.Id.Name);
+        return after;
     }
 
     private ProgramRuntime Replay(ReadOnlyMemory<byte>? snapshot, IEnumerable<ReadOnlyMemory<byte>> entries)
@@ -194,5 +286,13 @@ internal sealed class UpgradeTrial(
         bool progressed = slice();
         Fuel += Math.Max(1, copy.Execution.Fuel - before);
         return progressed;
+    }
+
+    /// <summary>A part of a history, and what the code that served it did.</summary>
+    /// <param name="Start">The snapshot before the events.</param>
+    private sealed record Recording(byte[] Start, ProgramEvent[] Events, CallReplay Baseline)
+    {
+        /// <summary>Whether the history continues after the events.</summary>
+        public bool IsCut => Events.Length > MaxEvents;
     }
 }

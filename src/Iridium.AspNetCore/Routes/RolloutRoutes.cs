@@ -13,6 +13,8 @@ internal record RolloutRequest
 
     public bool Force { get; init; }
 
+    public bool AllowFailures { get; init; }
+
     public bool SkipPlan { get; init; }
 
     public int? PlanInstances { get; init; }
@@ -28,6 +30,7 @@ internal record RolloutRequest
             CanaryPercent = CanaryPercent,
             Prune = Prune,
             Force = Force,
+            AllowFailures = AllowFailures,
             SkipPlan = SkipPlan,
             ExpectedVersion = ExpectedVersion,
         };

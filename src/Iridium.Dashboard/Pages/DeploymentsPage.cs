@@ -135,10 +135,38 @@ internal static class DeploymentsPage
 
     public static async Task<Html> RollBackAsync(Visit visit)
     {
-        Deployment deployed = await visit
-            .Client.GetDeploymentHandle(visit.Name)
-            .RollbackAsync(new DeployOptions { ExpectedVersion = visit.Count("version") }, visit.Cancellation);
-        return Done(H($"Version {deployed.Version} has the source of version {deployed.RolledBackTo}."));
+        var options = new DeployOptions
+        {
+            ExpectedVersion = visit.Count("version"),
+            AllowFailures = visit.Text("allow-failures") == "true",
+        };
+        try
+        {
+            Deployment deployed = await visit
+                .Client.GetDeploymentHandle(visit.Name)
+                .RollbackAsync(options, visit.Cancellation);
+            return Done(H($"Version {deployed.Version} has the source of version {deployed.RolledBackTo}."));
+        }
+        // A plan shows the state of instances.
+        catch (DeploymentRejectedException rejected) when (rejected.Plan is { } plan && visit.Can(IridiumRoles.Read))
+        {
+            visit.SetStatus(StatusCodes.Status409Conflict);
+            string anyway = visit.Link(
+                "rollback",
+                ("name", visit.Name),
+                ("version", options.ExpectedVersion),
+                ("allow-failures", "true")
+            );
+            Html button = Button(
+                anyway,
+                "Roll back despite the failures",
+                "Deploy code that is known to fail?",
+                "danger"
+            );
+            return H(
+                $"{Problem("Nothing was rolled back.")}{PlanView.Render(visit, plan)}{(plan.HasRejections ? None : button)}"
+            );
+        }
     }
 
     private static Html Buttons(Visit visit, Deployment current, PythonInterface code) =>

@@ -71,6 +71,7 @@ internal static class EditorPage
         // A plan shows the state of instances.
         if (!visit.Can(IridiumRoles.Read))
             throw new BadHttpRequestException("A plan needs the role read too.", StatusCodes.Status403Forbidden);
+        await CheckNewNameAsync(visit);
         DeploymentPlan plan = await visit
             .Client.GetDeploymentHandle(NameOf(visit))
             .PlanAsync(await CompileAsync(visit), null, visit.Cancellation);
@@ -78,14 +79,18 @@ internal static class EditorPage
             "deploy",
             ("name", visit.Text("name")),
             ("file", visit.Text("file")),
-            ("version", visit.Count("version"))
+            ("version", visit.Count("version")),
+            ("allow-failures", plan.HasFailures ? "true" : null)
         );
+        Html button = plan.HasFailures
+            ? H($"""<button class="danger" formaction="{deploy}">Deploy despite the failures</button>""")
+            : H($"""<button class="primary" formaction="{deploy}">Deploy version {plan.ToVersion}</button>""");
         return H(
             $"""
             {PlanView.Render(visit, plan)}
-            {When(plan.ToVersion != plan.FromVersion && plan is { Rejected: 0, StartFailure: null }, $"""
+            {When(plan.ToVersion != plan.FromVersion && !plan.HasRejections, $"""
               <div class="row end">{When(plan.FromVersion > 0, $"""<label class="check">Canary <input type="number" name="canary" min="1" max="99" placeholder="All"> % of keys</label>""")}
-              <button class="primary" formaction="{deploy}">Deploy version {plan.ToVersion}</button></div>
+              {button}</div>
               """)}
             """
         );
@@ -97,8 +102,14 @@ internal static class EditorPage
             visit.Field("canary") is not { Length: > 0 } text ? null
             : int.TryParse(text, null, out int percent) ? percent
             : throw new BadHttpRequestException("The canary must be a whole percentage. Leave it empty for all keys.");
+        await CheckNewNameAsync(visit);
         // The expected version keeps an editor that was left open from undoing someone else's deploy.
-        var options = new DeployOptions { ExpectedVersion = visit.Count("version"), CanaryPercent = canary };
+        var options = new DeployOptions
+        {
+            ExpectedVersion = visit.Count("version"),
+            CanaryPercent = canary,
+            AllowFailures = visit.Text("allow-failures") == "true",
+        };
         Deployment deployed = await visit.Client.DeployAsync(
             NameOf(visit),
             await CompileAsync(visit),
@@ -108,6 +119,19 @@ internal static class EditorPage
         visit.AuditDetail = $"{deployed.Name} version {deployed.Version}";
         visit.SetLocation(visit.Link("deployment", ("name", deployed.Name)));
         return None;
+    }
+
+    /// <summary>The source of a new deployment must not be taken for the next version of an existing one.</summary>
+    private static async Task CheckNewNameAsync(Visit visit)
+    {
+        string name = NameOf(visit);
+        bool isNew = visit.Text("name") is null || visit.Count("version") == 0;
+        if (isNew && await visit.Client.GetDeploymentAsync(name, visit.Cancellation) is not null)
+        {
+            throw new DeploymentRejectedException(
+                $"There is a deployment '{name}' already. Choose another name, or open that deployment and choose Edit."
+            );
+        }
     }
 
     private static string NameOf(Visit visit) =>

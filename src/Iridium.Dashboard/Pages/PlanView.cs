@@ -11,6 +11,7 @@ internal static class PlanView
 
     public static Html Render(Visit visit, DeploymentPlan plan) =>
         plan.StartFailure is { } failure ? Problem("The top-level code fails in a new instance.", failure)
+        : plan is { FromVersion: 0, HasFailures: true } ? H($"{Verdict(plan)}{Failures(visit, plan)}")
         : plan.FromVersion == 0
             ? H(
                 $"""<div class="notice">This creates the deployment <code>{plan.Deployment}</code>. The first call to a key creates its instance.</div><ul class="plan">{Each(plan.Items, Item)}</ul>"""
@@ -20,28 +21,66 @@ internal static class PlanView
         : H(
             $"""
             {Verdict(plan)}
+            {Failures(visit, plan)}
             <ul class="plan">{Each(plan.Items, Item)}{Each(plan.Rejections.GroupBy(rejection => rejection.Reason).Take(MaxShown), same => Row(Badge("Rejected", "bad"), H($"""
               {LinkTo(visit, same.First().Program)}{When(same.Count() > 1, $" and {same.Count() - 1} more")}<pre class="error">{same.Key}</pre>
               """)))}</ul>
-            {When(plan.ReplayedCalls > 0, $"""
-              <h3>{plan.DifferentCalls:N0} of {plan.ReplayedCalls:N0} recent calls would have gone differently</h3>
+            {When(!plan.Differences.IsEmpty, $"""
+              <h3>{plan.FixedCalls + plan.ChangedCalls:N0} of {plan.ReplayedCalls:N0} recent calls would have gone differently</h3>
               <ul class="plan">{Each(plan.Differences.CountBy(difference => difference).Take(MaxShown), same => Difference(visit, same.Key, same.Value))}</ul>
               """)}
             """
         );
 
-    private static Html Verdict(DeploymentPlan plan) =>
-        plan.Rejected > 0
-            ? H(
-                $"""<div class="notice bad"><strong>{plan.Rejected:N0} of {plan.Tried:N0} copies rejected version {plan.ToVersion}.</strong> Change the code, or add a migration.</div>"""
-            )
-        : plan.Tried == 0
-            ? H($"""<div class="notice">There was no instance to try version {plan.ToVersion} on.</div>""")
-        : Done(
-            H(
-                $"<strong>Version {plan.ToVersion} can be deployed.</strong> It was tried on copies of {plan.Tried:N0} of {plan.Instances:N0} instances."
-            )
+    private static Html Verdict(DeploymentPlan plan)
+    {
+        if (plan.Rejected > 0)
+            return Notice(
+                "bad",
+                H($"{plan.Rejected:N0} of {plan.Tried:N0} copies rejected version {plan.ToVersion}."),
+                "Change the code, or add a migration."
+            );
+        if (plan.NewlyFailingCalls > 0)
+            return Notice("bad", H($"Version {plan.ToVersion} breaks calls."), "Correct the code.");
+        if (plan.HasFailures)
+            return Notice("bad", H($"Version {plan.ToVersion} uses an undefined name."), "Correct the code.");
+        if (plan.Tried == 0)
+            return H($"""<div class="notice">There was no instance to try version {plan.ToVersion} on.</div>""");
+        return Notice(
+            "good",
+            H($"Version {plan.ToVersion} can be deployed."),
+            $"It was tried on copies of {plan.Tried:N0} of {plan.Instances:N0} instances."
         );
+
+        Html Notice(string tone, Html verdict, string detail) =>
+            H($"""<div class="notice {tone}"><strong>{verdict}</strong> {Counts(plan)} {detail}</div>""");
+    }
+
+    private static Html Counts(DeploymentPlan plan) =>
+        plan.ReplayedCalls == 0
+            ? When(plan.Tried > 0, $"No calls were replayed.")
+            : H(
+                $"Recent calls: {plan.FixedCalls:N0} fixed, {plan.NewlyFailingCalls:N0} newly failing, {plan.ChangedCalls:N0} changed."
+            );
+
+    private static Html Failures(Visit visit, DeploymentPlan plan)
+    {
+        Html calls = Each(plan.NewFailures.Take(MaxShown), failure => Failure(visit, failure));
+        Html names = Each(plan.UndefinedNames.Take(MaxShown), name =>
+            Row(Badge("Undefined", "bad"), H($"""<pre class="error">{name}</pre>"""))
+        );
+        return When(plan.HasFailures, $"""<ul class="plan">{calls}{names}</ul>""");
+    }
+
+    private static Html Failure(Visit visit, NewFailure failure)
+    {
+        Html example = H($"{LinkTo(visit, failure.Program)} <code>{failure.Call}</code>");
+        string error = $"{failure.Location}  {failure.Error}".TrimStart();
+        return Row(
+            Badge(failure.Calls == 1 ? "Fails" : $"{failure.Calls} fail", "bad"),
+            H($"""{example}<pre class="error">{error}</pre>""")
+        );
+    }
 
     private static Html Item(PlanItem item) =>
         Row(
@@ -58,7 +97,9 @@ internal static class PlanView
 
     private static Html Difference(Visit visit, ReplayDifference difference, int count) =>
         Row(
-            Badge(count == 1 ? "Differs" : $"{count} differ", "warn"),
+            difference.IsFixed
+                ? Badge(count == 1 ? "Fixed" : $"{count} fixed", "good")
+                : Badge(count == 1 ? "Differs" : $"{count} differ", "warn"),
             H(
                 $"{LinkTo(visit, difference.Program)} <code>{difference.Call}</code><pre>{Each(difference.Description.Split(" -> ", 2).Index(), Outcome)}</pre>"
             )

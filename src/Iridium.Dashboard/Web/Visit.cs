@@ -92,4 +92,6 @@ internal sealed class Visit(
 
     /// <summary>Tells the page's script to go to another page, or to show another address for this one.</summary>
     public void SetLocation(string link) => context.Response.Headers.ContentLocation = link;
+
+    public void SetStatus(int status) => context.Response.StatusCode = status;
 }

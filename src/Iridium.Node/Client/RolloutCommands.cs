@@ -15,13 +15,17 @@ internal sealed class RolloutCommands
     {
         Description = "Deploy even if copies of instances reject the upgrade; such instances stay on their version",
     };
+    private readonly Option<bool> _allowFailures = new("--allow-failures")
+    {
+        Description = "Deploy even if recent calls would newly fail, or a name is undefined",
+    };
     private readonly Option<bool> _noPlan = new("--no-plan")
     {
         Description = "Deploy without trying the upgrade on copies first",
     };
     private readonly Option<bool> _all = new("--all")
     {
-        Description = "Try the upgrade on every instance instead of 100",
+        Description = "Try the upgrade on every instance instead of 100, however long that takes",
     };
     private readonly Option<bool> _prune = new("--prune")
     {
@@ -33,7 +37,7 @@ internal sealed class RolloutCommands
         HelpName = "percent",
     };
 
-    private Symbol[] Shared => [_dryRun, _force, _noPlan, _all, _prune, _canary];
+    private Symbol[] Shared => [_dryRun, _force, _allowFailures, _noPlan, _all, _prune, _canary];
 
     public static string PathOf(string deployment) => $"/deployments/{ApiClient.Segment(deployment)}";
 
@@ -223,6 +227,31 @@ internal sealed class RolloutCommands
             session.Errors.WriteLine(ClientSession.Sanitize(text));
     }
 
+    /// <summary>
+    /// Returns what the plan has found that the options do not allow; null if the version may be deployed.
+    /// </summary>
+    private (string Problem, string Advice)? FindObstacle(ParseResult words, JsonElement plan)
+    {
+        if (plan.Flag("hasRejections") && !words.GetValue(_force))
+        {
+            return plan.Number("rejected") == 0
+                ? ("a new instance could not start", "correct the top-level code; --force deploys anyway")
+                : (
+                    $"{plan.Number("rejected"):N0} of {plan.Number("tried"):N0} instances would reject the upgrade",
+                    "correct the source or add a migration; --force deploys anyway, and leaves such instances "
+                        + "on their version"
+                );
+        }
+        if (!plan.Flag("hasFailures") || words.GetValue(_allowFailures))
+            return null;
+        long failing = plan.Number("newlyFailingCalls");
+        string problem =
+            failing > 0
+                ? $"{failing:N0} of {plan.Number("replayedCalls"):N0} recent calls would newly fail"
+                : "the source uses an undefined name";
+        return (problem, "correct the source; --allow-failures deploys anyway");
+    }
+
     /// <param name="file">The main module; null for a rollback.</param>
     /// <param name="confirm">Is asked before a version with new migrations is deployed.</param>
     private async Task DeployAsync(
@@ -244,38 +273,18 @@ internal sealed class RolloutCommands
             words.GetValue(_prune),
             words.GetValue(_all) ? int.MaxValue : null
         );
+        body["allowFailures"] = words.GetValue(_allowFailures);
         if (!skipsPlan)
         {
             JsonElement result = await FollowAsync(session, $"{path}/plan", body, "Planning"),
                 plan = result.Field("plan");
-            (long from, long rejected, bool failsToStart) = (
-                plan.Number("fromVersion"),
-                plan.Number("rejected"),
-                plan.Text("startFailure") is { Length: > 0 }
-            );
-            if (isDryRun || failsToStart || (from > 0 && from != plan.Number("toVersion")))
+            long from = plan.Number("fromVersion");
+            bool isUpgrade = from > 0 && from != plan.Number("toVersion");
+            if (isDryRun || isUpgrade || plan.Flag("hasRejections") || plan.Flag("hasFailures"))
                 session.Print(result, result.Text("text"));
-            if (rejected > 0 && !words.GetValue(_force))
-            {
+            if (FindObstacle(words, plan) is var (problem, advice))
                 throw new UserErrorException(
-                    new(
-                        $"{rejected:N0} of {plan.Number("tried"):N0} instances would reject the upgrade, so "
-                            + $"nothing was deployed",
-                        "the plan",
-                        "correct the source or add a migration; --force deploys anyway, and leaves such "
-                            + "instances on their version",
-                        ExitCode.Stopped
-                    )
-                );
-            }
-            if (failsToStart && !words.GetValue(_force))
-                throw new UserErrorException(
-                    new(
-                        "a new instance could not start, so nothing was deployed",
-                        "the plan",
-                        "correct the top-level code; --force deploys anyway",
-                        ExitCode.Stopped
-                    )
+                    new($"{problem}, so nothing was deployed", "the plan", advice, ExitCode.Stopped)
                 );
             if (
                 isDryRun

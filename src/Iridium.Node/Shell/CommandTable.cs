@@ -135,6 +135,7 @@ public static class CommandTable
             --memory  keep instances in memory only: faster, but they are lost with their node
             --dry-run print the plan of the upgrade, and deploy nothing
             --force   deploy even if copies reject the upgrade
+            --allow-failures  deploy even if recent calls would newly fail, or a name is undefined
             --canary  give the version to this percentage of keys only, until `!promote`
             """,
             OptionalFile,
@@ -143,6 +144,7 @@ public static class CommandTable
             Flag("memory"),
             Flag("dry-run"),
             Flag("force"),
+            Flag("allow-failures"),
             Canary,
             Rest
         ),
@@ -162,10 +164,12 @@ public static class CommandTable
             Instances keep their state. Migrations are not undone.
             --dry-run print the plan, and deploy nothing
             --force   deploy even if copies reject the upgrade
+            --allow-failures  deploy even if recent calls would newly fail, or a name is undefined
             """,
             NamedProgram,
             Flag("dry-run"),
-            Flag("force")
+            Flag("force"),
+            Flag("allow-failures")
         ),
         Entry(
             ShellCommand.Upgrade,

@@ -91,9 +91,7 @@ internal sealed class RequestHandler(
                 await client.GetDeploymentHandle(rollback.Deployment).PlanRollbackAsync(null, token)
             ),
             ShellRequest.Rollback rollback => new ShellReply.RolledOut(
-                await client
-                    .GetDeploymentHandle(rollback.Deployment)
-                    .RollbackAsync(new DeployOptions { Force = rollback.Force }, token)
+                await client.GetDeploymentHandle(rollback.Deployment).RollbackAsync(rollback.Options, token)
             ),
             ShellRequest.Upgrade upgrade => new ShellReply.Upgraded(
                 await client.GetDeploymentHandle(upgrade.Deployment).UpgradeAsync(cancellationToken: token)

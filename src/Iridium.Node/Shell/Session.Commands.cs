@@ -99,7 +99,11 @@ internal sealed partial class Session
             ShellCommand.Rollback => new ShellRequest.Rollback(
                 command["name"]!,
                 command["dry-run"] is not null,
-                command["force"] is not null
+                new DeployOptions
+                {
+                    Force = command["force"] is not null,
+                    AllowFailures = command["allow-failures"] is not null,
+                }
             ),
             ShellCommand.Upgrade => new ShellRequest.Upgrade(command["name"]!),
             ShellCommand.Restore => new ShellRequest.Restore(command["name"]!, command["point"]!),

@@ -147,6 +147,7 @@ internal sealed partial class Session
             IsDurable = command["memory"] is null ? null : false,
             Arguments = command.Rest,
             Force = command["force"] is not null,
+            AllowFailures = command["allow-failures"] is not null,
             // The deploy rejects 0 with the valid range.
             CanaryPercent = command["percent"] is { } percent ? SettingParser.CountOf(percent) ?? 0 : null,
         };

@@ -32,7 +32,7 @@ internal abstract record ShellRequest
 
     public sealed record Promote(string Deployment) : ShellRequest;
 
-    public sealed record Rollback(string Deployment, bool IsDryRun, bool Force) : ShellRequest;
+    public sealed record Rollback(string Deployment, bool IsDryRun, DeployOptions Options) : ShellRequest;
 
     public sealed record Upgrade(string Deployment) : ShellRequest;
 

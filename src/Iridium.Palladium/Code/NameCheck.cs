@@ -29,14 +29,54 @@ internal static class NameCheck
         "__module__",
     ];
 
-    public static ImmutableArray<SourceError> Run(SourceModule module)
+    /// <summary>Names that Python 2 or IPython defines. Portable code tries them under any kind of handler.</summary>
+    private static readonly HashSet<string> ForeignNames =
+    [
+        "unicode",
+        "basestring",
+        "long",
+        "unichr",
+        "xrange",
+        "raw_input",
+        "get_ipython",
+        "__IPYTHON__",
+    ];
+
+    /// <summary>Returns a warning for each read of a name that is probably undefined.</summary>
+    public static ImmutableArray<SourceError> Run(SourceModule module) =>
+        module.Names.Reads.Any(read => DynamicNameSources.Contains(read.Name)) ? [] : Report(module, _ => true);
+
+    /// <summary>Returns the reads that fail whenever they run, and whose failure the code does not expect.</summary>
+    /// <param name="isUnbound">Whether no other module binds a name in this one.</param>
+    public static ImmutableArray<SourceError> FindCertain(SourceModule module, Func<string, bool> isUnbound)
     {
         NameTable names = module.Names;
-        if (
-            names.HasStarImport
-            || module.Errors.Count > 0
-            || DynamicNameSources.Any(maker => names.Reads.Any(read => read.Name == maker))
-        )
+        if (CanCreateVariables(names))
+            return [];
+        HashSet<string> probed = [.. names.Reads.Where(read => IsProbe(read, names.Guards)).Select(read => read.Name)];
+        return Report(module, read => !probed.Contains(read.Name) && !IsInHint(read) && isUnbound(read.Name));
+    }
+
+    private static bool CanCreateVariables(NameTable names) =>
+        names.Members.Overlaps(["modules", "__globals__", "f_globals", "global_enum"])
+        || names.Reads.Any(read =>
+            read
+                is { Name: "globals" or "exec" or "global_enum" }
+                    or { Name: "vars" or "locals", Scope.Frame.Kind: ScopeKind.Module }
+        );
+
+    private static bool IsProbe(NameRead read, Guards guards) =>
+        guards.IsProbing(read.Span)
+        || (ForeignNames.Contains(read.Name) && guards.Handles(SourceErrorKind.NameError, read.Span));
+
+    /// <summary>Most type hints are never evaluated.</summary>
+    private static bool IsInHint(NameRead read) =>
+        read is { IsInVariableHint: true } or { Scope.Name: "__annotate__" } or { Scope.TypeContext: not null };
+
+    private static ImmutableArray<SourceError> Report(SourceModule module, Func<NameRead, bool> isReported)
+    {
+        NameTable names = module.Names;
+        if (names.HasStarImport || module.Errors.Count > 0)
             return [];
         HashSet<string> bound =
         [
@@ -63,6 +103,7 @@ internal static class NameCheck
                 || names.Guards.IsUnreachable(read.Span)
                 || read.Scope.Find(read.Name) is not null
                 || IsClassMember(read)
+                || !isReported(read)
             )
                 continue;
             found.Add(

@@ -12,7 +12,8 @@ internal sealed class Guards(SourceText source)
 {
     // The other bits are the kinds of error that a region is prepared for.
     private const int Unreachable = 1 << 30,
-        AnyError = Unreachable - 1;
+        Probing = 1 << 29,
+        AnyError = Probing - 1;
 
     /// <summary>Nested conditions are each searched, so long ones would take quadratic time.</summary>
     private const int MaxTestLength = 500;
@@ -46,6 +47,12 @@ internal sealed class Guards(SourceText source)
 
     public bool Handles(SourceErrorKind kind, Span span) => (MaskAt(span) & Bit(kind)) != 0;
 
+    /// <summary>
+    /// Whether the code expects that a name may be missing: it catches <c>NameError</c> by name, or depends on a
+    /// feature test.
+    /// </summary>
+    public bool IsProbing(Span span) => (MaskAt(span) & Probing) != 0;
+
     public bool IsFeatureTest(Expression test)
     {
         if (
@@ -68,7 +75,7 @@ internal sealed class Guards(SourceText source)
     public void AddHandled(ImmutableArray<Statement> body, IEnumerable<Expression?> handledTypes) =>
         Add(SpanOf(body), handledTypes.Aggregate(0, (mask, types) => mask | CaughtBy(types)));
 
-    public void AddConditional(Span span) => Add(span, AnyError);
+    public void AddConditional(Span span) => Add(span, AnyError | Probing);
 
     public void AddUnreachable(Span span) => Add(span, AnyError | Unreachable);
 
@@ -95,6 +102,7 @@ internal sealed class Guards(SourceText source)
             Expression.Name { Id: "OSError" or "IOError" or "EnvironmentError" } => Bit(
                 SourceErrorKind.PermissionError
             ),
+            Expression.Name { Id: "NameError" } => Bit(SourceErrorKind.NameError) | Probing,
             Expression.Name name when Enum.TryParse(name.Id, out SourceErrorKind kind) => Bit(kind),
             _ => 0,
         };

@@ -232,8 +232,12 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
         else
             Bind(annotation.Target);
         // Annotations in functions are not evaluated. Those in modules and classes are, because they can be inspected.
-        if (!_scope.HasVariables)
-            Visit(annotation.Type);
+        if (_scope.HasVariables)
+            return;
+        int first = table.Reads.Count;
+        Visit(annotation.Type);
+        for (int index = first; index < table.Reads.Count; index++)
+            table.Reads[index] = table.Reads[index] with { IsInVariableHint = true };
     }
 
     private void VisitReturn(Statement.Return returned)

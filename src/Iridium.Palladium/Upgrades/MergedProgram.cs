@@ -137,6 +137,9 @@ internal sealed class MergedProgram
         new OldCodeReview(Values, heaps, _report).Run(retention);
         effects.ReviewTimers(calls.Where(call => !call.IsNew), _link, variables.ChangedConstants);
         WarnAboutDroppedFields(retention.Walker.Objects);
+        new CachedPropertyReview(Values, _link, variables.ChangedConstants, _report, _runner).Run(
+            retention.Walker.Objects
+        );
         return MoveTo(_link.Link(retention.Functions, retention.Globals, retention.Modules), slot =>
             retention.Reached.Contains(slot) || slot < Values.Program.Own.Globals && !removed.Contains(slot)
         );

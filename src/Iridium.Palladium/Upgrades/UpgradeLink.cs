@@ -101,6 +101,8 @@ internal sealed class UpgradeLink
     /// <summary>For each main module, the old slots whose initial values depend on the clock or randomness.</summary>
     public ConcurrentDictionary<string, HashSet<int>> VolatileSlots { get; } = [];
 
+    private HashSet<UInt128> OldPrints => field ??= [.. _oldPrints];
+
     /// <exception cref="ImageException">The two images together are too large.</exception>
     public static UpgradeLink Of(VerifiedImage old, VerifiedImage version, int oldVersion)
     {
@@ -116,6 +118,10 @@ internal sealed class UpgradeLink
 
     /// <summary>Whether the code of the function or class in a slot differs between the versions.</summary>
     public bool HasChanged(int slot) => _changed.Contains(slot);
+
+    /// <summary>Whether a function of the working image has code that the old version does not have.</summary>
+    public bool IsNewCode(FunctionBody function) =>
+        function.Number < _newPrints.Length && !OldPrints.Contains(_newPrints[function.Number]);
 
     public string NameOf(int slot) => Working.To.Globals[slot].Name.TrimEnd(Shadowed);
 

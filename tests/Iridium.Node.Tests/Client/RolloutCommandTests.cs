@@ -18,7 +18,7 @@ public sealed class RolloutCommandTests(Daemon node) : IClassFixture<Daemon>
         await RunAsync("call", "counter", "add", "5");
         string file = node.Folder.File("counter.py", Counter("2 * number"));
         const string Plan = """
-            counter: version 1 -> 2, tried on 1 of 1 instances
+            counter: version 1 -> 2, tried on 1 of 1 instances; calls: 0 fixed, 0 newly failing, 1 changed
               changed   add()
               kept      total
             Replayed 1 recent call: 1 different
@@ -53,6 +53,28 @@ public sealed class RolloutCommandTests(Daemon node) : IClassFixture<Daemon>
         );
         Assert.Equal("105", await RunAsync("call", "counter", "add", "0"));
         Assert.Contains("before-upgrade", (await node.RunAsync("restore", "counter", "--to", "yesterday")).Failed());
+    }
+
+    [Fact]
+    public async Task A_version_that_breaks_a_call_or_has_an_undefined_name_needs_allow_failures()
+    {
+        await RunAsync("deploy", node.Folder.File("gated.py", Counter("number")));
+        await RunAsync("call", "gated", "add", "5");
+        string file = node.Folder.File("gated.py", Counter("number / 0"));
+
+        foreach (string option in (string[])["--all", "--force", "--dry-run"])
+        {
+            Outcome rejected = await node.RunAsync("deploy", file, option);
+            Assert.Equal(ExitCode.Stopped, rejected.Code);
+            Assert.Contains("1 newly failing, 0 changed\n  failing   gated.py:4  ZeroDivisionError", rejected.Output);
+        }
+        // Without a plan of its own, the command gets the server's 409.
+        node.Folder.File("gated.py", Counter("nummer"));
+        Assert.Equal(ExitCode.Stopped, (await node.RunAsync("deploy", file, "--no-plan")).Code);
+
+        Assert.Equal(ExitCode.Ok, (await node.RunAsync("deploy", file, "--allow-failures")).Code);
+        Assert.EndsWith("Deployed gated version 3, with the source of version 1", await RunAsync("rollback", "gated"));
+        Assert.Equal(ExitCode.Stopped, (await node.RunAsync("rollback", "gated")).Code);
     }
 
     [Fact]

@@ -94,6 +94,51 @@ public sealed class DashboardAccessTests(DashboardHost host)
     }
 
     [Fact]
+    public async Task A_deploy_or_rollback_that_breaks_a_call_must_be_confirmed()
+    {
+        const string Edit = "name=gated&file=gated.py&version=1";
+        using HttpClient client = await LogInAsync("admin");
+        await client.PostAsync("ops/ui/deploy?name=gated&version=0", Form("source", "def old(): pass"));
+        IProgramHandle program = host.Acme.GetProgram("gated");
+        await program.CallAsync<object>("old", []);
+
+        Assert.Matches(
+            "(?s)0 fixed, 1 newly failing, 0 changed.*allow-failures=true",
+            await PostAsync($"plan?{Edit}", HttpStatusCode.OK)
+        );
+        await PostAsync($"deploy?{Edit}", HttpStatusCode.Conflict);
+        await PostAsync($"deploy?{Edit}&allow-failures=true", HttpStatusCode.OK);
+        await program.CallAsync<object>("new", []);
+        Assert.Matches(
+            "(?s)1 newly failing.*allow-failures=true",
+            await PostAsync("rollback?name=gated&version=2", HttpStatusCode.Conflict)
+        );
+        await PostAsync("rollback?name=gated&version=2&allow-failures=true", HttpStatusCode.OK);
+
+        async Task<string> PostAsync(string action, HttpStatusCode expected)
+        {
+            HttpResponseMessage response = await client.PostAsync(
+                $"ops/ui/{action}",
+                Form("source", "def new(): pass")
+            );
+            Assert.Equal(expected, response.StatusCode);
+            return await response.Content.ReadAsStringAsync();
+        }
+    }
+
+    [Theory, InlineData("plan"), InlineData("deploy")]
+    public async Task A_new_deployment_cannot_take_a_name_that_exists(string action)
+    {
+        using HttpClient client = await LogInAsync("admin");
+        using var form = new FormUrlEncodedContent([new("deployment", "notes"), new("source", "total = 0")]);
+
+        HttpResponseMessage response = await client.PostAsync($"ops/ui/{action}?version=0", form);
+
+        Assert.Equal(HttpStatusCode.Conflict, response.StatusCode);
+        Assert.Contains("Choose another name", await response.Content.ReadAsStringAsync());
+    }
+
+    [Fact]
     public async Task A_program_is_restored_to_an_entry_of_its_timeline_which_keeps_what_followed()
     {
         using HttpClient client = await LogInAsync("admin");

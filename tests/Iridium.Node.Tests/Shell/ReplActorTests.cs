@@ -121,6 +121,19 @@ public sealed class ReplActorTests
     }
 
     [Fact]
+    public async Task Start_and_rollback_reject_a_version_that_breaks_a_call()
+    {
+        await using var node = new ShellNode();
+        int at = await node.Type("!start counter.py --name cart", "Started cart.");
+        await node.Client.GetProgram("cart").CallAsync<int>("add", [1]);
+        at = await node.Type("!start alarm.py --name cart --force", "--allow-failures deploys anyway", at);
+        at = await node.Type("!start alarm.py --name cart --allow-failures", "Deployed cart version 2", at);
+        await node.Client.GetProgram("cart").CallAsync<object>("ping", []);
+        at = await node.Type("!rollback cart", "1 newly failing", at);
+        await node.Type("!rollback cart --allow-failures", "Deployed cart version 3", at);
+    }
+
+    [Fact]
     public async Task Kill_frees_a_deployment_s_name_once_it_has_no_other_instances()
     {
         await using var node = new ShellNode();

@@ -24,7 +24,7 @@ internal static partial class ReplyTexts
             ShellReply.Failed { Error: DeploymentRejectedException { Plan: { } plan } } =>
             [
                 .. Plain(plan.ToText()),
-                .. Bad("Nothing was deployed. Correct the source or add a migration; --force deploys anyway."),
+                .. Bad($"Nothing was deployed. {AdviceFor(plan)}"),
             ],
             ShellReply.Failed failed => Failed(request, failed.Error),
             ShellReply.FileRead { File: SourceFile.Unreadable unreadable } => Bad(unreadable.Reason),
@@ -109,6 +109,14 @@ internal static partial class ReplyTexts
                 _ => MessageOf(error),
             }
         );
+
+    private static string AdviceFor(DeploymentPlan plan) =>
+        plan switch
+        {
+            { HasFailures: false } => "Correct the source or add a migration; --force deploys anyway.",
+            { HasRejections: false } => "Correct the source; --allow-failures deploys anyway.",
+            _ => "Correct the source or add a migration; --force with --allow-failures deploys anyway.",
+        };
 
     private static ImmutableArray<ScreenLine> Deployed(Deployment deployment) =>
         [
