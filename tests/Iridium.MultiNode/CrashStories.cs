@@ -8,6 +8,7 @@ public sealed class CrashStories(ITestOutputHelper output) : NodeStories(output)
     // Other tests run meanwhile, and no program is sent to an unreachable node.
     private protected override string HeartbeatPause => "4s";
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task Programs_of_a_killed_node_are_reported_lost_once_each_and_no_longer_listed()
     {

@@ -9,6 +9,7 @@ public sealed class EndingStories(ITestOutputHelper output) : NodeStories(output
 {
     private protected override string HeartbeatPause => LongTimeout;
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task A_daemon_that_gets_SIGTERM_leaves_gracefully_and_its_programs_are_reported()
     {
@@ -32,6 +33,7 @@ public sealed class EndingStories(ITestOutputHelper output) : NodeStories(output
         Assert.NotEqual(0, await Start("node1", "--daemon-mode", "--config", config).Exits());
     }
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task A_node_whose_terminal_is_closed_shuts_down_gracefully()
     {

@@ -92,6 +92,7 @@ public sealed class JoiningStories(ITestOutputHelper output) : NodeStories(outpu
         await nodes[0].Lists("node1");
     }
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task One_port_belongs_to_one_node()
     {

@@ -7,6 +7,7 @@ public sealed class OutputStories(ITestOutputHelper output) : NodeStories(output
 {
     private protected override string HeartbeatPause => LongTimeout;
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task Ten_thousand_lines_of_a_program_elsewhere_arrive_whole_and_in_order()
     {
@@ -41,6 +42,7 @@ public sealed class OutputStories(ITestOutputHelper output) : NodeStories(output
     }
 
     /// <summary>On Linux every write to this device fails with ENOSPC.</summary>
+    [Trait("Category", "Long")]
     [Fact]
     public async Task A_full_disk_under_the_log_is_reported_once_and_harms_nothing()
     {

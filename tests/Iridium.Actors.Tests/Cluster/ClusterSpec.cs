@@ -49,6 +49,7 @@ public sealed class ClusterSpec
         );
     }
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task Output_arrives_complete_and_in_order_over_a_slow_network()
     {

@@ -58,6 +58,7 @@ public sealed class MembershipSpec
     }
 
     /// <summary>The nodes call themselves 127.0.0.1, and ignore messages for any other name.</summary>
+    [Trait("Category", "Long")]
     [Fact]
     public async Task A_node_is_found_by_any_name_of_its_machine()
     {
@@ -77,6 +78,7 @@ public sealed class MembershipSpec
         }
     }
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task A_join_that_failed_says_why_and_can_be_repeated()
     {

@@ -36,6 +36,7 @@ public sealed class FastFailoverTests
         }
     }
 
+    [Trait("Category", "Long")]
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -103,6 +103,7 @@ public sealed class MultiNodeSpec : IAsyncLifetime
         Assert.Equal("first last", await nodes[1].Client.GetResultAsync<string>(placed));
     }
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task Large_images_arguments_and_results_cross_between_nodes()
     {
@@ -204,6 +205,7 @@ public sealed class MultiNodeSpec : IAsyncLifetime
     }
 
     /// <summary>Case 9, and row 23 of the reliability table.</summary>
+    [Trait("Category", "Long")]
     [Fact]
     public async Task A_node_with_another_store_or_none_hosts_only_unnamed_scripts_and_forwards_calls()
     {

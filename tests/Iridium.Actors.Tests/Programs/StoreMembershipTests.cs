@@ -95,6 +95,7 @@ public sealed class StoreMembershipTests
         Assert.Equal(0, store.Count("iridium_member"));
     }
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task An_oldest_member_with_the_wrong_store_yields_and_applies_the_limits_of_the_cluster()
     {

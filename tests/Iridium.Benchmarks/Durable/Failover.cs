@@ -22,7 +22,7 @@ internal sealed class Failover : IDisposable
         File.WriteAllText(ticker, "import time\nwhile True:\n    print('tick')\n    time.sleep(0.02)\n");
         _shell = Process.Start(
             new ProcessStartInfo(
-                Path.Combine(root, "scripts", "iridium"),
+                Start.StartBenchmark.PrecompileTool(),
                 ["dev", "--nodes=3", $"--config={config}", $"--data-root-dir={_store.Folder}"]
             )
             {

@@ -15,8 +15,7 @@ internal sealed class ToolService : CounterService
 {
     public ToolService(string store, string folder, string alias, params (string Name, string Value)[] variables)
     {
-        string tool = Environment.GetEnvironmentVariable("IRIDIUM_BINARY")
-            ?? Path.Combine(StartBenchmark.Root(), "scripts", "iridium");
+        string tool = Environment.GetEnvironmentVariable("IRIDIUM_BINARY") ?? StartBenchmark.PrecompileTool();
         int port = FreePort();
         var start = new ProcessStartInfo(
             tool,

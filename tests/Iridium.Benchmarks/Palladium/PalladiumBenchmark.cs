@@ -86,7 +86,7 @@ internal sealed partial class PalladiumBenchmark : IBenchmark
         string? expected = null;
         if (mode == "cold")
         {
-            string tool = options.Tool ?? Path.Combine(StartBenchmark.Root(), "scripts", "iridium");
+            string tool = options.Tool ?? StartBenchmark.PrecompileTool();
             return Compare(
                 () => clock.TimeProcess(tool, "run", file.Path),
                 () => clock.TimeProcess(cpython.Executable, file.Path)

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Iridium.Benchmarks.Start;
 
-/// <summary>The start times of the <c>iridium</c> tool, as <c>scripts/iridium</c> runs it.</summary>
+/// <summary>The start times of the <c>iridium</c> tool, after <c>scripts/iridium --precompile</c>.</summary>
 internal sealed class StartBenchmark : IBenchmark
 {
     private const string Welcome = "Welcome to Iridium!";
@@ -26,11 +26,8 @@ internal sealed class StartBenchmark : IBenchmark
 
     public IEnumerable<Figure> Run(BenchmarkOptions options)
     {
-        string root = Root();
-        string iridium = Path.Combine(root, "scripts", "iridium");
+        string iridium = PrecompileTool();
         string[] node = ["--server-bind-port=0", "--http-port=0", "--bind-port=0"];
-        // The first run builds the tool if necessary.
-        SecondsUntil(iridium, ["--version"], "");
         string script = Path.Combine(Path.GetTempPath(), $"iridium-{Guid.NewGuid():N}.py");
         try
         {
@@ -79,6 +76,19 @@ internal sealed class StartBenchmark : IBenchmark
         {
             yield return figure;
         }
+    }
+
+    /// <summary>
+    /// Returns the path of <c>scripts/iridium</c>, after making sure that it runs a ReadyToRun build.
+    /// </summary>
+    public static string PrecompileTool()
+    {
+        string iridium = Path.Combine(Root(), "scripts", "iridium");
+        using Process process = Process.Start(iridium, ["--precompile"]);
+        process.WaitForExit();
+        if (process.ExitCode != 0)
+            throw new InvalidOperationException("`scripts/iridium --precompile` failed; its output says why.");
+        return iridium;
     }
 
     /// <summary>Measures until each string has appeared in the output. Closing the input ends the process.</summary>

@@ -91,6 +91,7 @@ public sealed class SecuredNodeTests : IAsyncLifetime
         Assert.Contains("root", (await _node.RunProcessAsync("token", "list")).Succeeded());
     }
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task A_node_accepts_the_tokens_of_an_authority_beside_its_own_and_exports_otlp()
     {

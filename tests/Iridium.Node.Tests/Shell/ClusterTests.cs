@@ -92,6 +92,7 @@ public sealed class ClusterTests
     }
 
     /// <summary>Something listens on that port, but it is not a node, so the join times out.</summary>
+    [Trait("Category", "Long")]
     [Fact]
     public async Task A_join_to_a_silent_port_times_out()
     {
@@ -121,6 +122,7 @@ public sealed class ClusterTests
     }
 
     /// <summary>Three nodes discover one another, and list one another's programs.</summary>
+    [Trait("Category", "Long")]
     [Fact]
     public async Task Three_nodes_list_one_anothers_programs()
     {

@@ -26,6 +26,7 @@ public sealed class StandardStreamsTests : IDisposable
             ""
         );
 
+    [Trait("Category", "Long")]
     [Theory]
     [InlineData("echo 'print(2 + 3)' | iridium -", 0, "5\n", "")]
     [InlineData("echo 'print(2 +' | iridium check - 2>/dev/null", 3, "<stdin>:1:6: SyntaxError", "")]

@@ -38,6 +38,7 @@ public sealed class LinearWorkTests
     /// Quadratic work would cost sixteen times as much. The bound leaves room for a logarithm, and for tables that grow
     /// in steps.
     /// </summary>
+    [Trait("Category", "Long")]
     [Theory]
     [MemberData(nameof(Idioms))]
     public void Four_times_the_work_costs_about_four_times_the_fuel(string idiom)

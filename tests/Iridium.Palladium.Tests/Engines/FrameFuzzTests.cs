@@ -20,6 +20,7 @@ public sealed class FrameFuzzTests
     /// <summary>The small limit has the memory recounted in the middle of instructions.</summary>
     private static readonly Vm.Isa.Limits Limits = new() { HeapBytes = 600_000 };
 
+    [Trait("Category", "Long")]
     [Fact]
     public void All_engines_agree_on_random_switches_between_frames()
     {

@@ -49,6 +49,7 @@ public sealed class HeapSweepTests
     /// <summary>
     /// A replay does not repeat an operator's look at the variables, so any trace of it would make the replay diverge.
     /// </summary>
+    [Trait("Category", "Long")]
     [Fact]
     public void Inspecting_an_object_of_any_type_does_not_change_the_program()
     {

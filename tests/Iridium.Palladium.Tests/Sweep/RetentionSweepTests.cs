@@ -11,6 +11,7 @@ namespace Iridium.Palladium.Tests.Sweep;
 /// </summary>
 public sealed class RetentionSweepTests(ITestOutputHelper output)
 {
+    [Trait("Category", "Long")]
     [Fact]
     public void Native_functions_are_charged_for_what_they_keep() => SweepNatives(isFull: false);
 
@@ -18,6 +19,7 @@ public sealed class RetentionSweepTests(ITestOutputHelper output)
     [Trait("Category", "Long")]
     public void Native_functions_are_charged_for_what_they_keep_of_any_sample() => SweepNatives(isFull: true);
 
+    [Trait("Category", "Long")]
     [Fact]
     public void Instructions_are_covered_and_charged_for_what_they_keep() => SweepInstructions(isFull: false);
 

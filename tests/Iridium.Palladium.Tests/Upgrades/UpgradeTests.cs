@@ -243,6 +243,7 @@ public class UpgradeTests(ITestOutputHelper output)
         Assert.Equal(2, await program.CallAsync<int>("result"));
     }
 
+    [Trait("Category", "Long")]
     [Fact]
     public void Two_hundred_upgrades_leave_nothing_behind()
     {
