@@ -29,6 +29,9 @@ internal sealed class UpgradeTrial(
     private const string NotRecorded =
         "the new code makes a request that has no recorded result, so a failure after it does not show here";
 
+    private const string EarlierStateRejects =
+        "the recent calls were not replayed, because the state before them would reject the upgrade";
+
     private readonly List<string> _warnings = [];
 
     /// <summary>The copy of the present state after its upgrade; null if that state lacks a call.</summary>
@@ -94,7 +97,10 @@ internal sealed class UpgradeTrial(
         if (Record(snapshot, entries, calls) is not { } recording)
             return ReplayResult.None;
         if (ReplayUpgraded(recording, offer) is not { } after)
+        {
+            _warnings.Add(EarlierStateRejects);
             return ReplayResult.None;
+        }
         ReplayResult result = after.Compare(context.Id.Name);
         if (after.LacksResult)
             _warnings.Add(NotRecorded);
@@ -106,10 +112,8 @@ internal sealed class UpgradeTrial(
             return result;
         // Any upgrade changes the heap, and so the point at which a limit is reached. A difference that unchanged code
         // has too says nothing about the new code.
-        IReadOnlyList<ReplayFinding> ofAnyUpgrade = ReplayUpgraded(recording, CurrentCodeAs(offer.Version))
-            ?.Compare(context.Id.Name)
-            .Findings
-            ?? [];
+        CallReplay? unchanged = ReplayUpgraded(recording, CurrentCodeAs(offer.Version));
+        IReadOnlyList<ReplayFinding> ofAnyUpgrade = unchanged?.Compare(context.Id.Name).Findings ?? [];
         return result with { Findings = [.. result.Findings.Where(finding => !ofAnyUpgrade.Any(finding.IsLike))] };
     }
 
@@ -132,15 +136,14 @@ internal sealed class UpgradeTrial(
         ReplayFinding[] failures = NewFailuresOf(ReplayUpgraded(recording, current, offer));
         if (failures.Length == 0 || ReplayUpgraded(recording, current) is not { } control)
             return ReplayResult.None;
-        failures = [.. failures.Where(IsNotAmong(NewFailuresOf(control)))];
+        HashSet<(int, string)> known = [.. NewFailuresOf(control).Select(CallOf)];
+        failures = [.. failures.Where(failure => !known.Contains(CallOf(failure)))];
         return new ReplayResult(failures.Length, failures);
 
         ReplayFinding[] NewFailuresOf(CallReplay? replay) =>
             [.. replay?.Compare(context.Id.Name).Findings.Where(finding => finding.NewFailure is not null) ?? []];
 
-        static Func<ReplayFinding, bool> IsNotAmong(ReplayFinding[] known) =>
-            finding =>
-                !known.Any(other => other.Input == finding.Input && other.Difference.Call == finding.Difference.Call);
+        static (int, string) CallOf(ReplayFinding finding) => (finding.Input, finding.Difference.Call);
     }
 
     public static bool IsCall(ProgramEvent happened) =>

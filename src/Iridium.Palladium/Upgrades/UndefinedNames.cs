@@ -46,7 +46,9 @@ internal static class UndefinedNames
                     SourceModule.Read(module.Name, new SourceText(module.Source!, module.File), module.IsPackage)
                 ),
         ];
-        bool hasOtherBuiltIns = program.ModulesByName.ContainsKey(ShapedModule.Prelude) || modules.Any(AddsBuiltIns);
+        // A platform's prelude, or an assignment to `builtins`, can give any module any name.
+        if (program.ModulesByName.ContainsKey(ShapedModule.Prelude) || modules.Any(AddsBuiltIns))
+            modules = [];
         HashSet<string> passedToSetters =
         [
             .. modules
@@ -54,7 +56,6 @@ internal static class UndefinedNames
                 .SelectMany(module => module.Names.WholeNames),
         ];
         return modules
-            .Where(_ => !hasOtherBuiltIns)
             .SelectMany(
                 module =>
                     NameCheck.FindCertain(module, name =>

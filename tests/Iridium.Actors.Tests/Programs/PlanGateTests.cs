@@ -180,6 +180,20 @@ public sealed class PlanGateTests : IDisposable
         Assert.Equal(1, (await RejectedAsync(DeployAsync(node, Workflow + Broken))).NewlyFailingCalls);
     }
 
+    [Fact]
+    public async Task The_plan_says_so_if_the_state_before_the_calls_rejects_the_upgrade()
+    {
+        const string Source = "ready = []\ndef prepare(): ready.append(1)\n";
+        const string Migration = "from iridium import migration\n@migration\ndef check(old): assert old['ready']";
+        await using TestNode node = await TestNode.StartAsync(_store.Location);
+        IProgramHandle shop = await node.DeployAsync("shop", Source);
+        await shop.Call("prepare");
+
+        Deployment deployed = await DeployAsync(node, Source + Migration);
+
+        Assert.Contains("the state before them would reject the upgrade", deployed.Plan!.ToText());
+    }
+
     [Theory, InlineData(100, 2), InlineData(int.MaxValue, 5)]
     public async Task A_plan_that_runs_out_of_time_says_what_it_did_not_try(int instances, int tried)
     {
