@@ -13,14 +13,21 @@ internal static class ReferenceConfig
     /// <see cref="Iridium"/> together with the reference configurations of all Akka.NET packages. It is parsed only to
     /// validate a user's file.
     /// </summary>
-    public static Config Everything =>
-        ConfigurationFactory.ParseString(
-            string.Concat(
-                AkkaAssemblies(typeof(ReferenceConfig).Assembly, [])
-                    .Append(typeof(ReferenceConfig).Assembly)
-                    .Select(TextOf)
-            )
-        );
+    public static Config Everything
+    {
+        get
+        {
+            Assembly tool = typeof(ReferenceConfig).Assembly;
+            Config all = ConfigurationFactory.ParseString(
+                string.Concat(AkkaAssemblies(tool, []).Append(tool).Select(TextOf))
+            );
+            // Sharding's replicator takes every key of Distributed Data, but its section lists only other defaults.
+            var replicator = all.GetValue("akka.cluster.sharding.distributed-data").GetObject().Items;
+            foreach (var (key, value) in all.GetValue("akka.cluster.distributed-data").GetObject().Items)
+                replicator.TryAdd(key, value);
+            return all;
+        }
+    }
 
     private static IEnumerable<Assembly> AkkaAssemblies(Assembly assembly, HashSet<string> seen) =>
         assembly

@@ -90,6 +90,7 @@ public sealed class ConfigFileTests : IDisposable
         "did you mean akka.cluster.seed-nodes?"
     )]
     [InlineData("akka.clutser { roles = [a] }", "did you mean akka.cluster?")]
+    [InlineData("akka.cluster.sharding.distributed-data.gosip-interval = 1s", "distributed-data.gossip-interval?")]
     [InlineData("akak.loglevel = DEBUG", "did you mean akka?")]
     [InlineData("loglevel = DEBUG", "did you mean akka.loglevel?")]
     [InlineData("port = 9110", "`port` is not a key")]
@@ -116,6 +117,15 @@ public sealed class ConfigFileTests : IDisposable
     [InlineData("akka.remote.dot-netty.tcp.maximum-frame-size = 1 MiB")]
     public void Valid_Akka_settings_are_accepted(string text) =>
         ConfigFile.Open(_folder.File("node.conf", text), _ => null);
+
+    [Fact]
+    public void Every_key_of_fast_failover_can_be_overridden()
+    {
+        using var settings = new StreamReader(
+            typeof(Actors.IridiumOptions).Assembly.GetManifestResourceStream("fast-failover.conf")!
+        );
+        ConfigFile.Open(_folder.File("node.conf", settings.ReadToEnd()), _ => null);
+    }
 
     [Fact]
     public void A_value_can_come_from_the_environment()
