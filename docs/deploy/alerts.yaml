@@ -12,6 +12,10 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations: { summary: "{{ $labels.instance }} cannot write to the store." }
+      - alert: IridiumStoreWentBack
+        expr: increase(iridium_store_rewinds_total[15m]) > 0
+        labels: { severity: critical }
+        annotations: { summary: "The store has lost its latest commits. Repeat the deploys, deletions and revocations among them." }
       - alert: IridiumCallsFailing
         expr: |
           sum by (iridium_deployment) (rate(iridium_call_duration_seconds_count{error_type!=""}[5m]))

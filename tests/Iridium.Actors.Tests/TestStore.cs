@@ -60,6 +60,27 @@ internal sealed class TestStore : IDisposable
 
     public long Count(string table) => Scalar($"SELECT COUNT(*) FROM {table}");
 
+    /// <summary>Copies all tables within the database, for <see cref="Restore"/>.</summary>
+    public void BackUp()
+    {
+        string isolation = IsPostgreSql ? "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ;" : "";
+        IEnumerable<string> copies = Tables().Select(table => $"CREATE TABLE backup_{table} AS SELECT * FROM {table};");
+        Begin(isolation + string.Concat(copies)).Dispose();
+    }
+
+    /// <summary>Returns all tables to their backup at once, as a failover to a replica that lags does.</summary>
+    public void Restore()
+    {
+        List<string> tables = Tables();
+        string exclusion = IsPostgreSql
+            ? $"LOCK TABLE iridium_receipt, {string.Join(", ", tables)} IN EXCLUSIVE MODE;"
+            : "";
+        IEnumerable<string> copies = tables.Select(table =>
+            $"DELETE FROM {table}; INSERT INTO {table} SELECT * FROM backup_{table};"
+        );
+        Begin(exclusion + string.Concat(copies)).Dispose();
+    }
+
     /// <summary>Runs SQL in a write transaction that commits when the result is disposed.</summary>
     public IDisposable Begin(string sql)
     {
@@ -115,6 +136,17 @@ internal sealed class TestStore : IDisposable
         // A late query could create a file again while the folder is being deleted.
         _folder.MoveTo($"{_folder.FullName}-deleted");
         _folder.Delete(recursive: true);
+    }
+
+    private List<string> Tables()
+    {
+        using DbCommand command = _database.CreateCommand(
+            IsPostgreSql
+                ? "SELECT tablename FROM pg_tables WHERE schemaname = current_schema() AND tablename LIKE 'iridium%'"
+                : "SELECT name FROM sqlite_master WHERE type = 'table' AND name LIKE 'iridium%'"
+        );
+        using DbDataReader reader = command.ExecuteReader();
+        return [.. reader.Cast<System.Data.IDataRecord>().Select(row => row.GetString(0))];
     }
 
     private sealed class OpenTransaction(DbConnection connection, DbTransaction transaction) : IDisposable

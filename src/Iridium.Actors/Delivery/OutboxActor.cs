@@ -345,6 +345,7 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
                     Attempt = request.Attempt,
                     Sender = request.Sender,
                     Number = request.Number,
+                    Generation = request.Generation,
                     Previous = Channel.PreviousOf(request),
                     Acknowledged = request.Owner is null ? request.Channel?.Oldest ?? 0 : request.Acknowledged,
                     Instance = request.IsOrdered ? request.Instance : 0,

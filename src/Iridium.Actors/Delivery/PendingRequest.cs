@@ -29,6 +29,9 @@ internal sealed class PendingRequest(ProgramId program, IRequest body)
     /// <summary>For an <see cref="Owner"/>'s request: its <see cref="Request.Acknowledged"/>.</summary>
     public long Acknowledged { get; init; }
 
+    /// <inheritdoc cref="Request.Generation"/>
+    public long? Generation { get; init; }
+
     /// <summary>Whether <see cref="Busy"/> is final.</summary>
     public bool FailsWhenBusy { get; init; }
 

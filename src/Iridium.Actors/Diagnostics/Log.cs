@@ -136,6 +136,16 @@ internal static partial class Log
     )]
     public static partial void LeaseForfeited(this ILogger logger);
 
+    [LoggerMessage(
+        60,
+        LogLevel.Error,
+        "The store has gone back in time: a replica that lagged was promoted, or a backup was restored. "
+            + "The latest commits to {Store} are lost. "
+            + "This node has dropped its programs, and continues from what the store holds. "
+            + "Repeat the deploys, deletions and revocations that were lost"
+    )]
+    public static partial void StoreWentBack(this ILogger logger, string store);
+
     [LoggerMessage(10, LogLevel.Information, "Recovering {Count} programs of node {Node}, which has failed")]
     public static partial void Recovering(this ILogger logger, int count, string node);
 }

@@ -7,6 +7,7 @@ using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
 using Iridium.Actors.Runtime;
+using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
 using Iridium.Vm.Image;
 
@@ -26,9 +27,10 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
     /// </summary>
     private static readonly ConditionalWeakTable<
         VerifiedImage,
-        Dictionary<(ProgramCatalog, string, bool, string, int), (Creation Creation, long StoredAt)>
+        Dictionary<ModuleKey, (Creation Creation, long StoredAt)>
     > Modules = [];
 
+    private readonly long? _generation = activation.Template.IsDurable ? node.Session.Generation : null;
     private readonly CancellationTokenSource _stopped = new();
     private readonly Dictionary<long, PendingRequest> _messages = [];
     private readonly Dictionary<long, CancellationTokenSource> _functions = [];
@@ -37,17 +39,23 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
 
     public sealed record MessageCompleted(long Number, IResponse Response);
 
+    /// <param name="Generation">A store that has gone back in time may have lost the template.</param>
+    private sealed record ModuleKey(
+        ProgramCatalog Catalog,
+        long Generation,
+        string Module,
+        bool IsDurable,
+        string Deployment,
+        int Version
+    );
+
     private ProgramId Id => activation.Id;
 
     public void Start(ProgramEffect.CallHost call)
     {
         CancellationToken stopped = _stopped.Token;
         Task<HostResultData> outcome = call.Request is HostCallRequest.HostFunction function
-            ? CallFunctionAsync(
-                function,
-                call.TraceParent,
-                (_functions[call.Number] = new CancellationTokenSource()).Token
-            )
+            ? CallFunctionAsync(function, call, (_functions[call.Number] = new CancellationTokenSource()).Token)
             : Task.Run(() => PerformAsync(call, stopped), CancellationToken.None);
         outcome.PipeTo(actor, success: result => new HostCallCompleted(call.Number, result));
     }
@@ -70,6 +78,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
             Sender = activation.Record.Instance,
             Number = send.Number,
             Acknowledged = send.Acknowledged,
+            Generation = _generation,
         };
         _messages.Add(send.Number, node.Outbox.Submit(request));
         request.Response.PipeTo(actor, success: response =>
@@ -128,14 +137,16 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
 
     private async Task<HostResultData> CallFunctionAsync(
         HostCallRequest.HostFunction function,
-        string traceParent,
+        ProgramEffect.CallHost effect,
         CancellationToken cancelled
     )
     {
         // This part runs on the program's thread.
-        Func<CancellationToken, Task<HostResultData>> call = function.Prepare();
+        Func<CancellationToken, Task<HostResultData>> call = function.Prepare(
+            new IdempotencyKey(effect.Key) { Tenant = Id.Tenant }
+        );
         long began = Stopwatch.GetTimestamp();
-        using Activity? span = Telemetry.StartHostCall(Id, function.Name, traceParent);
+        using Activity? span = Telemetry.StartHostCall(Id, function.Name, effect.TraceParent);
         HostResultData result;
         try
         {
@@ -164,7 +175,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
                     {
                         HostCallRequest.Start start => StartAsync(start, call, stopped),
                         HostCallRequest.Find find => FindAsync(find.Program),
-                        HostCallRequest.Watch watch => WatchAsync(watch, call.Number),
+                        HostCallRequest.Watch watch => WatchAsync(watch, call),
                         HostCallRequest.End end => EndAsync(end.Program, stopped),
                         _ => throw new InvalidOperationException(
                             $"{call.Request} is not performed outside the runtime."
@@ -203,14 +214,14 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
         CancellationToken stopped
     )
     {
-        string name =
-            start.Name.Length > 0 ? start.Name : $"{start.Module}-{activation.Record.Instance:x}-{call.Number}";
+        string name = start.Name.Length > 0 ? start.Name : $"{start.Module}-{call.Key.ToString("N")[..20]}";
         Names.ValidateDeployment(name, null!);
         if (start.Node.Length > 0 && node.Membership.View.Find(start.Node) is null)
             return HostResultData.Error("RuntimeError", $"{name} was not started: there is no node {start.Node}");
         Creation creation = await StoreModuleAsync(start, call.Image).ConfigureAwait(false);
         var request = new PendingRequest(new ProgramId(Id.Tenant, name), new Invoke("", [], CallMode.Call))
         {
+            Generation = _generation,
             Creation = creation with { Node = start.Node.Length > 0 ? start.Node : null },
         };
         // The wait is bounded even for a durable program, because the new program's top-level code could call back.
@@ -226,10 +237,10 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
     private async Task<Creation> StoreModuleAsync(HostCallRequest.Start start, VerifiedImage image)
     {
         Template parent = activation.Template;
-        Dictionary<(ProgramCatalog, string, bool, string, int), (Creation Creation, long StoredAt)> known =
-            Modules.GetOrCreateValue(image);
-        (ProgramCatalog, string, bool, string, int) key = (
+        Dictionary<ModuleKey, (Creation Creation, long StoredAt)> known = Modules.GetOrCreateValue(image);
+        var key = new ModuleKey(
             node.Catalog,
+            node.Session.Generation,
             start.Module,
             start.IsDurable,
             parent.Deployment,
@@ -287,7 +298,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
             : HostResultData.None;
     }
 
-    private async Task<HostResultData> WatchAsync(HostCallRequest.Watch watch, long number)
+    private async Task<HostResultData> WatchAsync(HostCallRequest.Watch watch, ProgramEffect.CallHost call)
     {
         Names.ValidateNonEmpty(watch.Function, null!, "function's name");
         ProgramId target = ProgramId.Parse(Id.Tenant, watch.Program ?? Id.Name);
@@ -295,7 +306,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
         await store
             .AddWatchAsync(
                 new WatchRecord(
-                    $"watch-{activation.Record.Instance:x}-{number:x8}",
+                    $"watch-{activation.Record.Instance:x}-{call.Number:x8}-{call.Key:N}",
                     ProgramId.Parse(Id.Tenant, watch.Watched),
                     target.Name,
                     watch.Function,
@@ -309,7 +320,10 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
 
     private async Task<HostResultData> EndAsync(string name, CancellationToken stopped)
     {
-        var request = new PendingRequest(ProgramId.Parse(Id.Tenant, name), new Terminate());
+        var request = new PendingRequest(ProgramId.Parse(Id.Tenant, name), new Terminate())
+        {
+            Generation = _generation,
+        };
         if (
             await SendAsync(request, node.Options.Limits.CallTimeout, stopped).ConfigureAwait(false) is Failed
             {

@@ -453,7 +453,9 @@ internal sealed class VmActor : UntypedActor, IWithTimers
             && request.Attempt > 1
             && _activation.Published.Status == ProgramStatus.Stalled
             && _requests.Contains(requester);
-        if (request.Instance != 0 && request.Instance != _activation.Record.Instance)
+        if (request.Generation is { } generation && generation != _node.Session.Generation)
+            Sender.Tell(request.ReplyWith(new Busy("the store has gone back in time")));
+        else if (request.Instance != 0 && request.Instance != _activation.Record.Instance)
             Sender.Tell(request.ReplyWith(Failed.Deleted(_activation.Id)));
         else if (isWaiting || !_requests.TryAdd(requester))
             Sender.Tell(request.ReplyWith(new Busy(_activation.Description.Detail ?? "it has too many requests")));

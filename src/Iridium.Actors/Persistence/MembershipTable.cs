@@ -10,6 +10,9 @@ internal sealed class MembershipTable(SqlDatabase database)
 {
     private const string Operation = "lease";
 
+    /// <inheritdoc cref="SqlDatabase.Generation"/>
+    public long Generation => database.Generation;
+
     public static async ValueTask<List<MemberRecord>> ReadAsync(SqlTransaction transaction)
     {
         SqlQuery<MemberRecord> members = Read(transaction);

@@ -30,6 +30,7 @@ internal sealed class StoreMembership(ActorSystem system, Membership membership,
     private Task _running = Task.CompletedTask;
     private Task _joining = Task.CompletedTask;
     private long? _observedSince;
+    private long? _generation;
     private bool _isAdmitted;
     private bool _wasMember;
     private bool _hasWarned;
@@ -75,6 +76,14 @@ internal sealed class StoreMembership(ActorSystem system, Membership membership,
 
     private async Task HeartbeatAsync()
     {
+        // A store that has gone back in time may lack this node's row, although nobody has evicted it.
+        long generation = table.Generation;
+        if (generation != _generation)
+        {
+            _generation = generation;
+            _isAdmitted = false;
+            _observedSince = null;
+        }
         ClusterView view = membership.View;
         // A member that leaves before it was admitted must not found a cluster on its way out.
         if (view.Self.IsLeaving && !_isAdmitted)
@@ -91,6 +100,8 @@ internal sealed class StoreMembership(ActorSystem system, Membership membership,
         (MemberAction action, List<MemberRecord> rows) = await table
             .HeartbeatAsync(situation, membership.JoinProblem)
             .ConfigureAwait(false);
+        if (table.Generation != generation && action == MemberAction.Stop)
+            return;
         _observedSince ??= Stopwatch.GetTimestamp();
         _isAdmitted |= action is MemberAction.Found or MemberAction.Stay;
         if (action == MemberAction.Found)

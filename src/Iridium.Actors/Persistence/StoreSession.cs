@@ -102,6 +102,9 @@ internal sealed class StoreSession(
     /// <inheritdoc cref="LeaseRenewal.Revision"/>
     public long Revision { get; private set; }
 
+    /// <inheritdoc cref="IProgramStore.Generation"/>
+    public long Generation => store?.Generation ?? 0;
+
     /// <exception cref="StoreUnavailableException">
     /// There is no store, it cannot be opened, or it is not the cluster's.
     /// </exception>
@@ -162,8 +165,12 @@ internal sealed class StoreSession(
             if (_refreshes > seen)
                 return;
             Volatile.Write(ref _refreshes, seen + 1);
+            // A counter that appears only with its first event shows no increase.
+            Sql.StoreMetrics.Rewinds.Add(0);
             if (!_isOpen)
                 await OpenAsync(store).ConfigureAwait(false);
+            if (store.HasGoneBack)
+                await AcceptRewindAsync(store).ConfigureAwait(false);
             await NoteDeploymentsAsync(store).ConfigureAwait(false);
             SetProblem(FindMismatch() ?? (WantsLease() ? await RenewAsync(store).ConfigureAwait(false) : null));
             if (_mismatch is not null)
@@ -271,6 +278,18 @@ internal sealed class StoreSession(
         bool hasDeployments = await opened.HasDeploymentsAsync().ConfigureAwait(false);
         membership.UpdateProfile(profile => profile with { StoreId = id, StoreHasDeployments = hasDeployments });
         _isOpen = true;
+    }
+
+    /// <summary>
+    /// Continues from a store that has gone back in time, once no activation remembers its lost history.
+    /// </summary>
+    private async Task AcceptRewindAsync(IProgramStore rewound)
+    {
+        CheckLease();
+        await _dropping.ConfigureAwait(false);
+        await rewound.AcceptRewindAsync().ConfigureAwait(false);
+        logger.StoreWentBack(rewound.Description);
+        Sql.StoreMetrics.Rewinds.Add(1);
     }
 
     private async Task NoteDeploymentsAsync(IProgramStore opened)
@@ -419,6 +438,8 @@ internal sealed class StoreSession(
         lock (_leaseLock)
         {
             input(_lease);
+            if (store is { HasGoneBack: true } && _lease.Status != LeaseStatus.None)
+                _lease.Forfeit(Forfeiture.All, Now);
             _lease.Advance(membership.View, Now);
             LeaseStatus before = _status;
             _status = _lease.Status;

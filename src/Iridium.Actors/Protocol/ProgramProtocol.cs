@@ -36,6 +36,12 @@ internal sealed record Request(ProgramId Program, IRequest Body) : IIridiumMessa
     /// </summary>
     public long Instance { get; init; }
 
+    /// <summary>
+    /// For a durable program's request: the generation of the store that has the request's causes. If the store has
+    /// gone back in time since, they may be lost, and the request must have no effect.
+    /// </summary>
+    public long? Generation { get; init; }
+
     /// <summary>How to create the program if it does not exist; null if it must not be created.</summary>
     public Creation? Creation { get; init; }
 
@@ -80,6 +86,12 @@ internal sealed record Invoke(string Function, byte[] Arguments, CallMode Mode) 
     public string? Caller { get; init; }
 
     public long DelayMilliseconds { get; init; }
+
+    /// <summary>
+    /// Identifies the host call or timer of another program that has made this call; empty for a client's call. The
+    /// idempotency keys of the callee's host calls come from it.
+    /// </summary>
+    public Guid Cause { get; init; }
 
     /// <summary>The W3C <c>traceparent</c> of the call, if it is sampled.</summary>
     public string? TraceParent { get; init; }

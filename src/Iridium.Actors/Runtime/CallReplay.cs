@@ -295,6 +295,7 @@ internal sealed class CallReplay
         Begin(_baseline is null ? $"{call.Function}({Preview.Arguments(call.Arguments.Memory)})" : "");
         var invoke = new Invoke(call.Function, call.Arguments.ToByteArray(), CallMode.Call)
         {
+            Cause = Causes.Of(call),
             DelayMilliseconds = call.Due > 0 ? Math.Max(1, call.Due / 1000 - call.At) : 0,
         };
         Runtime.Handle(

@@ -205,6 +205,8 @@ internal sealed class CallRunner
                 return false;
             if (_chooser.Choose(loop) is (not LoopStep.None and var step, var argument))
             {
+                if (step == LoopStep.Fire)
+                    _host.Causes.BeginLoopTimer(current, loop.NextTimer!.Value);
                 current.Begin(step, argument);
                 return true;
             }
@@ -217,6 +219,7 @@ internal sealed class CallRunner
         else
         {
             _log.Observer?.CallStarted(call);
+            _host.Causes.BeginCall(current, call);
             if (current.Begin(call) is { } rejected)
                 Finish(current, _inbox.Dequeue(), rejected);
         }

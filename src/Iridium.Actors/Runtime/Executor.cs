@@ -84,6 +84,9 @@ internal sealed class Executor : IExecutionState
 
     public RecordedLimits Limits => _identity.Limits;
 
+    /// <inheritdoc cref="Causes.Input"/>
+    public Guid LatestInput => _host.Causes.Input;
+
     /// <remarks>After an evaluation, a prompt may reset its machine.</remarks>
     public long Fuel => IsInRun ? Current!.Fuel : _finalFuel;
 
@@ -243,7 +246,7 @@ internal sealed class Executor : IExecutionState
             Fuel = old.Fuel + 1,
             HostCalls = hostCalls,
         };
-        Current = new ProgramMachine(machine, _id, Limits, _context.Id.Tenant, _context.Host, old.Module, state);
+        Current = new ProgramMachine(machine, Limits, _context.Id.Tenant, _context.Host, old.Module, state);
         (_identity, _random.Position) = (new Identity(_identity) { Template = _context.Template.Hash }, randomNumbers);
         _arguments = [_context.Template.File, .. _context.Template.Arguments];
         Service.RequireSnapshot();
@@ -282,7 +285,7 @@ internal sealed class Executor : IExecutionState
             HostCalls = Current?.HostCalls ?? 0,
         };
         (Current, RunExit, _arguments) = (
-            new ProgramMachine(machine, _id, Limits, _context.Id.Tenant, _context.Host, "", state),
+            new ProgramMachine(machine, Limits, _context.Id.Tenant, _context.Host, "", state),
             null,
             arguments
         );
@@ -420,7 +423,7 @@ internal sealed class Executor : IExecutionState
         {
             case HostRequestKind.Function:
                 _output.Flush(_log.Clock.Now);
-                HostCallRequest call = current.Calls!.ReadHostCall(_context.Id.Tenant, Limits.PayloadBytes);
+                HostCallRequest call = current.Calls!.ReadHostCall(Limits.PayloadBytes);
                 if (call is not (LoopRequest.Returned or LoopRequest.Failed))
                     return _host.TryStart(current, call, Limits);
                 if (current.AbortIfOutOfMemory(call) is { } aborted)
@@ -441,13 +444,15 @@ internal sealed class Executor : IExecutionState
                 );
                 return true;
             case HostRequestKind.Random:
-                current.Machine.Reply(new HostReply.Number(_random.Next()));
+                current.Machine.Reply(new HostReply.Number(_random.Next(LatestInput)));
                 return true;
             case HostRequestKind.Line:
-                string? line = _input.Read();
-                _log.Observer?.LineRead(line);
+                (string Text, long Id)? line = _input.Read();
+                if (line is { Id: var id })
+                    _host.Causes.BeginLine(current, id);
+                _log.Observer?.LineRead(line?.Text);
                 _log.Step([], Fuel);
-                current.Machine.Reply(ReplyOf(line));
+                current.Machine.Reply(ReplyOf(line?.Text));
                 return true;
             default:
                 current.Machine.Reply(

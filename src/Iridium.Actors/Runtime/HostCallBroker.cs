@@ -36,12 +36,14 @@ internal sealed class HostCallBroker(
     public static HostResultData Skipped { get; } =
         HostResultData.Error("HostError", "the call was skipped by an operator");
 
-    public Schedule Schedule { get; } = new(snapshot);
+    public Schedule Schedule { get; } = new(snapshot, log.Clock);
+
+    public Causes Causes { get; } = new(context.Id.Name, snapshot.Identity.Secret.Memory, snapshot.Causes);
 
     public ProgramTimers Timers => field ??= new ProgramTimers(_id, log.Clock, Schedule, inbox);
 
     /// <summary>The host calls that tasks await.</summary>
-    public Operations Operations => field ??= new Operations(context, log, gate, Schedule, _restoredLoop);
+    public Operations Operations => field ??= new Operations(context, log, gate, Schedule, Causes, _restoredLoop);
 
     /// <summary>The host call that has started and not completed.</summary>
     public PendingHostCall? Pending { get; private set; } = snapshot.Pending;
@@ -130,7 +132,7 @@ internal sealed class HostCallBroker(
     public void Resume(ProgramMachine? machine, RecordedLimits limits)
     {
         if (Pending is not null)
-            _request = machine!.Calls!.ReadHostCall(_id.Tenant, limits.PayloadBytes);
+            _request = machine!.Calls!.ReadHostCall(limits.PayloadBytes);
         // Messages must leave in the order of their numbers.
         List<(long Number, Action Emit)> effects =
         [
@@ -213,7 +215,7 @@ internal sealed class HostCallBroker(
         if (
             (result.Type == "TimeoutError" || (isCancelled && result.Message != Unsent))
             && Pending.Message != 0
-            && (_request ?? machine.Calls.ReadHostCall(_id.Tenant, int.MaxValue)) is HostCallRequest.Call call
+            && (_request ?? machine.Calls.ReadHostCall(int.MaxValue)) is HostCallRequest.Call call
         )
             Schedule.Keep(
                 Pending.Message,
@@ -222,6 +224,7 @@ internal sealed class HostCallBroker(
                 {
                     Function = call.Function,
                     Arguments = call.Arguments.ToByteString(),
+                    Cause = Causes.ToBytes(Causes.OfNextHostCall(machine)),
                     Mode = (int)CallMode.OneWay,
                 }
             );
@@ -244,6 +247,8 @@ internal sealed class HostCallBroker(
         ScheduledCall timer = Schedule.RemoveTimer(number)
             ?? throw log.Diverged("it does not set a timer that had fired");
         Timers.Repeat(timer);
+        if (timer.Call.Sender == 0)
+            timer.Call.Cause = Causes.ToBytes(Causes.OfTimer(timer));
         if (log.IsLive)
             Telemetry.TimerLateness.Record((log.Clock.Monotonic - timer.Due) / 1e6);
         // The event loop's timers and these take turns in the order of their times.
@@ -261,6 +266,7 @@ internal sealed class HostCallBroker(
     /// </summary>
     public void Undo(ProgramMachine machine)
     {
+        Causes.Undo();
         Operations.Undo(machine.HostCallsBefore);
         foreach (
             ScheduledCall timer in Schedule.Timers.Where(timer => timer.Number > machine.HostCallsBefore).ToArray()
@@ -287,6 +293,7 @@ internal sealed class HostCallBroker(
     {
         Schedule.Save(snapshot);
         Operations.Save(snapshot);
+        Causes.Save(snapshot);
         (snapshot.Pending, snapshot.EndsAfterCall, snapshot.EndsInStep) = (Pending, _ends, _endsInStep);
         snapshot.CancelledTimers.AddRange(_cancelledTimers);
         if (_endsAfterTask != 0)
@@ -370,7 +377,7 @@ internal sealed class HostCallBroker(
                     }
                 );
             case LoopRequest.Take take:
-                HostResultData taken = Operations.Take(take.Number, machine.HostCallsBefore);
+                HostResultData taken = Operations.Take(take.Number, machine);
                 log.Step(BitConverter.GetBytes(take.Number), machine.Fuel);
                 return taken;
             case LoopRequest.ReadLimit read:
@@ -433,6 +440,9 @@ internal sealed class HostCallBroker(
             Mode = (int)CallMode.OneWay,
             TraceParent = TraceParentOf(machine) ?? "",
         };
+        // A timer gets another cause when it fires.
+        if (!isOwn)
+            call.Cause = Causes.ToBytes(Causes.OfNextHostCall(machine));
         if (isOwn || send.ReturnsTimer)
         {
             if (IsFull)
@@ -536,6 +546,7 @@ internal sealed class HostCallBroker(
                     call.Program,
                     new Invoke(call.Function, call.Arguments, CallMode.Call)
                     {
+                        Cause = Causes.OfNextHostCall(machine),
                         Chain = Chain(machine),
                         TraceParent = TraceParentOf(machine),
                     },
@@ -548,6 +559,7 @@ internal sealed class HostCallBroker(
             gate.Emit(
                 new ProgramEffect.CallHost(machine.HostCalls + 1, _request!, machine.Machine.Image)
                 {
+                    Key = Causes.KeyOf(Causes.OfNextHostCall(machine), machine.Calls!.HashHostCall()),
                     TraceParent = TraceParentOf(machine) ?? "",
                 }
             );
@@ -574,6 +586,7 @@ internal sealed class HostCallBroker(
             return;
         var invoke = new Invoke(message.Call.Function, message.Call.Arguments.ToArrayWithoutCopy(), CallMode.OneWay)
         {
+            Cause = Causes.FromBytes(message.Call.Cause),
             TraceParent = message.Call.TraceParent is "" ? null : message.Call.TraceParent,
         };
         gate.Emit(

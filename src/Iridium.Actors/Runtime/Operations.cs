@@ -5,8 +5,8 @@ namespace Iridium.Actors.Runtime;
 
 /// <summary>
 /// The host calls that a program's tasks await, from their start until the event loop takes their results. An operation
-/// has the number of the host call that started it, and so a stable idempotency key. Results are taken in the order in
-/// which they were recorded.
+/// has the number of the host call that started it, and its cause, from which its idempotency key comes. Results are
+/// taken in the order in which they were recorded.
 /// </summary>
 /// <remarks>
 /// Results arrive while the machine computes, so it must look at this table only at a
@@ -18,6 +18,7 @@ internal sealed class Operations
     private readonly EventLog _log;
     private readonly OutputGate _gate;
     private readonly Schedule _schedule;
+    private readonly Causes _causes;
     private readonly Dictionary<long, Operation> _inFlight = [];
     private readonly Dictionary<long, Operation> _byMessage = [];
     private readonly Dictionary<string, SortedSet<long>> _messagesTo = [];
@@ -27,9 +28,17 @@ internal sealed class Operations
     private long _argumentBytes;
     private long _resultBytes;
 
-    public Operations(ProgramContext context, EventLog log, OutputGate gate, Schedule schedule, LoopState? restored)
+    public Operations(
+        ProgramContext context,
+        EventLog log,
+        OutputGate gate,
+        Schedule schedule,
+        Causes causes,
+        LoopState? restored
+    )
     {
         (_context, _log, _gate, _schedule) = (context, log, gate, schedule);
+        _causes = causes;
         if (restored is null)
             return;
         foreach (Operation operation in restored.Operations)
@@ -90,6 +99,7 @@ internal sealed class Operations
             Number = machine.HostCalls + 1,
             StartedAt = _log.Clock.Monotonic,
             TraceParent = traceParent ?? "",
+            Cause = Causes.ToBytes(_causes.OfNextHostCall(machine)),
         };
         if (request is LoopRequest.StartCall call)
         {
@@ -148,16 +158,12 @@ internal sealed class Operations
             return;
         if (operation.Message == 0)
         {
-            HostCallRequest request = machine.Calls!.Host.Read(
-                operation.Function,
-                operation.Arguments.Memory,
-                _context.Id.Tenant,
-                operation.Number
-            );
+            HostCallRequest request = machine.Calls!.Host.Read(operation.Function, operation.Arguments.Memory);
             _gate.Emit(
                 new ProgramEffect.CallHost(operation.Number, request, machine.Machine.Image)
                 {
                     TraceParent = operation.TraceParent,
+                    Key = Causes.KeyOf(Causes.FromBytes(operation.Cause), operation.Checksum),
                 }
             );
             return;
@@ -165,6 +171,7 @@ internal sealed class Operations
         var invoke = new Invoke(operation.Function, operation.Arguments.ToArrayWithoutCopy(), CallMode.Call)
         {
             TraceParent = operation.TraceParent is "" ? null : operation.TraceParent,
+            Cause = Causes.FromBytes(operation.Cause),
             Chain = operation.Chain.Count > 0 ? [.. operation.Chain] : null,
             Caller = _context.Template.IsDurable && _context.Id.Node is null ? _context.Id.Name : null,
         };
@@ -216,23 +223,24 @@ internal sealed class Operations
             return;
         }
         Remove(operation);
-        AddResult(result);
+        // The original is an event, which may not have been serialized yet and does not need the cause.
+        AddResult(new HostResult(result) { Cause = operation.Cause });
     }
 
     /// <summary>Hands a result to the event loop.</summary>
-    /// <param name="undoneTo">The latest host call that an undo of the running step would keep.</param>
-    public HostResultData Take(long number, long undoneTo)
+    public HostResultData Take(long number, ProgramMachine machine)
     {
         if (RemoveResult(number) is not { } result)
             return HostResultData.Cancelled;
-        if (number <= undoneTo)
+        if (number <= machine.HostCallsBefore)
             _taken.Add(result);
+        _causes.BeginResult(machine, result);
         _log.Observer?.HostCallCompleted(result);
         return result.ToData();
     }
 
     /// <summary>Stops waiting. A host function is told to cancel; another program's call continues.</summary>
-    /// <inheritdoc cref="Take"/>
+    /// <param name="undoneTo">The latest host call that an undo of the running step would keep.</param>
     public void Abandon(long number, long undoneTo)
     {
         HostResult? result = RemoveResult(number);
@@ -251,6 +259,7 @@ internal sealed class Operations
                 {
                     Function = operation.Function,
                     Arguments = operation.Arguments,
+                    Cause = operation.Cause,
                     Mode = (int)CallMode.OneWay,
                 }
             );

@@ -28,6 +28,9 @@ internal abstract record ProgramEffect
     {
         /// <summary>Of the call that the program is in; empty if that is not traced.</summary>
         public string TraceParent { get; init; } = "";
+
+        /// <summary>The call's idempotency key; empty for a request that an upgrade has deferred.</summary>
+        public Guid Key { get; init; }
     }
 
     /// <summary>

@@ -44,7 +44,6 @@ internal sealed class ProgramMachine
     /// <param name="state">Its <see cref="MachineState.Machine"/> is not read.</param>
     public ProgramMachine(
         Machine machine,
-        Guid id,
         RecordedLimits limits,
         string tenant,
         HostFunctions? host,
@@ -66,7 +65,7 @@ internal sealed class ProgramMachine
         );
         if (machine.Values is null)
             return;
-        Calls = new ProgramCalls(machine, Limits.Default, Naming.Default, host) { Program = id };
+        Calls = new ProgramCalls(machine, Limits.Default, Naming.Default, host);
         Calls.ResumeAt(module);
         (Calls.HostCallCount, Calls.Step, StepArgument, HostCallsBefore) = (
             state.HostCalls,
@@ -143,7 +142,6 @@ internal sealed class ProgramMachine
             RestoreResult restored = Snapshot.Restore(state.Machine.Span, image, machineLimits);
             return new ProgramMachine(
                 restored.Machine ?? throw new InvalidDataException(restored.ToText()),
-                id,
                 limits,
                 tenant,
                 host,
@@ -153,7 +151,6 @@ internal sealed class ProgramMachine
         }
         var created = new ProgramMachine(
             new Machine(image, machineLimits) { Id = id },
-            id,
             limits,
             tenant,
             host,

@@ -619,7 +619,7 @@ internal sealed class ProgramRuntime
                 break;
             case { LineAccepted: { } line }:
                 _inbox.Deduplication.Accept(line.Sender, line.Number, acknowledged: 0, line.At);
-                _input.Add(line.HasText ? line.Text : null);
+                _input.Add(line);
                 break;
             case { ResultRetained: { } retained }:
                 _inbox.Retain(CallKey.Of(retained.Sender, retained.Number, null));

@@ -98,6 +98,7 @@ internal sealed class RequestHandler(ProgramContext context, Inbox inbox, Schedu
             Mode = (int)invoke.Mode,
             TraceParent = invoke.TraceParent ?? "",
             IdempotencyKey = invoke.IdempotencyKey ?? "",
+            Cause = Causes.ToBytes(invoke.Cause),
             IsRetained = invoke.Mode == CallMode.Send || invoke.IdempotencyKey is not null,
             Due =
                 invoke.DelayMilliseconds > 0

@@ -10,10 +10,15 @@ namespace Iridium.Actors.Runtime;
 internal static class Restoration
 {
     /// <summary>
-    /// An activation may have made more host calls and sends than the journal shows, and their numbers must not be used
+    /// An activation may have made more host calls than the journal shows, and their numbers must not be used
     /// again.
     /// </summary>
     private const long NumberGap = 1L << 32;
+
+    /// <summary>
+    /// The same for the numbers of messages, which must not get far ahead of the clock's microseconds.
+    /// </summary>
+    private const long MessageGap = 1L << 20;
 
     /// <summary>
     /// Returns a service to the state before the plain call or step that it is in, and drops that call.
@@ -62,11 +67,12 @@ internal static class Restoration
         Replace(past.Timers, past.Timers.Where(timer => timer.Call.Sender == 0));
         past.Queue.Clear();
         past.Lines.Clear();
+        past.LineIds.Clear();
         Replace(past.Senders, present.Senders);
         Replace(past.Outgoing, present.Outgoing);
         (past.Machine.HostCalls, past.Machine.Fuel) = (present.Machine.HostCalls + NumberGap, present.Machine.Fuel + 1);
         (past.Messages, past.DelayedCalls, past.RandomNumbers) = (
-            present.Messages + NumberGap,
+            Math.Max(present.Messages, present.Clock.Wall + present.Clock.Skew) + MessageGap,
             present.DelayedCalls,
             present.RandomNumbers + NumberGap
         );
@@ -77,6 +83,8 @@ internal static class Restoration
             present.Identity.Engine
         );
         past.Identity.Node = present.Identity.Node;
+        // The timers of the past fire again, and are new causes.
+        past.Causes.Salt = present.Causes.Salt + NumberGap;
         (past.Calls, past.Failures, past.Run) = (present.Calls, present.Failures, present.Run);
         if (past.Pending is { Message: > 0 })
             past.Pending.Message = ++past.Messages;

@@ -9,10 +9,12 @@ internal sealed class Schedule
     private readonly Dictionary<long, ScheduledCall> _timers = [];
     private readonly SortedSet<(long Due, long Order, long Number)> _byDue = [];
     private readonly SortedDictionary<long, ScheduledCall> _outgoing = [];
+    private readonly ProgramClock _clock;
     private long _delayedCalls;
 
-    public Schedule(ProgramSnapshot snapshot)
+    public Schedule(ProgramSnapshot snapshot, ProgramClock clock)
     {
+        _clock = clock;
         foreach (ScheduledCall timer in snapshot.Timers)
             AddTimer(timer);
         foreach (ScheduledCall message in snapshot.Outgoing)
@@ -34,7 +36,16 @@ internal sealed class Schedule
     /// <summary>In the order in which they must arrive.</summary>
     public IReadOnlyCollection<ScheduledCall> Outgoing => _outgoing.Values;
 
-    public long NextMessageNumber() => ++Messages;
+    /// <summary>Numbers a call or send. The journal must have recorded the current time.</summary>
+    /// <remarks>
+    /// Numbers follow the clock, because a count would repeat after the program has been restored from a backup, and a
+    /// recipient that remembers the lost messages would drop the new ones as duplicates.
+    /// </remarks>
+    public long NextMessageNumber()
+    {
+        Messages = Math.Max(Messages + 1, _clock.Monotonic);
+        return Messages;
+    }
 
     public bool IsUndelivered(long number) => _outgoing.ContainsKey(number);
 

@@ -1,3 +1,5 @@
+using System.IO.Hashing;
+
 namespace Iridium.Actors.Runtime;
 
 /// <summary>The lines that a script has accepted and not read yet.</summary>
@@ -5,12 +7,12 @@ internal sealed class ScriptInput
 {
     private const int MaxBytes = 16 << 20;
 
-    private readonly Queue<string> _lines = [];
+    private readonly Queue<(string Text, long Id)> _lines = [];
 
     public ScriptInput(ProgramSnapshot snapshot, bool isClosed)
     {
-        foreach (string line in snapshot.Lines)
-            Add(line);
+        foreach ((string text, long id) in snapshot.Lines.Zip(snapshot.LineIds))
+            Enqueue(text, id);
         IsClosed = isClosed || snapshot.IsInputClosed;
     }
 
@@ -27,24 +29,22 @@ internal sealed class ScriptInput
 
     public bool IsFull(int maxLines) => _lines.Count >= maxLines || Bytes >= MaxBytes;
 
-    /// <param name="line">Null closes the input.</param>
-    public void Add(string? line)
+    /// <summary>Adds a line, or closes the input if the line has no text.</summary>
+    public void Add(Line line)
     {
-        if (line is null)
-        {
+        if (line.HasText)
+            Enqueue(line.Text, (long)XxHash3.HashToUInt64(BitConverter.GetBytes(line.Number), seed: line.Sender));
+        else
             IsClosed = true;
-            return;
-        }
-        _lines.Enqueue(line);
-        Bytes += 2 * line.Length;
     }
 
-    /// <returns>Null at the end of the input.</returns>
-    public string? Read()
+    /// <returns>The line, and a hash of its sender and number; null at the end of the input.</returns>
+    public (string Text, long Id)? Read()
     {
         Reads++;
-        if (_lines.TryDequeue(out string? line))
-            Bytes -= 2 * line.Length;
+        if (!_lines.TryDequeue(out (string Text, long Id) line))
+            return null;
+        Bytes -= 2 * line.Text.Length;
         return line;
     }
 
@@ -57,7 +57,14 @@ internal sealed class ScriptInput
 
     public void Save(ProgramSnapshot snapshot)
     {
-        snapshot.Lines.AddRange(_lines);
+        snapshot.Lines.AddRange(_lines.Select(line => line.Text));
+        snapshot.LineIds.AddRange(_lines.Select(line => line.Id));
         snapshot.IsInputClosed = IsClosed;
+    }
+
+    private void Enqueue(string text, long id)
+    {
+        _lines.Enqueue((text, id));
+        Bytes += 2 * text.Length;
     }
 }

@@ -50,7 +50,7 @@ internal sealed class UpgradeHost(
             HostRequestKind.Clock => new HostReply.Milliseconds(
                 request.Index == 1 ? clock.MonotonicMilliseconds : clock.WallMilliseconds
             ),
-            HostRequestKind.Random => new HostReply.Number(_random.Next()),
+            HostRequestKind.Random => new HostReply.Number(_random.Next(executor.LatestInput)),
             _ => StringAt(request.Index) is { } text ? new HostReply.Text(text) : new HostReply.End(),
         };
 

@@ -15,7 +15,7 @@ internal sealed class TestEnvironment : VirtualEnvironment
     private readonly VirtualCluster _cluster;
     private readonly DateTimeOffset _began;
     private readonly ProgramClock _clock = new(null);
-    private readonly Schedule _schedule = new(new ProgramSnapshot());
+    private readonly Schedule _schedule;
     private readonly ProgramTimers _timers;
     private byte[] _dueArguments = [];
     private long _numbers;
@@ -23,6 +23,7 @@ internal sealed class TestEnvironment : VirtualEnvironment
     public TestEnvironment(VirtualCluster cluster)
     {
         (_cluster, _began) = (cluster, cluster.Now);
+        _schedule = new Schedule(new ProgramSnapshot(), _clock);
         _timers = new ProgramTimers(
             Id,
             _clock,
@@ -50,7 +51,7 @@ internal sealed class TestEnvironment : VirtualEnvironment
             "iridium.testing.due" => TakeDueCall(),
             "iridium.testing.next" => HostResultData.OfObject(SecondsToNextTimer),
             "iridium.testing.arguments" => new HostResultData(_dueArguments, "", ""),
-            _ => Perform(test.ReadHostCall(Id.Tenant, int.MaxValue)),
+            _ => Perform(test.ReadHostCall(int.MaxValue)),
         };
     }
 

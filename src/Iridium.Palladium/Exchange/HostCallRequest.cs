@@ -13,8 +13,10 @@ internal abstract record HostCallRequest
     /// <param name="Prepare">
     /// Copies the arguments, on the program's thread, and returns the call, which may then be made on any thread.
     /// </param>
-    public sealed record HostFunction(string Name, Func<Func<CancellationToken, Task<HostResultData>>> Prepare)
-        : HostCallRequest;
+    public sealed record HostFunction(
+        string Name,
+        Func<IdempotencyKey, Func<CancellationToken, Task<HostResultData>>> Prepare
+    ) : HostCallRequest;
 
     /// <summary>A request that fails the same way on every host.</summary>
     public sealed record Invalid(HostResultData Error) : HostCallRequest;

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Iridium.Palladium.Library.Modules.Dates;
 using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Vm.Execution;
@@ -9,7 +10,7 @@ namespace Iridium.Palladium.Exchange;
 /// <param name="machine">Pays for the results.</param>
 /// <param name="functions">Null if the host has none.</param>
 /// <param name="findClass">Returns the program's class of a name, or null if it has none.</param>
-/// <param name="program">Identifies the program in idempotency keys.</param>
+/// <param name="program">Identifies a program that runs alone in its idempotency keys.</param>
 internal sealed class HostCalls(
     Machine machine,
     HostFunctions? functions,
@@ -37,7 +38,7 @@ internal sealed class HostCalls(
     public Task<object?> Begin(HostRequest request, TimeProvider clock, CancellationToken cancellationToken) =>
         SleepOf(request) is { } time
             ? Sleep(time, clock, cancellationToken)
-            : Retry(Prepare(request, tenant: "", Count + 1, mayBlock: true), clock, cancellationToken);
+            : Retry(Prepare(request, NextKey(), mayBlock: true), clock, cancellationToken);
 
     /// <summary>Starts a host function on another thread, for a task of a program that runs alone.</summary>
     public Task<object?> Begin(
@@ -46,20 +47,13 @@ internal sealed class HostCalls(
         CancellationToken cancellationToken
     ) =>
         Retry(
-            Prepare(
-                start.Name,
-                target: null,
-                () => start.Arguments,
-                isArranged: false,
-                new IdempotencyKey(program, Count + 1),
-                mayBlock: false
-            ),
+            Prepare(start.Name, target: null, () => start.Arguments, isArranged: false, NextKey(), mayBlock: false),
             clock,
             cancellationToken
         );
 
     /// <summary>Describes a call for a runtime that hosts the program among others.</summary>
-    public HostCallRequest Read(HostRequest request, string tenant, int maxBytes)
+    public HostCallRequest Read(HostRequest request, int maxBytes)
     {
         if (SleepOf(request) is { } time)
             return new HostCallRequest.Sleep(time);
@@ -70,8 +64,7 @@ internal sealed class HostCalls(
             name.StartsWith(ProgramsModule.Prefix, StringComparison.Ordinal) && request.Call[1].Ref is TupleObject given
         )
             return HostCallRequest.Read(name[ProgramsModule.Prefix.Length..], given, maxBytes);
-        long number = Count + 1;
-        return Describe(name, () => Prepare(request, tenant, number, mayBlock: false));
+        return Describe(name, key => Prepare(request, key, mayBlock: false));
     }
 
     /// <param name="maxBytes">
@@ -89,24 +82,34 @@ internal sealed class HostCalls(
 
     /// <summary>Describes a host call that a task has started, from its stored form.</summary>
     /// <param name="arguments">The result of <see cref="LoopRequest.StartFunction.TrySerialize"/>.</param>
-    public HostCallRequest.HostFunction Read(string name, ReadOnlyMemory<byte> arguments, string tenant, long number) =>
-        Describe(name, () =>
+    public HostCallRequest.HostFunction Read(string name, ReadOnlyMemory<byte> arguments) =>
+        Describe(name, key =>
             Prepare(
                 name,
                 target: null,
                 () => (TupleObject)DataReader.ToHostValue(arguments, isPublic: true).Ref!,
                 isArranged: false,
-                new IdempotencyKey(program, number) { Tenant = tenant },
+                key,
                 mayBlock: false
             )
         );
 
-    private HostCallRequest.HostFunction Describe(string name, Func<Func<CancellationToken, Task<object?>>> prepare)
+    /// <summary>Returns the key of the next call of a program that runs alone.</summary>
+    private IdempotencyKey NextKey()
+    {
+        UInt128 first = Unsafe.BitCast<Guid, UInt128>(program);
+        return new IdempotencyKey(Unsafe.BitCast<UInt128, Guid>(unchecked(first + (ulong)Count)));
+    }
+
+    private HostCallRequest.HostFunction Describe(
+        string name,
+        Func<IdempotencyKey, Func<CancellationToken, Task<object?>>> prepare
+    )
     {
         int heapBytes = machine.Limits.HeapBytes;
-        return new HostCallRequest.HostFunction(name, () =>
+        return new HostCallRequest.HostFunction(name, key =>
         {
-            Func<CancellationToken, Task<object?>> prepared = prepare();
+            Func<CancellationToken, Task<object?>> prepared = prepare(key);
             return async cancellationToken =>
             {
                 Task<object?> call = prepared(cancellationToken);
@@ -141,12 +144,7 @@ internal sealed class HostCalls(
         }
     }
 
-    private Func<CancellationToken, Task<object?>> Prepare(
-        HostRequest request,
-        string tenant,
-        long number,
-        bool mayBlock
-    )
+    private Func<CancellationToken, Task<object?>> Prepare(HostRequest request, IdempotencyKey key, bool mayBlock)
     {
         (string name, HostObject? target) = (request.Call![0].String ?? "", HostMethod.TargetOf(request));
         // A script without a host cannot start a host call either, and its error names what it tried to call.
@@ -159,7 +157,7 @@ internal sealed class HostCalls(
             target,
             () => (TupleObject)request.Call[1].Ref!,
             isArranged: target is null,
-            new IdempotencyKey(program, number) { Tenant = tenant },
+            key,
             mayBlock
         );
     }

@@ -54,7 +54,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
 
     public HostCalls Host => _host ??= new HostCalls(machine, host, FindClass, Program ?? Guid.NewGuid());
 
-    /// <summary>Identifies the program in idempotency keys; null generates an identifier.</summary>
+    /// <summary>Identifies a program that runs alone in its idempotency keys; null generates an identifier.</summary>
     public Guid? Program { get; init; }
 
     /// <summary>The number of completed host calls. Set it after restoring a program.</summary>
@@ -217,10 +217,8 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     public TimeSpan? Sleep => machine.PendingRequest is { } request ? HostCalls.SleepOf(request) : null;
 
     /// <summary>Describes the host call that the program is blocked on.</summary>
-    /// <param name="tenant">For the call's idempotency key.</param>
     /// <param name="maxBytes">The limit for the arguments of a call to another program.</param>
-    public HostCallRequest ReadHostCall(string tenant, int maxBytes) =>
-        Host.Read(machine.PendingRequest!.Value, tenant, maxBytes);
+    public HostCallRequest ReadHostCall(int maxBytes) => Host.Read(machine.PendingRequest!.Value, maxBytes);
 
     /// <summary>
     /// Returns a checksum of the name and arguments of that host call, by which a replay recognizes it.

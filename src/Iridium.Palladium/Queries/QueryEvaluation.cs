@@ -223,7 +223,7 @@ internal sealed class QueryEvaluation
             _copy.Reply(_host.Reply(request));
             return;
         }
-        HostCallRequest call = _calls.ReadHostCall(tenant: "", _host.MaxBytes);
+        HostCallRequest call = _calls.ReadHostCall(_host.MaxBytes);
         _calls.CompleteHostCall(
             _host.ResultOf(call)
                 ?? throw Forbidden(

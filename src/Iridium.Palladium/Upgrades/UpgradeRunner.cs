@@ -228,7 +228,7 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
         FuelUsed += 200;
         var calls = new ProgramCalls(machine, Limits.Default, Naming.Default, host: null) { Program = machine.Id };
         calls.ResumeAt(request.Module);
-        HostCallRequest call = calls.ReadHostCall(tenant: "", request.MaxPayloadBytes);
+        HostCallRequest call = calls.ReadHostCall(request.MaxPayloadBytes);
         string? action = call switch
         {
             HostCallRequest.HostFunction function => $"calls the host function {function.Name}()",

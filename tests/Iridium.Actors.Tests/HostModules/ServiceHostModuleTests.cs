@@ -49,7 +49,7 @@ public sealed class ServiceHostModuleTests
             )
             .StartAsync();
 
-        Assert.Equal(["declined", "ada 3 call 2 True", "invoice", "1"], await program.CallAsync<string[]>("run"));
+        Assert.Equal(["declined", "ada 3 True True", "invoice", "1"], await program.CallAsync<string[]>("run"));
         Assert.Equal(
             [
                 "open",
@@ -124,7 +124,7 @@ public sealed class ServiceHostModuleTests
         )
         {
             await Task.Yield();
-            return $"{customerId} {amount} call {key.Number} {cancellationToken.CanBeCanceled}";
+            return $"{customerId} {amount} {key.Id != Guid.Empty} {cancellationToken.CanBeCanceled}";
         }
 
         public void Decline() => throw new HostException("declined");

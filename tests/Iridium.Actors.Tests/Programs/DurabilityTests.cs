@@ -312,10 +312,9 @@ public sealed class DurabilityTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(_store.Location, build: Build);
 
         Assert.Equal(new[] { 5, 6 }, await node.Client.ForTenant("acme").GetResultAsync<int[]>(paid));
-        Assert.Equal([1, 1, 2], billing.Calls.Select(call => call.Key.Number));
-        Assert.Single(billing.Calls.Select(call => (call.Key.Program, call.Key.Tenant)).Distinct(), key =>
-            key.Tenant == "acme"
-        );
+        List<IdempotencyKey> keys = [.. billing.Calls.Select(call => call.Key)];
+        Assert.Equal([0, 0, 2], keys.Select(key => keys.IndexOf(key)));
+        Assert.All(keys, key => Assert.Equal("acme", key.Tenant));
         Assert.Equal(3, billing.Calls.DistinctBy(call => call.Module).Count());
     }
 

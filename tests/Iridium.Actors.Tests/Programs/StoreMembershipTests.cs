@@ -97,6 +97,30 @@ public sealed class StoreMembershipTests
 
     [Trait("Category", "Long")]
     [Fact]
+    [Trait("Category", "Long")]
+    public async Task Members_stay_when_a_backup_from_before_their_start_is_restored()
+    {
+        using var store = new TestStore();
+        await using (TestNode earlier = await TestNode.StartAsync(store.Location))
+            await earlier.DeployAsync("counter", Sources.Counter);
+        store.BackUp();
+        await using TestNode first = await TestNode.StartAsync(store.Location, "a", extend: akka =>
+            akka.WithStoreMembership()
+        );
+        await using TestNode second = await TestNode.StartAsync(store.Location, "b", extend: akka =>
+            akka.WithStoreMembership()
+        );
+        await TestNode.Until(() => first.Cluster.Status.IsReady && second.Cluster.Status.IsReady);
+        await first.Client.GetProgram("counter").Call("add", 100);
+
+        store.Restore();
+
+        await TestNode.Until(() => store.Count("iridium_member WHERE is_admitted = 1") == 2);
+        Assert.Equal(1, await second.Client.GetProgram("counter").Call<int>("add", 1));
+        Assert.All([first, second], node => Assert.Equal(2, node.Services.Membership.View.Nodes.Length));
+    }
+
+    [Fact]
     public async Task An_oldest_member_with_the_wrong_store_yields_and_applies_the_limits_of_the_cluster()
     {
         using TestStore store = new(),

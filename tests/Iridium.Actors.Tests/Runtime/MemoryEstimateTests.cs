@@ -37,7 +37,6 @@ public sealed class MemoryEstimateTests
         var machine = new Machine(PythonScript.Compile(Source).Verified, new Vm.Isa.Limits { HeapBytes = 16 << 20 });
         _program = new ProgramMachine(
             machine,
-            Guid.Empty,
             new RecordedLimits(),
             tenant: "",
             host: null,

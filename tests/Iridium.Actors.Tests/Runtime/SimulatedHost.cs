@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
+using Iridium.Actors.Runtime;
 using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Library;
@@ -67,11 +68,11 @@ internal sealed class SimulatedHost
         );
 
     /// <returns>Null if the node crashes.</returns>
-    public HostResultData? Perform(HostCallRequest request)
+    public HostResultData? Perform(ProgramEffect.CallHost call)
     {
         HostResultData result = Assert
-            .IsType<HostCallRequest.HostFunction>(request)
-            .Prepare()(CancellationToken.None)
+            .IsType<HostCallRequest.HostFunction>(call.Request)
+            .Prepare(new IdempotencyKey(call.Key))(CancellationToken.None)
             .GetAwaiter()
             .GetResult();
         Assert.Equal(result.Retry is null ? "" : "flaky() failed", result.Message);

@@ -337,7 +337,7 @@ internal sealed class SimulatedProgram
 
     private void CallHost(ProgramEffect.CallHost call)
     {
-        if (Host.Perform(call.Request) is { } result)
+        if (Host.Perform(call) is { } result)
         {
             _hostCalls.Add(() => Runtime!.CompleteHostCall(call.Number, result, _world.Now));
             return;

@@ -7,6 +7,7 @@ namespace Iridium.Palladium.Tests.Host;
 public sealed class HostFunctionTests
 {
     private readonly List<string> _done = [];
+    private readonly HashSet<IdempotencyKey> _keys = [];
     private readonly HostFunctions _shop;
 
     public HostFunctionTests() =>
@@ -17,7 +18,8 @@ public sealed class HostFunctionTests
                 await Task.Yield();
                 if (cents > 10_000)
                     throw new HostException("no credit");
-                _done.Add($"{customer} pays {cents}, call {key.Number}");
+                _keys.Add(key);
+                _done.Add($"{customer} pays {cents}, key {_keys.Count}");
                 return new Payment("p-1", cents);
             })
             .Add("mail", void (string to, params string[] lines) =>
@@ -56,9 +58,9 @@ public sealed class HostFunctionTests
         Assert.IsType<List<object?>>(await program.CallAsync<object?>("buy", "joe"));
         Assert.Equal(
             [
-                "ada pays 4500, call 1",
+                "ada pays 4500, key 1",
                 "mail to ada: thank you/p-1",
-                "joe pays 4500, call 8",
+                "joe pays 4500, key 2",
                 "mail to joe: thank you/p-1",
             ],
             _done

@@ -25,6 +25,13 @@ internal static class StoreMetrics
         }
     );
 
+    public static Counter<long> Rewinds { get; } =
+        Meter.CreateCounter<long>(
+            "iridium.store.rewinds",
+            "{rewind}",
+            "How often this node has found that the store had gone back in time, and so had lost commits."
+        );
+
     public static void RecordTransaction(string system, string operation, long startTimestamp, Exception? error)
     {
         if (!Transactions.Enabled && !Duration.Enabled)
