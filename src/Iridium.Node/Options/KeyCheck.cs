@@ -33,7 +33,7 @@ internal sealed class KeyCheck(HoconObject reference)
         HashSet<string> named = [.. NamesIn(file)];
         return
         [
-            .. Check(resolved, reference, "", named)
+            .. Check(resolved, [reference], "", named)
                 .OrderBy(error => error.Position.Line)
                 .ThenBy(error => error.Position.Column)
                 .Select(error => error.Error),
@@ -52,9 +52,25 @@ internal sealed class KeyCheck(HoconObject reference)
             _ => [],
         };
 
+    /// <summary>
+    /// Returns the section that Akka.NET falls back on for the keys that another section lacks. The reference lists
+    /// only the differences, so the keys of both are valid.
+    /// </summary>
+    private HoconObject[] FallbackOf(string path)
+    {
+        string? fallback =
+            path == "akka.cluster.sharding.distributed-data" ? "akka.cluster.distributed-data"
+            : path.EndsWith("dispatcher", StringComparison.Ordinal) ? "akka.actor.default-dispatcher"
+            : null;
+        return fallback is null
+            ? []
+            : [fallback.Split('.').Aggregate(reference, (section, key) => section.Items[key].GetObject())];
+    }
+
+    /// <param name="known">The section of the reference, and those that it falls back on.</param>
     private IEnumerable<(UserError Error, FilePosition Position)> Check(
         HoconValue.Object fields,
-        HoconObject known,
+        HoconObject[] known,
         string parent,
         HashSet<string> named
     )
@@ -62,13 +78,22 @@ internal sealed class KeyCheck(HoconObject reference)
         foreach ((string key, HoconValue value) in fields.Fields)
         {
             string path = parent.Length == 0 ? key : $"{parent}.{key}";
-            if (known.Items.TryGetValue(key, out Akka.Configuration.Hocon.HoconValue? standard))
+            Akka.Configuration.Hocon.HoconValue[] standards =
+            [
+                .. known.Where(section => section.Items.ContainsKey(key)).Select(section => section.Items[key]),
+            ];
+            if (standards is [var standard, ..])
             {
                 if (value is HoconValue.Object inner && standard.IsObject())
                 {
                     if (Open.Contains(path) || standard.GetObject().Items.Count == 0)
                         continue;
-                    foreach ((UserError, FilePosition) error in Check(inner, standard.GetObject(), path, named))
+                    HoconObject[] sections =
+                    [
+                        .. standards.Where(one => one.IsObject()).Select(one => one.GetObject()),
+                        .. FallbackOf(path),
+                    ];
+                    foreach ((UserError, FilePosition) error in Check(inner, sections, path, named))
                         yield return error;
                 }
                 else if (
@@ -86,10 +111,11 @@ internal sealed class KeyCheck(HoconObject reference)
         }
     }
 
-    private UserError Misspelled(string path, string key, HoconObject known, FilePosition position)
+    private UserError Misspelled(string path, string key, HoconObject[] known, FilePosition position)
     {
         string parent = path[..^key.Length];
-        string? near = key.Length <= 100 ? Spelling.Nearest(key, known.Items.Keys) : null;
+        string? near =
+            key.Length <= 100 ? Spelling.Nearest(key, known.SelectMany(section => section.Items.Keys)) : null;
         string? suggestion = near is not null ? parent + near : Elsewhere(key, reference, "").FirstOrDefault();
         string all = path.StartsWith("akka.", StringComparison.Ordinal)
             ? "Akka.NET's documentation lists the akka keys"

@@ -10,24 +10,18 @@ internal static class ReferenceConfig
     public static Config Iridium { get; } = ConfigurationFactory.ParseString(TextOf(typeof(ReferenceConfig).Assembly));
 
     /// <summary>
-    /// <see cref="Iridium"/> together with the reference configurations of all Akka.NET packages. It is parsed only to
-    /// validate a user's file.
+    /// <see cref="Iridium"/> together with the reference configurations of all Akka.NET packages, and the
+    /// keys that <c>WithFastFailover()</c> adds. It is parsed only to validate a user's file.
     /// </summary>
-    public static Config Everything
-    {
-        get
-        {
-            Assembly tool = typeof(ReferenceConfig).Assembly;
-            Config all = ConfigurationFactory.ParseString(
-                string.Concat(AkkaAssemblies(tool, []).Append(tool).Select(TextOf))
-            );
-            // Sharding's replicator takes every key of Distributed Data, but its section lists only other defaults.
-            var replicator = all.GetValue("akka.cluster.sharding.distributed-data").GetObject().Items;
-            foreach (var (key, value) in all.GetValue("akka.cluster.distributed-data").GetObject().Items)
-                replicator.TryAdd(key, value);
-            return all;
-        }
-    }
+    public static Config Everything =>
+        ConfigurationFactory.ParseString(
+            string.Concat(
+                AkkaAssemblies(typeof(ReferenceConfig).Assembly, [])
+                    .Prepend(typeof(Actors.FastFailoverExtensions).Assembly)
+                    .Append(typeof(ReferenceConfig).Assembly)
+                    .Select(TextOf)
+            )
+        );
 
     private static IEnumerable<Assembly> AkkaAssemblies(Assembly assembly, HashSet<string> seen) =>
         assembly

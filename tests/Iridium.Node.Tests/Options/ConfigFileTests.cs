@@ -199,6 +199,20 @@ public sealed class ConfigFileTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData("akka.cluster.sharding.distributed-data.notify-subscribers-interval", "1s")]
+    [InlineData("akka.cluster.sharding.distributed-data.durable.pruning-marker-time-to-live", "1d")]
+    [InlineData("akka.remote.default-remote-dispatcher.throughput-deadline-time", "1s")]
+    public void A_section_has_the_keys_of_the_one_that_it_falls_back_on(string key, string value)
+    {
+        Assert.Equal(
+            value,
+            ConfigFile.Open(_folder.File("node.conf", $"{key} = {value}"), _ => null).Config.GetString(key)
+        );
+        Assert.Contains("must be a duration", ErrorText($"{key} = soon"));
+        Assert.Contains($"did you mean {key}?", ErrorText($"{key}s = {value}"));
+    }
+
     private static string Presets([CallerFilePath] string here = "") =>
         Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "../../../hocon"));
 }
