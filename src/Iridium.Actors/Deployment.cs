@@ -142,4 +142,21 @@ public sealed record UpgradeRejection(string Program, int Version, string Reason
 /// <param name="Upgraded">The instances that are now on the version that their key gets.</param>
 /// <param name="Rejected">The instances that rejected it.</param>
 /// <param name="Skipped">The instances that are in a call, were restored, or could not be activated.</param>
-public sealed record UpgradeSummary(long Upgraded, long Rejected, long Skipped);
+public sealed record UpgradeSummary(long Upgraded, long Rejected, long Skipped)
+{
+    /// <summary>Returns the result of an upgrade's job.</summary>
+    /// <param name="job">The job, from <see cref="IIridiumJobs.WaitAsync"/>.</param>
+    /// <exception cref="JobException">The job has not completed.</exception>
+    public static UpgradeSummary Of(JobDescription job)
+    {
+        ArgumentNullException.ThrowIfNull(job);
+        if (job.Status == JobStatus.Completed)
+            return new UpgradeSummary(job.Succeeded, job.Failed, job.Skipped);
+        string reason = job.Error ?? (job.Status == JobStatus.Cancelled ? "It was cancelled." : "It is still running.");
+        throw new JobException(
+            $"The upgrade of '{job.Deployment}' (job {job.Id}) reached {job.Processed:N0} of {job.Total:N0} instances. "
+                + reason,
+            job
+        );
+    }
+}

@@ -14,7 +14,9 @@ public interface IDeploymentHandle
     /// <summary>The deployment's name.</summary>
     string Name { get; }
 
-    /// <summary>Returns all versions, the oldest first.</summary>
+    /// <summary>
+    /// Returns the versions that are kept, the oldest first; see <see cref="StoreOptions.KeptVersions"/>.
+    /// </summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task<IReadOnlyList<Deployment>> ListVersionsAsync(CancellationToken cancellationToken = default);
 
@@ -76,15 +78,27 @@ public interface IDeploymentHandle
 
     /// <summary>
     /// Upgrades the instances that are behind, activating the passivated ones. Instances that rejected the version try
-    /// it again.
+    /// it again. It starts a job, as <see cref="StartUpgradeAsync"/> does, and waits for it.
     /// </summary>
     /// <param name="instancesPerSecond">The most instances to activate in a second.</param>
-    /// <param name="progress">Is told after each instance.</param>
-    /// <param name="cancellationToken">Stops the operation. Instances that were upgraded stay upgraded.</param>
+    /// <param name="progress">Is told whenever the job has advanced.</param>
+    /// <param name="cancellationToken">Cancels the wait. The job continues.</param>
+    /// <exception cref="JobException">The job was cancelled or failed.</exception>
     /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
     Task<UpgradeSummary> UpgradeAsync(
         int instancesPerSecond = 100,
         IProgress<RolloutProgress>? progress = null,
         CancellationToken cancellationToken = default
     );
+
+    /// <summary>
+    /// Starts a job that upgrades the instances that are behind. If one is already running for the same version, that
+    /// job gets the new rate instead.
+    /// </summary>
+    /// <param name="instancesPerSecond">The most instances to activate in a second.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The job, for <see cref="IIridiumClient.Jobs"/>.</returns>
+    /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
+    /// <exception cref="QuotaExceededException">The tenant has 100 running jobs.</exception>
+    Task<JobDescription> StartUpgradeAsync(int instancesPerSecond = 100, CancellationToken cancellationToken = default);
 }

@@ -19,6 +19,9 @@ public interface IIridiumClient
     /// <summary>The host functions that programs on this node can import.</summary>
     HostFunctions HostFunctions { get; }
 
+    /// <summary>The tenant's jobs, such as upgrades and deletions of deployments.</summary>
+    IIridiumJobs Jobs { get; }
+
     /// <summary>Returns a client for another tenant. A tenant exists from its first use.</summary>
     /// <param name="tenant">1 to 128 of <c>A-Z a-z 0-9 . _ - @</c>.</param>
     IIridiumClient ForTenant(string tenant);
@@ -83,11 +86,32 @@ public interface IIridiumClient
     /// <param name="cancellationToken">Cancels the enumeration.</param>
     IAsyncEnumerable<Deployment> ListDeploymentsAsync(CancellationToken cancellationToken = default);
 
-    /// <summary>Deletes a deployment and all its instances, with their data.</summary>
+    /// <summary>
+    /// Deletes a deployment and all its instances, and waits until their data and sources have left the store.
+    /// </summary>
     /// <param name="name">The deployment's name.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <returns>Whether the deployment existed.</returns>
+    /// <param name="cancellationToken">Cancels the wait. A deletion that has started continues as a job.</param>
+    /// <returns>Whether the deployment existed, or was still being removed.</returns>
     Task<bool> DeleteDeploymentAsync(string name, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Deletes a deployment and all its instances, and starts the job that removes their data. They are unreachable
+    /// when the task completes, and the name is free for a new deployment.
+    /// </summary>
+    /// <param name="name">The deployment's name.</param>
+    /// <param name="programsPerSecond">
+    /// The most programs to remove in a second; <see langword="null"/> for no limit.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>
+    /// The job, for <see cref="Jobs"/>. If the deployment is already being removed, that job gets the new rate. It is
+    /// <see langword="null"/> if there is no such deployment.
+    /// </returns>
+    Task<JobDescription?> StartDeleteDeploymentAsync(
+        string name,
+        int? programsPerSecond = null,
+        CancellationToken cancellationToken = default
+    );
 
     /// <summary>Returns a handle for an instance. This does no I/O and creates nothing.</summary>
     /// <param name="deployment">

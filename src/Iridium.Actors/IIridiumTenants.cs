@@ -6,6 +6,9 @@ namespace Iridium.Actors;
 /// <remarks>Every operation needs the store, and throws <see cref="StoreUnavailableException"/> without it.</remarks>
 public interface IIridiumTenants
 {
+    /// <summary>The jobs that delete tenants. A tenant's other jobs are in <see cref="IIridiumClient.Jobs"/>.</summary>
+    IIridiumJobs Jobs { get; }
+
     /// <summary>Returns a tenant's limits and usage, or <see langword="null"/> if it has never been used.</summary>
     /// <param name="tenant">The tenant's name.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
@@ -38,13 +41,33 @@ public interface IIridiumTenants
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task ResumeAsync(string tenant, CancellationToken cancellationToken = default);
 
-    /// <summary>Deletes a tenant with its deployments, programs, <c>kv</c> values, limits and usage.</summary>
+    /// <summary>
+    /// Deletes a tenant with its deployments, programs, <c>kv</c> values, jobs, limits and usage, and revokes its
+    /// tokens. It waits until the data has left the store.
+    /// </summary>
     /// <param name="tenant">The tenant's name.</param>
-    /// <param name="cancellationToken">
-    /// Cancels the wait. The tenant then stays suspended until it is deleted again.
-    /// </param>
-    /// <returns>Whether the tenant existed.</returns>
+    /// <param name="cancellationToken">Cancels the wait. A deletion that has started continues as a job.</param>
+    /// <returns>Whether the tenant existed, or was still being removed.</returns>
     Task<bool> DeleteAsync(string tenant, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Deletes a tenant as <see cref="DeleteAsync"/> does, but only starts the job that removes its data. The tenant is
+    /// unreachable when the task completes, and the name is free for a new one.
+    /// </summary>
+    /// <param name="tenant">The tenant's name.</param>
+    /// <param name="programsPerSecond">
+    /// The most programs to remove in a second; <see langword="null"/> for no limit.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>
+    /// The job, for <see cref="Jobs"/>. If the tenant is already being removed, that job gets the new rate. It is
+    /// <see langword="null"/> if there is no such tenant.
+    /// </returns>
+    Task<JobDescription?> StartDeleteAsync(
+        string tenant,
+        int? programsPerSecond = null,
+        CancellationToken cancellationToken = default
+    );
 }
 
 /// <summary>

@@ -104,3 +104,16 @@ public sealed class JoinFailedException(JoinFailure reason, string detail)
     /// </summary>
     public string Detail => detail;
 }
+
+/// <summary>No job has this id, or it is no longer kept.</summary>
+/// <param name="message">What was not found.</param>
+public sealed class JobNotFoundException(string message) : IridiumException(message);
+
+/// <summary>A job that was waited for did not complete, or a job cannot be cancelled.</summary>
+/// <param name="message">What happened, and what to do next.</param>
+/// <param name="job">The job.</param>
+public sealed class JobException(string message, JobDescription job) : IridiumException(message)
+{
+    /// <summary>The job, with what it has done.</summary>
+    public JobDescription Job => job;
+}

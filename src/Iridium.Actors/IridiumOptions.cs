@@ -193,10 +193,17 @@ public sealed class StoreOptions
 
     /// <summary>
     /// How long a program that has ended keeps its name and data. It keeps them for <see cref="ResultRetention"/> at
-    /// least.
+    /// least. A job that has ended is kept as long.
     /// </summary>
     [PositiveDuration]
     public TimeSpan EndedRetention { get; set; } = TimeSpan.FromDays(7);
+
+    /// <summary>
+    /// How many of a deployment's latest versions are always kept. An older one is deleted once no program has been on
+    /// it for <see cref="HistoryRetention"/>.
+    /// </summary>
+    [Range(2, int.MaxValue)]
+    public int KeptVersions { get; set; } = 10;
 }
 
 /// <summary>How programs are executed.</summary>

@@ -1,4 +1,6 @@
 using System.Data.Common;
+using System.IO.Compression;
+using System.Text;
 using Microsoft.Data.Sqlite;
 using Npgsql;
 
@@ -81,6 +83,30 @@ internal sealed class TestStore : IDisposable
         Begin(exclusion + string.Concat(copies)).Dispose();
     }
 
+    /// <summary>Returns the columns, as <c>table.column</c>, in which some row contains a text.</summary>
+    /// <remarks>It reads every table that exists. Values are also tried as UTF-16, and after decompression.</remarks>
+    public SortedSet<string> Search(string text)
+    {
+        byte[][] patterns = [Encoding.UTF8.GetBytes(text), Encoding.Unicode.GetBytes(text)];
+        SortedSet<string> found = [];
+        foreach (string table in Tables())
+        {
+            foreach ((string column, object value) in Cells($"SELECT * FROM {table}"))
+            {
+                byte[] stored = value as byte[] ?? Encoding.UTF8.GetBytes($"{value}");
+                byte[] expanded = new byte[stored.Length < 16 ? 0 : 1 << 20];
+                BrotliDecoder.TryDecompress(stored, expanded, out int length);
+                if (
+                    patterns.Any(one =>
+                        stored.AsSpan().IndexOf(one) >= 0 || expanded.AsSpan(0, length).IndexOf(one) >= 0
+                    )
+                )
+                    found.Add($"{table}.{column}");
+            }
+        }
+        return found;
+    }
+
     /// <summary>Runs SQL in a write transaction that commits when the result is disposed.</summary>
     public IDisposable Begin(string sql)
     {
@@ -147,6 +173,17 @@ internal sealed class TestStore : IDisposable
         );
         using DbDataReader reader = command.ExecuteReader();
         return [.. reader.Cast<System.Data.IDataRecord>().Select(row => row.GetString(0))];
+    }
+
+    private IEnumerable<(string Column, object Value)> Cells(string sql)
+    {
+        using DbCommand command = _database.CreateCommand(sql);
+        using DbDataReader rows = command.ExecuteReader();
+        while (rows.Read())
+        {
+            for (int column = 0; column < rows.FieldCount; column++)
+                yield return (rows.GetName(column), rows.GetValue(column));
+        }
     }
 
     private sealed class OpenTransaction(DbConnection connection, DbTransaction transaction) : IDisposable

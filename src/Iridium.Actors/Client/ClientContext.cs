@@ -105,7 +105,7 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
     /// Stops the activations of programs that were deleted. A node that misses the message is fenced at its next
     /// commit.
     /// </summary>
-    public async Task EvictAsync(string tenant, Evict evict, CancellationToken cancellationToken)
+    public async Task EvictAsync(string tenant, INodeRequest evict, CancellationToken cancellationToken)
     {
         await BroadcastAsync(tenant, evict, cancellationToken, _ => options.Limits.CallTimeout).ConfigureAwait(false);
         await accessor.Current!.Watches.DeliverAsync().WaitAsync(cancellationToken).ConfigureAwait(false);

@@ -161,7 +161,7 @@ internal sealed class Deployer(
             tenant,
             name,
             template.Version,
-            await node.Catalog.PutAsync(template, candidate.Image).ConfigureAwait(false),
+            await node.Catalog.PutAsync(tenant, template, candidate.Image).ConfigureAwait(false),
             new BlobHash(template.Image),
             node.Clock.Now
         )

@@ -1,7 +1,6 @@
-using System.Threading.RateLimiting;
+using Akka.Actor;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
-using Iridium.Actors.Protocol;
 using Iridium.Palladium;
 
 namespace Iridium.Actors.Client;
@@ -10,8 +9,6 @@ namespace Iridium.Actors.Client;
 internal sealed class DeploymentHandle(string tenant, string name, ClientContext context) : IDeploymentHandle
 {
     private const int MaxRejections = 100;
-
-    private const int MaxConcurrentUpgrades = 32;
 
     public string Name => name;
 
@@ -143,108 +140,41 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         CancellationToken cancellationToken = default
     )
     {
-        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(instancesPerSecond);
+        JobDescription job = await StartUpgradeAsync(instancesPerSecond, cancellationToken).ConfigureAwait(false);
+        job = await new IridiumJobs(tenant, context)
+            .WaitAsync(job.Id, new UpgradeProgress(progress), cancellationToken)
+            .ConfigureAwait(false);
+        return UpgradeSummary.Of(job);
+    }
+
+    public async Task<JobDescription> StartUpgradeAsync(
+        int instancesPerSecond = 100,
+        CancellationToken cancellationToken = default
+    )
+    {
+        IridiumJobs.ValidateRate(instancesPerSecond, nameof(instancesPerSecond));
         (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         CallAdmission.Check(await node.Tenants.GetAsync(tenant).ConfigureAwait(false));
         var deployer = new Deployer(tenant, name, context, node, store);
-        Rollout rollout = await deployer.ReadAsync(cancellationToken).ConfigureAwait(false);
+        DeploymentRecord latest = (await deployer.ReadAsync(cancellationToken).ConfigureAwait(false)).Latest;
         // Active instances that try again need the watches that they have now.
         await deployer.AnnounceAsync(cancellationToken).ConfigureAwait(false);
-        VersionUsage[] behind =
-        [
-            .. (await store.CountInstancesAsync(tenant, name, 0).ConfigureAwait(false)).Where(used =>
-                used.Version < rollout.Latest.Version
-            ),
-        ];
-        IAsyncEnumerable<ProgramRecord> programs = behind
-            .ToAsyncEnumerable()
-            .SelectMany(used =>
-                store.ReadProgramsAsync(
-                    tenant,
-                    new ProgramQuery { Deployment = name, Version = used.Version },
-                    cancellationToken
-                )
-            )
-            .Where(program => program.State.Status < ProgramStatus.Completed);
-        (var summary, long completed, long total, var counting) = (
-            new UpgradeSummary(0, 0, 0),
-            0,
-            behind.Sum(used => used.Instances),
-            new Lock()
-        );
-        await using var rate = new TokenBucketRateLimiter(
-            new TokenBucketRateLimiterOptions
-            {
-                TokenLimit = instancesPerSecond,
-                TokensPerPeriod = instancesPerSecond,
-                ReplenishmentPeriod = TimeSpan.FromSeconds(1),
-                QueueLimit = MaxConcurrentUpgrades,
-            }
-        );
-        var parallel = new ParallelOptions
-        {
-            MaxDegreeOfParallelism = MaxConcurrentUpgrades,
-            CancellationToken = cancellationToken,
-        };
-        await Parallel
-            .ForEachAsync(programs, parallel, async (program, cancellation) =>
-            {
-                int target = rollout.For(program.Id).Version;
-                UpgradeSummary one =
-                    program.Origin.Version >= target
-                        ? new(0, 0, 0)
-                        : await UpgradeAsync(node, program, target, rate, cancellation).ConfigureAwait(false);
-                lock (counting)
-                {
-                    summary = new UpgradeSummary(
-                        summary.Upgraded + one.Upgraded,
-                        summary.Rejected + one.Rejected,
-                        summary.Skipped + one.Skipped
-                    );
-                    progress?.Report(new RolloutProgress(++completed, total));
-                }
-            })
-            .ConfigureAwait(false);
-        return summary;
+        if (node.Session is { IsStandalone: true, HasLease: false })
+            await node.Session.DemandAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+        IReadOnlyList<VersionUsage> versions = await store.CountInstancesAsync(tenant, name, 0).ConfigureAwait(false);
+        long behind = versions.Where(used => used.Version < latest.Version).Sum(used => used.Instances);
+        JobRecord job = JobRecord.New(JobAction.Upgrade, tenant, name, instancesPerSecond, behind, node.Clock.Now);
+        string goal = $"version {latest.Version} for {latest.Canary?.Percent ?? 100} %";
+        JobRecord started = await store.Jobs.StartAsync(job, goal).WaitAsync(cancellationToken).ConfigureAwait(false)
+            ?? throw new QuotaExceededException(
+                $"Tenant {tenant} has {JobTable.MaxRunning} running jobs, which is the limit. "
+                    + $"Wait for one, or cancel it."
+            );
+        node.Jobs.Tell(new JobActor.ReadJobs(), ActorRefs.NoSender);
+        return started.Description;
     }
 
     public override string ToString() => name;
-
-    private async Task<UpgradeSummary> UpgradeAsync(
-        NodeServices node,
-        ProgramRecord program,
-        int target,
-        RateLimiter rate,
-        CancellationToken cancellationToken
-    )
-    {
-        var skipped = new UpgradeSummary(0, 0, 1);
-        if (
-            program.State.Status is ProgramStatus.Faulted or ProgramStatus.Stalled
-            || (program.State.HeldVersion >= target && program.State.Rejection is null)
-        )
-            return skipped;
-        (await rate.AcquireAsync(1, cancellationToken).ConfigureAwait(false)).Dispose();
-        try
-        {
-            return await node
-                .Outbox.SendAsync(program.Id, new Upgrade(), context.Options.Limits.CallTimeout, cancellationToken)
-                .ConfigureAwait(false) switch
-            {
-                Descriptions { Programs: [var after] } when after.Version >= target => new UpgradeSummary(1, 0, 0),
-                Descriptions { Programs: [var after] } when after.Rejection?.Version >= target => new UpgradeSummary(
-                    0,
-                    1,
-                    0
-                ),
-                _ => skipped,
-            };
-        }
-        catch (IridiumTimeoutException)
-        {
-            return skipped;
-        }
-    }
 
     private Task<Deployer> OpenAsync(CancellationToken cancellationToken) =>
         Deployer.OpenAsync(tenant, name, context, cancellationToken);
@@ -255,4 +185,9 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
                 ? $"There is no deployment '{name}'."
                 : $"There is no version {version} of a deployment '{name}'."
         );
+
+    private sealed class UpgradeProgress(IProgress<RolloutProgress>? progress) : IProgress<JobDescription>
+    {
+        public void Report(JobDescription job) => progress?.Report(new RolloutProgress(job.Processed, job.Total));
+    }
 }

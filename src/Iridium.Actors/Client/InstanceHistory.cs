@@ -31,27 +31,31 @@ internal sealed class InstanceHistory(ProgramContext context, StoredHistory stor
 
     public static async Task<InstanceHistory> OfAsync(NodeServices node, ProgramRecord program, StoredHistory stored)
     {
-        IEnumerable<Identity?> identities = stored
-            .Snapshots.Select(snapshot =>
-                SnapshotHeader.Parser.WithDiscardUnknownFields(true).ParseFrom(snapshot.Data.Span).Identity
-            )
-            .Append(
-                stored.Entries is [{ SequenceNr: 1 } first, ..]
-                    ? JournalEntry.Parser.ParseFrom(first.Data.Span).Events.FirstOrDefault()?.Created
-                    : null
-            );
-        Dictionary<string, ProgramVersion> versions = [];
-        foreach (
-            string hash in identities
-                .OfType<Identity>()
-                .Select(identity => identity.Template)
-                .Append(program.Origin.Template.Hex)
-                .Distinct()
-        )
-            versions[hash] = await node.Catalog.GetVersionAsync(hash).ConfigureAwait(false);
-        (Template template, Vm.Image.VerifiedImage image) = versions[program.Origin.Template.Hex];
+        ProgramVersion current = await node.Catalog.GetVersionAsync(program.Origin.Template.Hex).ConfigureAwait(false);
+        Dictionary<string, ProgramVersion> versions = new() { [program.Origin.Template.Hex] = current };
+        long? start = null;
+        foreach ((long sequenceNr, string template) in StartingPoints(stored).Reverse())
+        {
+            try
+            {
+                versions[template] = await node.Catalog.GetVersionAsync(template).ConfigureAwait(false);
+                start = sequenceNr;
+            }
+            catch (InvalidDataException) when (start is not null)
+            {
+                // History can outlive its retention, and with it the version that it ran on. It then begins later.
+                stored = new StoredHistory(
+                    [.. stored.Snapshots.Where(snapshot => snapshot.SequenceNr >= start)],
+                    [.. stored.Entries.Where(entry => entry.SequenceNr > start)]
+                );
+                break;
+            }
+        }
         return new InstanceHistory(
-            new ProgramContext(program.Id, template, image, node.Host, node.Options) { OtherVersions = versions },
+            new ProgramContext(program.Id, current.Template, current.Image, node.Host, node.Options)
+            {
+                OtherVersions = versions,
+            },
             stored
         );
     }
@@ -132,4 +136,24 @@ internal sealed class InstanceHistory(ProgramContext context, StoredHistory stor
 
     private static IEnumerable<ProgramEvent> EventsOf(ReadOnlyMemory<byte> entry) =>
         JournalEntry.Parser.ParseFrom(entry.Span).Events;
+
+    /// <summary>
+    /// Returns the points from which a replay can start, in order, each with the hash of its template.
+    /// </summary>
+    private static IEnumerable<(long SequenceNr, string Template)> StartingPoints(StoredHistory stored)
+    {
+        if (
+            stored.Entries is [{ SequenceNr: 1 } first, ..]
+            && JournalEntry.Parser.ParseFrom(first.Data.Span).Events.FirstOrDefault()?.Created is { } created
+        )
+            yield return (0, created.Template);
+        foreach (StoredEntry snapshot in stored.Snapshots)
+        {
+            if (
+                SnapshotHeader.Parser.WithDiscardUnknownFields(true).ParseFrom(snapshot.Data.Span).Identity is
+                { } identity
+            )
+                yield return (snapshot.SequenceNr, identity.Template);
+        }
+    }
 }

@@ -19,6 +19,8 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
 
     public HostFunctions HostFunctions => context.Host;
 
+    public IIridiumJobs Jobs => new IridiumJobs(tenant, context);
+
     public IIridiumClient ForTenant(string tenant)
     {
         Names.ValidateTenant(tenant, nameof(tenant));
@@ -93,19 +95,32 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
 
     public async Task<bool> DeleteDeploymentAsync(string name, CancellationToken cancellationToken = default)
     {
+        JobDescription? job = await StartDeleteDeploymentAsync(name, null, cancellationToken).ConfigureAwait(false);
+        return await new IridiumJobs(tenant, context)
+            .WaitForDeletionAsync(job, cancellationToken)
+            .ConfigureAwait(false);
+    }
+
+    public async Task<JobDescription?> StartDeleteDeploymentAsync(
+        string name,
+        int? programsPerSecond = null,
+        CancellationToken cancellationToken = default
+    )
+    {
         Names.ValidateDeployment(name, nameof(name));
-        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        // Once the rows are gone their activations must be stopped, whether or not the caller still waits.
+        IridiumJobs.ValidateRate(programsPerSecond, nameof(programsPerSecond));
+        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        // Once the deployment is gone its activations should stop at once, whether or not the caller still waits.
         return await DeleteAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
 
-        async Task<bool> DeleteAsync()
+        async Task<JobDescription?> DeleteAsync()
         {
-            bool existed = await store.DeleteDeploymentAsync(tenant, name).ConfigureAwait(false);
-            if (existed)
-                await context
-                    .EvictAsync(tenant, new Evict(Deployment: name), CancellationToken.None)
-                    .ConfigureAwait(false);
-            return existed;
+            JobRecord? job = await store
+                .DeletionJobs.DeleteDeploymentAsync(tenant, name, programsPerSecond, node.Clock.Now)
+                .ConfigureAwait(false);
+            if (job is not null)
+                await context.EvictAsync(tenant, new EvictDeleted(), CancellationToken.None).ConfigureAwait(false);
+            return job?.Description;
         }
     }
 

@@ -10,6 +10,8 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
 {
     private const int Page = 200;
 
+    public IIridiumJobs Jobs => new IridiumJobs(owner: null, context);
+
     public async Task<TenantDescription?> GetAsync(string tenant, CancellationToken cancellationToken = default)
     {
         Names.ValidateTenant(tenant, nameof(tenant));
@@ -70,20 +72,40 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
 
     public async Task<bool> DeleteAsync(string tenant, CancellationToken cancellationToken = default)
     {
-        if (await GetAsync(tenant, cancellationToken).ConfigureAwait(false) is null)
-            return false;
-        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        // Suspended, its programs cannot create others while they are being deleted.
-        await SuspendAsync(tenant, cancellationToken).ConfigureAwait(false);
-        await EvictAndDeleteAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
-        return true;
+        JobDescription? job = await StartDeleteAsync(tenant, null, cancellationToken).ConfigureAwait(false);
+        return await new IridiumJobs(owner: null, context)
+            .WaitForDeletionAsync(job, cancellationToken)
+            .ConfigureAwait(false);
+    }
 
-        // Cancellation ends only the waiting: programs that were evicted but not deleted would miss their timers.
-        async Task EvictAndDeleteAsync()
+    public async Task<JobDescription?> StartDeleteAsync(
+        string tenant,
+        int? programsPerSecond = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        Names.ValidateTenant(tenant, nameof(tenant));
+        IridiumJobs.ValidateRate(programsPerSecond, nameof(programsPerSecond));
+        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        // Once the tenant is gone its activations should stop at once, whether or not the caller still waits.
+        return await DeleteAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+
+        async Task<JobDescription?> DeleteAsync()
         {
-            await context.EvictAsync(tenant, new Evict(), CancellationToken.None).ConfigureAwait(false);
-            await store.DeleteTenantAsync(tenant).ConfigureAwait(false);
-            await context.BroadcastAsync(tenant, new RefreshTenant(), CancellationToken.None).ConfigureAwait(false);
+            // Unnamed scripts are not in the store, so no other node could find them if this one failed afterwards.
+            if (await store.FindTenantAsync(tenant).ConfigureAwait(false) is not null)
+                await context.BroadcastAsync(tenant, new EvictScripts(), CancellationToken.None).ConfigureAwait(false);
+            JobRecord? job = await store
+                .DeletionJobs.DeleteTenantAsync(tenant, programsPerSecond, node.Clock.Now)
+                .ConfigureAwait(false);
+            if (job is null)
+                return null;
+            await Task.WhenAll(
+                    context.EvictAsync(tenant, new EvictDeleted(), CancellationToken.None),
+                    context.BroadcastAsync(tenant, new RefreshTenant(), CancellationToken.None)
+                )
+                .ConfigureAwait(false);
+            return job.Description;
         }
     }
 

@@ -31,6 +31,13 @@ internal sealed record ClusterView(Peer Self)
     /// <summary>The address of an older member that has this node's alias; otherwise null.</summary>
     public string? AliasHolder { get; init; }
 
+    /// <summary>The node that does the cluster's background work: the oldest that can host programs.</summary>
+    public Peer? Coordinator =>
+        Nodes.FirstOrDefault(peer =>
+            peer is { IsAvailable: true, Profile.AcceptsNamedPrograms: true }
+            && !Self.Profile.RevokedNodes.Contains(peer.Profile.Id)
+        );
+
     /// <summary>Finds a node by alias, preferring one that is reachable and not leaving, then the oldest.</summary>
     public Peer? Find(string alias) =>
         Nodes.FirstOrDefault(node => node.Profile.Alias == alias && node.IsAvailable)

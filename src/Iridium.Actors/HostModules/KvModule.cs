@@ -81,7 +81,10 @@ internal sealed class KvModule(NodeAccessor accessor)
             var template = Template.For(image, hash, "kv.py", ProgramKind.Service);
             template.IsDurable = true;
             response = await SendAsync(
-                    new Creation((await node.Catalog.PutAsync(template, Image.Value).ConfigureAwait(false)).Hex, null)
+                    new Creation(
+                        (await node.Catalog.PutAsync(key.Tenant, template, Image.Value).ConfigureAwait(false)).Hex,
+                        null
+                    )
                 )
                 .ConfigureAwait(false);
         }

@@ -66,6 +66,7 @@ internal sealed class GuardianActor : ReceiveActor
         {
             Context.ActorOf(Props.Create(() => new StoreActor(node.Session)), "store");
             Context.ActorOf(Props.Create(() => new SchedulerActor(node)), "scheduler");
+            node.Jobs = Context.ActorOf(Props.Create(() => new JobActor(node)), "jobs");
         }
         Context.System.EventStream.Subscribe<ClusterView>(Self);
         OnClusterChanged(!node.Session.IsStandalone);

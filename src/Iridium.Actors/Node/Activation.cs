@@ -74,6 +74,9 @@ internal sealed record Activation(
     /// <summary>The description as it was last set, without the counters of <see cref="Count"/>.</summary>
     public ProgramDescription Published => _description;
 
+    /// <summary>Whether the program is known to have had a catalog row.</summary>
+    public bool IsStored { get; set; } = !IsNew;
+
     /// <summary>Whether the VmActor takes no more requests.</summary>
     public bool IsEnding { get; set; }
 

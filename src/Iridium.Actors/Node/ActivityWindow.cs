@@ -77,6 +77,15 @@ internal sealed class ActivityWindow
         }
     }
 
+    public void Clear()
+    {
+        lock (_lock)
+        {
+            _intervals.Clear();
+            _failures.Clear();
+        }
+    }
+
     private Interval IntervalAt(DateTimeOffset now)
     {
         if (_intervals is [.., var last] && now - last.Start < ActivityInterval.Length)

@@ -25,10 +25,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
     /// <summary>
     /// The templates of started modules. Each is stored again after an hour, which keeps it from being swept.
     /// </summary>
-    private static readonly ConditionalWeakTable<
-        VerifiedImage,
-        Dictionary<ModuleKey, (Creation Creation, long StoredAt)>
-    > Modules = [];
+    private static readonly ConditionalWeakTable<VerifiedImage, Dictionary<ModuleKey, StoredModule>> Modules = [];
 
     private readonly long? _generation = activation.Template.IsDurable ? node.Session.Generation : null;
     private readonly CancellationTokenSource _stopped = new();
@@ -43,11 +40,15 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
     private sealed record ModuleKey(
         ProgramCatalog Catalog,
         long Generation,
+        string Tenant,
         string Module,
         bool IsDurable,
         string Deployment,
         int Version
     );
+
+    /// <param name="Generation">The catalog's at the time. A deletion since then may have removed the blobs.</param>
+    private sealed record StoredModule(Creation Creation, long StoredAt, (long, long) Generation);
 
     private ProgramId Id => activation.Id;
 
@@ -237,19 +238,22 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
     private async Task<Creation> StoreModuleAsync(HostCallRequest.Start start, VerifiedImage image)
     {
         Template parent = activation.Template;
-        Dictionary<ModuleKey, (Creation Creation, long StoredAt)> known = Modules.GetOrCreateValue(image);
+        Dictionary<ModuleKey, StoredModule> known = Modules.GetOrCreateValue(image);
         var key = new ModuleKey(
             node.Catalog,
             node.Session.Generation,
+            Id.Tenant,
             start.Module,
             start.IsDurable,
             parent.Deployment,
             parent.Version
         );
+        (long, long) generation = node.Catalog.Generation;
         lock (known)
         {
             if (
-                known.TryGetValue(key, out var stored)
+                known.TryGetValue(key, out StoredModule? stored)
+                && stored.Generation == generation
                 && Environment.TickCount64 - stored.StoredAt < TimeSpan.MillisecondsPerHour
             )
                 return stored.Creation;
@@ -268,7 +272,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
             parent.Version
         );
         var creation = new Creation(
-            (await node.Catalog.PutAsync(template, bytes).ConfigureAwait(false)).Hex,
+            (await node.Catalog.PutAsync(Id.Tenant, template, bytes).ConfigureAwait(false)).Hex,
             null,
             template.SourceHash
         )
@@ -276,7 +280,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
             Lineage = template.Deployment.Length > 0 ? template.Lineage : null,
         };
         lock (known)
-            known[key] = (creation, Environment.TickCount64);
+            known[key] = new StoredModule(creation, Environment.TickCount64, generation);
         return creation;
     }
 

@@ -28,6 +28,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     private long _children;
     private long _announcements;
     private long _offeredRevision;
+    private long? _evictedRevision;
     private bool _isStopping;
 
     public NodeActor(NodeServices node)
@@ -47,6 +48,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         Receive<Vacate>(OnVacate);
         Receive<TenantRegistry.Changed>(changed => OnTenantChanged(changed.Tenant));
         Receive<StoreSession.LeaseChanged>(OnLeaseChanged);
+        Receive<DeletedFound>(OnDeletedFound);
         Receive<Rebalance>(_ => OnRebalance());
     }
 
@@ -70,7 +72,11 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     /// <summary>The reply is the set of the instance ids of the active named programs.</summary>
     public sealed record ListInstances;
 
-    public sealed record Child(Activation Activation, IActorRef Actor, (long, long)? SpawnedBy = null);
+    public sealed record Child(Activation Activation, IActorRef Actor, (long, long)? SpawnedBy = null)
+    {
+        /// <summary>Ascends in the order in which the activations were started.</summary>
+        public long Number { get; init; }
+    }
 
     private sealed record Placed(ProgramId Program, Placement.Decision Decision, long Announcements = 0);
 
@@ -81,6 +87,9 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     private sealed record Rebalance;
 
     private sealed record Audited(bool IsSettled);
+
+    /// <param name="Programs">Null if the store could not be read.</param>
+    private sealed record DeletedFound(List<Child>? Programs, Action Done);
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -119,6 +128,9 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         // This node may have missed an announcement, and the node that deployed may have failed before it made one.
         if (Interlocked.Exchange(ref _offeredRevision, _node.Session.Revision) != _node.Session.Revision)
             _ = OfferUpgradesAsync(Named);
+        // The same holds for a deletion.
+        if (_evictedRevision != _node.Session.Revision)
+            EvictDeleted(done: () => { });
         if (_node.Session is { HasLease: true, Store: { } store })
             AuditIfDue(store);
     }
@@ -131,6 +143,27 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
             .AuditAsync(store)
             .PipeTo(Self, success: isSettled => new Audited(isSettled), failure: _ => new Audited(IsSettled: false));
     }
+
+    private void EvictDeleted(Action done)
+    {
+        _evictedRevision = _node.Session.Revision;
+        Child[] named = [.. Named];
+        Task.Run(() => DeletedActivations.FindAsync(_node, named))
+            .PipeTo(Self, success: found => new DeletedFound(found, done), failure: _ => new DeletedFound(null, done));
+    }
+
+    private void OnDeletedFound(DeletedFound found)
+    {
+        if (found.Programs is null)
+            _evictedRevision = null;
+        IEnumerable<Child> active = (found.Programs ?? []).Where(child =>
+            ReferenceEquals(_programs.GetValueOrDefault(child.Activation.Id), child)
+        );
+        Discard(active, found.Done);
+    }
+
+    private void Discard(IEnumerable<Child> children, Action done) =>
+        End(children, _ => new VmActor.Discard(ProgramStatus.Terminated), done);
 
     private async Task<IResponse> OfferUpgradesAsync(IEnumerable<Child> programs)
     {
@@ -240,7 +273,10 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
             activation,
             Context.ActorOf(VmActor.Props(activation, _node), $"vm-{++_children}-{label}"),
             spawnedBy
-        );
+        )
+        {
+            Number = _children,
+        };
     }
 
     private void OnEnded(ProgramId id, IActorRef actor, bool isRetired, bool isInDoubt)
@@ -331,9 +367,22 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
                 break;
             case Evict evict:
                 _node.Catalog.InvalidateDeployments();
-                End(
-                    Evicted(tenant, evict),
-                    _ => new VmActor.Discard(ProgramStatus.Terminated),
+                Child? named = _programs.GetValueOrDefault(new ProgramId(tenant, evict.Name));
+                Discard(named?.Activation.Record.Instance == evict.Instance ? [named] : [], () => Respond(new Done()));
+                break;
+            case Protocol.EvictDeleted:
+                // An activation that is being placed may have read the deleted deployment.
+                _announcements++;
+                _node.Catalog.InvalidateDeployments();
+                _node.Jobs.Tell(new JobActor.ReadJobs());
+                EvictDeleted(() => Respond(new Done()));
+                break;
+            case EvictScripts:
+                _node.Tenants[tenant].Activity.Clear();
+                Discard(
+                    _programs.Values.Where(child =>
+                        child.Activation.Id is { Node: not null } id && id.Tenant == tenant
+                    ),
                     () => Respond(new Done())
                 );
                 break;
@@ -394,17 +443,6 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
 
         void Respond(IResponse response) => sender.Tell(request.ReplyWith(response), ActorRefs.NoSender);
     }
-
-    private IEnumerable<Child> Evicted(string tenant, Evict evict) =>
-        evict.Name is not null
-            ? _programs.GetValueOrDefault(new ProgramId(tenant, evict.Name)) is { } child
-            && child.Activation.Record.Instance == evict.Instance
-                ? [child]
-                : []
-            : _programs.Values.Where(one =>
-                one.Activation.Id.Tenant == tenant
-                && (evict.Deployment is null || one.Activation.Template.Deployment == evict.Deployment)
-            );
 
     /// <returns>Null if the request was rejected, and the sender has been told.</returns>
     private async Task<Verified?> VerifyAsync(Request request, Spawn spawn, IActorRef sender)

@@ -1,3 +1,4 @@
+using Akka.Actor;
 using Iridium.Actors.Cluster;
 using Iridium.Actors.Delivery;
 using Iridium.Actors.Persistence;
@@ -53,6 +54,9 @@ internal sealed class NodeServices
 
     /// <inheritdoc cref="Outbox"/>
     public WatchDelivery Watches { get; set; } = null!;
+
+    /// <summary>The <see cref="JobActor"/>, if the node has a store. It is set by the guardian.</summary>
+    public IActorRef Jobs { get; set; } = ActorRefs.Nobody;
 
     /// <summary>Held by the one suspect that is on probation; see <see cref="Quarantine"/>.</summary>
     public SemaphoreSlim Probation { get; } = new(1);

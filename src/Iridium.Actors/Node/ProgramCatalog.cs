@@ -33,6 +33,9 @@ internal sealed class ProgramCatalog(StoreSession session)
     > _deployments = new(MaxEntries);
     private long _generation;
 
+    /// <summary>Changes whenever a deployment or a tenant may have been changed or deleted.</summary>
+    public (long Revision, long Invalidations) Generation => (session.Revision, Volatile.Read(ref _generation));
+
     /// <exception cref="ProgramRejectedException">The image is invalid.</exception>
     public (VerifiedImage Image, string Hash) Verify(ReadOnlyMemory<byte> bytes)
     {
@@ -80,10 +83,14 @@ internal sealed class ProgramCatalog(StoreSession session)
 
     /// <summary>Stores a template and its image.</summary>
     /// <returns>The template's hash.</returns>
-    public async Task<BlobHash> PutAsync(Template template, ReadOnlyMemory<byte> image)
+    public async Task<BlobHash> PutAsync(string tenant, Template template, ReadOnlyMemory<byte> image)
     {
         IProgramStore store = await session.GetAsync().ConfigureAwait(false);
-        BlobHash[] hashes = await Task.WhenAll(store.PutBlobAsync(image), store.PutBlobAsync(template.ToByteArray()))
+        var owner = new BlobOwner(tenant, template.Deployment);
+        BlobHash[] hashes = await Task.WhenAll(
+                store.PutBlobAsync(image, owner),
+                store.PutBlobAsync(template.ToByteArray(), owner)
+            )
             .ConfigureAwait(false);
         _templates.AddOrUpdate(hashes[1].Hex, template);
         return hashes[1];
@@ -96,7 +103,7 @@ internal sealed class ProgramCatalog(StoreSession session)
     public async ValueTask<Rollout?> FindRolloutAsync(string tenant, string name)
     {
         // A read that was in flight during InvalidateDeployments must not be used after it.
-        (long, long) now = (session.Revision, Volatile.Read(ref _generation));
+        (long, long) now = Generation;
         if (_deployments.TryGet((tenant, name), out var known) && known.ReadAt == now)
             return known.Rollout;
         Rollout? found = await Rollout

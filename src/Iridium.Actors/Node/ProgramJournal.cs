@@ -257,6 +257,8 @@ internal sealed class ProgramJournal(Activation activation, NodeServices node)
         ProgramCommit commit = CommitOf(_record, kind, taken, now, node.Options.Store, activation.Tenant.MaxPrograms);
         if (kind == CommitKind.Activate)
             commit = commit with { PreviousEpoch = activation.Record.Epoch };
+        if (kind == CommitKind.Create && _originBlobs is null)
+            commit = commit with { IsFromDeployment = activation.Template.Module.Length == 0 };
         // The point before an upgrade is kept for a restore, as a failure is for the debugger.
         if (taken.Snapshot is not null && (_hasFailedSinceSnapshot || _originBlobs is not null))
             (commit, _hasFailedSinceSnapshot) = (commit with { PinsHistory = true }, false);
@@ -332,7 +334,11 @@ internal sealed class ProgramJournal(Activation activation, NodeServices node)
         return isOwn ? CommitOutcome.Committed : outcome;
     }
 
-    public void Committed() => IsClaimed = true;
+    public void Committed()
+    {
+        IsClaimed = true;
+        activation.IsStored = true;
+    }
 
     /// <summary>Withdraws the usage that was not committed, which the next activation will count again.</summary>
     public void Close()

@@ -68,13 +68,7 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private bool IsResponsible =>
-        _node
-            .Membership.View.Nodes.FirstOrDefault(peer =>
-                peer is { IsAvailable: true, Profile.AcceptsNamedPrograms: true }
-                && !_node.Membership.View.Self.Profile.RevokedNodes.Contains(peer.Profile.Id)
-            )
-            ?.Profile.Id == _node.Id;
+    private bool IsResponsible => _node.Membership.View.Coordinator?.Profile.Id == _node.Id;
 
     protected override void PreStart()
     {
@@ -232,6 +226,7 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers
         if (
             nodes.Count > 0
             || (await store.ListDueProgramsAsync(_node.Clock.Now + ReadAhead, null, 1).ConfigureAwait(false)).Count > 0
+            || (await store.Jobs.ListRunningAsync().ConfigureAwait(false)).Any(job => !job.IsDeletion)
         )
             await _node.Session.DemandAsync().ConfigureAwait(false);
         return false;

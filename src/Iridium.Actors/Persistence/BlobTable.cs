@@ -2,31 +2,45 @@ using Iridium.Actors.Persistence.Sql;
 
 namespace Iridium.Actors.Persistence;
 
+/// <summary>What a blob is stored for.</summary>
+/// <param name="Deployment">Empty for a program that has none.</param>
+internal readonly record struct BlobOwner(string Tenant, string Deployment);
+
 /// <summary>
-/// Images and templates by hash. A blob is deleted only when nothing has stored it or referred to it for a day.
+/// Images and templates by hash. A blob is deleted when no row refers to it and nothing holds it. Storing a blob holds
+/// it for a day, in which a version or a program can come to refer to it, unless its owner is deleted first.
 /// </summary>
 internal static class BlobTable
 {
+    private const int PageSize = 256;
+
+    private const string Release = "UPDATE iridium_blob_hold SET held_at = 0, tenant = NULL, deployment = NULL";
+
     private static readonly TimeSpan Hold = TimeSpan.FromDays(1);
 
-    public static async Task<BlobHash> PutAsync(SqlDatabase database, ReadOnlyMemory<byte> blob)
+    public static async Task<BlobHash> PutAsync(SqlDatabase database, ReadOnlyMemory<byte> blob, BlobOwner owner)
     {
         BlobHash hash = await Task.Run(() => BlobHash.Of(blob.Span)).ConfigureAwait(false);
         return await database
             .WriteAsync("blob", transaction =>
             {
-                Put(transaction, hash, blob);
+                Put(transaction, hash, blob, owner);
                 return ValueTask.FromResult(hash);
             })
             .ConfigureAwait(false);
     }
 
-    public static void Put(SqlTransaction transaction, BlobHash hash, ReadOnlyMemory<byte> blob)
+    public static void Put(SqlTransaction transaction, BlobHash hash, ReadOnlyMemory<byte> blob, BlobOwner owner)
     {
         // Otherwise a sweep that cannot see the new hold yet could delete the blob that the insert has just found.
         transaction.Lock(AdvisoryLock.Blobs);
         transaction.Add("INSERT INTO iridium_blob (hash, data) VALUES ($1, $2) ON CONFLICT DO NOTHING", hash.Hex, blob);
-        transaction.Add("INSERT INTO iridium_blob_hold (hash, held_at) VALUES ($1, {now})", hash.Hex);
+        transaction.Add(
+            "INSERT INTO iridium_blob_hold (hash, held_at, tenant, deployment) VALUES ($1, {now}, $2, $3)",
+            hash.Hex,
+            owner.Tenant,
+            owner.Deployment
+        );
     }
 
     public static async Task<byte[]> GetAsync(SqlDatabase database, BlobHash hash)
@@ -42,7 +56,7 @@ internal static class BlobTable
             );
     }
 
-    /// <summary>Deletes rows that refer to a template and an image, and holds those blobs for a day.</summary>
+    /// <summary>Deletes rows that refer to a template and an image, and has the sweep check those blobs.</summary>
     public static SqlStatement DeleteReferences(
         SqlTransaction transaction,
         string table,
@@ -53,7 +67,7 @@ internal static class BlobTable
         transaction.Add(
             $$"""
             INSERT INTO iridium_blob_hold (hash, held_at)
-            SELECT template, {now} FROM {{table}} WHERE {{condition}} UNION ALL SELECT image, {now} FROM {{table}}
+            SELECT template, 0 FROM {{table}} WHERE {{condition}} UNION SELECT image, 0 FROM {{table}}
                 WHERE {{condition}}
             """,
             arguments
@@ -61,22 +75,38 @@ internal static class BlobTable
         return transaction.Add($"DELETE FROM {table} WHERE {condition}", arguments);
     }
 
-    /// <summary>Removes one page of expired holds, and their blobs unless those are still needed.</summary>
+    public static void ReleaseTenant(SqlTransaction transaction, string tenant) =>
+        transaction.Add($"{Release} WHERE tenant = $1", tenant);
+
+    public static void ReleaseDeployment(SqlTransaction transaction, long tenant, string deployment) =>
+        transaction.Add(
+            $"{Release} WHERE tenant = (SELECT name FROM iridium_tenant WHERE id = $1) AND deployment = $2",
+            tenant,
+            deployment
+        );
+
+    /// <summary>Removes one page of expired or released holds, and their blobs unless those are still needed.</summary>
     /// <returns>Whether the page was full.</returns>
-    public static async Task<bool> SweepAsync(SqlDatabase database, DateTimeOffset now, int limit)
+    public static Task<bool> SweepAsync(SqlDatabase database, DateTimeOffset now) =>
+        SweepUpToAsync(database, HistoryRetention.Cutoff(now, Hold));
+
+    /// <summary>Like <see cref="SweepAsync"/>, but only for released holds.</summary>
+    public static Task<bool> SweepReleasedAsync(SqlDatabase database) =>
+        SweepUpToAsync(database, DateTimeOffset.UnixEpoch);
+
+    private static async Task<bool> SweepUpToAsync(SqlDatabase database, DateTimeOffset cutoff)
     {
-        DateTimeOffset cutoff = HistoryRetention.Cutoff(now, Hold);
         IReadOnlyList<string> hashes = await database
             .QueryAsync(
                 "SELECT hash FROM iridium_blob_hold WHERE held_at <= $1 ORDER BY held_at LIMIT $2",
                 row => row.Text(),
                 cutoff,
-                limit
+                PageSize
             )
             .ConfigureAwait(false);
         return hashes.Count > 0
             && await database
-                .WriteAsync("sweep", transaction =>
+                .DeleteAsync(transaction =>
                 {
                     transaction.Lock(AdvisoryLock.Blobs);
                     foreach (string hash in hashes.Distinct())
@@ -96,7 +126,7 @@ internal static class BlobTable
                             hash
                         );
                     }
-                    return ValueTask.FromResult(hashes.Count == limit);
+                    return ValueTask.FromResult(hashes.Count == PageSize);
                 })
                 .ConfigureAwait(false);
     }

@@ -44,14 +44,12 @@ internal static class CatalogQueries
                 );
         }
         await transaction.FlushAsync().ConfigureAwait(false);
-        return
-        [
-            .. pages
-                .SelectMany(page => page.Rows)
-                .OrderBy(program => Encoding.UTF8.GetBytes(program.Id.Name), ByteOrder)
-                .Take(limit),
-        ];
+        return [.. OrderByName(pages.SelectMany(page => page.Rows)).Take(limit)];
     }
+
+    /// <summary>Orders programs as the catalog does.</summary>
+    public static IEnumerable<ProgramRecord> OrderByName(IEnumerable<ProgramRecord> programs) =>
+        programs.OrderBy(program => Encoding.UTF8.GetBytes(program.Id.Name), ByteOrder);
 
     public static Task<IReadOnlyList<DueProgram>> ListDueAsync(
         SqlDatabase database,
@@ -60,10 +58,11 @@ internal static class CatalogQueries
         int limit
     )
     {
-        const string Select = """
+        const string Select = $$"""
             SELECT (SELECT t.name FROM iridium_tenant t WHERE t.id = p.tenant) AS tenant, p.name, p.instance, p.wake_at
             FROM iridium_program p {index iridium_program_wake}
             WHERE (SELECT t.is_suspended FROM iridium_tenant t WHERE t.id = p.tenant) = 0 AND p.wake_at <= $1
+                AND {{CatalogTable.IsVisible}}
             """;
 
         // Two ranges, because SQLite would seek only by the time of a row value, and many programs can be due at the
@@ -82,6 +81,13 @@ internal static class CatalogQueries
         );
     }
 
+    public static Task<IReadOnlyList<long>> FindInstancesAsync(SqlDatabase database, long[] instances) =>
+        database.QueryAsync(
+            $$"""SELECT instance FROM iridium_program WHERE instance {in $1} AND {{CatalogTable.IsVisible}}""",
+            row => row.Long(),
+            instances
+        );
+
     private static SqlQuery<ProgramRecord> AddPage(
         SqlTransaction transaction,
         string tenant,
@@ -96,6 +102,8 @@ internal static class CatalogQueries
             Where("tenant = (SELECT id FROM iridium_tenant WHERE name = ?)", tenant);
         if (origin is not null)
             Where("origin = ?", origin);
+        else
+            conditions.Add(CatalogTable.IsVisible);
         if (query.HasRejectedUpgrade)
             conditions.Add("rejection IS NOT NULL");
         if (query.Status is { } status)

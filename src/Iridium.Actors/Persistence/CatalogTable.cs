@@ -17,12 +17,18 @@ internal static class CatalogTable
         p.held_version, p.rejection, p.preferred_node
         """;
 
+    /// <summary>
+    /// A condition on a row of <c>iridium_program</c>: neither its deployment nor its tenant has been deleted. Every
+    /// read by name and every commit requires it; see <see cref="DeletionJobs"/>.
+    /// </summary>
+    public const string IsVisible = "((SELECT own.deleted_by FROM iridium_origin own WHERE own.id = origin) IS NULL)";
+
     public static SqlQuery<ProgramRecord> Find(SqlTransaction transaction, ProgramId id) =>
         transaction.Add(
             $$"""
             SELECT {{Columns}} FROM iridium_program p {index iridium_program_name}
                 JOIN iridium_origin o ON o.id = p.origin
-            WHERE p.tenant = {{TenantTable.IdByName}} AND p.name = $2
+            WHERE p.tenant = {{TenantTable.IdByName}} AND p.name = $2 AND o.deleted_by IS NULL
             """,
             row => Read(row, id.Tenant),
             id.Tenant,

@@ -129,7 +129,12 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
             // The blobs can be large, so they are sent only for a new origin.
             await transaction.FlushAsync().ConfigureAwait(false);
             foreach (ReadOnlyMemory<byte> blob in insert.Changes > 0 ? blobs : [])
-                BlobTable.Put(transaction, BlobHash.Of(blob.Span), blob);
+                BlobTable.Put(
+                    transaction,
+                    BlobHash.Of(blob.Span),
+                    blob,
+                    new BlobOwner(origin.Tenant, origin.Deployment)
+                );
         }
         return OriginTable.Hold(transaction, origin);
     }

@@ -3,60 +3,67 @@ using Iridium.Actors.Persistence.Sql;
 namespace Iridium.Actors.Persistence;
 
 /// <summary>
-/// Deletes programs, deployments and tenants. A program's row is replaced by a tombstone, and its data is left for the
-/// sweep.
+/// Deletes programs. A program's row is replaced by a tombstone, and <see cref="Tombstones"/> purges its data.
 /// </summary>
-internal sealed class Deletions(SqlDatabase database)
+internal static class Deletions
 {
-    private const int PageSize = 500;
-
-    public Task<ProgramRecord?> DeleteProgramAsync(long instance) => database.WriteAsync("delete", async transaction =>
+    public static Task<ProgramRecord?> DeleteProgramAsync(SqlDatabase database, long instance) =>
+        database.DeleteAsync(async transaction =>
         {
             List<LockedProgram> programs = await CatalogTable.LockAsync(transaction, [instance]).ConfigureAwait(false);
             Delete(transaction, programs);
             return programs.SingleOrDefault()?.Record;
         });
 
-    public async Task<bool> DeleteDeploymentAsync(string tenant, string name)
+    /// <summary>Removes the data of a deleted program, and the sources that only it used.</summary>
+    public static async Task PurgeProgramAsync(SqlDatabase database, long instance)
     {
-        bool existed = false;
-        while (true)
-        {
-            // Every page deletes the versions, so a deployment that is added again meanwhile does not outlive its
-            // programs.
-            (int versions, int programs) = await database
-                .WriteAsync("delete", async transaction =>
-                {
-                    if (await TenantTable.LockAsync(transaction, tenant).ConfigureAwait(false) is not { Id: var id })
-                        return (0, 0);
-                    SqlStatement deletion = DeploymentTable.Delete(transaction, id, name);
-                    long[] origins =
-                    [
-                        .. await OriginTable.ListAsync(transaction, tenant, name, version: null).ConfigureAwait(false),
-                    ];
-                    int count = await DeletePageAsync(transaction, "origin {in $1}", origins).ConfigureAwait(false);
-                    if (deletion.Changes > 0)
-                        LeaseTable.AdvanceRevision(transaction);
-                    return (deletion.Changes, count);
-                })
-                .ConfigureAwait(false);
-            existed |= versions + programs > 0;
-            if (programs < PageSize)
-                return existed;
-        }
+        while (await Tombstones.PurgeProgramAsync(database, instance).ConfigureAwait(false))
+            continue;
+        while (await BlobTable.SweepReleasedAsync(database).ConfigureAwait(false))
+            continue;
+        // On a full disk the node may have no lease, and then nothing sweeps.
+        await database.ReclaimSpaceAsync().ConfigureAwait(false);
     }
 
-    public async Task<bool> DeleteTenantAsync(string tenant)
+    /// <summary>
+    /// Takes a name from a program that waits for the job of its deleted deployment, so that a new program can have it.
+    /// </summary>
+    /// <returns>Whether such a program had the name.</returns>
+    public static async Task<bool> FreeNameAsync(SqlDatabase database, ProgramId id)
     {
-        await TokenTable.RevokeTenantAsync(database, tenant).ConfigureAwait(false);
-        bool existed = false;
-        while (
-            await database
-                .WriteAsync("delete", transaction => DeleteTenantPageAsync(transaction, tenant))
-                .ConfigureAwait(false)
-        )
-            existed = true;
-        return existed;
+        IReadOnlyList<long> holders = await database
+            .QueryAsync(
+                $"""
+                SELECT instance FROM iridium_program
+                WHERE tenant = {TenantTable.IdByName} AND name = $2 AND NOT {CatalogTable.IsVisible}
+                """,
+                row => row.Long(),
+                id.Tenant,
+                id.Name
+            )
+            .ConfigureAwait(false);
+        return holders.Count > 0
+            && await database
+                .WriteAsync("delete", async transaction =>
+                {
+                    foreach (
+                        LockedProgram program in await CatalogTable
+                            .LockAsync(transaction, holders)
+                            .ConfigureAwait(false)
+                    )
+                    {
+                        // No program's name starts with a slash.
+                        transaction.Add(
+                            "UPDATE iridium_program SET name = $2 WHERE instance = $1",
+                            program.Instance,
+                            $"/{program.Instance:x}"
+                        );
+                        EndWatches(transaction, program);
+                    }
+                    return true;
+                })
+                .ConfigureAwait(false);
     }
 
     public static void Delete(SqlTransaction transaction, List<LockedProgram> programs)
@@ -65,7 +72,8 @@ internal sealed class Deletions(SqlDatabase database)
             return;
         long[] instances = [.. programs.Select(program => program.Instance)];
         transaction.Add(
-            "INSERT INTO iridium_tombstone (instance) SELECT instance FROM iridium_program WHERE instance {in $1}",
+            "INSERT INTO iridium_tombstone (instance, tenant) "
+                + "SELECT instance, tenant FROM iridium_program WHERE instance {in $1}",
             instances
         );
         transaction.Add("DELETE FROM iridium_program WHERE instance {in $1}", instances);
@@ -80,7 +88,7 @@ internal sealed class Deletions(SqlDatabase database)
             );
         }
         foreach (LockedProgram program in programs)
-            WatchTable.MakeDue(transaction, program.Tenant, program.Record.Id.Name);
+            EndWatches(transaction, program);
 
         // A script has a deployment of its own, under its own name.
         List<LockedProgram> scripts = programs.FindAll(program =>
@@ -96,55 +104,10 @@ internal sealed class Deletions(SqlDatabase database)
             LeaseTable.AdvanceRevision(transaction);
     }
 
-    /// <returns>Whether the tenant existed.</returns>
-    private static async ValueTask<bool> DeleteTenantPageAsync(SqlTransaction transaction, string tenant)
+    /// <summary>Notifies the program's watchers, and drops the calls that a successor would otherwise get.</summary>
+    private static void EndWatches(SqlTransaction transaction, LockedProgram program)
     {
-        if (await TenantTable.LockAsync(transaction, tenant).ConfigureAwait(false) is not { Id: var id })
-            return false;
-        transaction.Add("SELECT id FROM iridium_tenant WHERE id = $1 {exclusive}", _ => true, id);
-        List<string> deployments = await transaction
-            .QueryAsync(
-                "SELECT name FROM iridium_deployment WHERE tenant = $1 LIMIT $2",
-                row => row.Text(),
-                id,
-                PageSize
-            )
-            .ConfigureAwait(false);
-        foreach (string name in deployments.Distinct())
-            DeploymentTable.Delete(transaction, id, name);
-        if (deployments.Count < PageSize)
-        {
-            // Watches go before programs, whose deletion would make them due.
-            SqlStatement watches = transaction.Add(
-                "DELETE FROM iridium_watch WHERE {rows FROM iridium_watch WHERE tenant = $1 LIMIT $2}",
-                id,
-                PageSize
-            );
-            await transaction.FlushAsync().ConfigureAwait(false);
-            if (
-                watches.Changes < PageSize
-                && await DeletePageAsync(transaction, "tenant = $1", id).ConfigureAwait(false) < PageSize
-            )
-            {
-                transaction.Add("DELETE FROM iridium_usage WHERE tenant = $1", id);
-                transaction.Add("DELETE FROM iridium_tenant WHERE id = $1", id);
-            }
-        }
-        LeaseTable.AdvanceRevision(transaction);
-        return true;
-    }
-
-    private static async ValueTask<int> DeletePageAsync(SqlTransaction transaction, string condition, SqlValue argument)
-    {
-        List<long> page = await transaction
-            .QueryAsync(
-                $"SELECT instance FROM iridium_program WHERE {condition} LIMIT $2",
-                row => row.Long(),
-                argument,
-                PageSize
-            )
-            .ConfigureAwait(false);
-        Delete(transaction, await CatalogTable.LockAsync(transaction, page).ConfigureAwait(false));
-        return page.Count;
+        WatchTable.MakeDue(transaction, program.Tenant, program.Record.Id.Name);
+        WatchTable.DeleteByTarget(transaction, program.Tenant, program.Record.Id.Name);
     }
 }

@@ -15,7 +15,7 @@ internal static class DeploymentTable
     private const string NotEnded =
         "FROM iridium_program p {index iridium_program_origin} WHERE p.origin = o.id AND p.status < $3";
 
-    public static async Task<bool> AddAsync(SqlDatabase database, DeploymentRecord deployment) =>
+    public static async Task<bool> AddAsync(SqlDatabase database, DeploymentRecord deployment, int keptVersions) =>
         await database
             .WriteAsync("deploy", async transaction =>
             {
@@ -39,6 +39,9 @@ internal static class DeploymentTable
                     deployment.Canary?.Percent ?? 0,
                     deployment.Canary?.StableVersion ?? 0
                 );
+                await transaction.FlushAsync().ConfigureAwait(false);
+                if (insert.Changes > 0)
+                    VersionPruning.Schedule(transaction, tenant.Id, deployment, keptVersions);
                 return await AdvanceIfChangedAsync(transaction, insert).ConfigureAwait(false);
             })
             .ConfigureAwait(false);
@@ -152,6 +155,7 @@ internal static class DeploymentTable
             name
         );
         OriginTable.DeleteUnused(transaction, tenant, name);
+        BlobTable.ReleaseDeployment(transaction, tenant, name);
         return deletion;
     }
 

@@ -8,10 +8,11 @@ internal static class HistoryTables
     private const string InsertEntry = "INSERT INTO iridium_journal (instance, sequence, written_at, checksum, data)";
 
     // A store that has gone back in time lacks the predecessor, and must not get a journal with a hole.
-    private const string IfEpoch = """
+    private const string IfEpoch = $"""
         SELECT instance, $2, $3, $4, $5 FROM iridium_program WHERE instance = $1 AND epoch = $6 AND ($2 = 1
             OR EXISTS (SELECT 1 FROM iridium_journal j WHERE j.instance = $1 AND j.sequence = $2 - 1)
             OR EXISTS (SELECT 1 FROM iridium_snapshot s WHERE s.instance = $1 AND s.sequence = $2 - 1))
+            AND {CatalogTable.IsVisible}
         """;
     private const string SelectEntries =
         "SELECT sequence, written_at, checksum, length(data), data FROM iridium_journal WHERE instance = $1";
@@ -71,11 +72,12 @@ internal static class HistoryTables
     /// <param name="end">0 for any.</param>
     public static SqlStatement CheckEnd(SqlTransaction transaction, long instance, long epoch, long end) =>
         transaction.Add(
-            """
+            $"""
             UPDATE iridium_program SET epoch = epoch WHERE instance = $1 AND epoch = $2 AND ($3 = 0 OR $3 = (
                 SELECT MAX(sequence) FROM (
                     SELECT MAX(sequence) AS sequence FROM iridium_journal WHERE instance = $1
                     UNION ALL SELECT MAX(sequence) FROM iridium_snapshot WHERE instance = $1) latest))
+                AND {CatalogTable.IsVisible}
             """,
             instance,
             epoch,

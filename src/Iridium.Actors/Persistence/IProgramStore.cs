@@ -15,6 +15,10 @@ internal interface IProgramStore : IAsyncDisposable
 
     MembershipTable Members { get; }
 
+    JobTable Jobs { get; }
+
+    DeletionJobs DeletionJobs { get; }
+
     /// <inheritdoc cref="Sql.SqlDatabase.Generation"/>
     long Generation { get; }
 
@@ -39,6 +43,9 @@ internal interface IProgramStore : IAsyncDisposable
     Task<CommitOutcome> CommitAsync(ProgramCommit commit);
 
     Task<ProgramRecord?> FindProgramAsync(ProgramId id);
+
+    /// <summary>Returns those of the instances that have not been deleted.</summary>
+    Task<IReadOnlyList<long>> FindInstancesAsync(long[] instances);
 
     /// <summary>
     /// Reads one page of the catalog, ordered by the UTF-8 bytes of the names. The status filter applies to the stored
@@ -71,13 +78,19 @@ internal interface IProgramStore : IAsyncDisposable
 
     /// <summary>
     /// Frees a program's name, fences its activation, updates its tenant and makes its watches due, in one transaction.
-    /// Its data is left for <see cref="SweepAsync"/>. A durable script's deployment is deleted with it.
+    /// Its data is left for <see cref="PurgeProgramAsync"/> or <see cref="SweepAsync"/>. A durable script's deployment
+    /// is deleted with it.
     /// </summary>
     /// <returns>The row as it was; null if it does not exist.</returns>
     Task<ProgramRecord?> DeleteProgramAsync(long instance);
 
-    /// <summary>Stores a blob if it is new, and protects it from the sweep for a day.</summary>
-    Task<BlobHash> PutBlobAsync(ReadOnlyMemory<byte> blob);
+    /// <summary>Removes the data of a deleted program, and the sources that only it used.</summary>
+    Task PurgeProgramAsync(long instance);
+
+    /// <summary>
+    /// Stores a blob if it is new, and protects it from the sweep for a day or until its owner is deleted.
+    /// </summary>
+    Task<BlobHash> PutBlobAsync(ReadOnlyMemory<byte> blob, BlobOwner owner = default);
 
     Task<byte[]> GetBlobAsync(BlobHash hash);
 
@@ -108,12 +121,6 @@ internal interface IProgramStore : IAsyncDisposable
     /// <summary>Reads one page of latest versions, ordered by name.</summary>
     Task<IReadOnlyList<DeploymentRecord>> ListDeploymentsAsync(string tenant, string? after, int limit);
 
-    /// <summary>
-    /// Deletes all versions, then all programs of the deployment in batches, as <see cref="DeleteProgramAsync"/> does.
-    /// </summary>
-    /// <returns>Whether a version or a program existed.</returns>
-    Task<bool> DeleteDeploymentAsync(string tenant, string name);
-
     /// <summary>Returns whether any tenant has a deployment.</summary>
     Task<bool> HasDeploymentsAsync();
 
@@ -126,12 +133,6 @@ internal interface IProgramStore : IAsyncDisposable
 
     /// <summary>Adds the usage of an unnamed script.</summary>
     Task AddUsageAsync(string tenant, long calls, long fuel);
-
-    /// <summary>
-    /// Revokes the tenant's tokens, deletes its deployments, programs and watches in batches, and then deletes the
-    /// tenant.
-    /// </summary>
-    Task<bool> DeleteTenantAsync(string tenant);
 
     Task AddTokenAsync(TokenRecord token);
 
@@ -204,7 +205,7 @@ internal interface IProgramStore : IAsyncDisposable
     /// <summary>
     /// Does a bounded amount of housekeeping: purges deleted programs' data and expired results; deletes programs that
     /// ended <see cref="StoreOptions.EndedRetention"/> ago and have neither owner nor timers; applies the age limit to
-    /// history and output; removes blobs that have been unreferenced for a day; and returns free space to the file
+    /// history and output; removes unused versions, old jobs and unreferenced blobs; and returns free space to the file
     /// system.
     /// </summary>
     /// <returns>Whether more work is waiting.</returns>

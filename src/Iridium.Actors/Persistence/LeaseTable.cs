@@ -101,10 +101,10 @@ internal static class LeaseTable
 
     public static Task<IReadOnlyList<(long Instance, ProgramId Id)>> ListOwnedAsync(SqlDatabase database, long node) =>
         database.QueryAsync(
-            """
+            $$"""
             SELECT p.instance, t.name, p.name FROM iridium_program p {index iridium_program_owner}
                 JOIN iridium_tenant t ON t.id = p.tenant
-            WHERE p.owner = $1
+            WHERE p.owner = $1 AND {{CatalogTable.IsVisible}}
             """,
             row => (row.Long(), new ProgramId(row.Text(), row.Text())),
             node

@@ -27,6 +27,9 @@ internal sealed record OriginKey(
         );
     }
 
+    /// <inheritdoc cref="ProgramCommit.IsFromDeployment"/>
+    public bool IsFromDeployment { get; init; }
+
     /// <summary>The first seven arguments of a statement that uses <see cref="OriginTable.ByKey"/>.</summary>
     public SqlValue[] ToArguments() => [Tenant, Deployment, Version, Template.Hex, Image.Hex, (long)Kind, IsDurable];
 }
@@ -40,11 +43,6 @@ internal static class OriginTable
     public const string ByKey = """
         FROM iridium_tenant t JOIN iridium_origin o ON o.tenant = t.id WHERE t.name = $1 AND o.deployment = $2
             AND o.version = $3 AND o.template = $4 AND o.image = $5 AND o.kind = $6 AND o.is_durable = $7
-        """;
-
-    private const string IsDeployed = """
-        ($2 = '' OR EXISTS (
-            SELECT 1 FROM iridium_deployment d WHERE d.tenant = t.id AND d.name = $2 AND d.version = $3 {share}))
         """;
 
     private const string HasPrograms = "EXISTS (SELECT 1 FROM iridium_program p WHERE p.origin = iridium_origin.id)";
@@ -69,7 +67,7 @@ internal static class OriginTable
             $$"""
             INSERT INTO iridium_origin (tenant, deployment, version, template, image, kind, is_durable)
             SELECT t.id, $2, $3, $4, $5, $6, $7 FROM iridium_tenant t
-            WHERE t.name = $1 AND NOT EXISTS (SELECT 1 {{ByKey}}) AND {{IsDeployed}} {share}
+            WHERE t.name = $1 AND NOT EXISTS (SELECT 1 {{ByKey}}) AND {{IsDeployed(key)}} {share}
             ON CONFLICT DO NOTHING
             """,
             key.ToArguments()
@@ -81,7 +79,11 @@ internal static class OriginTable
     /// until the transaction has ended.
     /// </summary>
     public static SqlQuery<long> Hold(SqlTransaction transaction, OriginKey key) =>
-        transaction.Add($$"""SELECT o.id {{ByKey}} AND {{IsDeployed}} {share}""", row => row.Long(), key.ToArguments());
+        transaction.Add(
+            $$"""SELECT o.id {{ByKey}} AND {{IsDeployed(key)}} {share}""",
+            row => row.Long(),
+            key.ToArguments()
+        );
 
     /// <summary>Gives a program an origin that the transaction holds.</summary>
     public static void Assign(SqlTransaction transaction, OriginKey key, long instance) =>
@@ -112,6 +114,12 @@ internal static class OriginTable
 
     public static void DeleteUnused(SqlTransaction transaction, long tenant, string deployment) =>
         DeleteUnused(transaction, "tenant = $1 AND deployment = $2", [tenant, deployment]);
+
+    private static string IsDeployed(OriginKey key) =>
+        $$"""
+            ($2 = '' OR EXISTS (SELECT 1 FROM iridium_deployment d WHERE d.tenant = t.id AND d.name = $2
+                AND d.version = $3 {{(key.IsFromDeployment ? "AND d.template = $4" : "")}} {share}))
+            """;
 
     private static void DeleteUnused(SqlTransaction transaction, string condition, SqlValue[] arguments)
     {

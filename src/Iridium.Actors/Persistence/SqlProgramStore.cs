@@ -12,8 +12,8 @@ internal sealed class SqlProgramStore : IProgramStore
     private readonly SqlDatabase _database;
     private readonly CommitWriter _writer;
     private readonly HistoryReader _history;
-    private readonly Deletions _deletions;
     private readonly Sweeper _sweeper;
+    private readonly StoreOptions _options;
 
     /// <exception cref="StoreUnavailableException">
     /// The location is invalid. The database is not contacted yet.
@@ -26,14 +26,20 @@ internal sealed class SqlProgramStore : IProgramStore
         _database = database;
         _writer = new CommitWriter(database, options, logger);
         _history = new HistoryReader(database, logger);
-        _deletions = new Deletions(database);
+        _options = options;
         _sweeper = new Sweeper(database, options);
         Members = new MembershipTable(database);
+        Jobs = new JobTable(database);
+        DeletionJobs = new DeletionJobs(database);
     }
 
     public string Description => _database.Location.ToString();
 
     public MembershipTable Members { get; }
+
+    public JobTable Jobs { get; }
+
+    public DeletionJobs DeletionJobs { get; }
 
     public long Generation => _database.Generation;
 
@@ -43,7 +49,8 @@ internal sealed class SqlProgramStore : IProgramStore
 
     public Task<string> OpenAsync() => _database.OpenAsync();
 
-    public Task<CommitOutcome> CommitAsync(ProgramCommit commit) => _writer.CommitAsync(commit);
+    public Task<CommitOutcome> CommitAsync(ProgramCommit commit) =>
+        commit.Kind == CommitKind.Create ? CreateAsync(commit) : _writer.CommitAsync(commit);
 
     public async Task<ProgramRecord?> FindProgramAsync(ProgramId id) =>
         (
@@ -51,6 +58,9 @@ internal sealed class SqlProgramStore : IProgramStore
                 .ReadAsync(transaction => ValueTask.FromResult(CatalogTable.Find(transaction, id)))
                 .ConfigureAwait(false)
         ).Rows.SingleOrDefault();
+
+    public Task<IReadOnlyList<long>> FindInstancesAsync(long[] instances) =>
+        CatalogQueries.FindInstancesAsync(_database, instances);
 
     public Task<IReadOnlyList<ProgramRecord>> ListProgramsAsync(string tenant, ProgramQuery query, int limit) =>
         _database.ReadAsync(transaction => CatalogQueries.ListAsync(transaction, tenant, query, limit));
@@ -76,14 +86,17 @@ internal sealed class SqlProgramStore : IProgramStore
             alias
         );
 
-    public Task<ProgramRecord?> DeleteProgramAsync(long instance) => _deletions.DeleteProgramAsync(instance);
+    public Task<ProgramRecord?> DeleteProgramAsync(long instance) => Deletions.DeleteProgramAsync(_database, instance);
 
-    public Task<BlobHash> PutBlobAsync(ReadOnlyMemory<byte> blob) => BlobTable.PutAsync(_database, blob);
+    public Task PurgeProgramAsync(long instance) => Deletions.PurgeProgramAsync(_database, instance);
+
+    public Task<BlobHash> PutBlobAsync(ReadOnlyMemory<byte> blob, BlobOwner owner = default) =>
+        BlobTable.PutAsync(_database, blob, owner);
 
     public Task<byte[]> GetBlobAsync(BlobHash hash) => BlobTable.GetAsync(_database, hash);
 
     public Task<bool> AddDeploymentAsync(DeploymentRecord deployment) =>
-        DeploymentTable.AddAsync(_database, deployment);
+        DeploymentTable.AddAsync(_database, deployment, _options.KeptVersions);
 
     public Task<bool> SetCanaryAsync(DeploymentRecord deployment, int? percent) =>
         DeploymentTable.SetCanaryAsync(_database, deployment, percent);
@@ -103,9 +116,6 @@ internal sealed class SqlProgramStore : IProgramStore
     public Task<IReadOnlyList<DeploymentRecord>> ListDeploymentsAsync(string tenant, string? after, int limit) =>
         DeploymentTable.ListAsync(_database, tenant, after, limit);
 
-    public Task<bool> DeleteDeploymentAsync(string tenant, string name) =>
-        _deletions.DeleteDeploymentAsync(tenant, name);
-
     public async Task<bool> HasDeploymentsAsync() =>
         (
             await _database
@@ -123,8 +133,6 @@ internal sealed class SqlProgramStore : IProgramStore
 
     public Task AddUsageAsync(string tenant, long calls, long fuel) =>
         TenantTable.AddUsageAsync(_database, tenant, calls, fuel);
-
-    public Task<bool> DeleteTenantAsync(string tenant) => _deletions.DeleteTenantAsync(tenant);
 
     public Task AddTokenAsync(TokenRecord token) => TokenTable.AddAsync(_database, token);
 
@@ -175,5 +183,17 @@ internal sealed class SqlProgramStore : IProgramStore
     {
         await _writer.DrainAsync().ConfigureAwait(false);
         await _database.DisposeAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// A program of a deleted deployment keeps its name until its job reaches it, or the name is needed.
+    /// </summary>
+    private async Task<CommitOutcome> CreateAsync(ProgramCommit commit)
+    {
+        CommitOutcome outcome = await _writer.CommitAsync(commit).ConfigureAwait(false);
+        if (outcome != CommitOutcome.Fenced)
+            return outcome;
+        bool isFreed = await Deletions.FreeNameAsync(_database, commit.Program.Id).ConfigureAwait(false);
+        return isFreed ? await _writer.CommitAsync(commit).ConfigureAwait(false) : outcome;
     }
 }

@@ -126,6 +126,12 @@ internal sealed record ProgramCommit(ProgramRecord Program, CommitKind Kind)
     /// </summary>
     public long JournalEnd { get; init; }
 
+    /// <summary>
+    /// For <see cref="CommitKind.Create"/>: whether the origin's template must be that of its version. A node may still
+    /// remember a deleted deployment whose successor has the same name and version number.
+    /// </summary>
+    public bool IsFromDeployment { get; init; }
+
     /// <summary>The next journal entry. Its predecessor must be stored.</summary>
     public StoredEntry? Entry { get; init; }
 

@@ -8,15 +8,7 @@ namespace Iridium.Actors.Persistence;
 internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
 {
     private const int PageSize = 256;
-    private const int MaxPurgedRows = 4096;
-
-    private static readonly string[] DataTables =
-    [
-        "iridium_journal",
-        "iridium_snapshot",
-        "iridium_output",
-        "iridium_call",
-    ];
+    private const int MaxExpiredResults = 1024;
 
     /// <returns>Whether more work is waiting.</returns>
     public async Task<bool> SweepAsync(DateTimeOffset now)
@@ -25,10 +17,14 @@ internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
         TimeSpan endedRetention =
             options.EndedRetention > options.ResultRetention ? options.EndedRetention : options.ResultRetention;
         bool hasMore = await DeleteEndedAsync(HistoryRetention.Cutoff(now, endedRetention)).ConfigureAwait(false);
-        hasMore |= await PurgeAsync().ConfigureAwait(false);
-        hasMore |= await ResultTable.SweepAsync(database, now, MaxPurgedRows / 4).ConfigureAwait(false);
+        hasMore |= await Tombstones.PurgeAnyAsync(database).ConfigureAwait(false);
+        hasMore |= await ResultTable.SweepAsync(database, now, MaxExpiredResults).ConfigureAwait(false);
         hasMore |= await PruneByAgeAsync(HistoryRetention.Cutoff(now, options.HistoryRetention)).ConfigureAwait(false);
-        hasMore |= await BlobTable.SweepAsync(database, now, PageSize).ConfigureAwait(false);
+        hasMore |= await VersionPruning.SweepAsync(database, now, options.HistoryRetention).ConfigureAwait(false);
+        hasMore |= await JobTable
+            .SweepAsync(database, HistoryRetention.Cutoff(now, options.EndedRetention), PageSize)
+            .ConfigureAwait(false);
+        hasMore |= await BlobTable.SweepAsync(database, now).ConfigureAwait(false);
         return await database.ReclaimSpaceAsync().ConfigureAwait(false) || hasMore;
     }
 
@@ -59,45 +55,6 @@ internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
                         )
                     );
                     return page.Count == PageSize;
-                })
-                .ConfigureAwait(false);
-    }
-
-    private async Task<bool> PurgeAsync()
-    {
-        long[] page =
-        [
-            .. await database
-                .QueryAsync(
-                    "SELECT instance FROM iridium_tombstone ORDER BY instance LIMIT $1",
-                    row => row.Long(),
-                    PageSize
-                )
-                .ConfigureAwait(false),
-        ];
-        return page.Length > 0
-            && await database
-                .WriteAsync("sweep", async transaction =>
-                {
-                    List<SqlStatement> deletions =
-                    [
-                        .. DataTables.Select(table =>
-                            transaction.Add(
-                                $$"""DELETE FROM {{table}} WHERE {rows FROM {{table}} WHERE instance {in $1} LIMIT $2}""",
-                                page,
-                                MaxPurgedRows
-                            )
-                        ),
-                    ];
-                    string isEmpty = string.Join(
-                        " AND ",
-                        DataTables.Select(table =>
-                            $"NOT EXISTS (SELECT 1 FROM {table} d WHERE d.instance = iridium_tombstone.instance)"
-                        )
-                    );
-                    transaction.Add($$"""DELETE FROM iridium_tombstone WHERE instance {in $1} AND {{isEmpty}}""", page);
-                    await transaction.FlushAsync().ConfigureAwait(false);
-                    return page.Length == PageSize || deletions.Exists(deletion => deletion.Changes == MaxPurgedRows);
                 })
                 .ConfigureAwait(false);
     }

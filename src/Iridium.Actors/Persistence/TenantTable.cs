@@ -44,7 +44,12 @@ internal static class TenantTable
         database.FindAsync($"{Select} WHERE name = $1", Read, tenant);
 
     public static Task<IReadOnlyList<TenantDescription>> ListAsync(SqlDatabase database, string? after, int limit) =>
-        database.QueryAsync($"{Select} WHERE name > $1 ORDER BY name LIMIT $2", Read, after ?? "", limit);
+        database.QueryAsync(
+            $"{Select} WHERE name > $1 AND name NOT LIKE '#%' ORDER BY name LIMIT $2",
+            Read,
+            after ?? "",
+            limit
+        );
 
     public static SqlQuery<LockedTenant> Lock(SqlTransaction transaction, string tenant) =>
         transaction.Add("SELECT id FROM iridium_tenant WHERE name = $1 {lock}", ReadLocked, tenant);

@@ -41,8 +41,8 @@ internal static class TokenTable
     public static Task RevokeAsync(SqlDatabase database, string id) =>
         database.ExecuteAsync("token", "UPDATE iridium_token SET is_revoked = 1 WHERE id = $1", id);
 
-    public static Task RevokeTenantAsync(SqlDatabase database, string tenant) =>
-        database.ExecuteAsync("token", "UPDATE iridium_token SET is_revoked = 1 WHERE tenant = $1", tenant);
+    public static void RevokeTenant(SqlTransaction transaction, string tenant) =>
+        transaction.Add("UPDATE iridium_token SET is_revoked = 1 WHERE tenant = $1", tenant);
 
     private static TokenRecord Read(SqlRow row) =>
         new(

@@ -43,6 +43,13 @@ internal static class WatchTable
             watched
         );
 
+    public static void DeleteByTarget(SqlTransaction transaction, long tenant, string target) =>
+        transaction.Add(
+            "DELETE FROM iridium_watch WHERE tenant = $1 AND target = $2",
+            tenant,
+            ColumnCodec.Encode(target)
+        );
+
     public static Task<IReadOnlyList<WatchRecord>> ListDueAsync(SqlDatabase database, string? after, int limit) =>
         database.QueryAsync(
             """

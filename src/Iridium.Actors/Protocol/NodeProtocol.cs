@@ -20,11 +20,14 @@ internal sealed record Describe(ImmutableArray<ProgramId> Programs) : INodeReque
 
 internal sealed record Descriptions(ImmutableArray<ProgramDescription> Programs) : IResponse;
 
-/// <summary>
-/// Stops activations whose catalog rows were deleted: one instance, a deployment's instances, or with neither all of
-/// the tenant's.
-/// </summary>
-internal sealed record Evict(string? Name = null, long Instance = 0, string? Deployment = null) : INodeRequest;
+/// <summary>Stops the activation of an instance whose catalog row was deleted.</summary>
+internal sealed record Evict(string Name, long Instance) : INodeRequest;
+
+/// <summary>Stops the activations of all deployments and tenants that the store shows to be deleted.</summary>
+internal sealed record EvictDeleted : INodeRequest;
+
+/// <summary>Terminates the tenant's unnamed scripts, and forgets its recent activity.</summary>
+internal sealed record EvictScripts : INodeRequest;
 
 /// <summary>Reloads the tenant's limits and suspension, and drops its cached deployments.</summary>
 internal sealed record RefreshTenant : INodeRequest;

@@ -104,7 +104,7 @@ internal sealed class ApiProblem(int status, string code, string detail) : Excep
                 Errors = [.. invalid.Errors.Select(SourceProblem.From)],
             },
             TenantSuspendedException => new(403, "tenant-suspended", failure.Message),
-            ProgramNotFoundException or CallNotFoundException => NotFound(failure.Message),
+            ProgramNotFoundException or CallNotFoundException or JobNotFoundException => NotFound(failure.Message),
             MissingFunctionException => new(404, "function-not-found", failure.Message),
             IdempotencyKeyConflictException => new(409, "idempotency-key-conflict", failure.Message),
             ProgramEndedException => new(409, "program-ended", failure.Message),

@@ -32,6 +32,9 @@ internal sealed record ApiRoute(
     /// <summary>Whether the route compiles or replays, so that each caller's requests take turns.</summary>
     public bool IsCostly { get; init; }
 
+    /// <summary>Whether the route responds with 202 and a job if the caller does not wait.</summary>
+    public bool StartsJob { get; init; }
+
     /// <summary>The query parameters and headers that the route reads. Other query parameters are rejected.</summary>
     public ImmutableArray<ApiParameter> Parameters { get; init; } = [];
 

@@ -23,6 +23,12 @@ internal static class ApiDocument
                 handler.Result is null ? null : builder.SchemaOf(handler.Result),
                 handler.IsStream ? "text/event-stream" : "application/json"
             );
+            if (route.StartsJob)
+                operation["responses"]!["202"] = OpenApiBuilder.Response(
+                    "The job has been started.",
+                    "application/json",
+                    builder.SchemaOf(typeof(JobDescription))
+                );
             operation["summary"] = route.Summary;
             operation["description"] =
                 $"Needs the role "

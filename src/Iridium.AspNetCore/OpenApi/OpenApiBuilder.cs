@@ -170,7 +170,7 @@ internal sealed class OpenApiBuilder(JsonObject schemas)
     private static JsonObject Content(string type, JsonObject schema) =>
         new() { [type] = new JsonObject { ["schema"] = schema } };
 
-    private static JsonObject Response(string description, string type, JsonObject? schema) =>
+    public static JsonObject Response(string description, string type, JsonObject? schema) =>
         schema is null
             ? new() { ["description"] = description }
             : new() { ["description"] = description, ["content"] = Content(type, schema) };

@@ -119,13 +119,15 @@ internal sealed class DeploymentRoutes(InterfaceCache interfaces)
             {
                 IsCostly = true,
             },
-            new(
-                "deleteDeployment",
-                "DELETE",
-                Deployment,
-                IridiumRoles.Admin,
-                "Deletes a deployment and all its instances.",
-                ApiHandler.NoContent(DeleteAsync)
+            JobRoutes.StartingJob(
+                new(
+                    "deleteDeployment",
+                    "DELETE",
+                    Deployment,
+                    IridiumRoles.Admin,
+                    "Deletes a deployment and all its instances, and runs a job that removes their data.",
+                    ApiHandler.NoContent(DeleteAsync)
+                )
             ),
             new(
                 "getStubs",
@@ -276,13 +278,13 @@ internal sealed class DeploymentRoutes(InterfaceCache interfaces)
                     + $"{MaxFileNameLength} characters and no control characters."
             );
 
-    private async Task DeleteAsync(ApiRequest request)
-    {
-        string name = request.Segment("deployment");
-        if (!await request.Client.DeleteDeploymentAsync(name, request.Cancellation))
-            throw NotFound(request);
-        interfaces.Remove(request.Client, name);
-    }
+    private Task DeleteAsync(ApiRequest request) => JobRoutes.DeleteAsync(request, request.Client.Jobs, async rate =>
+        {
+            string name = request.Segment("deployment");
+            JobDescription? job = await request.Client.StartDeleteDeploymentAsync(name, rate, request.Cancellation);
+            interfaces.Remove(request.Client, name);
+            return job ?? throw NotFound(request);
+        });
 
     private static ApiProblem NotFound(ApiRequest request) =>
         ApiProblem.NotFound(

@@ -57,13 +57,9 @@ internal sealed class RolloutRoutes(InterfaceCache interfaces)
     public const string ProgressNote =
         " With 'Accept: text/event-stream' it sends 'progress' events instead, the last of which has the result.";
 
-    private const string Deployment = "/deployments/{deployment}";
+    private const int DefaultRate = 100;
 
-    private static readonly ApiParameter Rate = new(
-        "rate",
-        "integer",
-        "The most instances to activate in a second. The default is 100."
-    );
+    private const string Deployment = "/deployments/{deployment}";
 
     public ApiRoute[] All =>
         [
@@ -116,17 +112,16 @@ internal sealed class RolloutRoutes(InterfaceCache interfaces)
                 "Gives the canary version to all keys.",
                 ApiHandler.Json(request => ChangeAsync(request, handle => handle.PromoteAsync(request.Cancellation)))
             ),
-            new(
-                "upgrade",
-                "POST",
-                $"{Deployment}/upgrade",
-                IridiumRoles.Deploy,
-                $"Upgrades the instances that are behind, including passivated ones.{ProgressNote}",
-                new ApiHandler(UpgradeAsync, null, typeof(UpgradeSummary))
-            )
-            {
-                Parameters = [Rate],
-            },
+            JobRoutes.StartingJob(
+                new(
+                    "upgrade",
+                    "POST",
+                    $"{Deployment}/upgrade",
+                    IridiumRoles.Deploy,
+                    $"Runs a job that upgrades the instances that are behind, including passivated ones.{ProgressNote}",
+                    new ApiHandler(UpgradeAsync, null, typeof(UpgradeSummary))
+                )
+            ),
         ];
 
     public static IDeploymentHandle HandleOf(ApiRequest request) =>
@@ -143,7 +138,9 @@ internal sealed class RolloutRoutes(InterfaceCache interfaces)
         if (request.Context.Request.Headers.Accept.ToString().Contains("text/event-stream", StringComparison.Ordinal))
             await EventStream.WriteAsync(request, "progress", cancellation => ReportAsync(operation, cancellation));
         else
-            await request.WriteAsync(await operation(new Reporter(_ => request.RenewDeadline()), request.Cancellation));
+            await request.WriteAsync(
+                await operation(new Reporter<RolloutProgress>(_ => request.RenewDeadline()), request.Cancellation)
+            );
     }
 
     private static async IAsyncEnumerable<ProgressEvent<T>> ReportAsync<T>(
@@ -165,7 +162,10 @@ internal sealed class RolloutRoutes(InterfaceCache interfaces)
         {
             try
             {
-                return await operation(new Reporter(progress => latest.Writer.TryWrite(progress)), cancellationToken);
+                return await operation(
+                    new Reporter<RolloutProgress>(progress => latest.Writer.TryWrite(progress)),
+                    cancellationToken
+                );
             }
             finally
             {
@@ -182,12 +182,18 @@ internal sealed class RolloutRoutes(InterfaceCache interfaces)
         );
     }
 
-    private static Task UpgradeAsync(ApiRequest request)
+    private static async Task UpgradeAsync(ApiRequest request)
     {
-        int rate = (int)(request.Number(Rate, 1, 1_000_000) ?? 100);
-        return RespondAsync(request, (progress, cancellation) =>
-            HandleOf(request).UpgradeAsync(rate, progress, cancellation)
+        JobDescription? started = await JobRoutes.StartAsync(request, rate =>
+            HandleOf(request).StartUpgradeAsync(rate ?? DefaultRate, request.Cancellation)
         );
+        if (started is null)
+            return;
+        await RespondAsync(request, async (progress, cancellation) =>
+        {
+            var reporter = new Reporter<JobDescription>(job => progress.Report(new(job.Processed, job.Total)));
+            return UpgradeSummary.Of(await request.Client.Jobs.WaitAsync(started.Id, reporter, cancellation));
+        });
     }
 
     private async Task<Deployment> ChangeAsync(ApiRequest request, Func<IDeploymentHandle, Task<Deployment>> change)
@@ -196,11 +202,5 @@ internal sealed class RolloutRoutes(InterfaceCache interfaces)
         interfaces.Remove(request.Client, deployment.Name);
         request.AuditDetail = $"version {deployment.Version}";
         return deployment;
-    }
-
-    /// <summary>Unlike <see cref="Progress{T}"/>, it reports in order and before the operation continues.</summary>
-    private sealed class Reporter(Action<RolloutProgress> report) : IProgress<RolloutProgress>
-    {
-        public void Report(RolloutProgress value) => report(value);
     }
 }

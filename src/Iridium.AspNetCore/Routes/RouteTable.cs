@@ -19,6 +19,7 @@ internal sealed class RouteTable
             .. new ProgramRoutes(services).All,
             .. new DeploymentRoutes(interfaces).All,
             .. new RolloutRoutes(interfaces).All,
+            .. new JobRoutes(services).All,
             .. new TenantRoutes(services).All,
             .. new TokenRoutes(services).All,
             .. new ClusterRoutes(services).All,

@@ -69,17 +69,19 @@ internal sealed class TenantRoutes(IServiceProvider services)
             {
                 IsClusterWide = true,
             },
-            new(
-                "deleteTenant",
-                "DELETE",
-                Tenant,
-                IridiumRoles.Admin,
-                "Deletes a tenant with all its data, and revokes its tokens.",
-                ApiHandler.NoContent(DeleteAsync)
-            )
-            {
-                IsClusterWide = true,
-            },
+            JobRoutes.StartingJob(
+                new(
+                    "deleteTenant",
+                    "DELETE",
+                    Tenant,
+                    IridiumRoles.Admin,
+                    "Deletes a tenant, revokes its tokens, and runs a job that removes all its data.",
+                    ApiHandler.NoContent(DeleteAsync)
+                )
+                {
+                    IsClusterWide = true,
+                }
+            ),
         ];
 
     private Task<Page<TenantDescription>> ListAsync(ApiRequest request)
@@ -103,13 +105,12 @@ internal sealed class TenantRoutes(IServiceProvider services)
         return Tenants.SetLimitsAsync(request.Client.Tenant, limits, request.Cancellation);
     }
 
-    private async Task DeleteAsync(ApiRequest request)
-    {
-        bool existed = await Tenants.DeleteAsync(request.Client.Tenant, request.Cancellation);
-        services.GetService<TokenCache>()?.Invalidate();
-        if (!existed)
-            throw NotFound(request);
-    }
+    private Task DeleteAsync(ApiRequest request) => JobRoutes.DeleteAsync(request, Tenants.Jobs, async rate =>
+        {
+            JobDescription? job = await Tenants.StartDeleteAsync(request.Client.Tenant, rate, request.Cancellation);
+            services.GetService<TokenCache>()?.Invalidate();
+            return job ?? throw NotFound(request);
+        });
 
     private static ApiProblem NotFound(ApiRequest request) =>
         ApiProblem.NotFound($"There is no tenant '{request.Client.Tenant}'. A tenant exists from its first use.");

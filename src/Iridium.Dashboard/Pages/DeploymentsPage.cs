@@ -72,10 +72,9 @@ internal static class DeploymentsPage
         IReadOnlyList<Deployment> versions = await deployment.ListVersionsAsync(visit.Cancellation);
         (Deployment current, int shown) = (status.Current, visit.Count("version") ?? status.Current.Version);
         PythonInterface code = PythonInterface.Read((await deployment.GetImageAsync(shown, visit.Cancellation)).Bytes);
-        PythonInterface? earlier =
-            shown > 1
-                ? PythonInterface.Read((await deployment.GetImageAsync(shown - 1, visit.Cancellation)).Bytes)
-                : null;
+        PythonInterface? earlier = versions.Any(version => version.Version == shown - 1)
+            ? PythonInterface.Read((await deployment.GetImageAsync(shown - 1, visit.Cancellation)).Bytes)
+            : null;
         var sources = new VersionSources(visit, shown, code, earlier);
         Html rejections = Each(status.Rejections, one =>
             H(

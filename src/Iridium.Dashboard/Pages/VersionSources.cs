@@ -17,7 +17,7 @@ internal sealed class VersionSources
     private readonly SourceFile[] _files;
     private readonly List<SourceFile> _shown;
 
-    /// <param name="earlier">The version before it; null for the first.</param>
+    /// <param name="earlier">The version before it; null if there is none, or it has been pruned.</param>
     public VersionSources(Visit visit, int version, PythonInterface code, PythonInterface? earlier)
     {
         (_visit, _version) = (visit, version);

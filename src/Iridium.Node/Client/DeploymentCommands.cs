@@ -47,15 +47,15 @@ internal static partial class DeploymentCommands
                     ("ROLLBACK TO", row => row.TextOrNull("rolledBackTo") ?? "-")
                 )
         );
-        Command delete = commands.Define(
+        Command delete = JobCommands.DefineStart(
+            commands,
             "delete",
             "Delete a deployment and all its instances, with their data",
-            [deployment],
-            async (words, session) =>
-            {
-                await session.Api.SendAsync(HttpMethod.Delete, PathOf(words));
-                session.Confirm($"Deleted the deployment {words.GetValue(deployment)}.");
-            }
+            deployment,
+            defaultRate: "no limit",
+            HttpMethod.Delete,
+            RolloutCommands.PathOf,
+            (session, job) => session.Confirm($"Deleted the deployment {job.Text("deployment")}.")
         );
         return
         [

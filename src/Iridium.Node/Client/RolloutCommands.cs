@@ -61,11 +61,6 @@ internal sealed class RolloutCommands
             Description = "Deploy again whenever the file or a module that it imports is saved",
         };
         var deployment = new Argument<string>("deployment") { Description = "The deployment's name" };
-        var rate = new Option<int?>("--rate")
-        {
-            Description = "The most instances to activate in a second; the default is 100",
-            HelpName = "count",
-        };
         var program = new Argument<string>("program") { Description = "deployment or deployment/key" };
         var point = new Option<string>("--to")
         {
@@ -130,18 +125,15 @@ internal sealed class RolloutCommands
                     $"All keys of {promoted.Text("name")} get version {promoted.Number("version")}."
                 );
             }),
-            commands.Define(
+            JobCommands.DefineStart(
+                commands,
                 "upgrade",
                 "Upgrade the instances that are behind, including passivated ones",
-                [deployment, rate],
-                (words, session) =>
-                    UpgradeAsync(
-                        session,
-                        ApiClient.WithQuery(
-                            $"{PathOf(words.GetRequiredValue(deployment))}/upgrade",
-                            ("rate", $"{words.GetValue(rate) ?? 100}")
-                        )
-                    )
+                deployment,
+                defaultRate: "100",
+                HttpMethod.Post,
+                target => $"{PathOf(target)}/upgrade",
+                PrintUpgrade
             ),
             commands.Define(
                 "restore",
@@ -163,36 +155,27 @@ internal sealed class RolloutCommands
         ];
     }
 
-    private static async Task UpgradeAsync(ClientSession session, string path)
+    private static void PrintUpgrade(ClientSession session, JsonElement job)
     {
-        JsonElement summary = await FollowAsync(session, path, null, "Upgrading");
+        var summary = new JsonObject
+        {
+            ["upgraded"] = job.Number("succeeded"),
+            ["rejected"] = job.Number("failed"),
+            ["skipped"] = job.Number("skipped"),
+        };
         session.Print(
-            summary,
-            $"Upgraded {summary.Number("upgraded"):N0} instances; {summary.Number("rejected"):N0} rejected the "
-                + $"version; {summary.Number("skipped"):N0} were skipped."
+            JsonElement.Parse(summary.ToJsonString()),
+            $"Upgraded {job.Number("succeeded"):N0} instances; {job.Number("failed"):N0} rejected the "
+                + $"version; {job.Number("skipped"):N0} were skipped."
         );
-        if (summary.Number("rejected") > 0)
-            throw new UserErrorException(
-                new(
-                    "some instances are still behind",
-                    session.Api.Address,
-                    "`iridium deployments` lists them with their reasons",
-                    ExitCode.Stopped
-                )
-            );
     }
 
-    /// <summary>Runs a long operation, and shows its progress.</summary>
-    private static async Task<JsonElement> FollowAsync(
-        ClientSession session,
-        string path,
-        JsonObject? body,
-        string label
-    )
+    /// <summary>Runs a plan, and shows its progress.</summary>
+    private static async Task<JsonElement> PlanAsync(ClientSession session, string path, JsonObject body)
     {
         JsonElement result = default;
-        using ProgressBar bar = session.ShowProgress(label, "instances");
-        await foreach (JsonElement progress in session.Api.ReadEventsAsync(path, HttpMethod.Post, body?.ToJsonString()))
+        using ProgressBar bar = session.ShowProgress("plan", "instances");
+        await foreach (JsonElement progress in session.Api.ReadEventsAsync(path, HttpMethod.Post, body.ToJsonString()))
         {
             result = progress.Field("result");
             if (progress.Number("total") > 0)
@@ -276,7 +259,7 @@ internal sealed class RolloutCommands
         body["allowFailures"] = words.GetValue(_allowFailures);
         if (!skipsPlan)
         {
-            JsonElement result = await FollowAsync(session, $"{path}/plan", body, "Planning"),
+            JsonElement result = await PlanAsync(session, $"{path}/plan", body),
                 plan = result.Field("plan");
             long from = plan.Number("fromVersion");
             bool isUpgrade = from > 0 && from != plan.Number("toVersion");

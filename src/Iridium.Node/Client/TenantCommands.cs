@@ -23,10 +23,10 @@ internal static partial class TenantCommands
         };
 
         string PathOf(ParseResult words) => $"/tenants/{ApiClient.Segment(words.GetRequiredValue(name))}";
-        Command Change(string verb, string description, HttpMethod method, string action, string done) =>
+        Command Change(string verb, string description, string action, string done) =>
             commands.Define(verb, description, [name], async (words, session) =>
             {
-                await session.Api.SendAsync(method, PathOf(words) + action);
+                await session.Api.PostAsync(PathOf(words) + action);
                 session.Confirm($"{done} the tenant {words.GetValue(name)}.");
             });
 
@@ -37,20 +37,17 @@ internal static partial class TenantCommands
                 commands.Define("limits", "Show or change a tenant's limits", [name, changes], (words, session) =>
                     ChangeLimitsAsync(session, PathOf(words), words.GetValue(changes) ?? [])
                 ),
-                Change(
-                    "suspend",
-                    "Stop a tenant's programs, and reject calls to them",
-                    HttpMethod.Post,
-                    "/suspend",
-                    "Suspended"
-                ),
-                Change("resume", "End a suspension", HttpMethod.Post, "/resume", "Resumed"),
-                Change(
+                Change("suspend", "Stop a tenant's programs, and reject calls to them", "/suspend", "Suspended"),
+                Change("resume", "End a suspension", "/resume", "Resumed"),
+                JobCommands.DefineStart(
+                    commands,
                     "delete",
                     "Delete a tenant with all its data, and revoke its tokens",
+                    name,
+                    defaultRate: "no limit",
                     HttpMethod.Delete,
-                    "",
-                    "Deleted"
+                    tenant => $"/tenants/{ApiClient.Segment(tenant)}",
+                    (session, job) => session.Confirm($"Deleted the tenant {job.Text("tenant")}.")
                 ),
             ],
             (_, session) => ListAsync(session)

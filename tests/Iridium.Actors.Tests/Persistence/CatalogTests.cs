@@ -114,7 +114,7 @@ public sealed class CatalogTests : StoreTest
     }
 
     [Fact]
-    public async Task A_blob_is_swept_only_a_day_after_its_last_use()
+    public async Task A_blob_is_swept_when_nothing_refers_to_it_or_has_just_stored_it()
     {
         DateTimeOffset today = DateTimeOffset.UtcNow;
         DeploymentRecord cart = await DeployAsync("cart");
@@ -125,7 +125,8 @@ public sealed class CatalogTests : StoreTest
         await Assert.ThrowsAsync<InvalidDataException>(() => Store.GetBlobAsync(loose));
 
         // A start that races the deletion of the image's last user still finds the image.
-        await Store.DeleteDeploymentAsync(Tenant, "cart");
+        await Store.PutBlobAsync(Bytes(20, 2), new BlobOwner(Tenant, ""));
+        await DeleteDeploymentAsync("cart");
         await SweepAsync(today.AddHours(23));
         ProgramRecord late = await CreateAsync("late", of: cart with { Name = "", Version = 0 });
         await SweepAsync(today.AddHours(25));
@@ -157,10 +158,10 @@ public sealed class CatalogTests : StoreTest
         Task racing = Task.WhenAll(
             Enumerable.Range(0, 50).Select(i => other.CommitAsync(Creation(NewProgram($"cart/late{i}", of: cart))))
         );
-        Assert.True(await Store.DeleteDeploymentAsync(Tenant, "cart"));
+        Assert.True(await DeleteDeploymentAsync("cart"));
         await racing;
 
-        Assert.False(await Store.DeleteDeploymentAsync(Tenant, "cart"));
+        Assert.False(await DeleteDeploymentAsync("cart"));
         Assert.Equal([kept], await Store.ListProgramsAsync(Tenant, new ProgramQuery(), 10));
         Assert.Equal(new TenantUsage(1, 0, 0, 130), await UsageAsync());
     }
@@ -194,8 +195,8 @@ public sealed class CatalogTests : StoreTest
         await Store.AddWatchAsync(new WatchRecord("w", programs[0].Id, "cart/1", "f", []));
         await CreateAsync("p", tenant: "other");
         Assert.Equal(["other"], (await Store.ListTenantsAsync(Tenant, 10)).Select(tenant => tenant.Name));
-        Assert.True(await Store.DeleteTenantAsync(Tenant));
-        Assert.False(await Store.DeleteTenantAsync(Tenant));
+        Assert.True(await DeleteTenantAsync());
+        Assert.False(await DeleteTenantAsync());
         Assert.Equal(
             CommitOutcome.Fenced,
             await Store.CommitAsync(Checkpoint(programs[0], Passivated) with { UsedCalls = 1 })

@@ -36,8 +36,8 @@ public sealed class LeaseTests : StoreTest
             () => Task.CompletedTask,
             () => DeployAsync("cart"),
             () => Store.UpdateTenantAsync(Tenant, null, true),
-            () => Store.DeleteDeploymentAsync(Tenant, "cart"),
-            () => Store.DeleteTenantAsync(Tenant),
+            () => DeleteDeploymentAsync("cart"),
+            () => DeleteTenantAsync(),
         ];
         HashSet<long> revisions = [];
         foreach (Func<Task> change in changes)

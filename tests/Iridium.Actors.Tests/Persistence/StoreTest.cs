@@ -126,8 +126,8 @@ public abstract class StoreTest : IAsyncLifetime
             tenant,
             name,
             version,
-            await Store.PutBlobAsync(Bytes(20, 1)),
-            await Store.PutBlobAsync(Bytes(20, 2)),
+            await Store.PutBlobAsync(Bytes(20, 1), new BlobOwner(tenant, name)),
+            await Store.PutBlobAsync(Bytes(20, 2), new BlobOwner(tenant, name)),
             Now
         );
         Assert.True(await Store.AddDeploymentAsync(deployment));
@@ -148,6 +148,25 @@ public abstract class StoreTest : IAsyncLifetime
         }
     }
 
+    /// <summary>Runs the job of a deletion to its end, as a node would.</summary>
+    /// <returns>The job as it ended; null if there was none.</returns>
+    private protected async Task<JobDescription?> FinishAsync(JobRecord? job)
+    {
+        for (int steps = 0; job is { Description.Status: JobStatus.Running }; steps++)
+        {
+            Assert.True(steps < 100, "The job does not finish.");
+            await Store.DeletionJobs.StepAsync(job, 256, Now);
+            job = await Store.Jobs.FindAsync(job.Id);
+        }
+        return job?.Description;
+    }
+
+    private protected async Task<bool> DeleteDeploymentAsync(string name) =>
+        await FinishAsync(await Store.DeletionJobs.DeleteDeploymentAsync(Tenant, name, null, Now)) is not null;
+
+    private protected async Task<bool> DeleteTenantAsync() =>
+        await FinishAsync(await Store.DeletionJobs.DeleteTenantAsync(Tenant, null, Now)) is not null;
+
     private protected async Task SweepAsync(DateTimeOffset now)
     {
         for (int rounds = 0; await Store.SweepAsync(now); rounds++)
@@ -160,7 +179,10 @@ public abstract class StoreTest : IAsyncLifetime
         [.. (await Store.LoadHistoryAsync(program.Instance)).Entries.Select(entry => entry.SequenceNr)];
 
     private protected long FileBytes() =>
-        Directory.GetFiles(Path.GetDirectoryName(Database.Location)!).Sum(file => new FileInfo(file).Length);
+        Directory
+            .GetFiles(Path.GetDirectoryName(Database.Location)!)
+            .Except([$"{Database.Location}-reserve"])
+            .Sum(file => new FileInfo(file).Length);
 }
 
 /// <summary>A test that applies only to SQLite.</summary>

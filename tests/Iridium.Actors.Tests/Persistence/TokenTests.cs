@@ -45,7 +45,8 @@ public sealed class TokenTests : StoreTest
 
         Assert.True(await Tokens.RevokeAsync(revoked.Token.Id));
         Assert.False(await Tokens.RevokeAsync("0123456789abcdef"));
-        await Store.DeleteTenantAsync(Tenant);
+        await Store.UpdateTenantAsync(Tenant, null, null);
+        await Store.DeletionJobs.DeleteTenantAsync(Tenant, null, Now);
 
         Assert.Null(await Tokens.ValidateAsync(revoked.Secret));
         Assert.Null(await Tokens.ValidateAsync(bound.Secret));

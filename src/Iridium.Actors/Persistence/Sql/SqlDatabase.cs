@@ -136,6 +136,13 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
     public Task ExecuteAsync(string operation, string sql, params SqlValue[] arguments) =>
         WriteAsync(operation, transaction => ValueTask.FromResult(transaction.Add(sql, arguments)));
 
+    /// <summary>Runs a write transaction that deletes data, and so must succeed on a full disk if it can.</summary>
+    public Task<T> DeleteAsync<T>(Func<SqlTransaction, ValueTask<T>> body) => WriteAsync("delete", transaction =>
+        {
+            transaction.AllowReserve();
+            return body(transaction);
+        });
+
     /// <summary>Returns some free space to the file system.</summary>
     /// <returns>Whether there is more.</returns>
     public async Task<bool> ReclaimSpaceAsync()

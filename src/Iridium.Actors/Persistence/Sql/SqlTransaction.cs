@@ -44,6 +44,9 @@ internal abstract class SqlTransaction
     /// </summary>
     public virtual void AvoidWaiting() { }
 
+    /// <summary>Lets a transaction that deletes data use the space that is reserved for it on a full disk.</summary>
+    public virtual void AllowReserve() { }
+
     public abstract ValueTask FlushAsync();
 
     protected abstract void Enqueue(SqlStatement statement);

@@ -12,14 +12,21 @@ internal sealed class SqliteDatabase : SqlDatabase
     // A few free pages are reused sooner than it pays to move them.
     private const int SparePages = 256;
 
+    // The pages that are moved pass through the write-ahead log, for which a full disk has only the reserve.
+    private const string Vacuum = "PRAGMA incremental_vacuum(512)";
+
+    private const int VacuumRounds = 4;
+
     private readonly CancellationTokenSource _closing = new();
     private readonly SqliteWorkers _writer;
     private readonly SqliteWorkers _readers;
+    private readonly DiskReserve? _reserve;
     private volatile bool _hasExisted;
 
     public SqliteDatabase(StoreLocation location, ILogger logger)
         : base(location, logger)
     {
+        _reserve = location.IsInMemory ? null : new DiskReserve(location.Target);
         _writer = new SqliteWorkers(1, Connect, canReconnect: !location.IsInMemory);
         _readers = location.IsInMemory ? _writer : new SqliteWorkers(Readers, Connect, canReconnect: true);
     }
@@ -52,7 +59,14 @@ internal sealed class SqliteDatabase : SqlDatabase
                 // An open connection would keep acknowledging writes to a deleted file.
                 if (isWrite)
                     ThrowIfMissing();
-                return session.InTransaction(body, isWrite);
+                try
+                {
+                    return session.InTransaction(body, isWrite);
+                }
+                catch (SqliteException error) when (session.IsReserveAllowed && MayBeFull(error))
+                {
+                    return WithReserve(session, () => session.InTransaction(body, isWrite));
+                }
             },
             Timeout
         );
@@ -65,6 +79,7 @@ internal sealed class SqliteDatabase : SqlDatabase
                 if (session.ReadPragma("page_count") == 0)
                     session.Add("PRAGMA auto_vacuum = INCREMENTAL");
                 session.Add("PRAGMA journal_mode = WAL");
+                _reserve?.Grow();
                 return _hasExisted = true;
             },
             Timeout
@@ -74,17 +89,15 @@ internal sealed class SqliteDatabase : SqlDatabase
         _writer.RunAsync(
             session =>
             {
-                long free = session.ReadPragma("freelist_count");
-                if (free <= SparePages)
-                    return false;
-                session.Add("PRAGMA incremental_vacuum(2048)");
-                long left = session.ReadPragma("freelist_count");
-                if (left > SparePages && left < free)
-                    return true;
-
-                // The file shrinks only at a checkpoint.
-                session.Add("PRAGMA wal_checkpoint(TRUNCATE)");
-                return false;
+                _reserve?.Grow();
+                try
+                {
+                    return Shrink(session);
+                }
+                catch (SqliteException error) when (MayBeFull(error))
+                {
+                    return WithReserve(session, () => Shrink(session));
+                }
             },
             Timeout
         );
@@ -107,6 +120,60 @@ internal sealed class SqliteDatabase : SqlDatabase
             FileNotFoundException => "Put it back, or restart the node to begin with an empty store.",
             _ => null,
         };
+
+    /// <summary>SQLite reports some failures to grow a file as I/O errors.</summary>
+    private static bool MayBeFull(SqliteException error) =>
+        error.SqliteErrorCode is raw.SQLITE_FULL or raw.SQLITE_IOERR;
+
+    /// <summary>Returns some free pages to the file system.</summary>
+    /// <returns>Whether there are more.</returns>
+    private static bool Shrink(SqliteSession session)
+    {
+        long free = session.ReadPragma("freelist_count");
+        for (int round = 0; round < VacuumRounds && free > SparePages; round++)
+        {
+            session.Add(Vacuum);
+            // The file shrinks only at a checkpoint.
+            session.Add("PRAGMA wal_checkpoint(TRUNCATE)");
+            long left = session.ReadPragma("freelist_count");
+            if (left >= free)
+                return false;
+            free = left;
+        }
+        return free > SparePages;
+    }
+
+    /// <summary>Empties the write-ahead log, unless the database has no room to take its pages.</summary>
+    private static void TryCheckpoint(SqliteSession session)
+    {
+        try
+        {
+            session.Add("PRAGMA wal_checkpoint(TRUNCATE)");
+        }
+        catch (SqliteException error) when (MayBeFull(error))
+        {
+            // The log keeps the pages, and continues to grow.
+        }
+    }
+
+    /// <summary>
+    /// Repeats a write that found the disk full. It runs on the writer, so no other write gets the space.
+    /// </summary>
+    private T WithReserve<T>(SqliteSession session, Func<T> write) =>
+        _reserve is null
+            ? write()
+            : _reserve.Lend(() =>
+            {
+                TryCheckpoint(session);
+                try
+                {
+                    return write();
+                }
+                finally
+                {
+                    TryCheckpoint(session);
+                }
+            });
 
     private SqliteSession Connect()
     {

@@ -61,8 +61,14 @@ internal sealed class SqliteSession : SqlTransaction, IDisposable
             (long)raw.sqlite3_stmt_status(statement.Handle, raw.SQLITE_STMTSTATUS_VM_STEP, 0)
         );
 
+    /// <summary>Whether the latest transaction has called <see cref="AllowReserve"/>.</summary>
+    public bool IsReserveAllowed { get; private set; }
+
+    public override void AllowReserve() => IsReserveAllowed = true;
+
     public T InTransaction<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite)
     {
+        IsReserveAllowed = false;
         Add(isWrite ? "BEGIN IMMEDIATE" : "BEGIN");
         try
         {

@@ -43,26 +43,32 @@ internal static class StoreMigrations
 
         CREATE TABLE iridium_blob (hash {name} NOT NULL PRIMARY KEY, data {bytes} NOT NULL);
 
-        -- A row is added when a blob is stored or loses a reference. It protects the blob for a day, then has the sweep
-        -- check it.
-        CREATE TABLE iridium_blob_hold (hash {name} NOT NULL, held_at BIGINT NOT NULL);
+        -- A row is added when a blob is stored for a deployment, and protects it for a day or until that is deleted.
+        -- A released row has held_at 0, and has the sweep check the blob at once.
+        CREATE TABLE iridium_blob_hold (
+            hash {name} NOT NULL, held_at BIGINT NOT NULL, tenant {name}, deployment {name});
+        CREATE INDEX iridium_blob_hold_owner ON iridium_blob_hold (tenant, deployment) WHERE tenant IS NOT NULL;
         CREATE INDEX iridium_blob_hold_time ON iridium_blob_hold (held_at);
         CREATE INDEX iridium_blob_hold_hash ON iridium_blob_hold (hash, held_at);
 
-        -- While canary_percent is not 0, the keys outside the canary get stable_version.
+        -- While canary_percent is not 0, the keys outside the canary get stable_version. check_at is when the
+        -- sweep next checks whether an old version can be pruned.
         CREATE TABLE iridium_deployment (
             tenant BIGINT NOT NULL, name {name} NOT NULL, version BIGINT NOT NULL,
             template {name} NOT NULL, image {name} NOT NULL, deployed_at BIGINT NOT NULL,
-            canary_percent BIGINT NOT NULL, stable_version BIGINT NOT NULL, PRIMARY KEY (tenant, name, version));
+            canary_percent BIGINT NOT NULL, stable_version BIGINT NOT NULL, check_at BIGINT, unused_since BIGINT,
+            PRIMARY KEY (tenant, name, version));
+        CREATE INDEX iridium_deployment_check ON iridium_deployment (check_at) WHERE check_at IS NOT NULL;
         CREATE INDEX iridium_deployment_template ON iridium_deployment (template);
         CREATE INDEX iridium_deployment_image ON iridium_deployment (image);
 
         -- What the programs of one version have in common. A row stays as long as its version, because histories need
-        -- its blobs.
+        -- its blobs. While deleted_by names a job, its programs are hidden and wait for that job to remove them.
         CREATE TABLE iridium_origin (
             id {identity}, tenant BIGINT NOT NULL, deployment {name} NOT NULL, version BIGINT NOT NULL,
             template {name} NOT NULL, image {name} NOT NULL, kind BIGINT NOT NULL, is_durable BIGINT NOT NULL,
-            UNIQUE (tenant, deployment, version, template, image, kind, is_durable));
+            deleted_by BIGINT, UNIQUE (tenant, deployment, version, template, image, kind, is_durable));
+        CREATE INDEX iridium_origin_deleted ON iridium_origin (deleted_by) WHERE deleted_by IS NOT NULL;
         CREATE INDEX iridium_origin_template ON iridium_origin (template);
         CREATE INDEX iridium_origin_image ON iridium_origin (image);
 
@@ -90,7 +96,19 @@ internal static class StoreMigrations
         CREATE INDEX iridium_program_oldest ON iridium_program (oldest_at) WHERE oldest_at IS NOT NULL;
 
         -- Deleted programs whose data has not been purged yet.
-        CREATE TABLE iridium_tombstone (instance {key});
+        CREATE TABLE iridium_tombstone (instance {key}, tenant BIGINT NOT NULL DEFAULT 0);
+        CREATE INDEX iridium_tombstone_tenant ON iridium_tombstone (tenant, instance);
+
+        -- The owner is the tenant that sees the job, and empty for the deletion of a tenant.
+        CREATE TABLE iridium_job (
+            id {key}, owner {name} NOT NULL, kind BIGINT NOT NULL, tenant {name} NOT NULL, tenant_id BIGINT NOT NULL,
+            deployment {name} NOT NULL, goal TEXT NOT NULL, rate BIGINT, status BIGINT NOT NULL DEFAULT 0,
+            step BIGINT NOT NULL DEFAULT 0, total BIGINT NOT NULL, succeeded BIGINT NOT NULL DEFAULT 0,
+            failed BIGINT NOT NULL DEFAULT 0, skipped BIGINT NOT NULL DEFAULT 0, created_at BIGINT NOT NULL,
+            ended_at BIGINT, error TEXT, after_name TEXT, selected TEXT NOT NULL DEFAULT '');
+        CREATE INDEX iridium_job_owner ON iridium_job (owner, id);
+        CREATE INDEX iridium_job_running ON iridium_job (id) WHERE status = 0;
+        CREATE INDEX iridium_job_ended ON iridium_job (ended_at) WHERE ended_at IS NOT NULL;
 
         CREATE TABLE iridium_journal (
             instance BIGINT NOT NULL, sequence BIGINT NOT NULL, written_at BIGINT NOT NULL, checksum BIGINT NOT NULL,

@@ -1,0 +1,97 @@
+using Iridium.Actors.Node;
+using Iridium.Actors.Persistence;
+
+namespace Iridium.Actors.Client;
+
+/// <inheritdoc cref="IIridiumJobs"/>
+/// <param name="owner">The <see cref="JobRecord.Owner"/> of the jobs that it sees.</param>
+internal sealed class IridiumJobs(string? owner, ClientContext context) : IIridiumJobs
+{
+    private static readonly TimeSpan MinPoll = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan MaxPoll = TimeSpan.FromMilliseconds(200);
+
+    public static void ValidateRate(int? rate, string parameter)
+    {
+        if (rate <= 0)
+            throw new ArgumentOutOfRangeException(parameter, "A job's rate must be at least one program a second.");
+    }
+
+    public async Task<IReadOnlyList<JobDescription>> ListAsync(CancellationToken cancellationToken = default)
+    {
+        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        IReadOnlyList<JobRecord> jobs = await store
+            .Jobs.ListAsync(owner)
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
+        return [.. jobs.Select(job => job.Description)];
+    }
+
+    public async Task<JobDescription?> GetAsync(string id, CancellationToken cancellationToken = default) =>
+        (await FindAsync(id, cancellationToken).ConfigureAwait(false))?.Description;
+
+    public async Task<JobDescription> WaitAsync(
+        string id,
+        IProgress<JobDescription>? progress = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        JobDescription? reported = null;
+        for (TimeSpan poll = MinPoll; ; poll = poll < MaxPoll ? poll * 1.5 : poll)
+        {
+            JobDescription job = await GetAsync(id, cancellationToken).ConfigureAwait(false) ?? throw NotFound(id);
+            if (job != reported)
+                progress?.Report(job);
+            if (job.Status != JobStatus.Running)
+                return job;
+            reported = job;
+            await Task.Delay(poll, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    public async Task<bool> CancelAsync(string id, CancellationToken cancellationToken = default)
+    {
+        JobRecord job = await FindAsync(id, cancellationToken).ConfigureAwait(false) ?? throw NotFound(id);
+        if (job is { IsDeletion: true, Description.Status: JobStatus.Running })
+            throw new JobException(
+                $"Job {id} is a deletion, which cannot be cancelled. It took effect when it was started, and only "
+                    + $"removes the data now.",
+                job.Description
+            );
+        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        await store
+            .Jobs.EndAsync(job, JobStatus.Cancelled, error: null, node.Clock.Now)
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
+        return await GetAsync(id, cancellationToken).ConfigureAwait(false) is { Status: JobStatus.Cancelled };
+    }
+
+    /// <summary>Waits until a deletion has ended, or the deletion of its tenant has taken it over.</summary>
+    /// <returns>Whether there was a job.</returns>
+    public async Task<bool> WaitForDeletionAsync(JobDescription? job, CancellationToken cancellationToken)
+    {
+        if (job is null)
+            return false;
+        try
+        {
+            await WaitAsync(job.Id, progress: null, cancellationToken).ConfigureAwait(false);
+        }
+        catch (JobNotFoundException)
+        {
+            // The tenant's jobs were deleted with it.
+        }
+        return true;
+    }
+
+    private static JobNotFoundException NotFound(string id) =>
+        new($"There is no job '{id}'. A job is kept for a limited time after it has ended, and not beyond its tenant.");
+
+    private async Task<JobRecord?> FindAsync(string id, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(id);
+        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        if (JobRecord.ParseId(id) is not { } number)
+            return null;
+        JobRecord? job = await store.Jobs.FindAsync(number).WaitAsync(cancellationToken).ConfigureAwait(false);
+        return job?.Owner == owner ? job : null;
+    }
+}

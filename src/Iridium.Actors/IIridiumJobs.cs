@@ -1,0 +1,117 @@
+namespace Iridium.Actors;
+
+/// <summary>
+/// Follows and cancels jobs. A job is a durable operation on many programs: it continues when its caller stops waiting,
+/// and on another node after a crash.
+/// </summary>
+/// <remarks>
+/// It is thread-safe, and every operation can throw <see cref="StoreUnavailableException"/>. The latest 100 jobs that
+/// have ended are kept, for <see cref="StoreOptions.EndedRetention"/>.
+/// </remarks>
+public interface IIridiumJobs
+{
+    /// <summary>Lists the jobs, the newest first.</summary>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    Task<IReadOnlyList<JobDescription>> ListAsync(CancellationToken cancellationToken = default);
+
+    /// <summary>Returns a job, or <see langword="null"/> if there is none with this id.</summary>
+    /// <param name="id">The job's id.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    Task<JobDescription?> GetAsync(string id, CancellationToken cancellationToken = default);
+
+    /// <summary>Waits until a job has ended, and returns it.</summary>
+    /// <param name="id">The job's id.</param>
+    /// <param name="progress">Is told the job's state at first, and whenever it has advanced.</param>
+    /// <param name="cancellationToken">Cancels the wait, which has no other time limit. The job continues.</param>
+    /// <exception cref="JobNotFoundException">There is no such job, or it was deleted with its tenant.</exception>
+    Task<JobDescription> WaitAsync(
+        string id,
+        IProgress<JobDescription>? progress = null,
+        CancellationToken cancellationToken = default
+    );
+
+    /// <summary>
+    /// Cancels a job. What it has done stays done, and the few programs that it is acting on are still finished.
+    /// </summary>
+    /// <param name="id">The job's id.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>False if the job had already completed or failed.</returns>
+    /// <exception cref="JobNotFoundException">There is no such job.</exception>
+    /// <exception cref="JobException">The job is a deletion, which took effect when it was started.</exception>
+    Task<bool> CancelAsync(string id, CancellationToken cancellationToken = default);
+}
+
+/// <summary>What a job does.</summary>
+public enum JobAction
+{
+    /// <summary>Upgrades the instances of a deployment that are behind.</summary>
+    Upgrade = 0,
+
+    /// <summary>Removes the programs and sources of a deleted deployment.</summary>
+    DeleteDeployment = 1,
+
+    /// <summary>Removes all data of a deleted tenant.</summary>
+    DeleteTenant = 2,
+}
+
+/// <summary>Whether a job is running, or how it ended.</summary>
+public enum JobStatus
+{
+    /// <summary>The job has work left.</summary>
+    Running = 0,
+
+    /// <summary>The job has reached every program, even if its action failed for some.</summary>
+    Completed = 1,
+
+    /// <summary>The job could not continue; see <see cref="JobDescription.Error"/>. A deletion never fails.</summary>
+    Failed = 2,
+
+    /// <summary>The job was cancelled, or its deployment was deleted.</summary>
+    Cancelled = 3,
+}
+
+/// <summary>A job and its progress. Each program is counted once.</summary>
+public sealed record JobDescription
+{
+    /// <summary>The job's id, which is unique in the store.</summary>
+    public required string Id { get; init; }
+
+    /// <summary>What the job does.</summary>
+    public required JobAction Action { get; init; }
+
+    /// <summary>The tenant whose programs it acts on.</summary>
+    public required string Tenant { get; init; }
+
+    /// <summary>The deployment whose programs it acts on; <see langword="null"/> for a whole tenant.</summary>
+    public string? Deployment { get; init; }
+
+    /// <summary>Whether it is running, or how it ended.</summary>
+    public JobStatus Status { get; init; }
+
+    /// <summary>The programs that were expected at the start; after completion, those that were found.</summary>
+    public long Total { get; init; }
+
+    /// <summary>The programs that were upgraded or removed.</summary>
+    public long Succeeded { get; init; }
+
+    /// <summary>The programs for which the action failed: those that rejected an upgrade.</summary>
+    public long Failed { get; init; }
+
+    /// <summary>The programs that could not be acted on, such as instances that are in a call or quarantined.</summary>
+    public long Skipped { get; init; }
+
+    /// <summary>The most programs that it acts on in a second; <see langword="null"/> for no limit.</summary>
+    public int? Rate { get; init; }
+
+    /// <summary>When it was started.</summary>
+    public DateTimeOffset CreatedAt { get; init; }
+
+    /// <summary>When it ended; <see langword="null"/> while it is running.</summary>
+    public DateTimeOffset? EndedAt { get; init; }
+
+    /// <summary>Why it ended early, unless a caller cancelled it; otherwise <see langword="null"/>.</summary>
+    public string? Error { get; init; }
+
+    /// <summary>The programs that it has reached, whatever their outcome.</summary>
+    public long Processed => Succeeded + Failed + Skipped;
+}

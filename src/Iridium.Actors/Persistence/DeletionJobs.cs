@@ -1,0 +1,200 @@
+using Iridium.Actors.Persistence.Sql;
+
+namespace Iridium.Actors.Persistence;
+
+/// <summary>Deletes deployments and tenants: one transaction hides them, and a job then removes their rows.</summary>
+/// <remarks>
+/// The first transaction does not depend on the number of programs. It marks their origins with the job's id, which
+/// hides the programs and fences their commits, and it renames the origins and the tenant, which frees their names.
+/// From then on the job finds its rows only by ids, so it never touches a successor. Every step can be repeated, and
+/// counts the rows that it deletes in the same transaction.
+/// </remarks>
+internal sealed class DeletionJobs(SqlDatabase database)
+{
+    private const int PageSize = 256;
+
+    /// <summary>No tenant's name contains a number sign.</summary>
+    private const string HideTenant = "UPDATE iridium_tenant SET name = '#' || CAST(id AS TEXT), is_suspended = 1";
+
+    /// <summary>No deployment's name contains a slash.</summary>
+    private const string HideOrigins =
+        "UPDATE iridium_origin SET deleted_by = $1, deployment = '/' || CAST(id AS TEXT)";
+
+    /// <returns>
+    /// The job that removes the deployment, which may be one that is already running; null if there is no such
+    /// deployment.
+    /// </returns>
+    public async Task<JobRecord?> DeleteDeploymentAsync(string tenant, string name, int? rate, DateTimeOffset now)
+    {
+        IReadOnlyList<long> count = await database
+            .QueryAsync(
+                $"""
+                SELECT COUNT(*) FROM iridium_program WHERE origin IN (
+                    SELECT id FROM iridium_origin WHERE tenant = {TenantTable.IdByName} AND deployment = $2)
+                """,
+                row => row.Long(),
+                tenant,
+                name
+            )
+            .ConfigureAwait(false);
+        JobRecord job = JobRecord.New(JobAction.DeleteDeployment, tenant, name, rate, count[0], now);
+        return await database.DeleteAsync(transaction => HideDeploymentAsync(transaction, job)).ConfigureAwait(false);
+    }
+
+    /// <returns>
+    /// The job that removes the tenant, which may be one that is already running; null if there is no such tenant.
+    /// </returns>
+    public async Task<JobRecord?> DeleteTenantAsync(string tenant, int? rate, DateTimeOffset now)
+    {
+        TenantDescription? found = await TenantTable.FindAsync(database, tenant).ConfigureAwait(false);
+        JobRecord job = JobRecord.New(
+            JobAction.DeleteTenant,
+            tenant,
+            deployment: null,
+            rate,
+            found?.Usage.Programs ?? 0,
+            now
+        );
+        return await database.DeleteAsync(transaction => HideTenantAsync(transaction, job)).ConfigureAwait(false);
+    }
+
+    /// <summary>Does a bounded part of a job's work, and completes the job if none is left.</summary>
+    /// <returns>The number of programs that it deleted.</returns>
+    public async Task<int> StepAsync(JobRecord job, int maxPrograms, DateTimeOffset now)
+    {
+        int deleted = await database
+            .DeleteAsync(transaction => DeleteProgramsAsync(transaction, job, maxPrograms))
+            .ConfigureAwait(false);
+        bool hasData = await Tombstones.PurgeTenantAsync(database, job.TenantId).ConfigureAwait(false);
+        if (deleted == maxPrograms || hasData)
+            return deleted;
+        if (await database.DeleteAsync(transaction => DeleteRemainsAsync(transaction, job)).ConfigureAwait(false))
+            return deleted;
+        if (await BlobTable.SweepReleasedAsync(database).ConfigureAwait(false))
+            return deleted;
+        // On a full disk the node may have no lease, and then nothing sweeps.
+        await database.ReclaimSpaceAsync().ConfigureAwait(false);
+        await database.DeleteAsync(transaction => CompleteAsync(transaction, job, now)).ConfigureAwait(false);
+        return deleted;
+    }
+
+    private static async ValueTask<JobRecord?> HideDeploymentAsync(SqlTransaction transaction, JobRecord job)
+    {
+        string name = job.Description.Deployment!;
+        if (
+            await TenantTable.LockAsync(transaction, job.Description.Tenant).ConfigureAwait(false) is not { Id: var id }
+        )
+            return null;
+
+        // This waits for the creations and upgrades in flight, so the next statement sees their origins.
+        SqlStatement versions = DeploymentTable.Delete(transaction, id, name);
+        SqlStatement origins = transaction.Add(
+            $"{HideOrigins} WHERE tenant = $2 AND deployment = $3",
+            job.Id,
+            id,
+            name
+        );
+        await transaction.FlushAsync().ConfigureAwait(false);
+        if (versions.Changes + origins.Changes == 0)
+            return await JobTable.JoinAsync(transaction, job).ConfigureAwait(false);
+        await JobTable.CancelForDeletionAsync(transaction, job).ConfigureAwait(false);
+        return Start(transaction, job with { TenantId = id });
+    }
+
+    private static async ValueTask<JobRecord?> HideTenantAsync(SqlTransaction transaction, JobRecord job)
+    {
+        string tenant = job.Description.Tenant;
+
+        // The suspension keeps the scheduler from the tenant's timers and watches.
+        List<long> hidden = await transaction
+            .QueryAsync($"{HideTenant} WHERE name = $1 RETURNING id", row => row.Long(), tenant)
+            .ConfigureAwait(false);
+        if (hidden is not [long id])
+            return await JobTable.JoinAsync(transaction, job).ConfigureAwait(false);
+
+        // The job takes over from the deletions of the tenant's deployments.
+        transaction.Add($"{HideOrigins} WHERE tenant = $2", job.Id, id);
+        JobTable.DeleteOwned(transaction, tenant);
+        TokenTable.RevokeTenant(transaction, tenant);
+        BlobTable.ReleaseTenant(transaction, tenant);
+        return Start(transaction, job with { TenantId = id });
+    }
+
+    private static JobRecord Start(SqlTransaction transaction, JobRecord job)
+    {
+        JobTable.Insert(transaction, job);
+        LeaseTable.AdvanceRevision(transaction);
+        return job;
+    }
+
+    private static async ValueTask<int> DeleteProgramsAsync(SqlTransaction transaction, JobRecord job, int limit)
+    {
+        List<long> page = await transaction
+            .QueryAsync(
+                """
+                SELECT instance FROM iridium_program
+                WHERE origin IN (SELECT id FROM iridium_origin WHERE deleted_by = $1) LIMIT $2
+                """,
+                row => row.Long(),
+                job.Id,
+                limit
+            )
+            .ConfigureAwait(false);
+        if (page.Count == 0)
+            return 0;
+        List<LockedProgram> programs = await CatalogTable.LockAsync(transaction, page).ConfigureAwait(false);
+        Deletions.Delete(transaction, programs);
+        JobTable.Count(transaction, job, new JobCounts(Succeeded: programs.Count));
+        return page.Count;
+    }
+
+    /// <summary>Deletes a page of what remains when the programs are gone.</summary>
+    /// <returns>Whether there may be more.</returns>
+    private static async ValueTask<bool> DeleteRemainsAsync(SqlTransaction transaction, JobRecord job)
+    {
+        List<long> origins = await transaction
+            .QueryAsync(
+                "SELECT id FROM iridium_origin WHERE deleted_by = $1 LIMIT $2",
+                row => row.Long(),
+                job.Id,
+                PageSize
+            )
+            .ConfigureAwait(false);
+        OriginTable.DeleteUnused(transaction, [.. origins]);
+        if (job.Description.Action != JobAction.DeleteTenant)
+            return origins.Count == PageSize;
+        SqlStatement watches = transaction.Add(
+            "DELETE FROM iridium_watch WHERE {rows FROM iridium_watch WHERE tenant = $1 LIMIT $2}",
+            job.TenantId,
+            PageSize
+        );
+        List<string> deployments = await transaction
+            .QueryAsync(
+                "SELECT name FROM iridium_deployment WHERE tenant = $1 LIMIT $2",
+                row => row.Text(),
+                job.TenantId,
+                PageSize
+            )
+            .ConfigureAwait(false);
+        foreach (string name in deployments.Distinct())
+            DeploymentTable.Delete(transaction, job.TenantId, name);
+        return origins.Count == PageSize || watches.Changes == PageSize || deployments.Count == PageSize;
+    }
+
+    private static async ValueTask<bool> CompleteAsync(SqlTransaction transaction, JobRecord job, DateTimeOffset now)
+    {
+        SqlStatement end = JobTable.End(transaction, job, JobStatus.Completed, error: null, now);
+        await transaction.FlushAsync().ConfigureAwait(false);
+        if (end.Changes == 0)
+            return false;
+        if (job.Description.Action == JobAction.DeleteTenant)
+        {
+            transaction.Add("DELETE FROM iridium_tenant WHERE id = $1", job.TenantId);
+            transaction.Add("DELETE FROM iridium_usage WHERE tenant = $1", job.TenantId);
+        }
+
+        // Nodes look again for activations whose creation was in flight when the job was started.
+        LeaseTable.AdvanceRevision(transaction);
+        return true;
+    }
+}

@@ -1,0 +1,247 @@
+using Iridium.Actors.Persistence.Sql;
+
+namespace Iridium.Actors.Persistence;
+
+/// <summary>Durable jobs and their progress. <see cref="Deletions"/> starts and advances those that delete.</summary>
+internal sealed class JobTable(SqlDatabase database)
+{
+    /// <summary>The ended jobs that are kept for each owner.</summary>
+    public const int MaxEnded = 100;
+
+    /// <summary>A tenant that has this many running jobs can start only deletions.</summary>
+    public const int MaxRunning = 100;
+
+    /// <summary>The condition of the index <c>iridium_job_running</c>.</summary>
+    private const string IsRunning = "status = 0";
+
+    private const string Select = """
+        SELECT id, kind, tenant, deployment, status, total, succeeded, failed, skipped, rate, created_at, ended_at,
+            error, tenant_id, step, after_name, selected
+        FROM iridium_job
+        """;
+
+    public Task<JobRecord?> FindAsync(long id) => database.FindAsync($"{Select} WHERE id = $1", Read, id);
+
+    /// <summary>Reads the jobs of one <see cref="JobRecord.Owner"/>, the newest first.</summary>
+    public Task<IReadOnlyList<JobRecord>> ListAsync(string? owner) =>
+        database.QueryAsync($"{Select} WHERE owner = $1 ORDER BY id DESC", Read, owner ?? "");
+
+    public Task<IReadOnlyList<JobRecord>> ListRunningAsync() =>
+        database.QueryAsync($$"""{{Select}} {index iridium_job_running} WHERE {{IsRunning}} ORDER BY id""", Read);
+
+    /// <summary>Adds a job, unless one with the same goal is running. That one then gets the new rate.</summary>
+    /// <param name="goal">What distinguishes the job from others of its action and deployment.</param>
+    /// <returns>The job that is running; null if the tenant has <see cref="MaxRunning"/> jobs.</returns>
+    public Task<JobRecord?> StartAsync(JobRecord job, string goal) => database.WriteAsync("job", async transaction =>
+        {
+            await TenantTable.LockAsync(transaction, job.Description.Tenant).ConfigureAwait(false);
+            if (await JoinAsync(transaction, job, goal).ConfigureAwait(false) is { } running)
+                return running;
+            List<long> count = await transaction
+                .QueryAsync(
+                    $"SELECT COUNT(*) FROM iridium_job WHERE owner = $1 AND {IsRunning}",
+                    row => row.Long(),
+                    job.Owner
+                )
+                .ConfigureAwait(false);
+            if (count[0] >= MaxRunning)
+                return null;
+            Insert(transaction, job, goal);
+            return job;
+        });
+
+    /// <summary>Reads the programs that a job has selected, except those that have been deleted since.</summary>
+    public Task<IReadOnlyList<ProgramRecord>> ReadSelectedAsync(JobRecord job) =>
+        database.QueryAsync(
+            $$"""
+            SELECT {{CatalogTable.Columns}} FROM iridium_program p JOIN iridium_origin o ON o.id = p.origin
+            WHERE p.instance {in $1} AND o.deleted_by IS NULL
+            """,
+            row => CatalogTable.Read(row, job.Description.Tenant),
+            job.Selected.ToArray()
+        );
+
+    /// <summary>
+    /// Counts the outcomes of the selected programs and selects the next ones, unless another node has recorded this
+    /// step.
+    /// </summary>
+    /// <param name="next">Null completes the job.</param>
+    public Task RecordStepAsync(JobRecord job, JobCounts outcomes, JobSelection? next, DateTimeOffset now) =>
+        database.WriteAsync("job", async transaction =>
+        {
+            // A job that was cancelled during the step still counts what the step did.
+            SqlStatement fence = transaction.Add(
+                "UPDATE iridium_job SET step = step + 1 WHERE id = $1 AND step = $2",
+                job.Id,
+                job.Step
+            );
+            await transaction.FlushAsync().ConfigureAwait(false);
+            if (fence.Changes == 0)
+                return false;
+            Count(transaction, job, outcomes);
+            if (next is null)
+            {
+                End(transaction, job, JobStatus.Completed, error: null, now);
+                return true;
+            }
+            transaction.Add(
+                $"UPDATE iridium_job SET after_name = $2, selected = $3 WHERE id = $1 AND {IsRunning}",
+                job.Id,
+                next.After,
+                string.Join(' ', next.Instances.Select(JobRecord.FormatId))
+            );
+            return true;
+        });
+
+    /// <summary>Ends a job early, if it is still running.</summary>
+    public Task EndAsync(JobRecord job, JobStatus status, string? error, DateTimeOffset now) =>
+        database.WriteAsync("job", transaction => ValueTask.FromResult(End(transaction, job, status, error, now)));
+
+    /// <summary>Deletes one page of the jobs that ended before a time.</summary>
+    /// <returns>Whether the page was full.</returns>
+    public static async Task<bool> SweepAsync(SqlDatabase database, DateTimeOffset cutoff, int limit)
+    {
+        IReadOnlyList<long> page = await database
+            .QueryAsync("SELECT id FROM iridium_job WHERE ended_at <= $1 LIMIT $2", row => row.Long(), cutoff, limit)
+            .ConfigureAwait(false);
+        if (page.Count > 0)
+            await database
+                .ExecuteAsync("sweep", "DELETE FROM iridium_job WHERE id {in $1}", page.ToArray())
+                .ConfigureAwait(false);
+        return page.Count == limit;
+    }
+
+    public static void Insert(SqlTransaction transaction, JobRecord job, string goal = "") =>
+        transaction.Add(
+            """
+            INSERT INTO iridium_job (id, owner, kind, tenant, tenant_id, deployment, goal, total, rate, created_at)
+            VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)
+            """,
+            job.Id,
+            job.Owner ?? "",
+            (long)job.Description.Action,
+            job.Description.Tenant,
+            job.TenantId,
+            job.Description.Deployment ?? "",
+            goal,
+            job.Description.Total,
+            (long?)job.Description.Rate,
+            job.Description.CreatedAt
+        );
+
+    /// <summary>
+    /// Finds the latest running job that does the same as a new one, and gives it the new one's rate.
+    /// </summary>
+    public static async ValueTask<JobRecord?> JoinAsync(SqlTransaction transaction, JobRecord job, string goal = "")
+    {
+        JobDescription wanted = job.Description;
+        List<JobRecord> found = await transaction
+            .QueryAsync(
+                $"""
+                {Select} WHERE owner = $1 AND {IsRunning} AND kind = $2 AND tenant = $3 AND deployment = $4
+                    AND goal = $5 ORDER BY id DESC LIMIT 1
+                """,
+                Read,
+                job.Owner ?? "",
+                (long)wanted.Action,
+                wanted.Tenant,
+                wanted.Deployment ?? "",
+                goal
+            )
+            .ConfigureAwait(false);
+        if (found is not [var running])
+            return null;
+        transaction.Add("UPDATE iridium_job SET rate = $2 WHERE id = $1", running.Id, (long?)wanted.Rate);
+        return running with { Description = running.Description with { Rate = wanted.Rate } };
+    }
+
+    public static void Count(SqlTransaction transaction, JobRecord job, JobCounts outcomes) =>
+        transaction.Add(
+            "UPDATE iridium_job SET succeeded = succeeded + $2, failed = failed + $3, skipped = skipped + $4 "
+                + "WHERE id = $1",
+            job.Id,
+            outcomes.Succeeded,
+            outcomes.Failed,
+            outcomes.Skipped
+        );
+
+    /// <summary>Ends a job if it is running, and drops its owner's oldest jobs beyond <see cref="MaxEnded"/>.</summary>
+    public static SqlStatement End(
+        SqlTransaction transaction,
+        JobRecord job,
+        JobStatus status,
+        string? error,
+        DateTimeOffset now
+    )
+    {
+        // The name of a program must not outlive the program in a job that has ended.
+        SqlStatement update = transaction.Add(
+            $"""
+            UPDATE iridium_job SET status = $2, error = $3, ended_at = $4, after_name = NULL, selected = '',
+                total = CASE WHEN $2 = {(int)JobStatus.Completed} THEN succeeded + failed + skipped ELSE total END
+            WHERE id = $1 AND {IsRunning}
+            """,
+            job.Id,
+            (long)status,
+            error,
+            now
+        );
+        transaction.Add(
+            """
+            DELETE FROM iridium_job WHERE owner = $1 AND ended_at IS NOT NULL AND id NOT IN (
+                SELECT id FROM iridium_job WHERE owner = $1 AND ended_at IS NOT NULL
+                ORDER BY ended_at DESC, id DESC LIMIT $2)
+            """,
+            job.Owner ?? "",
+            MaxEnded
+        );
+        return update;
+    }
+
+    /// <summary>Cancels the jobs of a deployment that is being deleted, so that they never reach a successor.</summary>
+    public static async ValueTask CancelForDeletionAsync(SqlTransaction transaction, JobRecord deletion)
+    {
+        JobDescription deleted = deletion.Description;
+        List<JobRecord> running = await transaction
+            .QueryAsync(
+                $"{Select} WHERE owner = $1 AND deployment = $2 AND {IsRunning}",
+                Read,
+                deleted.Tenant,
+                deleted.Deployment
+            )
+            .ConfigureAwait(false);
+        foreach (JobRecord job in running.Where(job => !job.IsDeletion))
+            End(transaction, job, JobStatus.Cancelled, "The deployment was deleted.", deleted.CreatedAt);
+    }
+
+    public static void DeleteOwned(SqlTransaction transaction, string tenant) =>
+        transaction.Add("DELETE FROM iridium_job WHERE owner = $1", tenant);
+
+    private static JobRecord Read(SqlRow row)
+    {
+        long id = row.Long();
+        var description = new JobDescription
+        {
+            Id = JobRecord.FormatId(id),
+            Action = (JobAction)row.Int(),
+            Tenant = row.Text(),
+            Deployment = row.Text() is { Length: > 0 } deployment ? deployment : null,
+            Status = (JobStatus)row.Int(),
+            Total = row.Long(),
+            Succeeded = row.Long(),
+            Failed = row.Long(),
+            Skipped = row.Long(),
+            Rate = (int?)row.LongOrNull(),
+            CreatedAt = row.Time(),
+            EndedAt = row.TimeOrNull(),
+            Error = row.TextOrNull(),
+        };
+        return new JobRecord(id, description)
+        {
+            TenantId = row.Long(),
+            Step = row.Long(),
+            After = row.TextOrNull(),
+            Selected = [.. row.Text().Split(' ').Select(JobRecord.ParseId).OfType<long>()],
+        };
+    }
+}

@@ -1,0 +1,98 @@
+using Iridium.Actors.Persistence.Sql;
+
+namespace Iridium.Actors.Persistence;
+
+/// <summary>Deletes the old versions of deployments that nothing needs.</summary>
+/// <remarks>
+/// The latest <see cref="StoreOptions.KeptVersions"/> always stay, for a rollback. An older one stays while it is a
+/// canary's stable version or a program is on it, and for <see cref="StoreOptions.HistoryRetention"/> after that,
+/// because the debugger and a restore need it for the history of the programs that have left it.
+/// </remarks>
+internal static class VersionPruning
+{
+    private const int PageSize = 32;
+
+    private const string IsVersion = "tenant = $1 AND name = $2 AND version = $3";
+
+    private const string Origins =
+        "FROM iridium_origin o WHERE o.tenant = d.tenant AND o.deployment = d.name AND o.version = d.version";
+
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromHours(1);
+
+    private sealed record Candidate(long Tenant, string Name, long Version);
+
+    /// <summary>Has the sweep check the versions that a new one has pushed out of those that are always kept.</summary>
+    public static void Schedule(SqlTransaction transaction, long tenant, DeploymentRecord added, int keptVersions) =>
+        transaction.Add(
+            "UPDATE iridium_deployment SET check_at = 0 WHERE tenant = $1 AND name = $2 AND version <= $3 AND "
+                + "check_at IS NULL",
+            tenant,
+            added.Name,
+            added.Version - keptVersions
+        );
+
+    /// <returns>Whether more work is waiting.</returns>
+    public static async Task<bool> SweepAsync(SqlDatabase database, DateTimeOffset now, TimeSpan historyRetention)
+    {
+        IReadOnlyList<Candidate> page = await database
+            .QueryAsync(
+                "SELECT tenant, name, version FROM iridium_deployment WHERE check_at <= $1 ORDER BY check_at LIMIT $2",
+                row => new Candidate(row.Long(), row.Text(), row.Long()),
+                now,
+                PageSize
+            )
+            .ConfigureAwait(false);
+        DateTimeOffset cutoff = HistoryRetention.Cutoff(now, historyRetention);
+        foreach (Candidate version in page)
+            await database
+                .WriteAsync("sweep", transaction => CheckAsync(transaction, version, now, cutoff))
+                .ConfigureAwait(false);
+        return page.Count == PageSize;
+    }
+
+    /// <returns>Whether the version was deleted.</returns>
+    private static async ValueTask<bool> CheckAsync(
+        SqlTransaction transaction,
+        Candidate version,
+        DateTimeOffset now,
+        DateTimeOffset cutoff
+    )
+    {
+        SqlValue[] key = [version.Tenant, version.Name, version.Version];
+
+        // The lock waits for the creations and restores in flight, so the next statement sees their programs.
+        transaction.Add($$"""SELECT 1 FROM iridium_deployment WHERE {{IsVersion}} {exclusive}""", _ => true, key);
+        var found = await transaction
+            .QueryAsync(
+                $"""
+                SELECT unused_since,
+                    CASE WHEN EXISTS (SELECT 1 {Origins}) THEN 1 ELSE 0 END,
+                    CASE WHEN EXISTS (SELECT 1 {Origins}
+                            AND EXISTS (SELECT 1 FROM iridium_program p WHERE p.origin = o.id))
+                        OR version = (SELECT CASE WHEN latest.canary_percent > 0 THEN latest.stable_version END
+                            FROM iridium_deployment latest WHERE latest.tenant = $1 AND latest.name = $2
+                            ORDER BY latest.version DESC LIMIT 1)
+                        THEN 1 ELSE 0 END
+                FROM iridium_deployment d WHERE {IsVersion} AND check_at IS NOT NULL
+                """,
+                row => (UnusedSince: row.TimeOrNull(), WasUsed: row.Bool(), IsInUse: row.Bool()),
+                key
+            )
+            .ConfigureAwait(false);
+        if (found is not [var state])
+            return false;
+        bool mayBeInHistory = state.WasUsed && !(state.UnusedSince <= cutoff);
+        if (state.IsInUse || mayBeInHistory)
+        {
+            DateTimeOffset? unusedSince = state.IsInUse ? null : state.UnusedSince ?? now;
+            transaction.Add(
+                $"UPDATE iridium_deployment SET check_at = $4, unused_since = $5 WHERE {IsVersion}",
+                [.. key, now + CheckInterval, unusedSince]
+            );
+            return false;
+        }
+        BlobTable.DeleteReferences(transaction, "iridium_deployment", IsVersion, key);
+        OriginTable.DeleteUnused(transaction, version.Tenant, version.Name);
+        return true;
+    }
+}

@@ -1,0 +1,130 @@
+using Iridium.AspNetCore.Http;
+
+namespace Iridium.AspNetCore.Routes;
+
+/// <summary>
+/// Lists and cancels jobs, and has what the routes that start one share. A caller sees the jobs of the request's
+/// tenant, and the deletions of tenants unless it is bound to one.
+/// </summary>
+internal sealed class JobRoutes(IServiceProvider services)
+{
+    private const string Job = "/jobs/{id}";
+    private const int MaxRate = 1_000_000;
+
+    private static readonly ApiParameter Wait = new(
+        "wait",
+        "boolean",
+        "Whether to wait until the job has ended, which is the default. With false, the response is 202 and the job."
+    );
+
+    private static readonly ApiParameter Rate = new(
+        "rate",
+        "integer",
+        "The most programs to act on in a second. The default is 100 for an upgrade, and no limit for a deletion."
+    );
+
+    public ApiRoute[] All =>
+        [
+            new(
+                "listJobs",
+                "GET",
+                "/jobs",
+                IridiumRoles.Read | IridiumRoles.Deploy,
+                "Lists the jobs that are running or have ended recently, the newest first.",
+                ApiHandler.Json(ListAsync)
+            )
+            {
+                Parameters = [Page.After, Page.Limit],
+            },
+            new(
+                "describeJob",
+                "GET",
+                Job,
+                IridiumRoles.Read | IridiumRoles.Deploy,
+                "Returns a job's status and progress.",
+                ApiHandler.Json(async request => (await FindAsync(request)).Job)
+            ),
+            new(
+                "cancelJob",
+                "DELETE",
+                Job,
+                IridiumRoles.Deploy,
+                "Cancels a job. What it has done stays done. A deletion cannot be cancelled.",
+                ApiHandler.NoContent(CancelAsync)
+            ),
+        ];
+
+    /// <summary>Adds the parameters and the response of a route that starts a job.</summary>
+    public static ApiRoute StartingJob(ApiRoute route) => route with { Parameters = [Wait, Rate], StartsJob = true };
+
+    /// <summary>Starts a job, and responds with it if the caller does not want to wait.</summary>
+    /// <param name="start">Gets the rate that the request asks for.</param>
+    /// <returns>The job to wait for; null if the response has been written.</returns>
+    public static async Task<JobDescription?> StartAsync(ApiRequest request, Func<int?, Task<JobDescription>> start)
+    {
+        bool waits = request.Text(Wait) is null || request.Flag(Wait);
+        JobDescription job = await start((int?)request.Number(Rate, 1, MaxRate));
+        request.AuditDetail = $"job {job.Id}";
+        request.Context.Response.Headers.Location = $"{request.BasePath}/jobs/{job.Id}";
+        if (waits)
+            return job;
+        request.Context.Response.StatusCode = StatusCodes.Status202Accepted;
+        await request.WriteAsync(job);
+        return null;
+    }
+
+    /// <summary>Starts a deletion, and waits for as long as it advances unless the caller does not want to.</summary>
+    public static async Task DeleteAsync(ApiRequest request, IIridiumJobs jobs, Func<int?, Task<JobDescription>> start)
+    {
+        if (await StartAsync(request, start) is not { } job)
+            return;
+        try
+        {
+            await jobs.WaitAsync(
+                job.Id,
+                new Reporter<JobDescription>(_ => request.RenewDeadline()),
+                request.Cancellation
+            );
+        }
+        catch (JobNotFoundException)
+        {
+            // The deletion of the tenant has taken the job over.
+        }
+    }
+
+    private IIridiumJobs[] VisibleTo(ApiRequest request) =>
+        request.Caller.IsBound
+            ? [request.Client.Jobs]
+            : [request.Client.Jobs, services.GetRequiredService<IIridiumTenants>().Jobs];
+
+    private async Task<Page<JobDescription>> ListAsync(ApiRequest request)
+    {
+        IReadOnlyList<JobDescription>[] lists = await Task.WhenAll(
+            VisibleTo(request).Select(jobs => jobs.ListAsync(request.Cancellation))
+        );
+        string? after = request.Text(Page.After);
+        IEnumerable<JobDescription> rest = lists
+            .SelectMany(list => list)
+            .Where(job => after is null || string.CompareOrdinal(job.Id, after) < 0)
+            .OrderByDescending(job => job.Id, StringComparer.Ordinal);
+        return await Page.TakeAsync(request, rest.ToAsyncEnumerable(), job => job.Id);
+    }
+
+    private async Task<(IIridiumJobs Jobs, JobDescription Job)> FindAsync(ApiRequest request)
+    {
+        string id = request.Segment("id");
+        foreach (IIridiumJobs jobs in VisibleTo(request))
+        {
+            if (await jobs.GetAsync(id, request.Cancellation) is { } job)
+                return (jobs, job);
+        }
+        throw ApiProblem.NotFound($"The tenant '{request.Client.Tenant}' has no job '{ApiRequest.Shorten(id)}'.");
+    }
+
+    private async Task CancelAsync(ApiRequest request)
+    {
+        (IIridiumJobs jobs, JobDescription job) = await FindAsync(request);
+        if (!await jobs.CancelAsync(job.Id, request.Cancellation))
+            throw ApiProblem.Conflict($"Job {job.Id} has already ended, so there is nothing to cancel.");
+    }
+}

@@ -1,0 +1,242 @@
+using System.CommandLine;
+using System.Text.Json;
+using Iridium.Node.Options;
+using Iridium.Node.Terminal;
+
+namespace Iridium.Node.Client;
+
+/// <summary><c>jobs</c> and its subcommands, and the commands that start a job.</summary>
+internal static class JobCommands
+{
+    private const int MaxReconnects = 30;
+
+    private static readonly TimeSpan ReconnectDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinPoll = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan MaxPoll = TimeSpan.FromMilliseconds(250);
+
+    public static Command Create(ClientCommands commands)
+    {
+        var id = new Argument<string>("job") { Description = "The job's id" };
+        Command show = commands.Define("show", "Show a job's status and progress", [id], async (words, session) =>
+            Print(session, await session.Api.GetAsync(PathOf(words.GetRequiredValue(id))))
+        );
+        Command wait = commands.Define(
+            "wait",
+            "Show a job's progress until it ends; the exit code is 1 unless it completes without failures",
+            [id],
+            async (words, session) =>
+            {
+                JsonElement job = await WaitAsync(
+                    session,
+                    await session.Api.GetAsync(PathOf(words.GetRequiredValue(id)))
+                );
+                Print(session, job);
+                ThrowUnlessCompleted(session, job);
+                ThrowIfAnyFailed(session, job);
+            }
+        );
+        Command cancel = commands.Define(
+            "cancel",
+            "Cancel a job; what it has done stays done",
+            [id],
+            async (words, session) =>
+            {
+                await session.Api.SendAsync(HttpMethod.Delete, PathOf(words.GetRequiredValue(id)));
+                session.Confirm($"Cancelled job {words.GetValue(id)}.");
+            }
+        );
+        return commands.Define(
+            "jobs",
+            "List upgrades and deletions that are running or have ended recently",
+            [show, wait, cancel],
+            (_, session) => ListAsync(session)
+        );
+    }
+
+    /// <summary>Defines a command that starts a job, and waits for it unless it is told not to.</summary>
+    /// <param name="defaultRate">The server's default, for the help.</param>
+    /// <param name="pathOf">Returns the route that starts the job for the argument.</param>
+    /// <param name="report">Prints the result of a job that has completed.</param>
+    public static Command DefineStart(
+        ClientCommands commands,
+        string name,
+        string description,
+        Argument<string> target,
+        string defaultRate,
+        HttpMethod method,
+        Func<string, string> pathOf,
+        Action<ClientSession, JsonElement> report
+    )
+    {
+        var rate = new Option<int?>("--rate")
+        {
+            Description = $"The most programs to act on in a second; the default is {defaultRate}",
+            HelpName = "count",
+        };
+        var noWait = new Option<bool>("--no-wait")
+        {
+            Description = "Print the job's id instead of waiting for the job",
+        };
+        return commands.Define(name, description, [target, rate, noWait], async (words, session) =>
+        {
+            string path = ApiClient.WithQuery(
+                pathOf(words.GetRequiredValue(target)),
+                ("wait", "false"),
+                ("rate", words.GetValue(rate) is { } given ? $"{given}" : null)
+            );
+            JsonElement job = await StartAsync(session, method, path);
+            if (words.GetValue(noWait))
+            {
+                session.Print(job, $"Started job {job.Text("id")}. {HowToFollow(session, job)}");
+                return;
+            }
+            job = await WaitAsync(session, job);
+            ThrowUnlessCompleted(session, job);
+            report(session, job);
+            ThrowIfAnyFailed(session, job);
+        });
+    }
+
+    private static string PathOf(string job) => $"/jobs/{ApiClient.Segment(job)}";
+
+    private static string TenantOption(ClientSession session) =>
+        session.Tenant is { } tenant ? $" --tenant {tenant}" : "";
+
+    private static string HowToFollow(ClientSession session, JsonElement job) =>
+        $"`iridium jobs wait {job.Text("id")}{TenantOption(session)}` follows it.";
+
+    private static string TitleOf(JsonElement job) =>
+        job.Text("action") switch
+        {
+            "upgrade" => $"upgrade {job.Text("deployment")}",
+            "deleteDeployment" => $"delete deployment {job.Text("deployment")}",
+            "deleteTenant" => $"delete tenant {job.Text("tenant")}",
+            var other => $"{other} {job.Text("deployment")}",
+        };
+
+    private static string ProgressOf(JsonElement job) => $"{job.Number("processed"):N0} of {job.Number("total"):N0}";
+
+    private static Task ListAsync(ClientSession session) =>
+        session.PrintTableAsync(
+            session.Api.ListAsync("/jobs"),
+            "There are no jobs. `iridium upgrade` and the deletion of a deployment or tenant start one.",
+            ("JOB", row => row.Text("id")),
+            ("ACTION", TitleOf),
+            ("STATUS", row => row.Text("status")),
+            ("PROGRAMS", ProgressOf),
+            ("FAILED", row => $"{row.Number("failed"):N0}"),
+            ("STARTED", row => ClientSession.Format(row.Time("createdAt")))
+        );
+
+    private static void Print(ClientSession session, JsonElement job)
+    {
+        (string Label, string? Value)[] rows =
+        [
+            ("Job", job.Text("id")),
+            ("Action", TitleOf(job)),
+            ("Status", job.Text("status")),
+            ("Reason", job.TextOrNull("error")),
+            ("Programs", ProgressOf(job)),
+            (
+                "Outcomes",
+                $"{job.Number("succeeded"):N0} succeeded, {job.Number("failed"):N0} failed, "
+                    + $"{job.Number("skipped"):N0} skipped"
+            ),
+            ("Rate", job.Number("rate") is > 0 and var rate ? $"{rate:N0} a second" : "no limit"),
+            ("Started", ClientSession.Format(job.Time("createdAt"))),
+            ("Ended", job.Time("endedAt") is { } end ? ClientSession.Format(end) : null),
+        ];
+        session.Print(
+            job,
+            string.Join(
+                '\n',
+                rows.Where(row => row.Value is not null).Select(row => $"{row.Label + ":", -12}{row.Value}")
+            )
+        );
+    }
+
+    private static async Task<JsonElement> StartAsync(ClientSession session, HttpMethod method, string path)
+    {
+        try
+        {
+            return (await session.Api.SendAsync(method, path)).Body;
+        }
+        catch (OperationCanceledException)
+        {
+            session.Errors.WriteLine(
+                $"The job may have started. `iridium jobs{TenantOption(session)}` lists it if so."
+            );
+            throw;
+        }
+    }
+
+    private static async Task<JsonElement> WaitAsync(ClientSession session, JsonElement job)
+    {
+        try
+        {
+            using ProgressBar bar = session.ShowProgress(TitleOf(job), "programs");
+            for (TimeSpan poll = MinPoll; job.Text("status") == "running"; poll = poll < MaxPoll ? poll * 1.5 : poll)
+            {
+                bar.Report(job.Number("processed"), job.Number("total"));
+                await Task.Delay(poll, session.Interrupted);
+                job = await ReadAgainAsync(session, job);
+            }
+            return job;
+        }
+        catch (Exception stopped) when (stopped is OperationCanceledException || IsOutage(stopped))
+        {
+            session.Errors.WriteLine(
+                ClientSession.Sanitize($"Job {job.Text("id")} continues. {HowToFollow(session, job)}")
+            );
+            throw;
+        }
+    }
+
+    /// <summary>A job survives the restart of a node, and so does the wait for it.</summary>
+    private static async Task<JsonElement> ReadAgainAsync(ClientSession session, JsonElement job)
+    {
+        for (int failures = 0; ; failures++)
+        {
+            try
+            {
+                return await session.Api.GetAsync(PathOf(job.Text("id")));
+            }
+            catch (Exception failure) when (failures < MaxReconnects && IsOutage(failure))
+            {
+                await Task.Delay(ReconnectDelay, session.Interrupted);
+            }
+        }
+    }
+
+    private static bool IsOutage(Exception failure) =>
+        failure is ApiException { Status: 429 or 503 or 504 } or UserErrorException { Code: ExitCode.NotReached };
+
+    private static void ThrowUnlessCompleted(ClientSession session, JsonElement job)
+    {
+        if (job.Text("status") == "completed")
+            return;
+        string ending = job.Text("status") == "cancelled" ? "was cancelled" : "failed";
+        string reason = job.TextOrNull("error") is { } error ? $": {error.TrimEnd('.')}" : "";
+        throw new UserErrorException(
+            new(
+                ClientSession.Sanitize($"job {job.Text("id")} {ending} after {ProgressOf(job)} programs{reason}"),
+                session.Api.Address,
+                "what it has done stays done; start it again for the other programs",
+                ExitCode.Stopped
+            )
+        );
+    }
+
+    private static void ThrowIfAnyFailed(ClientSession session, JsonElement job)
+    {
+        if (job.Number("failed") > 0)
+            throw new UserErrorException(
+                new(
+                    "some instances are still behind",
+                    session.Api.Address,
+                    "`iridium deployments` lists them with their reasons",
+                    ExitCode.Stopped
+                )
+            );
+    }
+}

@@ -1,0 +1,165 @@
+using Iridium.Actors.Persistence;
+
+namespace Iridium.Actors.Tests.Persistence;
+
+/// <summary>
+/// What holds between the first commit of a deletion and the end of its job, and the pruning of versions.
+/// </summary>
+public sealed class DeletionTests : StoreTest
+{
+    private static readonly CatalogState Sleeping = Passivated with { WakeAt = Now };
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_first_commit_hides_the_programs_and_fences_every_kind_of_commit(bool isTenant)
+    {
+        DeploymentRecord cart = await DeployAsync("cart");
+        ProgramRecord program = await CreateAsync("cart/a", Sleeping, cart);
+        await CreateAsync("a child", Sleeping, cart);
+        ProgramRecord kept = await CreateAsync("kept", Sleeping, tenant: "other");
+
+        JobRecord job = await StartAsync(isTenant);
+
+        Assert.Equal(
+            (JobStatus.Running, 2, 3),
+            (job.Description.Status, job.Description.Total, Database.Count("iridium_program"))
+        );
+        Assert.Null(await Store.FindProgramAsync(program.Id));
+        Assert.Null(await Store.FindDeploymentAsync(Tenant, "cart"));
+        Assert.Empty(await Store.ListProgramsAsync(Tenant, new ProgramQuery(), 10));
+        Assert.Empty(await Store.ListProgramsAsync(Tenant, new ProgramQuery { Deployment = "cart" }, 10));
+        Assert.Equal([kept.Instance], await Store.FindInstancesAsync([program.Instance, kept.Instance]));
+        Assert.Equal([kept.Id], (await Store.ListDueProgramsAsync(Now, null, 10)).Select(due => due.Id));
+        Assert.Equal(
+            isTenant ? ["other"] : [Tenant, "other"],
+            (await Store.ListTenantsAsync(null, 10)).Select(one => one.Name)
+        );
+        ProgramCommit[] commits =
+        [
+            Append(program, 2),
+            Checkpoint(program, Passivated),
+            Activation(program, 2),
+            Creation(NewProgram("cart/b", of: cart)),
+        ];
+        foreach (ProgramCommit commit in commits)
+            Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(commit));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_successor_with_the_same_names_and_source_neither_inherits_nor_loses_anything(bool isTenant)
+    {
+        DeploymentRecord old = await DeployAsync("cart");
+        await Task.WhenAll(Enumerable.Range(0, 300).Select(i => CreateAsync($"cart/{i}", of: old)));
+        await Store.AddWatchAsync(new WatchRecord("old", ProgramId.Parse(Tenant, "cart/2"), "cart/1", "f", []));
+        JobRecord job = await StartAsync(isTenant);
+
+        DeploymentRecord successor = await DeployAsync("cart");
+        ProgramRecord[] programs =
+        [
+            await CreateAsync("cart/1", of: successor),
+            await CreateAsync("cart/2", of: successor),
+        ];
+        await Store.AddWatchAsync(new WatchRecord("new", programs[0].Id, "cart/2", "f", []));
+        Assert.Empty(await Store.ListWatchesAsync(programs[0].Id, 10));
+        JobDescription ended = (await FinishAsync(job))!;
+
+        Assert.Equal((JobStatus.Completed, 300, 300), (ended.Status, ended.Succeeded, ended.Total));
+        Assert.Equal(programs, await Store.ListProgramsAsync(Tenant, new ProgramQuery(), 10));
+        Assert.Equal(Bytes(20, 2), await Store.GetBlobAsync(successor.Image));
+        Assert.Equal(new TenantUsage(2, 0, 0, 260), await UsageAsync());
+        Assert.Single(await Store.ListWatchesAsync(programs[1].Id, 10));
+        Assert.Empty(await Store.ListDueWatchesAsync(null, 10));
+        Assert.Equal(
+            (2, 1, 1),
+            (Database.Count("iridium_journal"), Database.Count("iridium_origin"), Database.Count("iridium_tenant"))
+        );
+    }
+
+    [Fact]
+    public async Task Nodes_that_take_the_same_steps_count_each_program_once()
+    {
+        DeploymentRecord cart = await DeployAsync("cart");
+        await Task.WhenAll(Enumerable.Range(0, 120).Select(i => CreateAsync($"cart/{i}", of: cart)));
+        JobRecord job = await StartAsync(isTenant: false);
+        IProgramStore[] nodes = [Store, Connect()];
+
+        for (int step = 0; step < 5; step++)
+            await Task.WhenAll(nodes.Select(node => node.DeletionJobs.StepAsync(job, 10, Now)));
+
+        Assert.Equal(120, (await FinishAsync(await Store.Jobs.FindAsync(job.Id)))!.Succeeded);
+        Assert.Equal(new TenantUsage(0, 0, 0, 0), await UsageAsync());
+    }
+
+    [Fact]
+    public async Task A_repeated_deletion_joins_the_job_and_a_deleted_tenant_takes_it_over()
+    {
+        await CreateAsync("cart/a", of: await DeployAsync("cart"));
+        JobRecord first = await StartAsync(isTenant: false);
+        JobRecord again = (await Store.DeletionJobs.DeleteDeploymentAsync(Tenant, "cart", 7, Now))!;
+        Assert.Equal((first.Id, 7), (again.Id, (await Store.Jobs.FindAsync(first.Id))!.Description.Rate));
+
+        JobRecord tenant = await StartAsync(isTenant: true);
+
+        Assert.Empty(await Store.Jobs.ListAsync(Tenant));
+        Assert.Equal(1, (await FinishAsync(tenant))!.Succeeded);
+        Assert.All(["program", "origin", "journal", "blob", "blob_hold", "tenant", "tombstone"], table =>
+            Assert.Equal(0, Database.Count($"iridium_{table}"))
+        );
+    }
+
+    [Fact]
+    public async Task Ended_jobs_are_bounded_in_number_and_age_and_running_ones_in_number()
+    {
+        for (int i = 0; i < JobTable.MaxRunning; i++)
+            Assert.NotNull(await Store.Jobs.StartAsync(Upgrade($"d{i}"), "goal"));
+        Assert.Null(await Store.Jobs.StartAsync(Upgrade("one more"), "goal"));
+        foreach (JobRecord job in await Store.Jobs.ListRunningAsync())
+            await Store.Jobs.EndAsync(job, JobStatus.Cancelled, null, Now);
+        JobRecord latest = (await Store.Jobs.StartAsync(Upgrade("latest"), "goal"))!;
+        JobRecord running = (await Store.Jobs.StartAsync(Upgrade("running"), "goal"))!;
+
+        await Store.Jobs.EndAsync(latest, JobStatus.Failed, "why", Now.AddDays(2));
+        Assert.Equal(JobTable.MaxEnded + 1, Database.Count("iridium_job"));
+        await SweepAsync(Now.AddDays(8));
+
+        Assert.Equal([latest.Id, running.Id], (await Store.Jobs.ListAsync(Tenant)).Select(job => job.Id).Order());
+
+        static JobRecord Upgrade(string deployment) => JobRecord.New(JobAction.Upgrade, Tenant, deployment, 1, 0, Now);
+    }
+
+    [Fact]
+    public async Task An_old_version_stays_only_for_its_programs_their_history_or_a_canary()
+    {
+        Options.KeptVersions = 2;
+        List<DeploymentRecord> versions = [];
+        for (int version = 1; version <= 4; version++)
+            versions.Add(await DeployAsync("cart", version));
+        await CreateAsync("cart/stays", of: versions[0]);
+        ProgramRecord leaves = await CreateAsync("cart/leaves", of: versions[1]);
+        await Store.DeleteProgramAsync(leaves.Instance);
+        for (int version = 5; version <= 6; version++)
+            await Store.AddDeploymentAsync(versions[3] with { Version = version, Canary = new Canary(5, 4) });
+
+        await SweepAsync(Now);
+        Assert.Equal("1 2 4 5 6", await KeptAsync());
+        await SweepAsync(Now.AddDays(6));
+        Assert.Equal("1 2 4 5 6", await KeptAsync());
+        await Store.SetCanaryAsync(versions[3] with { Version = 6 }, null);
+        await SweepAsync(Now.AddDays(8));
+        Assert.Equal("1 5 6", await KeptAsync());
+        Assert.Equal(1, Database.Count("iridium_origin"));
+
+        async Task<string> KeptAsync() =>
+            string.Join(' ', (await Store.ListVersionsAsync(Tenant, "cart")).Select(one => one.Version));
+    }
+
+    private async Task<JobRecord> StartAsync(bool isTenant) =>
+        (
+            isTenant
+                ? await Store.DeletionJobs.DeleteTenantAsync(Tenant, null, Now)
+                : await Store.DeletionJobs.DeleteDeploymentAsync(Tenant, "cart", null, Now)
+        )!;
+}

@@ -1,0 +1,347 @@
+using Akka.Actor;
+using Iridium.Actors.Persistence;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Iridium.Actors.Tests.Programs;
+
+/// <summary>Upgrades and deletions as durable jobs, and what is left after a deletion.</summary>
+public sealed class JobTests : IAsyncLifetime
+{
+    private const string Data = "private-data-7391";
+    private const string Code = "private-source-5287";
+
+    private const string Migrating = $"""
+        {Sources.Counter}
+
+        from iridium import migration
+        @migration
+        def once(old):
+            global total
+            assert old["total"] != 13
+            total = old["total"] + 1000
+        """;
+
+    /// <summary>It puts what it is given wherever a program can leave data.</summary>
+    private const string Hoarder = $"""
+        import helper, kv
+        from iridium import start, watch
+        SOURCE = "{Code}"
+        kept = []
+        def keep(value):
+            kept.append(value)
+            print(value)
+            return value
+        def fail(value): raise ValueError(value)
+        def ended(value): pass
+        def notice(value): watch(start(helper, name="the helper"), ended, value)
+        def spread(value):
+            start(helper, name="the helper").put(value)
+        def share(value): kv.set("key", value)
+        """;
+
+    private const string Helper = "values = []\ndef put(value): values.append(value)";
+
+    private readonly TestStore _store = new();
+    private readonly List<TestNode> _nodes = [];
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        await Task.WhenAll(
+            _nodes.Where(node => !node.System.WhenTerminated.IsCompleted).Select(node => node.CrashAsync())
+        );
+        foreach (TestNode node in _nodes)
+            await node.DisposeAsync();
+        _store.Dispose();
+    }
+
+    /// <summary>Row 31 of the reliability table.</summary>
+    [Fact]
+    public async Task Another_node_finishes_the_jobs_of_a_crashed_one_and_acts_on_each_program_once()
+    {
+        TestNode first = await StartAsync("a");
+        await TestNode.JoinAsync(first);
+        IIridiumClient gone = first.Client.ForTenant("gone");
+        await PopulateAsync(first, "upgraded", 14);
+        await PopulateAsync(first, "deleted", 14);
+        await PopulateAsync(first, "counter", 14, gone.Tenant);
+        await UntilPassivatedAsync();
+        await first.Client.DeployAsync("upgraded", first.Compile(Migrating, "upgraded.py"), new() { SkipPlan = true });
+        TestNode second = await StartAsync("b");
+        await TestNode.JoinAsync(first, second);
+
+        JobDescription upgrade = await first.Client.GetDeploymentHandle("upgraded").StartUpgradeAsync(4);
+        JobDescription deletion = (await first.Client.StartDeleteDeploymentAsync("deleted", 4))!;
+        JobDescription tenant = (await first.Tenants.StartDeleteAsync(gone.Tenant, 4))!;
+        await TestNode.Until(async () => (await second.Tenants.Jobs.GetAsync(tenant.Id))!.Processed > 0);
+        Address crashed = Akka.Cluster.Cluster.Get(first.System).SelfAddress;
+        await first.CrashAsync();
+        Assert.Equal(3, _store.Scalar("SELECT COUNT(*) FROM iridium_job WHERE status = 0"));
+        Akka.Cluster.Cluster.Get(second.System).Down(crashed);
+
+        Assert.Equal("Completed 13 1 0", await OutcomeAsync(second.Client.Jobs, upgrade));
+        Assert.Equal("Completed 14 0 0", await OutcomeAsync(second.Client.Jobs, deletion));
+        Assert.Equal("Completed 14 0 0", await OutcomeAsync(second.Tenants.Jobs, tenant));
+        for (int key = 0; key < 13; key++)
+            Assert.Equal(1000 + key, await second.Client.GetProgram("upgraded", $"{key}").Call<int>("add", 0));
+        Assert.Equal(14, _store.Count("iridium_program"));
+    }
+
+    [Fact]
+    public async Task Instances_that_were_upgraded_just_before_a_crash_are_counted_after_the_restart()
+    {
+        var faults = new FaultyStore();
+        TestNode node = await StartAsync(build: iridium => faults.Install(iridium, _store.Location));
+        await PopulateAsync(node, "counter", 5);
+        await UntilPassivatedAsync();
+        await node.Client.DeployAsync("counter", node.Compile(Migrating, "counter.py"), new() { SkipPlan = true });
+        faults.After = operation =>
+            operation.Commit?.OriginBlobs is null ? Task.CompletedTask : new TaskCompletionSource().Task;
+
+        JobDescription job = await node.Client.GetDeploymentHandle("counter").StartUpgradeAsync();
+        await TestNode.Until(async () =>
+            (await node.Client.GetDeploymentHandle("counter").GetStatusAsync()).Versions is [{ Version: 2 }]
+        );
+        await node.CrashAsync();
+        Assert.Equal(0, _store.Scalar("SELECT succeeded FROM iridium_job"));
+        _store.ExpireLeases();
+        node = await StartAsync();
+
+        Assert.Equal("Completed 5 0 0", await OutcomeAsync(node.Client.Jobs, job));
+        Assert.Equal(1004, await node.Client.GetProgram("counter", "4").Call<int>("add", 0));
+    }
+
+    [Fact]
+    public async Task An_upgrade_can_be_cancelled_or_fail_and_a_deletion_cannot_be_cancelled()
+    {
+        TestNode node = await StartAsync();
+        IIridiumJobs jobs = node.Client.Jobs;
+        await PopulateAsync(node, "counter", 100);
+        await UntilPassivatedAsync();
+        await node.DeployAsync("counter", $"{Sources.Counter}\nadded = 1");
+        IDeploymentHandle deployment = node.Client.GetDeploymentHandle("counter");
+
+        JobDescription job = await deployment.StartUpgradeAsync(1);
+        Assert.Equal(job.Id, (await deployment.StartUpgradeAsync(1)).Id);
+        Assert.Null(await node.Client.ForTenant("other").Jobs.GetAsync(job.Id));
+        Assert.True(await jobs.CancelAsync(job.Id));
+        job = await jobs.WaitAsync(job.Id);
+        Assert.Contains("cancelled", Assert.Throws<JobException>(() => UpgradeSummary.Of(job)).Message);
+
+        job = await deployment.StartUpgradeAsync(1);
+        await node.Tenants.SuspendAsync(job.Tenant);
+        Assert.StartsWith("Failed", await OutcomeAsync(jobs, job));
+        Assert.False(await jobs.CancelAsync(job.Id));
+        await node.Tenants.ResumeAsync(job.Tenant);
+
+        job = await deployment.StartUpgradeAsync(1);
+        JobDescription deletion = (await node.Client.StartDeleteDeploymentAsync("counter", 1))!;
+        Assert.Equal("The deployment was deleted.", (await jobs.GetAsync(job.Id))!.Error);
+        await Assert.ThrowsAsync<JobException>(() => jobs.CancelAsync(deletion.Id));
+        Assert.True(await node.Client.DeleteDeploymentAsync("counter"));
+        Assert.Equal(
+            [JobStatus.Completed, JobStatus.Cancelled, JobStatus.Failed, JobStatus.Cancelled],
+            (await jobs.ListAsync()).Select(one => one.Status)
+        );
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Active_programs_stop_although_the_deleting_node_told_nobody(bool isTenant)
+    {
+        TestNode node = await StartAsync(passivates: false);
+        await node.DeployAsync("counter", Sources.Counter, isDurable: false);
+        IProgramHandle[] old = [.. Enumerable.Range(0, 3).Select(key => node.Client.GetProgram("counter", $"{key}"))];
+        foreach (IProgramHandle program in old)
+            await program.Call("add", 5);
+
+        // This is all that a node has done if it crashes right after the first commit.
+        await using var other = new SqlProgramStore(
+            new StoreOptions { Location = _store.Location },
+            NullLogger.Instance
+        );
+        JobRecord? job = isTenant
+            ? await other.DeletionJobs.DeleteTenantAsync(ProgramId.DefaultTenant, 1, DateTimeOffset.UtcNow)
+            : await other.DeletionJobs.DeleteDeploymentAsync(
+                ProgramId.DefaultTenant,
+                "counter",
+                1,
+                DateTimeOffset.UtcNow
+            );
+        await node.DeployAsync("counter", $"{Sources.Counter}\ntotal = 100", isDurable: false);
+        IProgramHandle successor = node.Client.GetProgram("counter", "new");
+        Assert.Equal(101, await successor.Call<int>("add", 1));
+
+        await TestNode.Until(() => node.Services.Memory.Programs == 1);
+        Assert.Equal(101, await old[2].Call<int>("add", 1));
+        await OutcomeAsync(isTenant ? node.Tenants.Jobs : node.Client.Jobs, job!.Description);
+        Assert.Equal(102, await successor.Call<int>("add", 1));
+        Assert.Equal(102, await old[2].Call<int>("add", 1));
+    }
+
+    [Theory]
+    [InlineData("program")]
+    [InlineData("script")]
+    [InlineData("deployment")]
+    [InlineData("tenant")]
+    public async Task After_a_deletion_no_row_holds_the_data_or_a_source_that_only_it_used(string deleted)
+    {
+        TestNode node = await StartAsync();
+        await node.DeployAsync("bystander", Sources.Counter);
+        await node.Client.GetProgram("bystander").Call("add", 1);
+        IIridiumClient client = node.Client.ForTenant("acme");
+        IProgramHandle program =
+            deleted == "script" ? await SpawnHoarderAsync(client) : await HoardAsync(node, client, deleted);
+        await UntilPassivatedAsync();
+        Assert.Contains("iridium_blob.data", _store.Search(Code));
+        string[] expected =
+            deleted == "script"
+                ? ["blob.data", "journal.data", "output.data"]
+                :
+                [
+                    "call.data",
+                    "journal.data",
+                    "output.data",
+                    "program.last_failure",
+                    "program.name",
+                    "snapshot.data",
+                    "watch.arguments",
+                ];
+        Assert.Superset(expected.Select(column => $"iridium_{column}").ToHashSet(), _store.Search(Data));
+
+        Assert.True(
+            deleted switch
+            {
+                "deployment" => await client.DeleteDeploymentAsync("hoarder"),
+                "tenant" => await node.Tenants.DeleteAsync("acme"),
+                _ => await program.DeleteAsync(),
+            }
+        );
+
+        Assert.Empty(_store.Search(Data));
+        Assert.Equal(deleted == "program" ? ["iridium_blob.data"] : [], _store.Search(Code));
+        Assert.Equal(2, await node.Client.GetProgram("bystander").Call<int>("add", 1));
+    }
+
+    [Fact]
+    public async Task A_source_that_is_deployed_again_after_its_deletion_is_stored_again()
+    {
+        TestNode node = await StartAsync();
+        for (int round = 0; round < 2; round++)
+        {
+            await node.Client.DeleteDeploymentAsync("hoarder");
+            IProgramHandle parent = await node.DeployAsync("hoarder", Hoarder, modules: ("helper", Helper));
+            await parent.Call("spread", round);
+        }
+        await node.DisposeAsync();
+        _nodes.Clear();
+        node = await StartAsync();
+        await node.Client.GetProgram("the helper").Call("put", 2);
+    }
+
+    [Fact]
+    public async Task History_begins_later_when_its_oldest_version_has_been_pruned()
+    {
+        TestNode node = await StartAsync(passivates: false);
+        IProgramHandle counter = await node.DeployAsync("counter", $"{Sources.Counter}\nfirst = '{Code}'");
+        await counter.Call("add", 1);
+        for (int version = 2; version <= 3; version++)
+        {
+            await node.DeployAsync("counter", $"{Sources.Counter}\nfirst = {version}");
+            await counter.Call("add", version);
+        }
+        await node.DisposeAsync();
+        _nodes.Clear();
+
+        // The history is left as it is, as that of a program without further snapshots would be.
+        var options = new StoreOptions { Location = _store.Location, HistoryRetention = TimeSpan.FromHours(1) };
+        await using var store = new SqlProgramStore(options, NullLogger.Instance);
+        _store.Execute("UPDATE iridium_program SET oldest_at = NULL");
+        for (int day = 1; day <= 2; day++)
+            await store.SweepAsync(DateTimeOffset.UtcNow.AddDays(day));
+        Assert.DoesNotContain("iridium_blob.data", _store.Search(Code));
+
+        node = await StartAsync();
+        IProgramHistory history = await node.Client.GetProgram("counter").OpenHistoryAsync();
+        Assert.Equal(
+            ["2", "3"],
+            history.GetTimeline().Where(entry => entry.Name == "add").Select(entry => entry.Arguments).Order()
+        );
+        Assert.Equal(4, (await node.Client.GetDeploymentHandle("counter").RollbackAsync()).Version);
+    }
+
+    private static async Task<string> OutcomeAsync(IIridiumJobs jobs, JobDescription job)
+    {
+        job = await jobs.WaitAsync(job.Id).WaitAsync(TestNode.Patience);
+        return $"{job.Status} {job.Succeeded} {job.Failed} {job.Skipped}";
+    }
+
+    /// <summary>Creates counters whose totals are their keys.</summary>
+    private static async Task PopulateAsync(
+        TestNode node,
+        string name,
+        int count,
+        string tenant = ProgramId.DefaultTenant
+    )
+    {
+        await node.DeployAsync(name, Sources.Counter, tenant: tenant);
+        IIridiumClient client = node.Client.ForTenant(tenant);
+        await Task.WhenAll(
+            Enumerable.Range(0, count).Select(key => client.GetProgram(name, $"{key}").Call("add", key))
+        );
+    }
+
+    private static async Task<IProgramHandle> SpawnHoarderAsync(IIridiumClient client)
+    {
+        IProgramHandle script = await client.SpawnAsync(
+            ProgramImage.FromScript(client.Compile($"source = '{Code}'\nprint(input())", "script.py")),
+            new SpawnOptions { Name = "script", Arguments = [Data] }
+        );
+        await script.WriteLineAsync(Data);
+        await script.OutputAsync();
+        return script;
+    }
+
+    private static async Task<IProgramHandle> HoardAsync(TestNode node, IIridiumClient client, string deleted)
+    {
+        await node.DeployAsync("hoarder", Hoarder, tenant: client.Tenant, modules: ("helper", Helper));
+        IProgramHandle program = client.GetProgram("hoarder", Data);
+        await program.CallAsync<string>("keep", [Data], new CallOptions { IdempotencyKey = Data });
+        await Assert.ThrowsAnyAsync<Palladium.PythonException>(() => program.Call("fail", Data));
+        await program.Call("notice", Data);
+        if (deleted != "program")
+            await program.Call("spread", Data);
+        if (deleted == "tenant")
+            await program.Call("share", Data);
+        await node.DeployAsync("hoarder", $"{Hoarder}\nadded = 1", tenant: client.Tenant, modules: ("helper", Helper));
+        await program.Call("keep", Data);
+        return program;
+    }
+
+    private Task UntilPassivatedAsync() =>
+        TestNode.Until(() => _store.Scalar("SELECT COUNT(*) FROM iridium_program WHERE owner IS NOT NULL") == 0);
+
+    private async Task<TestNode> StartAsync(
+        string? alias = null,
+        bool passivates = true,
+        Action<IIridiumBuilder>? build = null
+    )
+    {
+        TestNode node = await TestNode.StartAsync(
+            _store.Location,
+            alias,
+            options =>
+            {
+                options.Modules.Kv = true;
+                options.Store.KeptVersions = 2;
+                if (passivates)
+                    options.Node.PassivateAfter = TimeSpan.FromMilliseconds(200);
+            },
+            build
+        );
+        _nodes.Add(node);
+        return node;
+    }
+}
