@@ -73,7 +73,8 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
 
     public void Send(ProgramEffect.Send send)
     {
-        var request = new PendingRequest(new ProgramId(Id.Tenant, send.Program), send.Invoke)
+        Invoke invoke = send.Invoke with { IsFromNamedProgram = Id.Node is null };
+        var request = new PendingRequest(new ProgramId(Id.Tenant, send.Program), invoke)
         {
             Owner = this,
             Sender = activation.Record.Instance,

@@ -52,6 +52,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
     private readonly CancellationTokenSource _stopped = new();
     private IActorRef? _latestCorrespondent;
     private ProgramDriver? _driver;
+    private CallerCheck? _callers;
     private Probation? _probation;
     private Subscriptions? _retired;
     private ProgramCommit? _commit;
@@ -241,6 +242,9 @@ internal sealed class VmActor : UntypedActor, IWithTimers
                 break;
             case CheckIdle:
                 OnCheckIdle();
+                break;
+            case CallerCheck.Finished finished:
+                Runtime.Callers.Forget(finished.Callers);
                 break;
             case Claim when !Runtime.IsLive:
                 GoLive();
@@ -538,6 +542,16 @@ internal sealed class VmActor : UntypedActor, IWithTimers
     private void GoLive()
     {
         Runtime.Activate(_node.Clock.Now, _journal.TakeSkipRequest());
+        CheckCallers();
+    }
+
+    private void CheckCallers()
+    {
+        if (Runtime.Callers.Count < CallerCheck.MinCallers)
+            return;
+        _callers ??= new CallerCheck(_node, _activation.Id.Tenant);
+        // After a failure the callers are remembered until the next check.
+        _callers.Start(Runtime)?.PipeTo(Self, failure: _ => new CallerCheck.Finished([]));
     }
 
     private void CheckProbation()
@@ -648,6 +662,8 @@ internal sealed class VmActor : UntypedActor, IWithTimers
         _journal.FlushUsage();
         if (!Runtime.IsLive && !Runtime.IsRecovering)
             GoLive();
+        if (Runtime.IsLive)
+            CheckCallers();
         // The scheduler would activate a program again at once for a timer that is nearly due.
         bool mayLeave =
             IsNamed

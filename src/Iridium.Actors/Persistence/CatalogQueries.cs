@@ -88,6 +88,25 @@ internal static class CatalogQueries
             instances
         );
 
+    public static Task<IReadOnlyList<long>> FindSendingAsync(SqlDatabase database, string tenant, long[] senders)
+    {
+        // A program that is passivated with a message outstanding gets a wake-up time. One that was ended in the
+        // catalog has a detail instead, and would send its messages after a restore.
+        string isAtRest = $"""
+            owner IS NULL AND wake_at IS NULL AND (status = {(int)ProgramStatus.Passivated}
+                OR (status >= {(int)ProgramStatus.Completed} AND detail IS NULL))
+            """;
+        return database.QueryAsync(
+            $$"""
+            SELECT instance FROM iridium_program
+            WHERE instance {in $2} AND +tenant = {{TenantTable.IdByName}} AND NOT ({{isAtRest}})
+            """,
+            row => row.Long(),
+            tenant,
+            senders
+        );
+    }
+
     private static SqlQuery<ProgramRecord> AddPage(
         SqlTransaction transaction,
         string tenant,

@@ -47,6 +47,10 @@ internal interface IProgramStore : IAsyncDisposable
     /// <summary>Returns those of the instances that have not been deleted.</summary>
     Task<IReadOnlyList<long>> FindInstancesAsync(long[] instances);
 
+    /// <summary>Returns those of a tenant's programs that may have a message to another program outstanding.</summary>
+    /// <param name="senders">The ids under which the programs send.</param>
+    Task<IReadOnlyList<long>> FindSendingAsync(string tenant, long[] senders);
+
     /// <summary>
     /// Reads one page of the catalog, ordered by the UTF-8 bytes of the names. The status filter applies to the stored
     /// status.

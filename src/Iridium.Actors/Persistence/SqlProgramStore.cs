@@ -62,6 +62,9 @@ internal sealed class SqlProgramStore : IProgramStore
     public Task<IReadOnlyList<long>> FindInstancesAsync(long[] instances) =>
         CatalogQueries.FindInstancesAsync(_database, instances);
 
+    public Task<IReadOnlyList<long>> FindSendingAsync(string tenant, long[] senders) =>
+        CatalogQueries.FindSendingAsync(_database, tenant, senders);
+
     public Task<IReadOnlyList<ProgramRecord>> ListProgramsAsync(string tenant, ProgramQuery query, int limit) =>
         _database.ReadAsync(transaction => CatalogQueries.ListAsync(transaction, tenant, query, limit));
 

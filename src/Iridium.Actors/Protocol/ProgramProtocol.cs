@@ -85,6 +85,9 @@ internal sealed record Invoke(string Function, byte[] Arguments, CallMode Mode) 
     /// <summary>A program that may be passivated while it awaits the result, and must then be woken for it.</summary>
     public string? Caller { get; init; }
 
+    /// <summary>Whether the sender has a catalog row, which shows whether it can still repeat the request.</summary>
+    public bool IsFromNamedProgram { get; init; }
+
     public long DelayMilliseconds { get; init; }
 
     /// <summary>

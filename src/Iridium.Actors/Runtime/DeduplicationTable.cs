@@ -1,5 +1,8 @@
 namespace Iridium.Actors.Runtime;
 
+/// <summary>A named program that has sent nothing since its request with this number.</summary>
+internal readonly record struct SilentCaller(long Sender, long Number);
+
 /// <summary>
 /// Recognizes a request that its sender repeats, and keeps each result until the sender has acknowledged it. A program
 /// accepts a sender's requests in order, so one number per sender is enough.
@@ -47,16 +50,18 @@ internal sealed class DeduplicationTable
 
     public long Bytes { get; private set; }
 
+    public int Count => _senders.Count;
+
     /// <summary>The number of the sender's latest accepted request; 0 if there is none.</summary>
     public long Latest(long sender) => _senders.GetValueOrDefault(sender)?.Number ?? 0;
 
-    public void Accept(long id, long number, long acknowledged, long at)
+    public void Accept(long id, long number, long acknowledged, long at, bool isNamedProgram = false)
     {
         if (!_senders.TryGetValue(id, out SenderState? sender))
         {
             if (Bytes > 2L * MaxBytes)
                 Expire();
-            _senders.Add(id, sender = new SenderState { Id = id });
+            _senders.Add(id, sender = new SenderState { Id = id, IsNamedProgram = isNamedProgram });
             Bytes += SenderBytes;
         }
         (sender.Number, sender.Acknowledged, sender.At) = (
@@ -103,6 +108,29 @@ internal sealed class DeduplicationTable
 
     public CallResult? Find(long sender, long number) =>
         _senders.GetValueOrDefault(sender)?.Results.FirstOrDefault(result => result.Number == number);
+
+    /// <summary>Returns the named programs that have been silent since a time, in Unix milliseconds.</summary>
+    public List<SilentCaller> FindSilent(long since) =>
+        [
+            .. _senders
+                .Values.Where(sender => sender.IsNamedProgram && sender.At <= since)
+                .Select(sender => new SilentCaller(sender.Id, sender.Number)),
+        ];
+
+    /// <summary>
+    /// Removes callers that will not repeat their requests, with their results, unless they have sent another since.
+    /// </summary>
+    public void Forget(IEnumerable<SilentCaller> callers)
+    {
+        HashSet<long> waiting = [.. _waiting?.Invoke() ?? []];
+        foreach ((long id, long number) in callers)
+        {
+            if (_senders.GetValueOrDefault(id) is not { } sender || sender.Number != number || waiting.Contains(id))
+                continue;
+            _senders.Remove(id);
+            Bytes -= SizeOf(sender);
+        }
+    }
 
     public IEnumerable<SenderState> Save()
     {

@@ -101,7 +101,7 @@ internal sealed class Inbox
     /// <summary>Registers an accepted call, which is queued separately because it may be delayed.</summary>
     public void Accept(Call call)
     {
-        Deduplication.Accept(call.Sender, call.Number, call.Acknowledged, call.At);
+        Deduplication.Accept(call.Sender, call.Number, call.Acknowledged, call.At, call.IsFromNamedProgram);
         while (Deduplication.TakeUnacknowledged(call.Sender) is { } old)
             Store(CallKey.Of(call.Sender, old.Number, null), old);
         Track(call);

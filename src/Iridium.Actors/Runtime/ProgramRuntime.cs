@@ -105,6 +105,11 @@ internal sealed class ProgramRuntime
         && !Upgrades.IsDue
         && !Upgrades.HasDeferredRequests;
 
+    /// <summary>
+    /// What the program remembers of its callers. Forgetting one is not an event, and changes no replay.
+    /// </summary>
+    public DeduplicationTable Callers => _inbox.Deduplication;
+
     /// <summary>Whether a host function is in flight, which another activation would have to call again.</summary>
     public bool IsCallingHost => _host.IsCallingHost || _host.Operations.IsCallingHost;
 

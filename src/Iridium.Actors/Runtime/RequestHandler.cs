@@ -92,6 +92,7 @@ internal sealed class RequestHandler(ProgramContext context, Inbox inbox, Schedu
             Sender = request.Sender,
             Number = request.Number,
             Acknowledged = request.Acknowledged,
+            IsFromNamedProgram = invoke.IsFromNamedProgram,
             At = clock.Now.ToUnixTimeMilliseconds(),
             Function = invoke.Function,
             Arguments = invoke.Arguments.ToByteString(),

@@ -1,6 +1,9 @@
 using Akka.Actor;
 using Iridium.Actors.Persistence;
+using Iridium.Actors.Protocol;
+using Iridium.Actors.Runtime;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Iridium.Actors.Tests.Programs;
 
@@ -272,6 +275,41 @@ public sealed class JobTests : IAsyncLifetime
         Assert.Equal(4, (await node.Client.GetDeploymentHandle("counter").RollbackAsync()).Version);
     }
 
+    [Fact]
+    public async Task A_program_forgets_the_callers_that_are_deleted_or_have_nothing_left_to_repeat()
+    {
+        const string Caller = """
+            from iridium import instance
+            def visit(): instance("hub").add(1)
+            """;
+        var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
+        TestNode node = await StartAsync(time: time);
+        IProgramHandle hub = await node.DeployAsync("hub", Sources.Counter);
+        await node.DeployAsync("caller", Caller);
+        IProgramHandle[] callers =
+        [
+            .. Enumerable.Range(0, 40).Select(key => node.Client.GetProgram("caller", $"{key}")),
+        ];
+        await Task.WhenAll(callers.Select(caller => caller.Call("visit")));
+        await UntilPassivatedAsync();
+        await callers[0].DeleteAsync();
+        _store.Execute($"UPDATE iridium_program SET status = {(int)ProgramStatus.Faulted} WHERE name = 'caller/1'");
+        Assert.Equal(40, await CountCallersAsync());
+
+        time.Advance(TimeSpan.FromMinutes(11));
+
+        await TestNode.Until(async () => await CountCallersAsync() == 1);
+        await callers[2].Call("visit");
+        Assert.Equal(41, await hub.Call<int>("add", 0));
+
+        async Task<int> CountCallersAsync()
+        {
+            var copy = (StateCopied)
+                await node.Services.Outbox.SendAsync(hub.Id, new CopyState(), TestNode.Patience, default);
+            return ProgramSnapshot.Parser.ParseFrom(copy.Snapshot).Senders.Count(sender => sender.IsNamedProgram);
+        }
+    }
+
     private static async Task<string> OutcomeAsync(IIridiumJobs jobs, JobDescription job)
     {
         job = await jobs.WaitAsync(job.Id).WaitAsync(TestNode.Patience);
@@ -326,7 +364,8 @@ public sealed class JobTests : IAsyncLifetime
     private async Task<TestNode> StartAsync(
         string? alias = null,
         bool passivates = true,
-        Action<IIridiumBuilder>? build = null
+        Action<IIridiumBuilder>? build = null,
+        TimeProvider? time = null
     )
     {
         TestNode node = await TestNode.StartAsync(
@@ -339,7 +378,8 @@ public sealed class JobTests : IAsyncLifetime
                 if (passivates)
                     options.Node.PassivateAfter = TimeSpan.FromMilliseconds(200);
             },
-            build
+            build,
+            time
         );
         _nodes.Add(node);
         return node;

@@ -39,6 +39,24 @@ public sealed class DeduplicationTests
         Assert.NotNull(Restore().Find(1, 1));
     }
 
+    [Fact]
+    public void A_caller_is_not_forgotten_if_it_has_called_again_or_its_call_is_pending()
+    {
+        DeduplicationTable table = _inbox.Deduplication;
+        foreach (long sender in (long[])[1, 2, 3])
+            table.Accept(sender, number: 1, acknowledged: 0, at: Day, isNamedProgram: true);
+        table.Accept(id: 4, number: 1, acknowledged: 0, at: Day);
+        table.Accept(id: 5, number: 1, acknowledged: 0, at: 2 * Day, isNamedProgram: true);
+        Accept(sender: 3, at: Day);
+
+        List<SilentCaller> silent = Restore().FindSilent(since: Day);
+        table.Accept(id: 2, number: 2, acknowledged: 0, at: 2 * Day);
+        table.Forget(silent);
+
+        Assert.Equal([0, 2, 1, 1, 1], Enumerable.Range(1, 5).Select(sender => table.Latest(sender)));
+        Assert.Equal(Restore().Bytes, table.Bytes);
+    }
+
     private Call Accept(long sender, long at)
     {
         var call = new Call
