@@ -30,7 +30,7 @@ if (options is null || chosen is null)
     );
     Console.Error.WriteLine("       for palladium: [--cpu-time] [--python PATH] [--tool PATH] [--operations FILE]");
     foreach (IBenchmark benchmark in benchmarks)
-        Console.Error.WriteLine($"  {benchmark.Verb, -10} {benchmark.Summary}");
+        Console.Error.WriteLine($"  {benchmark.Verb, -13} {benchmark.Summary}");
     return 2;
 }
 

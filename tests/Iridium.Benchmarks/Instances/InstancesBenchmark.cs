@@ -28,7 +28,7 @@ internal sealed class InstancesBenchmark : IBenchmark
         TimeSpan round = TimeSpan.FromSeconds(3) * options.Scale;
         (string Filter, string Name, string? Target, Func<CounterService, Load> Round)[] workloads =
         [
-            ("calls", $"calls on {Keys} keys", "6 x", service =>
+            ("calls", $"calls on {Keys} keys", BenchmarkStore.IsPostgreSql ? "8 x" : "6 x", service =>
                 service.Call(CounterService.Clients, int.MaxValue, call => call % Keys, round)
             ),
             ("one", "calls of one client", null, service => service.Call(1, int.MaxValue, _ => 0, round / 4)),
