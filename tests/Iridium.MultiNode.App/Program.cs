@@ -20,6 +20,7 @@ builder
     .AddHostFunctions(functions =>
         functions
             .Add("report", (string text) => Console.WriteLine($"report: {text}"))
+            .Add("charge", (string what, IdempotencyKey key) => Console.WriteLine($"charge: {what} {key}"))
             .Add("crash", () => Process.GetCurrentProcess().Kill())
     );
 builder.Services.AddAkka("shop", akka =>

@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Globalization;
 using Xunit.Abstractions;
 
@@ -87,12 +85,7 @@ public sealed class ChaosStories : NodeStories
         def upgrades(): return len(migrated) if migrated == list(range(len(migrated))) and len(migrated) == steps() else -1
         """;
 
-    private readonly ConcurrentQueue<string> _timeline = [];
-    private readonly long _began = Stopwatch.GetTimestamp();
-    private readonly double _minutes = Setting("CHAOS_MINUTES", 1);
-    private readonly bool _isLowCpu = Setting("CHAOS_LOW_CPU", 0) > 0;
-    private readonly int _seed = (int)Setting("CHAOS_SEED", Random.Shared.Next(1_000_000));
-    private readonly Random _random;
+    private readonly ChaosRun _run = new();
     private readonly ChaosCluster _cluster;
     private int _calls;
     private int _deploys;
@@ -100,14 +93,13 @@ public sealed class ChaosStories : NodeStories
     public ChaosStories(ITestOutputHelper output)
         : base(output)
     {
-        _random = new Random(_seed);
         LimitHeap();
         _cluster = new ChaosCluster(
             (alias, hocon, words) =>
                 StartBare(alias, [$"--node-alias={alias}", $"--config={File($"{alias}.conf", hocon)}", .. words]),
             FreePort,
             SqliteFile,
-            Note
+            _run.Note
         );
     }
 
@@ -123,13 +115,13 @@ public sealed class ChaosStories : NodeStories
 
     private NodeProcess Observer => _cluster.Nodes[0];
 
-    private TimeSpan Elapsed => Stopwatch.GetElapsedTime(_began);
+    private TimeSpan Elapsed => _run.Elapsed;
 
     [Fact]
     public Task Under_all_faults_scripts_and_services_behave_as_in_an_undisturbed_run() =>
         InCluster(async () =>
         {
-            int scripts = (int)Setting("CHAOS_PROGRAMS", _isLowCpu ? 40 : 300),
+            int scripts = (int)ChaosRun.Setting("CHAOS_PROGRAMS", _run.IsLowCpu ? 40 : 300),
                 relays = scripts / 2;
             (string relay, string sleeper, string busy) = (
                 File("relay.py", Relay),
@@ -140,7 +132,7 @@ public sealed class ChaosStories : NodeStories
             {
                 string name = index < relays ? $"relay{index}" : $"counter{index}";
                 await Observer.Type(
-                    $"!spawn {(index < relays ? relay : index == scripts - 1 && !_isLowCpu ? busy : sleeper)} "
+                    $"!spawn {(index < relays ? relay : index == scripts - 1 && !_run.IsLowCpu ? busy : sleeper)} "
                         + $"--durable --name {name}"
                 );
                 await Observer.Says($"Spawned {name} on ");
@@ -152,11 +144,11 @@ public sealed class ChaosStories : NodeStories
             int passed = 0;
             await WithCalls(
                 callers: 2 * Accounts,
-                pause: TimeSpan.FromMilliseconds(_isLowCpu ? 400 : 20),
+                pause: TimeSpan.FromMilliseconds(_run.IsLowCpu ? 400 : 20),
                 node =>
                 {
                     if (faults.Count == 0)
-                        faults = new(Enum.GetValues<Fault>().Append(Fault.Kill).OrderBy(_ => _random.Next()));
+                        faults = new(Enum.GetValues<Fault>().Append(Fault.Kill).OrderBy(_ => _run.Random.Next()));
                     return Inject(faults.Dequeue(), node);
                 },
                 async stop => passed = await PassLineAround(relays, stop)
@@ -173,27 +165,22 @@ public sealed class ChaosStories : NodeStories
     public Task Under_a_flood_of_calls_each_runs_once_and_no_reply_is_revoked() =>
         InCluster(() => WithCalls(200, TimeSpan.Zero, async node =>
             {
-                for (int account = 0; account < Accounts; account += 1 + _random.Next(2))
+                for (int account = 0; account < Accounts; account += 1 + _run.Random.Next(2))
                 {
                     await Observer.Type($"!move account{account} {node.Name}");
                     await Observer.Type("!symbols");
                     await Observer.Says("^>>> !symbols");
                 }
-                for (int moment = _calls + _random.Next(10_000); _calls < moment; )
+                for (int moment = _calls + _run.Random.Next(10_000); _calls < moment; )
                     await _cluster.Call("account0", "audit");
                 await Inject(Fault.Kill, node);
             }));
 
-    private static double Setting(string name, double otherwise) =>
-        System.Environment.GetEnvironmentVariable(name) is { Length: > 0 } text
-            ? double.Parse(text, CultureInfo.InvariantCulture)
-            : otherwise;
-
     private async Task InCluster(Func<Task> story)
     {
-        Note(
-            $"seed {_seed}, {_minutes} minutes on {(ChaosCluster.Postgres is null ? "SQLite" : "PostgreSQL")}; "
-                + $"--seed {_seed} repeats the choices"
+        _run.Note(
+            $"seed {_run.Seed}, {_run.Minutes} minutes on {(ChaosCluster.Postgres is null ? "SQLite" : "PostgreSQL")}; "
+                + $"--seed {_run.Seed} repeats the choices"
         );
         try
         {
@@ -204,7 +191,7 @@ public sealed class ChaosStories : NodeStories
         }
         finally
         {
-            Output.WriteLine(string.Join('\n', _timeline));
+            Output.WriteLine(_run.Timeline);
         }
     }
 
@@ -238,10 +225,10 @@ public sealed class ChaosStories : NodeStories
         int faults = 0;
         try
         {
-            for (TimeSpan until = Elapsed + TimeSpan.FromMinutes(_minutes); Elapsed < until; faults++)
+            for (TimeSpan until = Elapsed + TimeSpan.FromMinutes(_run.Minutes); Elapsed < until; faults++)
             {
                 await Deploy();
-                await await Task.WhenAny(failure, inject(_cluster.Nodes[_random.Next(1, _cluster.Nodes.Length)]));
+                await await Task.WhenAny(failure, inject(_cluster.Nodes[_run.Random.Next(1, _cluster.Nodes.Length)]));
                 // Three nodes tolerate only one failure at a time.
                 await _cluster.Heal();
             }
@@ -253,7 +240,7 @@ public sealed class ChaosStories : NodeStories
         await Task.WhenAll(work);
         await CheckCalls(await Task.WhenAll(replies));
         await CheckUpgrades();
-        Note(
+        _run.Note(
             $"{faults} faults; {_calls} calls, each of which ran once; {_deploys} upgrades of each account, "
                 + $"whose migrations ran once"
         );
@@ -318,7 +305,7 @@ public sealed class ChaosStories : NodeStories
             string relay = $"relay{passed % relays}";
             await Observer.Type($"!send {relay} line {passed}");
             await Observer.Says($@"^{relay} \| {passed / relays + 1} line {passed}$");
-            if (_isLowCpu)
+            if (_run.IsLowCpu)
                 await Task.Delay(100, CancellationToken.None);
         }
     }
@@ -328,15 +315,15 @@ public sealed class ChaosStories : NodeStories
         // Most outages are near the time after which a node is removed. A paused node can hold SQLite's lock, which
         // must be released before the story's own waits time out.
         var duration = TimeSpan.FromSeconds(
-            _random.Next(
+            _run.Random.Next(
                 3,
-                _minutes < 5 || _random.Next(6) > 0 ? 13
+                _run.Minutes < 5 || _run.Random.Next(6) > 0 ? 13
                     : ChaosCluster.Postgres is null ? 31
                     : 41
             )
         );
         string target = fault is Fault.StoreOutage or Fault.MemoryPressure ? "" : $" {node.Name}";
-        Note(
+        _run.Note(
             $"{fault}{target}{(fault is Fault.Partition or Fault.Pause or Fault.StoreOutage ? $" for {duration.TotalSeconds} s" : "")}"
         );
         switch (fault)
@@ -362,7 +349,7 @@ public sealed class ChaosStories : NodeStories
             case Fault.MemoryPressure:
                 // The ballast fills the budgets. After the kill, the two other nodes have to recover its share too.
                 await GrowBallast();
-                Note($"Kill {node.Name} under memory pressure");
+                _run.Note($"Kill {node.Name} under memory pressure");
                 await node.Kill();
                 await GrowBallast();
                 break;
@@ -413,16 +400,8 @@ public sealed class ChaosStories : NodeStories
                         .Select(number => number.ToString(CultureInfo.InvariantCulture));
             Assert.Equal(undisturbed, seen[name]);
         }
-        Note($"{seen.Sum(lines => lines.Count())} lines of {scripts} scripts, none missing, duplicated or changed");
-    }
-
-    private void Note(string what)
-    {
-        string line = string.Create(CultureInfo.InvariantCulture, $"{Elapsed.TotalSeconds, 8:0.0} s  {what}");
-        _timeline.Enqueue(line);
-        // The test runner shows output only at the end.
-        if (System.Environment.GetEnvironmentVariable("CHAOS_LOG") is { Length: > 0 } log)
-            lock (_timeline)
-                System.IO.File.AppendAllLines(log, [line]);
+        _run.Note(
+            $"{seen.Sum(lines => lines.Count())} lines of {scripts} scripts, none missing, duplicated or changed"
+        );
     }
 }

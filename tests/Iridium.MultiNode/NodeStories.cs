@@ -18,7 +18,7 @@ public abstract class NodeStories(ITestOutputHelper output) : IAsyncLifetime
 
     public Task InitializeAsync() => Task.CompletedTask;
 
-    public async Task DisposeAsync()
+    public virtual async Task DisposeAsync()
     {
         foreach (NodeProcess node in _nodes)
         {
@@ -53,13 +53,23 @@ public abstract class NodeStories(ITestOutputHelper output) : IAsyncLifetime
     /// <summary>A program that runs until it is terminated.</summary>
     private protected string Endless => File("endless.iasm", ".data\n.code\nagain: inc $0\njmp @again\n");
 
+    /// <summary>The store of the test applications that are started next.</summary>
+    private protected string ApplicationStore
+    {
+        get => field ?? SqliteFile;
+        set;
+    }
+
     /// <summary>Gives nodes the heap limit that .NET chooses in a container with 512 MB.</summary>
     private protected void LimitHeap() => Environment["DOTNET_GCHeapHardLimit"] = "0x18000000";
+
+    /// <summary>The path of a name in the story's folder.</summary>
+    private protected string PathOf(string name) => Path.Combine(_folder.FullName, name);
 
     /// <summary>A file in the story's folder.</summary>
     private protected string File(string name, string text)
     {
-        string path = Path.Combine(_folder.FullName, name);
+        string path = PathOf(name);
         // The file is replaced atomically, because a node may be reading it.
         string draft = Path.Combine(_folder.FullName, Path.GetRandomFileName());
         System.IO.File.WriteAllText(draft, text);
@@ -90,7 +100,7 @@ public abstract class NodeStories(ITestOutputHelper output) : IAsyncLifetime
     private protected Application LaunchApplication(string alias, int port = 0, int seed = 0)
     {
         string[] cluster = port == 0 ? [] : [$"--port={port}", $"--seed={(seed == 0 ? port : seed)}"];
-        string[] words = [$"--Iridium:Node:Alias={alias}", $"--Iridium:Store:Location={SqliteFile}", .. cluster];
+        string[] words = [$"--Iridium:Node:Alias={alias}", $"--Iridium:Store:Location={ApplicationStore}", .. cluster];
         return new Application(Own(NodeProcess.Start(alias, words, Environment, "Iridium.MultiNode.App")));
     }
 

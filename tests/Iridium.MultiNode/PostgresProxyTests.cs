@@ -4,7 +4,7 @@ using Npgsql;
 namespace Iridium.MultiNode;
 
 /// <summary>The stories about the store prove nothing unless their faults are what they claim to be.</summary>
-[Trait("Category", "Long")]
+[Trait("Category", "Long"), Trait("Category", "PostgreSQL")]
 public sealed class PostgresProxyTests : IAsyncLifetime
 {
     private PostgresServer _server = null!;
