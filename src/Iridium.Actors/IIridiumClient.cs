@@ -195,6 +195,53 @@ public interface IIridiumClient
         CancellationToken cancellationToken = default
     );
 
+    /// <summary>Writes the tenant, a deployment or a program to an archive, with its state and its history.</summary>
+    /// <remarks>
+    /// Programs keep running unless <see cref="ExportOptions.Move"/> is set. Each is exported as of one of its commits,
+    /// but not all as of the same moment. The archive has no limits, usage or tokens, and no in-memory programs.
+    /// </remarks>
+    /// <param name="destination">Receives the archive as it is written. It is flushed, and not closed.</param>
+    /// <param name="options">What to export; <see langword="null"/> for the whole tenant.</param>
+    /// <param name="cancellationToken">Cancels the export, which leaves an archive that no import accepts.</param>
+    /// <exception cref="ProgramNotFoundException">There is no such tenant, deployment or program.</exception>
+    /// <exception cref="ProgramRejectedException">
+    /// The program is in memory only, or was resumed during a move.
+    /// </exception>
+    /// <exception cref="StoreDamagedException">A program is damaged in the store.</exception>
+    Task<ArchiveSummary> ExportAsync(
+        Stream destination,
+        ExportOptions? options = null,
+        CancellationToken cancellationToken = default
+    );
+
+    /// <summary>
+    /// Reads an archive into this client's tenant, entirely or not at all. Its programs and deployments stay suspended
+    /// until they are resumed.
+    /// </summary>
+    /// <param name="archive">
+    /// The archive, from any store and any tenant. It is read once, and need not be seekable.
+    /// </param>
+    /// <param name="progress">Receives the number of programs that have been read.</param>
+    /// <param name="cancellationToken">Cancels the import, which then imports nothing.</param>
+    /// <exception cref="InvalidArchiveException">The archive is truncated, corrupt or inconsistent.</exception>
+    /// <exception cref="ProgramRejectedException">
+    /// A program or deployment exists already. The archive of one program can join its existing deployment.
+    /// </exception>
+    /// <exception cref="QuotaExceededException">The archive does not fit the tenant's limits.</exception>
+    Task<ImportSummary> ImportAsync(
+        Stream archive,
+        IProgress<StoreProgress>? progress = null,
+        CancellationToken cancellationToken = default
+    );
+
+    /// <summary>
+    /// Lets the programs and deployments run that an import or a move has suspended. Their missed timers fire.
+    /// </summary>
+    /// <param name="options">Which to resume; <see langword="null"/> for all of the tenant's.</param>
+    /// <param name="cancellationToken">Stops resuming. Calling the method again resumes the rest.</param>
+    /// <returns>The number of programs that were resumed.</returns>
+    Task<long> ResumeAsync(ResumeOptions? options = null, CancellationToken cancellationToken = default);
+
     /// <summary>Lists the unnamed scripts of all nodes, including those that ended recently.</summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task<ScriptList> ListScriptsAsync(CancellationToken cancellationToken = default);

@@ -55,6 +55,16 @@ public interface IIridiumCluster
     /// The node is not a reachable member, or no other node can take its programs.
     /// </exception>
     Task DrainAsync(string node, CancellationToken cancellationToken = default);
+
+    /// <summary>Checks the store's checksums, gaps, references and usage, while programs keep running.</summary>
+    /// <param name="options">What to check and whether to repair; <see langword="null"/> to check everything.</param>
+    /// <param name="cancellationToken">Cancels the verification. Repairs that have been made remain.</param>
+    /// <exception cref="ProgramNotFoundException">There is no such tenant.</exception>
+    /// <exception cref="StoreUnavailableException">The store cannot be reached.</exception>
+    Task<StoreVerification> VerifyStoreAsync(
+        VerifyOptions? options = null,
+        CancellationToken cancellationToken = default
+    );
 }
 
 /// <summary>Whether a node can serve calls, and what it hosts.</summary>

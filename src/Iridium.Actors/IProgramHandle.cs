@@ -179,7 +179,9 @@ public interface IProgramHandle
     /// <exception cref="ProgramRejectedException">The program is not durable.</exception>
     Task MoveAsync(string node, CancellationToken cancellationToken = default);
 
-    /// <summary>Lets a <see cref="ProgramStatus.Faulted"/> program run again.</summary>
+    /// <summary>
+    /// Lets a <see cref="ProgramStatus.Faulted"/> or <see cref="ProgramStatus.Suspended"/> program run again.
+    /// </summary>
     /// <param name="skip">Whether to fail the call that caused the quarantine instead of running it again.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="ProgramRejectedException">The program is not faulted.</exception>

@@ -23,6 +23,18 @@ public sealed class ProgramEndedException(string message) : IridiumException(mes
 /// <param name="message">Why it is quarantined.</param>
 public sealed class ProgramFaultedException(string message) : IridiumException(message);
 
+/// <summary>The program, or its deployment, was imported or moved, and does not run until it is resumed.</summary>
+/// <param name="message">What is suspended, and how to resume it.</param>
+public sealed class ProgramSuspendedException(string message) : IridiumException(message);
+
+/// <summary>An archive is truncated, corrupt or inconsistent. Nothing was imported from it.</summary>
+/// <param name="message">What is wrong, and where.</param>
+public sealed class InvalidArchiveException(string message) : IridiumException(message);
+
+/// <summary>Data that the operation needs is corrupt or missing in the store.</summary>
+/// <param name="message">What is damaged, and how to repair it.</param>
+public sealed class StoreDamagedException(string message) : IridiumException(message);
+
 /// <summary>
 /// The operation does not apply to this program, or the program cannot be started. Nothing was changed.
 /// </summary>

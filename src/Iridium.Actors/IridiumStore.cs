@@ -1,3 +1,4 @@
+using Iridium.Actors.Archives;
 using Iridium.Actors.Client;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Persistence.Sql;
@@ -88,6 +89,60 @@ public static class IridiumStore
     }
 
     /// <summary>
+    /// Exports from a store without a node, as <see cref="IIridiumClient.ExportAsync"/> does. None of the store's
+    /// programs runs, so this is the way to take programs from a restored backup.
+    /// </summary>
+    /// <param name="location">The store, as in <see cref="StoreOptions.Location"/>.</param>
+    /// <param name="tenant">The tenant to export from.</param>
+    /// <param name="destination">Receives the archive as it is written.</param>
+    /// <param name="options">What to export; <see langword="null"/> for the whole tenant.</param>
+    /// <param name="cancellationToken">Cancels the export.</param>
+    /// <exception cref="StoreUnavailableException">The store does not exist or cannot be reached.</exception>
+    /// <exception cref="ProgramNotFoundException">There is no such tenant, deployment or program.</exception>
+    /// <exception cref="StoreDamagedException">A program is damaged in the store.</exception>
+    public static async Task<ArchiveSummary> ExportAsync(
+        string location,
+        string tenant,
+        Stream destination,
+        ExportOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(destination);
+        SqlProgramStore store = await OpenExistingAsync(location, cancellationToken).ConfigureAwait(false);
+        await using (store.ConfigureAwait(false))
+        {
+            return await new Exporter(store, tenant, options ?? new ExportOptions(), destination)
+                .RunAsync(TimeProvider.System.GetUtcNow(), _ => Task.CompletedTask, cancellationToken)
+                .ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>
+    /// Verifies a store, as <see cref="IIridiumCluster.VerifyStoreAsync"/> does. Nodes may be running, but none is
+    /// needed.
+    /// </summary>
+    /// <param name="location">The store, as in <see cref="StoreOptions.Location"/>.</param>
+    /// <param name="options">What to check and whether to repair; <see langword="null"/> to check everything.</param>
+    /// <param name="cancellationToken">Cancels the verification.</param>
+    /// <exception cref="StoreUnavailableException">The store does not exist or cannot be reached.</exception>
+    /// <exception cref="ProgramNotFoundException">There is no such tenant.</exception>
+    public static async Task<StoreVerification> VerifyAsync(
+        string location,
+        VerifyOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        SqlProgramStore store = await OpenExistingAsync(location, cancellationToken).ConfigureAwait(false);
+        await using (store.ConfigureAwait(false))
+        {
+            return await new StoreVerifier(store.Database, options ?? new VerifyOptions(), cancellationToken)
+                .RunAsync()
+                .ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>
     /// Returns whether a location names a PostgreSQL database, which nodes on several machines can share. It is not
     /// contacted.
     /// </summary>
@@ -112,5 +167,14 @@ public static class IridiumStore
     {
         ArgumentNullException.ThrowIfNull(location);
         return StoreSchema.GetScript(StoreLocation.Parse(location).Dialect);
+    }
+
+    /// <summary>Opens a store without creating one, so that a misspelled location is an error.</summary>
+    private static async Task<SqlProgramStore> OpenExistingAsync(string location, CancellationToken cancellationToken)
+    {
+        StoreReport report = await InspectAsync(location, cancellationToken).ConfigureAwait(false);
+        return report.SchemaVersion > 0
+            ? new SqlProgramStore(new StoreOptions { Location = location }, NullLogger.Instance)
+            : throw new StoreUnavailableException($"There is no store at {report.Description}. Check its location.");
     }
 }

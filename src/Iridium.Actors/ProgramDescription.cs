@@ -55,6 +55,9 @@ public enum ProgramStatus
 
     /// <summary>It was in memory only, and its node failed.</summary>
     Lost = 11,
+
+    /// <summary>It was imported or moved elsewhere, and does not run until it is resumed. It has not ended.</summary>
+    Suspended = 12,
 }
 
 /// <summary>A program's identity and status.</summary>
@@ -134,7 +137,7 @@ public sealed record ProgramDescription
     public ImmutableArray<ProgramTask> Tasks { get; init; } = [];
 
     /// <summary>Whether it has completed, failed, was terminated or was lost.</summary>
-    public bool HasEnded => Status >= ProgramStatus.Completed;
+    public bool HasEnded => Status is >= ProgramStatus.Completed and not ProgramStatus.Suspended;
 }
 
 /// <summary>An asyncio task that waits.</summary>

@@ -51,7 +51,7 @@ public static class Program
             Invocation.Node node => RunNode(node.Settings),
             Invocation.Dev dev => RunDev(dev),
             Invocation.RunProgram program => Task.FromResult(RunProgram(program)),
-            Invocation.Debug debug when debug.File.EndsWith(".py", StringComparison.Ordinal) => RunRecordedDebug(debug),
+            Invocation.Debug debug when RecordedDebugCommand.CanOpen(debug.File) => RunRecordedDebug(debug),
             Invocation.Debug debug => Task.FromResult(RunDebug(debug)),
             Invocation.Check check => Task.FromResult(
                 new CheckCommand(Console.Out, Console.Error, Resolve(check.Settings).Json, check.AllWarnings).Run(
@@ -81,6 +81,13 @@ public static class Program
             ),
             Invocation.CreateAdminToken token => RunInterruptibly(interrupted =>
                 StoreCommand.CreateTokenAsync(Resolve(token.Settings), token.Name, Console.Out, interrupted)
+            ),
+            Invocation.VerifyStore verify => RunInterruptibly(interrupted =>
+                new VerifyCommand(Resolve(verify.Settings), Console.Out, Console.Error).RunAsync(
+                    verify.Tenant,
+                    verify.Repairs,
+                    interrupted
+                )
             ),
             Invocation.Certs certs => Task.FromResult(
                 new CertsCommand(certs.Folder, certs.Nodes, certs.Hosts, certs.Replaces).Run(Console.Out)

@@ -17,6 +17,7 @@ public sealed class DependencyTests
         "Sharding",
         "Node",
         "Delivery",
+        "Archives",
         "Persistence",
         "Cluster",
         "Testing",

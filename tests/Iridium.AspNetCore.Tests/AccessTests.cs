@@ -72,7 +72,7 @@ public sealed class AccessTests(SecuredApplication app) : IClassFixture<SecuredA
                 await AssertRejectedAndAuditedAsync(app, 403, LineOf(route), bound, "Iridium-Tenant: acme");
             // The restricted routes are listed again here, so that a row of the table that omits its restriction fails.
             bool affectsOthers =
-                route.Pattern.Split('/')[1] is "cluster" or "tokens"
+                route.Pattern.Split('/')[1] is "cluster" or "tokens" or "store"
                 || route.Pattern.EndsWith("/move", StringComparison.Ordinal)
                 || (route.Pattern.StartsWith("/tenants", StringComparison.Ordinal) && route.Method != "GET");
             if (affectsOthers)

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Iridium.Actors.Cluster;
+using Iridium.Actors.Delivery;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
@@ -58,9 +59,10 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
     )
     {
         NodeServices node = await accessor.GetAsync(cancellationToken).ConfigureAwait(false);
+        var pending = new PendingRequest(program, request) { FailsWhenSuspended = true };
         return (
             await node
-                .Outbox.SendAsync(program, request, timeout ?? options.Limits.CallTimeout, cancellationToken)
+                .Outbox.SendAsync(pending, timeout ?? options.Limits.CallTimeout, cancellationToken)
                 .ConfigureAwait(false)
         ).ThrowIfFailed();
     }

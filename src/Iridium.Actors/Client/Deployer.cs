@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Google.Protobuf;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
@@ -288,11 +289,11 @@ internal sealed class Deployer(
         int version = current?.Latest.Version ?? 0;
         if (options.ExpectedVersion is { } expected && expected != version)
             throw Overtaken();
+        (VerifiedImage verified, string hash) = node.Catalog.Verify(image.Bytes);
         ProgramVersion? previous = current is null
             ? null
-            : await node.Catalog.GetVersionAsync(current.Latest.Template.Hex).ConfigureAwait(false);
+            : await LoadPreviousAsync(current.Latest, image, verified, options).ConfigureAwait(false);
         settings ??= previous?.Template ?? new Template { Kind = (int)ProgramKind.Service, IsDurable = true };
-        (VerifiedImage verified, string hash) = node.Catalog.Verify(image.Bytes);
         var template = Template.For(verified, hash, image.File, settings.ProgramKind);
         (template.IsDurable, template.Restart, template.IsInputClosed) = (
             options.IsDurable ?? settings.IsDurable,
@@ -313,6 +314,51 @@ internal sealed class Deployer(
         if (!candidate.IsUnchanged && await FindObstacleAsync(candidate, options).ConfigureAwait(false) is { } obstacle)
             throw new DeploymentRejectedException(obstacle);
         return candidate;
+    }
+
+    /// <summary>Returns the code of the latest version, after replacing what is damaged with the new source.</summary>
+    /// <remarks>Blobs are stored by their hashes, so only the very bytes that were lost can replace them.</remarks>
+    private async Task<ProgramVersion> LoadPreviousAsync(
+        DeploymentRecord latest,
+        ProgramImage image,
+        VerifiedImage verified,
+        DeployOptions options
+    )
+    {
+        var hash = BlobHash.Of(image.Bytes.Span);
+        if (await BlobTable.FindDamageAsync(store.Database, hash).ConfigureAwait(false) is not null)
+            await store.PutBlobAsync(image.Bytes, new BlobOwner(tenant, name)).ConfigureAwait(false);
+        if (
+            hash == latest.Image
+            && await BlobTable.FindDamageAsync(store.Database, latest.Template).ConfigureAwait(false) is not null
+        )
+        {
+            var original = Template.For(verified, hash.Hex, image.File, ProgramKind.Service);
+            original.IsDurable = options.IsDurable ?? true;
+            original.Deployment = name;
+            original.Version = latest.Version;
+            original.Prunes = options.Prune;
+            original.Arguments.AddRange(options.Arguments ?? []);
+            await store.PutBlobAsync(original.ToByteArray(), new BlobOwner(tenant, name)).ConfigureAwait(false);
+        }
+        Template template = await node.Catalog.GetTemplateAsync(latest.Template.Hex).ConfigureAwait(false);
+        try
+        {
+            return new ProgramVersion(template, await node.Catalog.GetImageAsync(template.Image).ConfigureAwait(false));
+        }
+        catch (StoreDamagedException damage) when (!options.Force)
+        {
+            throw new DeploymentRejectedException(
+                $"Version {latest.Version} of '{name}' is damaged, so its instances cannot be upgraded, and "
+                    + $"nothing was "
+                    + $"deployed. {damage.Message} If that source is lost, force this deploy: new instances then work."
+            );
+        }
+        catch (StoreDamagedException)
+        {
+            // The previous image is needed only to check that it is Python, so the new one stands in for it.
+            return new ProgramVersion(template, verified);
+        }
     }
 
     private async Task<string?> FindObstacleAsync(Candidate candidate, DeployOptions options)

@@ -24,9 +24,10 @@ internal sealed class InstanceHistory(ProgramContext context, StoredHistory stor
     public static async Task<InstanceHistory> LoadAsync(
         NodeServices node,
         IProgramStore store,
-        ProgramRecord program
+        ProgramRecord program,
+        bool allowsDamage = false
     ) =>
-        await OfAsync(node, program, await store.LoadHistoryAsync(program.Instance).ConfigureAwait(false))
+        await OfAsync(node, program, await store.LoadHistoryAsync(program.Instance, allowsDamage).ConfigureAwait(false))
             .ConfigureAwait(false);
 
     public static async Task<InstanceHistory> OfAsync(NodeServices node, ProgramRecord program, StoredHistory stored)
@@ -41,13 +42,14 @@ internal sealed class InstanceHistory(ProgramContext context, StoredHistory stor
                 versions[template] = await node.Catalog.GetVersionAsync(template).ConfigureAwait(false);
                 start = sequenceNr;
             }
-            catch (InvalidDataException) when (start is not null)
+            catch (Exception lost) when (start is not null && lost is InvalidDataException or StoreDamagedException)
             {
                 // History can outlive its retention, and with it the version that it ran on. It then begins later.
-                stored = new StoredHistory(
-                    [.. stored.Snapshots.Where(snapshot => snapshot.SequenceNr >= start)],
-                    [.. stored.Entries.Where(entry => entry.SequenceNr > start)]
-                );
+                stored = stored with
+                {
+                    Snapshots = [.. stored.Snapshots.Where(snapshot => snapshot.SequenceNr >= start)],
+                    Entries = [.. stored.Entries.Where(entry => entry.SequenceNr > start)],
+                };
                 break;
             }
         }

@@ -269,6 +269,29 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         );
     }
 
+    public Task<ArchiveSummary> ExportAsync(
+        Stream destination,
+        ExportOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(destination);
+        return new ArchiveClient(tenant, context).ExportAsync(destination, options ?? new(), cancellationToken);
+    }
+
+    public Task<ImportSummary> ImportAsync(
+        Stream archive,
+        IProgress<StoreProgress>? progress = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(archive);
+        return new ArchiveClient(tenant, context).ImportAsync(archive, progress, cancellationToken);
+    }
+
+    public Task<long> ResumeAsync(ResumeOptions? options = null, CancellationToken cancellationToken = default) =>
+        new ArchiveClient(tenant, context).ResumeAsync(options ?? new(), cancellationToken);
+
     private async Task<IResponse> RequestResultAsync(
         CallId id,
         Func<string, IRequest> requestFor,

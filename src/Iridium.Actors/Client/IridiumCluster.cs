@@ -110,6 +110,17 @@ internal sealed class IridiumCluster : IIridiumCluster
             .ConfigureAwait(false);
     }
 
+    public async Task<StoreVerification> VerifyStoreAsync(
+        VerifyOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        (_, IProgramStore store) = await _context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        return await new StoreVerifier(store.Database, options ?? new VerifyOptions(), cancellationToken)
+            .RunAsync()
+            .ConfigureAwait(false);
+    }
+
     private async IAsyncEnumerable<NodeEvent> SubscribeWhenStartedAsync(
         [EnumeratorCancellation] CancellationToken cancellationToken
     )

@@ -72,7 +72,12 @@ internal sealed class Planner(
                         .ConfigureAwait(false);
                 }
                 catch (Exception unreadable)
-                    when (unreadable is InvalidDataException or ReplayDivergenceException or IridiumTimeoutException)
+                    when (unreadable
+                            is InvalidDataException
+                                or StoreDamagedException
+                                or ReplayDivergenceException
+                                or IridiumTimeoutException
+                    )
                 {
                     plan.Skip(program.Id, unreadable.Message);
                 }

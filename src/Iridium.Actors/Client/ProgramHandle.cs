@@ -216,13 +216,21 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
     {
         ProgramRecord record = await FindDurableAsync("can be faulted", cancellationToken).ConfigureAwait(false);
         (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        if (record.Suspension is not null)
+        {
+            await new ArchiveClient(id.Tenant, context).ResumeAsync(store, record).ConfigureAwait(false);
+            if (record.State.Status != ProgramStatus.Faulted)
+                return;
+        }
         if (
             record.State.Status != ProgramStatus.Faulted
             || !await store
                 .OverwriteAsync(record, Quarantine.Resume(record.State, skip, node.Clock.Now))
                 .ConfigureAwait(false)
         )
-            throw new ProgramRejectedException($"The program '{id}' is not faulted, so there is nothing to resume.");
+            throw new ProgramRejectedException(
+                $"The program '{id}' is not faulted or suspended, so there is nothing to resume."
+            );
     }
 
     public async Task RestoreAsync(RestorePoint point, CancellationToken cancellationToken = default)
@@ -275,6 +283,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             return false;
         bool cannotRun =
             record.State.Status is ProgramStatus.Faulted or ProgramStatus.Stalled
+            || record is { Suspension: not null, State.Status: ProgramStatus.Passivated }
             || (
                 record.State.Status == ProgramStatus.Passivated
                 && (await node.Tenants.GetAsync(id.Tenant).ConfigureAwait(false)).IsSuspended
@@ -383,6 +392,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
     )
     {
         long began = Stopwatch.GetTimestamp();
+        request.FailsWhenSuspended = true;
         NodeServices node = await context
             .AdmissionOf(id.Tenant)
             .SubmitAsync(request, bytes, timeout, cancellationToken)

@@ -67,7 +67,7 @@ internal sealed class ProgramLister(string tenant, ClientContext context)
                 await node.Catalog.GetTemplateAsync(record.Origin.Template.Hex).ConfigureAwait(false)
             );
             descriptions[index] = (
-                stored.Status == ProgramStatus.Faulted
+                stored.Status is ProgramStatus.Faulted or ProgramStatus.Suspended
                     ? null
                     : active[record.Id].MaxBy(one => one.Node == owner?.Profile.Alias)
             )

@@ -18,6 +18,7 @@ internal static class Responses
             FailureKind.Ended => new ProgramEndedException(failure.Message),
             FailureKind.NotFound => new ProgramNotFoundException(failure.Message),
             FailureKind.Faulted => new ProgramFaultedException(failure.Message),
+            FailureKind.Suspended => new ProgramSuspendedException(failure.Message),
             FailureKind.IdempotencyConflict => new IdempotencyKeyConflictException(failure.Message),
             FailureKind.CallNotFound => new CallNotFoundException(failure.Message),
             FailureKind.Quota => new QuotaExceededException(failure.Message),

@@ -23,7 +23,7 @@ internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices
         try
         {
             InstanceHistory history = await InstanceHistory
-                .LoadAsync(node, store, program)
+                .LoadAsync(node, store, program, allowsDamage: true)
                 .WaitAsync(cancellationToken)
                 .ConfigureAwait(false);
             (ProgramSnapshot past, long number) = await Task.Run(
@@ -40,7 +40,7 @@ internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices
                     .ConfigureAwait(false);
                 await CommitAsync(fenced, past, number).ConfigureAwait(false);
             }
-            catch (InvalidDataException)
+            catch (Exception damage) when (damage is InvalidDataException or StoreDamagedException)
             {
                 await store
                     .OverwriteAsync(fenced, fenced.State with { Detail = earlier.Detail, WakeAt = node.Clock.Now })
@@ -82,6 +82,13 @@ internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices
                         .Max()
             );
         long last = entries.Concat(history.Stored.Snapshots).Select(entry => entry.SequenceNr).DefaultIfEmpty().Max();
+        if (history.Stored.Damage is { } damage && !IsIntact(history, point, number))
+        {
+            throw new ProgramRejectedException(
+                $"The history of '{id}' is damaged at or before the point {point}, so nothing was changed. {damage} "
+                    + "Give the number of an earlier event."
+            );
+        }
         if (number == 0 || number > last || history.UpTo(number, isBeforeUpgrade ? number - 1 : number) is not { } span)
         {
             StoredEntry first = entries is [{ SequenceNr: 1 } created, ..]
@@ -124,6 +131,24 @@ internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices
             : (ProgramSnapshot.Parser.ParseFrom(copy.Fork().Snapshot), isBeforeUpgrade ? number - 1 : number);
     }
 
+    /// <summary>
+    /// Returns whether a damaged history proves that an event is the point, and can be replayed up to it.
+    /// </summary>
+    private static bool IsIntact(InstanceHistory history, RestorePoint point, long number)
+    {
+        StoredHistory stored = history.Stored;
+        bool HasEntry(long sequenceNr) => stored.Entries.Any(entry => entry.SequenceNr == sequenceNr);
+        if (point == RestorePoint.BeforeUpgrade)
+        {
+            // A later upgrade could be among the damaged events.
+            return number > 0
+                && stored.Entries.Count(entry => entry.SequenceNr > number) == stored.LastSequence - number;
+        }
+        if (point.EventNumber is null)
+            return number == stored.LastSequence || HasEntry(number + 1);
+        return HasEntry(number) || stored.Snapshots.Any(snapshot => snapshot.SequenceNr == number);
+    }
+
     private void Replay(ProgramRuntime copy, CancellationToken cancellationToken)
     {
         while (copy.IsRecovering && copy.RunCopy(node.Engine, SliceFuel))
@@ -154,21 +179,27 @@ internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices
 
     private async Task CommitAsync(ProgramRecord fenced, ProgramSnapshot past, long number)
     {
-        StoredProgram stored = await store.LoadAsync(fenced.Instance).ConfigureAwait(false);
         ProgramRecord current = await store.FindProgramAsync(id).ConfigureAwait(false) ?? throw Interfered();
-        (Template template, Vm.Image.VerifiedImage image) = await node
-            .Catalog.GetVersionAsync(current.Origin.Template.Hex)
+        InstanceHistory history = await InstanceHistory
+            .LoadAsync(node, store, current, allowsDamage: true)
             .ConfigureAwait(false);
+        StoredHistory stored = history.Stored;
+        InstanceHistory.Span intact = history.Latest ?? throw Interfered();
+        if (intact.SequenceNr + intact.Entries.Count < stored.LastSequence)
+            await HistoryTables
+                .MarkLostAsync(store.Database, fenced.Instance, stored.LastSequence)
+                .ConfigureAwait(false);
         Template restored = await node.Catalog.GetTemplateAsync(past.Identity.Template).ConfigureAwait(false);
         int latest =
             restored.Deployment.Length == 0
                 ? 0
                 : (await store.FindDeploymentAsync(id.Tenant, restored.Deployment).ConfigureAwait(false))?.Version ?? 0;
+        // The present is what the intact entries lead to. The restore's own entry follows the damaged ones.
         ProgramRuntime present = ProgramRuntime.Recover(
-            new ProgramContext(id, template, image, node.Host, node.Options),
-            stored.Snapshot?.Data,
-            stored.Snapshot?.SequenceNr ?? 0,
-            stored.Entries.Select(entry => entry.Data),
+            history.Context,
+            intact.Snapshot,
+            stored.LastSequence - intact.Entries.Count,
+            intact.Entries,
             stored.OutputEnd
         );
         try
@@ -184,7 +215,7 @@ internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices
             past,
             new VersionChange
             {
-                From = template.Version,
+                From = current.Origin.Version,
                 To = restored.Version,
                 Point = number,
             },

@@ -130,6 +130,9 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
             case Accepted when request.AwaitsResult:
                 OnAccepted(request, reply.Instance);
                 break;
+            case Busy { IsSuspended: true } busy when request.FailsWhenSuspended:
+                Finish(request, request.SuspendedFailure(busy));
+                break;
             case Busy busy when !request.FailsWhenBusy:
                 if (request.IsInFlight && reply.Attempt == request.Attempt)
                     OnBusy(request, busy.Reason);

@@ -35,6 +35,9 @@ internal sealed class PendingRequest(ProgramId program, IRequest body)
     /// <summary>Whether <see cref="Busy"/> is final.</summary>
     public bool FailsWhenBusy { get; init; }
 
+    /// <summary>Whether <see cref="Busy.IsSuspended"/> is final, as it is for a client's request.</summary>
+    public bool FailsWhenSuspended { get; set; }
+
     /// <summary>Released with the final response.</summary>
     public IDisposable? Permit { get; set; }
 
@@ -123,6 +126,12 @@ internal sealed class PendingRequest(ProgramId program, IRequest body)
     {
         _retries!.Remove(retry);
         retry.Complete(new Accepted());
+    }
+
+    public Failed SuspendedFailure(Busy busy)
+    {
+        string doubt = Body is Invoke && Attempt > 1 ? $" The call may have been accepted; its id is {CallId}." : "";
+        return new Failed(FailureKind.Suspended, $"{char.ToUpperInvariant(busy.Reason[0])}{busy.Reason[1..]}.{doubt}");
     }
 
     public void Complete(IResponse response)

@@ -157,7 +157,10 @@ internal sealed record Activation(
             Kind = record.Origin.Kind,
             IsDurable = record.Origin.IsDurable,
             CreatedAt = record.Origin.CreatedAt,
-            Status = state.Status,
+            Status =
+                record.Suspension is not null && state.Status < ProgramStatus.Faulted
+                    ? ProgramStatus.Suspended
+                    : state.Status,
             Detail = state.Detail,
             Fuel = state.Fuel,
             Calls = state.Calls,

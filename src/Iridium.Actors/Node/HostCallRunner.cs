@@ -77,7 +77,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
         var request = new PendingRequest(new ProgramId(Id.Tenant, send.Program), invoke)
         {
             Owner = this,
-            Sender = activation.Record.Instance,
+            Sender = activation.Record.Sender,
             Number = send.Number,
             Acknowledged = send.Acknowledged,
             Generation = _generation,
@@ -311,7 +311,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
         await store
             .AddWatchAsync(
                 new WatchRecord(
-                    $"watch-{activation.Record.Instance:x}-{call.Number:x8}-{call.Key:N}",
+                    WatchRecord.KeyOf(Id.Tenant, $"watch-{activation.Record.Sender:x}-{call.Number:x8}-{call.Key:N}"),
                     ProgramId.Parse(Id.Tenant, watch.Watched),
                     target.Name,
                     watch.Function,

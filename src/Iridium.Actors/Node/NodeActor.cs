@@ -175,7 +175,8 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
                 .ConfigureAwait(false);
             return new Done();
         }
-        catch (Exception failure) when (failure is StoreUnavailableException or InvalidDataException)
+        catch (Exception failure)
+            when (failure is StoreUnavailableException or StoreDamagedException or InvalidDataException)
         {
             if (failure is InvalidDataException)
                 _node.Logger.OperationFailed(failure, "Reading a new version");

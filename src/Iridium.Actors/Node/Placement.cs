@@ -41,7 +41,13 @@ internal sealed class Placement(NodeServices node)
             Tenant tenant = await node.Tenants.GetAsync(request.Program.Tenant).ConfigureAwait(false);
             if (tenant.IsSuspended)
                 return Wait($"tenant {tenant.Name} is suspended");
-            ProgramRecord? record = await store.FindProgramAsync(request.Program).ConfigureAwait(false);
+            ProgramRecord? record = await store
+                .FindProgramAsync(request.Program, includesStaged: true)
+                .ConfigureAwait(false);
+            if (record is { IsStaged: true })
+                return Wait("it is being imported");
+            if (record is { Suspension: not null })
+                return Suspended($"the program '{record.Id}'", record.Id.Name);
             return record is null
                 ? await CreateAsync(request, tenant).ConfigureAwait(false)
                 : await ActivateAsync(request, record, tenant, store).ConfigureAwait(false);
@@ -49,6 +55,11 @@ internal sealed class Placement(NodeServices node)
         catch (StoreUnavailableException unavailable)
         {
             return Wait(unavailable.Message.TrimEnd('.'));
+        }
+        catch (Exception damage) when (damage is StoreDamagedException or InvalidDataException)
+        {
+            // The program is not quarantined, so it runs again as soon as a deploy has replaced its code.
+            return Fail(FailureKind.Faulted, $"The program '{request.Program}' cannot run. {damage.Message}");
         }
     }
 
@@ -65,6 +76,18 @@ internal sealed class Placement(NodeServices node)
         && template.HostFunctions.All(peer.Profile.HostFunctions.Contains);
 
     private static Decision Wait(string reason) => new(Response: new Busy(reason));
+
+    /// <param name="arguments">The arguments of the command that resumes it.</param>
+    private static Decision Suspended(string subject, string arguments) =>
+        new(
+            Response: new Busy(
+                $"{subject} is suspended, because it was imported or moved. If no other copy of it runs, "
+                    + $"`iridium resume {arguments}` lets it continue"
+            )
+            {
+                IsSuspended = true,
+            }
+        );
 
     private static Decision Fail(FailureKind kind, string message) => new(Response: new Failed(kind, message));
 
@@ -120,6 +143,12 @@ internal sealed class Placement(NodeServices node)
                         + $"Deploy it first."
             );
         }
+        Rollout? rollout =
+            template.Deployment.Length == 0
+                ? null
+                : await node.Catalog.FindRolloutAsync(id.Tenant, template.Deployment).ConfigureAwait(false);
+        if (rollout is { Latest.IsSuspended: true })
+            return Suspended($"the deployment '{template.Deployment}'", $"--deployment {template.Deployment}");
         ProgramRecord record = Activation.NewRecord(id, template, hash!, request.Creation!.Node, node.Clock.Now);
         if (Elsewhere(request, record, template) is { } decision)
             return decision;

@@ -148,6 +148,20 @@ internal sealed class ProgramJournal(Activation activation, NodeServices node)
         _reported = (calls, fuel);
     }
 
+    /// <summary>
+    /// Lowers an imported program's counts to what its replay has reached. They come from an archive, and work is free
+    /// until it passes them.
+    /// </summary>
+    public void Recovered(IExecutionState execution)
+    {
+        if (activation.Record.ImportedSender is null)
+            return;
+        long excessCalls = Math.Max(0, _reported.Calls - execution.Calls);
+        long excessFuel = Math.Max(0, _reported.Fuel - execution.Fuel);
+        _reported = (_reported.Calls - excessCalls, _reported.Fuel - excessFuel);
+        _state = _state with { Calls = _state.Calls - excessCalls, Fuel = _state.Fuel - excessFuel };
+    }
+
     /// <summary>Makes the next commit record the usage, for a program that may otherwise never commit.</summary>
     public void FlushUsage() => _isStateChanged |= HasUnrecordedUsage;
 

@@ -108,7 +108,9 @@ internal sealed class UpgradeStep(NodeServices node, IProgramStore store, JobRec
         if (program.Origin.Version >= target)
             return Outcome.Upgraded;
         bool wasRestored = program.State.HeldVersion >= target && program.State.Rejection is null;
-        if (wasRestored || program.State.Status is ProgramStatus.Faulted or ProgramStatus.Stalled)
+        bool cannotRun =
+            program.Suspension is not null || program.State.Status is ProgramStatus.Faulted or ProgramStatus.Stalled;
+        if (wasRestored || cannotRun)
             return Outcome.Skipped;
         try
         {

@@ -541,6 +541,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
 
     private void GoLive()
     {
+        _journal.Recovered(Runtime.Execution);
         Runtime.Activate(_node.Clock.Now, _journal.TakeSkipRequest());
         CheckCallers();
     }

@@ -64,7 +64,10 @@ internal sealed class WatchDelivery(StoreSession session, Outbox outbox)
     {
         try
         {
-            var call = new Invoke(watch.Function, watch.Arguments, CallMode.OneWay) { IdempotencyKey = watch.Key };
+            var call = new Invoke(watch.Function, watch.Arguments, CallMode.OneWay)
+            {
+                IdempotencyKey = watch.IdempotencyKey,
+            };
             // A watcher that was deleted is not created again.
             var request = new PendingRequest(new ProgramId(watch.Watched.Tenant, watch.Target), call)
             {

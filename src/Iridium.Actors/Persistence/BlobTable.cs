@@ -34,7 +34,15 @@ internal static class BlobTable
     {
         // Otherwise a sweep that cannot see the new hold yet could delete the blob that the insert has just found.
         transaction.Lock(AdvisoryLock.Blobs);
-        transaction.Add("INSERT INTO iridium_blob (hash, data) VALUES ($1, $2) ON CONFLICT DO NOTHING", hash.Hex, blob);
+        // A stored blob that differs from one of the same hash is corrupt, and is replaced.
+        transaction.Add(
+            """
+            INSERT INTO iridium_blob (hash, data) VALUES ($1, $2)
+            ON CONFLICT (hash) DO UPDATE SET data = excluded.data WHERE iridium_blob.data <> excluded.data
+            """,
+            hash.Hex,
+            blob
+        );
         transaction.Add(
             "INSERT INTO iridium_blob_hold (hash, held_at, tenant, deployment) VALUES ($1, {now}, $2, $3)",
             hash.Hex,
@@ -50,11 +58,36 @@ internal static class BlobTable
             .ConfigureAwait(false);
         return blob is not null && BlobHash.Of(blob) == hash
             ? blob
-            : throw new InvalidDataException(
-                $"Blob {hash.Hex} is {(blob is null ? "missing from" : "corrupt in")} the store. "
-                    + $"Restore the store from a backup."
+            : throw new StoreDamagedException(
+                $"The code {hash.Hex} is {(blob is null ? "missing from" : "corrupt in")} the store. "
+                    + "Deploying the same source again replaces it. "
+                    + "`iridium store verify` says which version it belongs to."
             );
     }
+
+    /// <returns>"missing" or "corrupt"; null if the blob is intact, or nothing refers to it any more.</returns>
+    public static Task<string?> FindDamageAsync(SqlDatabase database, BlobHash hash) =>
+        database.FindAsync(
+            """
+            SELECT (SELECT data FROM iridium_blob WHERE hash = $1)
+            WHERE EXISTS (SELECT 1 FROM iridium_deployment WHERE template = $1 OR image = $1)
+                OR EXISTS (SELECT 1 FROM iridium_origin WHERE template = $1 OR image = $1)
+            """,
+            row =>
+                row.BytesOrNull() is not { } blob ? "missing"
+                : BlobHash.Of(blob) != hash ? "corrupt"
+                : null!,
+            hash.Hex
+        );
+
+    /// <summary>
+    /// Returns whether the store keeps a template and its image for the programs that have run on it.
+    /// </summary>
+    public static async Task<bool> HasOriginAsync(SqlDatabase database, BlobHash template) =>
+        await database
+            .FindAsync("SELECT image FROM iridium_origin WHERE template = $1 LIMIT 1", row => row.Text(), template.Hex)
+            .ConfigureAwait(false)
+            is not null;
 
     /// <summary>Deletes rows that refer to a template and an image, and has the sweep check those blobs.</summary>
     public static SqlStatement DeleteReferences(

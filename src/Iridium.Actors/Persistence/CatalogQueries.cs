@@ -12,6 +12,11 @@ internal static class CatalogQueries
         (left, right) => left.AsSpan().SequenceCompareTo(right)
     );
 
+    private static readonly ProgramStatus[] StoredStatuses =
+    [
+        .. Enum.GetValues<ProgramStatus>().Where(status => status != ProgramStatus.Suspended),
+    ];
+
     public static async ValueTask<IReadOnlyList<ProgramRecord>> ListAsync(
         SqlTransaction transaction,
         string tenant,
@@ -26,7 +31,7 @@ internal static class CatalogQueries
             return AddPage(transaction, tenant, query, origin: null, limit).Rows;
 
         // The index is by origin and status, so a deployment is a few ranges, whose first pages are merged.
-        ProgramStatus[] statuses = query.Status is { } only ? [only] : Enum.GetValues<ProgramStatus>();
+        ProgramStatus[] statuses = query.Status is { } only ? [only] : StoredStatuses;
         List<SqlQuery<ProgramRecord>> pages = [];
         foreach (
             long origin in await OriginTable
@@ -62,6 +67,7 @@ internal static class CatalogQueries
             SELECT (SELECT t.name FROM iridium_tenant t WHERE t.id = p.tenant) AS tenant, p.name, p.instance, p.wake_at
             FROM iridium_program p {index iridium_program_wake}
             WHERE (SELECT t.is_suspended FROM iridium_tenant t WHERE t.id = p.tenant) = 0 AND p.wake_at <= $1
+                AND p.suspension IS NULL
                 AND {{CatalogTable.IsVisible}}
             """;
 
@@ -100,6 +106,8 @@ internal static class CatalogQueries
             $$"""
             SELECT instance FROM iridium_program
             WHERE instance {in $2} AND +tenant = {{TenantTable.IdByName}} AND NOT ({{isAtRest}})
+            UNION ALL SELECT sender FROM iridium_program
+            WHERE tenant = {{TenantTable.IdByName}} AND sender {in $2} AND sender IS NOT NULL AND NOT ({{isAtRest}})
             """,
             row => row.Long(),
             tenant,
@@ -116,8 +124,8 @@ internal static class CatalogQueries
     )
     {
         List<SqlValue> arguments = [];
-        List<string> conditions = [];
-        if (origin is null || query.HasFailure)
+        List<string> conditions = [ImportTable.IsPublished("iridium_program")];
+        if (origin is null || query.HasFailure || query.Status == ProgramStatus.Suspended)
             Where("tenant = (SELECT id FROM iridium_tenant WHERE name = ?)", tenant);
         if (origin is not null)
             Where("origin = ?", origin);
@@ -125,7 +133,9 @@ internal static class CatalogQueries
             conditions.Add(CatalogTable.IsVisible);
         if (query.HasRejectedUpgrade)
             conditions.Add("rejection IS NOT NULL");
-        if (query.Status is { } status)
+        if (query.Status == ProgramStatus.Suspended)
+            conditions.Add("suspension IS NOT NULL");
+        else if (query.Status is { } status)
             Where("status = ?", (long)status);
 
         // One lower bound, because SQLite would seek to either of two and filter by the other.
@@ -144,6 +154,7 @@ internal static class CatalogQueries
         {
             { HasFailure: true } => ("failure", "last_failure IS NOT NULL"),
             { HasRejectedUpgrade: true } => ("rejection", null),
+            { Status: ProgramStatus.Suspended } => ("suspended", null),
             _ when origin is not null => ("origin", null),
             { Status: not (null or ProgramStatus.Passivated) } => (
                 "status",

@@ -14,7 +14,8 @@ internal static class CatalogTable
         p.status, p.owner,
         p.wake_at, p.ended_at, p.exit_code, p.restarts, p.calls, p.fuel, p.memory_bytes, p.failures, p.crashes,
         p.detail, p.last_failure,
-        p.held_version, p.rejection, p.preferred_node
+        p.held_version, p.rejection, p.preferred_node, p.sender, p.suspension,
+        CASE WHEN p.suspension IS NOT NULL THEN (SELECT i.id FROM iridium_import i WHERE i.id = p.suspension) END
         """;
 
     /// <summary>
@@ -132,7 +133,12 @@ internal static class CatalogTable
                 Rejection = row.BytesOrNull() is { } rejection ? ColumnCodec.DecodeText(rejection) : null,
             },
             row.TextOrNull()
-        );
+        )
+        {
+            ImportedSender = row.LongOrNull(),
+            Suspension = row.LongOrNull(),
+            IsStaged = row.LongOrNull() is not null,
+        };
 
     private static SqlValue[] StateArguments(ProgramCommit commit)
     {

@@ -5,9 +5,12 @@ namespace Iridium.Actors.Persistence;
 /// <summary>The versions of deployments, and which of them instances use.</summary>
 internal static class DeploymentTable
 {
-    private const string Select =
-        $"SELECT name, version, template, image, deployed_at, canary_percent, stable_version FROM "
-        + $"iridium_deployment d WHERE tenant = {TenantTable.IdByName}";
+    private static readonly string Select = $"""
+        SELECT name, version, template, image, deployed_at, canary_percent, stable_version, suspension
+        FROM iridium_deployment d WHERE tenant = {TenantTable.IdByName} AND {ImportTable.IsPublished("d")}
+        """;
+
+    private static readonly string SelectVersions = $"{Select} AND name = $2 ORDER BY version";
 
     private const string Origins =
         $"FROM iridium_origin o WHERE o.tenant = {TenantTable.IdByName} AND o.deployment = $2";
@@ -25,8 +28,9 @@ internal static class DeploymentTable
                 SqlStatement insert = transaction.Add(
                     """
                     INSERT INTO iridium_deployment (tenant, name, version, template, image, deployed_at, canary_percent,
-                        stable_version)
-                    SELECT $1, $2, $3, $4, $5, $6, $7, $8
+                        stable_version, suspension)
+                    SELECT $1, $2, $3, $4, $5, $6, $7, $8,
+                        (SELECT suspension FROM iridium_deployment WHERE tenant = $1 AND name = $2 AND version = $3 - 1)
                     WHERE $3 - 1 = COALESCE((SELECT MAX(version) FROM iridium_deployment WHERE tenant = $1
                         AND name = $2), 0)
                     """,
@@ -45,6 +49,29 @@ internal static class DeploymentTable
                 return await AdvanceIfChangedAsync(transaction, insert).ConfigureAwait(false);
             })
             .ConfigureAwait(false);
+
+    public static void InsertSuspended(
+        SqlTransaction transaction,
+        long tenant,
+        DeploymentRecord version,
+        long import
+    ) =>
+        transaction.Add(
+            """
+            INSERT INTO iridium_deployment (tenant, name, version, template, image, deployed_at, canary_percent,
+                stable_version, suspension)
+            VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)
+            """,
+            tenant,
+            version.Name,
+            version.Version,
+            version.Template.Hex,
+            version.Image.Hex,
+            version.DeployedAt,
+            version.Canary?.Percent ?? 0,
+            version.Canary?.StableVersion ?? 0,
+            import
+        );
 
     public static Task<bool> SetCanaryAsync(SqlDatabase database, DeploymentRecord deployment, int? percent) =>
         database.WriteAsync("deploy", async transaction =>
@@ -98,7 +125,13 @@ internal static class DeploymentTable
         SqlDatabase database,
         string tenant,
         string name
-    ) => database.QueryAsync($"{Select} AND name = $2 ORDER BY version", row => Read(row, tenant), tenant, name);
+    ) => database.QueryAsync(SelectVersions, row => Read(row, tenant), tenant, name);
+
+    public static ValueTask<List<DeploymentRecord>> ListVersionsAsync(
+        SqlTransaction transaction,
+        string tenant,
+        string name
+    ) => transaction.QueryAsync(SelectVersions, row => Read(row, tenant), tenant, name);
 
     public static Task<IReadOnlyList<int>> ListUsedVersionsAsync(SqlDatabase database, string tenant, string name) =>
         database.QueryAsync(
@@ -171,5 +204,6 @@ internal static class DeploymentTable
         new(tenant, row.Text(), row.Int(), new BlobHash(row.Text()), new BlobHash(row.Text()), row.Time())
         {
             Canary = new Canary(row.Int(), row.Int()) is { Percent: > 0 } canary ? canary : null,
+            IsSuspended = row.LongOrNull() is not null,
         };
 }

@@ -38,20 +38,33 @@ internal sealed class HistoryReader(SqlDatabase database, ILogger logger)
         }
     }
 
-    public async Task<StoredHistory> LoadAllAsync(long instance)
+    /// <inheritdoc cref="IProgramStore.LoadHistoryAsync"/>
+    public async Task<StoredHistory> LoadAllAsync(long instance, bool allowsDamage)
     {
         HistoryRows rows = await database
             .ReadAsync(transaction => ValueTask.FromResult(HistoryTables.ReadAll(transaction, instance)))
             .ConfigureAwait(false);
-        if (rows.Program.Count == 0)
+        if (rows.Program is not [var program])
             return new StoredHistory([], []);
-        List<StoredEntry> snapshots = rows.Snapshots.ConvertAll(snapshot =>
-            snapshot.Unpack(instance) ?? throw rows.Invalid($"Snapshot {snapshot.SequenceNr} is corrupt")
+        var check = new HistoryCheck(instance, rows.Snapshots, rows.Entries, program.Checkpoint);
+        if (!allowsDamage && !check.IsRecoverable)
+            throw rows.Invalid(check.Problems[^1]);
+        string? damage = check.Problems.Count > 0 ? $"{string.Join(". ", check.Problems)}." : null;
+        if (!allowsDamage && damage is not null)
+            logger.LogWarning("Leaving out damaged history of program instance {Instance}. {Damage}", instance, damage);
+        IEnumerable<PackedEntry> entries = check.Entries.Where(entry =>
+            allowsDamage
+            || !check.BrokenSegments.Exists(broken =>
+                entry.SequenceNr > broken.After && entry.SequenceNr <= broken.UpTo
+            )
         );
-        long after = rows.Entries is [{ SequenceNr: 1 }, ..] ? 0 : snapshots.FirstOrDefault().SequenceNr;
-        return new StoredHistory(
-            snapshots,
-            rows.VerifyEntries(after, snapshots.LastOrDefault().SequenceNr, allowsGaps: true)
-        );
+        return new StoredHistory([.. check.Snapshots.Select(Unpack)], [.. entries.Select(Unpack)])
+        {
+            LastSequence = check.LastSequence,
+            OutputEnd = program.OutputEnd,
+            Damage = damage,
+        };
+
+        StoredEntry Unpack(PackedEntry intact) => intact.Unpack(instance)!.Value;
     }
 }

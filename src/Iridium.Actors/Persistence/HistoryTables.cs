@@ -5,6 +5,15 @@ namespace Iridium.Actors.Persistence;
 /// <summary>Writes and reads the journal and the snapshots.</summary>
 internal static class HistoryTables
 {
+    /// <summary>
+    /// An expression over a row of <c>iridium_program</c>: a sequence number that its journal is known to have reached.
+    /// </summary>
+    public const string ProvenSequence =
+        "CASE WHEN proven_sequence > billed_sequence THEN proven_sequence ELSE billed_sequence END";
+
+    /// <summary>The sequence number of the latest entry of the program <c>$1</c>.</summary>
+    public const string LatestSequence = "COALESCE((SELECT MAX(sequence) FROM iridium_journal WHERE instance = $1), 0)";
+
     private const string InsertEntry = "INSERT INTO iridium_journal (instance, sequence, written_at, checksum, data)";
 
     // A store that has gone back in time lacks the predecessor, and must not get a journal with a hole.
@@ -84,6 +93,23 @@ internal static class HistoryTables
             end
         );
 
+    /// <summary>
+    /// Gives a lost entry an empty row, so that a restore can append after it. The row fails its checksum, so the entry
+    /// still counts as damaged.
+    /// </summary>
+    public static Task MarkLostAsync(SqlDatabase database, long instance, long sequenceNr) =>
+        database.ExecuteAsync(
+            "repair",
+            $"""
+            {InsertEntry} SELECT instance, $2, 0, $3, $4 FROM iridium_program WHERE instance = $1
+            ON CONFLICT DO NOTHING
+            """,
+            instance,
+            sequenceNr,
+            long.MaxValue,
+            Array.Empty<byte>()
+        );
+
     public static void PutSnapshot(SqlTransaction transaction, long instance, PackedEntry snapshot)
     {
         const string Previous =
@@ -154,13 +180,13 @@ internal static class HistoryTables
     private static List<(long, long)> ReadProgram(SqlTransaction transaction, long instance) =>
         transaction
             .Add(
-                "SELECT billed_sequence, output_end FROM iridium_program WHERE instance = $1",
+                $"SELECT {ProvenSequence}, output_end FROM iridium_program WHERE instance = $1",
                 row => (row.Long(), row.Long()),
                 instance
             )
             .Rows;
 
-    private static PackedEntry Read(SqlRow row) => new(row.Long(), row.Time(), row.Long(), row.Long(), row.Bytes());
+    public static PackedEntry Read(SqlRow row) => new(row.Long(), row.Time(), row.Long(), row.Long(), row.Bytes());
 }
 
 /// <summary>What one transaction read of a program's history, before it is verified.</summary>
@@ -177,16 +203,11 @@ internal sealed record HistoryRows(
     /// <summary>Returns the entries, which must be intact and consecutive.</summary>
     /// <param name="after">The sequence number before the first.</param>
     /// <param name="known">A sequence number that is known to have been written.</param>
-    /// <param name="allowsGaps">
-    /// Whether the entries between two snapshots may be missing, because earlier ones are pinned.
-    /// </param>
-    public List<StoredEntry> VerifyEntries(long after, long known, bool allowsGaps = false)
+    public List<StoredEntry> VerifyEntries(long after, long known)
     {
         List<StoredEntry> entries = new(Entries.Count);
         foreach (PackedEntry entry in Entries)
         {
-            if (allowsGaps && entry.SequenceNr > after + 1 && HasSnapshot(after) && HasSnapshot(entry.SequenceNr - 1))
-                after = entry.SequenceNr - 1;
             if (entry.SequenceNr != ++after)
                 throw Invalid($"Journal entry {after} is missing");
             entries.Add(entry.Unpack(Instance) ?? throw Invalid($"Journal entry {after} is corrupt"));
@@ -196,11 +217,9 @@ internal sealed record HistoryRows(
             : throw Invalid($"Journal entry {after + 1} is missing");
     }
 
-    private bool HasSnapshot(long sequenceNr) => Snapshots.Exists(snapshot => snapshot.SequenceNr == sequenceNr);
-
     public InvalidDataException Invalid(string problem) =>
         new(
             $"{problem} in the store (program instance {Instance}). "
-                + $"Restore the store from a backup, or delete the program."
+                + "`iridium store verify` says to which event it can be restored."
         );
 }

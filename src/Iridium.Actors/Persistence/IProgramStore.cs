@@ -29,6 +29,11 @@ internal interface IProgramStore : IAsyncDisposable
     Task AcceptRewindAsync();
 
     /// <summary>
+    /// The database, for the operations that work on whole tables: exports, imports and verification.
+    /// </summary>
+    Sql.SqlDatabase Database { get; }
+
+    /// <summary>
     /// Creates or migrates the schema if necessary, and returns the store's unique id. It can be retried after a
     /// failure.
     /// </summary>
@@ -42,7 +47,8 @@ internal interface IProgramStore : IAsyncDisposable
     /// </remarks>
     Task<CommitOutcome> CommitAsync(ProgramCommit commit);
 
-    Task<ProgramRecord?> FindProgramAsync(ProgramId id);
+    /// <param name="includesStaged">Whether to find a program whose import has not been published.</param>
+    Task<ProgramRecord?> FindProgramAsync(ProgramId id, bool includesStaged = false);
 
     /// <summary>Returns those of the instances that have not been deleted.</summary>
     Task<IReadOnlyList<long>> FindInstancesAsync(long[] instances);
@@ -62,7 +68,11 @@ internal interface IProgramStore : IAsyncDisposable
     /// </summary>
     Task<StoredProgram> LoadAsync(long instance);
 
-    Task<StoredHistory> LoadHistoryAsync(long instance);
+    /// <summary>Reads the retained history, without the damaged segments before the latest snapshot.</summary>
+    /// <param name="allowsDamage">
+    /// Whether to read each segment up to its first damage instead, even if the program cannot be recovered.
+    /// </param>
+    Task<StoredHistory> LoadHistoryAsync(long instance, bool allowsDamage = false);
 
     /// <summary>
     /// Reads the chunks that end after an offset, in order, until about <paramref name="maxCharacters"/> are reached.

@@ -85,6 +85,22 @@ internal static class OriginTable
             key.ToArguments()
         );
 
+    /// <summary>
+    /// Like <see cref="Intern"/> and <see cref="Hold"/>, for an import. It needs no version, because the programs that
+    /// a script has started outlive the script's deployment.
+    /// </summary>
+    public static SqlQuery<long> AddAndHold(SqlTransaction transaction, OriginKey key)
+    {
+        transaction.Add(
+            """
+            INSERT INTO iridium_origin (tenant, deployment, version, template, image, kind, is_durable)
+            SELECT id, $2, $3, $4, $5, $6, $7 FROM iridium_tenant WHERE name = $1 ON CONFLICT DO NOTHING
+            """,
+            key.ToArguments()
+        );
+        return transaction.Add($$"""SELECT o.id {{ByKey}} {share}""", row => row.Long(), key.ToArguments());
+    }
+
     /// <summary>Gives a program an origin that the transaction holds.</summary>
     public static void Assign(SqlTransaction transaction, OriginKey key, long instance) =>
         transaction.Add(

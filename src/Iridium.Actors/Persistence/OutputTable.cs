@@ -17,26 +17,14 @@ internal static class OutputTable
         long bytes = 0;
         foreach (OutputChunk chunk in chunks.Where(chunk => chunk.Text.Length > 0))
         {
-            byte[] text = ColumnCodec.Encode(chunk.Text);
-            bytes += text.Length;
-            transaction.Add(
-                """
-                INSERT INTO iridium_output (instance, end_offset, start_offset, written_at, is_error, data)
-                    VALUES ($1, $2, $3, $4, $5, $6)
-                ON CONFLICT DO NOTHING
-                """,
-                instance,
-                chunk.End,
-                chunk.Offset,
-                chunk.Timestamp,
-                chunk.IsError,
-                text
-            );
+            var row = OutputRow.Of(instance, chunk);
+            bytes += row.Text.Length;
+            Insert(transaction, instance, row);
         }
         long end = chunks[^1].End;
         transaction.Add(
             "UPDATE iridium_program SET output_end = $2, unbilled_bytes = unbilled_bytes + $3, oldest_at = "
-                + "COALESCE(oldest_at, $4) WHERE instance = $1",
+                + $"COALESCE(oldest_at, $4), proven_sequence = {HistoryTables.LatestSequence} WHERE instance = $1",
             instance,
             end,
             bytes,
@@ -45,6 +33,21 @@ internal static class OutputTable
         if (end > maxCharacters)
             DeleteUpTo(transaction, instance, end - maxCharacters);
     }
+
+    public static void Insert(SqlTransaction transaction, long instance, OutputRow row) =>
+        transaction.Add(
+            $"""
+            INSERT INTO iridium_output (instance, {OutputRow.Columns}) VALUES ($1, $2, $3, $4, $5, $6, $7)
+            ON CONFLICT DO NOTHING
+            """,
+            instance,
+            row.Start,
+            row.End,
+            row.Timestamp,
+            row.IsError,
+            row.Checksum,
+            row.Text
+        );
 
     /// <summary>
     /// Returns the start and time of the first chunk that was written at or after a time, if there is one.

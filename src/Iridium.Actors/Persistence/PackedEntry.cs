@@ -15,6 +15,9 @@ internal sealed record PackedEntry(
 {
     public const int MinCompressedBytes = 2048;
 
+    /// <summary>Of a snapshot that pins history: the previous one. Only exports and imports use it.</summary>
+    public long? PinnedAfter { get; init; }
+
     public static PackedEntry Pack(long instance, StoredEntry entry, bool compress)
     {
         ReadOnlyMemory<byte> data =
@@ -23,10 +26,13 @@ internal sealed record PackedEntry(
         return new PackedEntry(entry.SequenceNr, entry.Timestamp, checksum, entry.Data.Length, data);
     }
 
+    public bool IsIntact(long instance) =>
+        Checksum == ComputeChecksum(instance, SequenceNr, Timestamp, Size, Data.Span);
+
     /// <returns>Null if the entry is corrupt.</returns>
     public StoredEntry? Unpack(long instance)
     {
-        if (Checksum != ComputeChecksum(instance, SequenceNr, Timestamp, Size, Data.Span))
+        if (!IsIntact(instance))
             return null;
         if (Size == Data.Length)
             return new StoredEntry(SequenceNr, Timestamp, Data);
@@ -39,7 +45,7 @@ internal sealed record PackedEntry(
     }
 
     // It covers the key too, so a row that was copied to another place is corrupt.
-    private static int ComputeChecksum(
+    public static int ComputeChecksum(
         long instance,
         long sequenceNr,
         DateTimeOffset timestamp,

@@ -7,7 +7,7 @@ namespace Iridium.Actors.Persistence;
 /// <summary>The retained results of calls.</summary>
 internal static class ResultTable
 {
-    private const int MaxKeyBytes = 256;
+    public const int MaxKeyBytes = 256;
 
     // No encoded string starts with this byte.
     private const byte HashMarker = 0xFE;
@@ -21,20 +21,26 @@ internal static class ResultTable
     {
         byte[] key = EncodeKey(result.Key);
         transaction.Add(
-            $"UPDATE iridium_program SET unbilled_bytes = unbilled_bytes + $4 {SubtractStored}",
+            $"""
+            UPDATE iridium_program SET proven_sequence = {HistoryTables.LatestSequence},
+                unbilled_bytes = unbilled_bytes + $4 {SubtractStored}
+            """,
             instance,
             key,
             long.MaxValue,
             result.Data.Length
         );
         transaction.Add(
-            """
-            INSERT INTO iridium_call (instance, key, expires_at, data) VALUES ($1, $2, $3, $4)
-            ON CONFLICT (instance, key) DO UPDATE SET expires_at = excluded.expires_at, data = excluded.data
+            $"""
+            INSERT INTO iridium_call (instance, {ResultRow.Columns}, sequence)
+            VALUES ($1, $2, $3, $4, $5, {HistoryTables.LatestSequence})
+            ON CONFLICT (instance, key) DO UPDATE SET expires_at = excluded.expires_at, checksum = excluded.checksum,
+                data = excluded.data, sequence = excluded.sequence
             """,
             instance,
             key,
             result.ExpiresAt,
+            ResultRow.Of(instance, key, result.ExpiresAt, result.Data).Checksum,
             result.Data
         );
     }
@@ -53,8 +59,8 @@ internal static class ResultTable
 
         SqlQuery<StoredResult> Find(SqlTransaction transaction, string key) =>
             transaction.Add(
-                "SELECT expires_at, data FROM iridium_call WHERE instance = $1 AND key = $2 AND expires_at > $3",
-                row => new StoredResult(key, row.Time(), row.Bytes()),
+                $"SELECT {ResultRow.Columns} FROM iridium_call WHERE instance = $1 AND key = $2 AND expires_at > $3",
+                row => ResultRow.Read(row).ToResult(instance, key),
                 instance,
                 EncodeKey(key),
                 now

@@ -47,17 +47,19 @@ internal sealed class SqlProgramStore : IProgramStore
 
     public Task AcceptRewindAsync() => _database.AcceptRewindAsync();
 
+    public SqlDatabase Database => _database;
+
     public Task<string> OpenAsync() => _database.OpenAsync();
 
     public Task<CommitOutcome> CommitAsync(ProgramCommit commit) =>
         commit.Kind == CommitKind.Create ? CreateAsync(commit) : _writer.CommitAsync(commit);
 
-    public async Task<ProgramRecord?> FindProgramAsync(ProgramId id) =>
+    public async Task<ProgramRecord?> FindProgramAsync(ProgramId id, bool includesStaged = false) =>
         (
             await _database
                 .ReadAsync(transaction => ValueTask.FromResult(CatalogTable.Find(transaction, id)))
                 .ConfigureAwait(false)
-        ).Rows.SingleOrDefault();
+        ).Rows.SingleOrDefault(program => includesStaged || !program.IsStaged);
 
     public Task<IReadOnlyList<long>> FindInstancesAsync(long[] instances) =>
         CatalogQueries.FindInstancesAsync(_database, instances);
@@ -70,7 +72,8 @@ internal sealed class SqlProgramStore : IProgramStore
 
     public Task<StoredProgram> LoadAsync(long instance) => _history.LoadAsync(instance);
 
-    public Task<StoredHistory> LoadHistoryAsync(long instance) => _history.LoadAllAsync(instance);
+    public Task<StoredHistory> LoadHistoryAsync(long instance, bool allowsDamage = false) =>
+        _history.LoadAllAsync(instance, allowsDamage);
 
     public Task<IReadOnlyList<OutputChunk>> ReadOutputAsync(long instance, long offset, int maxCharacters) =>
         OutputTable.ReadAsync(_database, instance, offset, maxCharacters);

@@ -23,6 +23,21 @@ internal sealed record ProgramRecord(
     /// the store has gone back in time.
     /// </summary>
     public ProgramRecord WithNewEpoch() => this with { Epoch = Random.Shared.NextInt64(1L << 62) };
+
+    /// <summary>The <see cref="Sender"/> that an imported program had at its source; null for other programs.</summary>
+    public long? ImportedSender { get; init; }
+
+    /// <summary>
+    /// Identifies the program within its tenant: in the deduplication tables of others, and in the names of the
+    /// programs and watches that it creates. Unlike <see cref="Instance"/>, it survives an export and import.
+    /// </summary>
+    public long Sender => ImportedSender ?? Instance;
+
+    /// <summary>The id of the move or import that has suspended the program; null if it may run.</summary>
+    public long? Suspension { get; init; }
+
+    /// <summary>Whether the row belongs to an import that has not been published.</summary>
+    public bool IsStaged { get; init; }
 }
 
 /// <summary>The part of a catalog row that is set when the program is created, upgraded or restored.</summary>
@@ -210,7 +225,19 @@ internal sealed record StoredProgram(StoredEntry? Snapshot, IReadOnlyList<Stored
 /// All retained snapshots and entries, each in order. The entries start at 1 or after a snapshot, and can have gaps
 /// between snapshots.
 /// </summary>
-internal sealed record StoredHistory(IReadOnlyList<StoredEntry> Snapshots, IReadOnlyList<StoredEntry> Entries);
+internal sealed record StoredHistory(IReadOnlyList<StoredEntry> Snapshots, IReadOnlyList<StoredEntry> Entries)
+{
+    /// <summary>
+    /// The last sequence number that is known to have been written, whether or not its entry is intact.
+    /// </summary>
+    public long LastSequence { get; init; }
+
+    /// <summary>The offset after the last stored output.</summary>
+    public long OutputEnd { get; init; }
+
+    /// <summary>What is damaged, and therefore left out; null if nothing is.</summary>
+    public string? Damage { get; init; }
+}
 
 /// <summary>The result of a call, under its idempotency key or call id.</summary>
 internal sealed record StoredResult(string Key, DateTimeOffset ExpiresAt, ReadOnlyMemory<byte> Data);
@@ -226,13 +253,23 @@ internal sealed record DeploymentRecord(
 )
 {
     public Canary? Canary { get; init; }
+
+    /// <summary>Whether a move or an import keeps the deployment from creating instances.</summary>
+    public bool IsSuspended { get; init; }
 }
 
 /// <summary>A call to deliver when a program ends or is deleted.</summary>
-/// <param name="Key">Unique in the store, and the idempotency key of the call.</param>
+/// <param name="Key">Unique in the store; see <see cref="KeyOf"/>.</param>
 /// <param name="Watched">The program to watch.</param>
 /// <param name="Target">The name of the program to call, in the same tenant.</param>
-internal sealed record WatchRecord(string Key, ProgramId Watched, string Target, string Function, byte[] Arguments);
+internal sealed record WatchRecord(string Key, ProgramId Watched, string Target, string Function, byte[] Arguments)
+{
+    /// <summary>The idempotency key of the call.</summary>
+    public string IdempotencyKey => Key[(Key.IndexOf('/') + 1)..];
+
+    /// <summary>A key includes its tenant, because an imported program's watches can have twins in another.</summary>
+    public static string KeyOf(string tenant, string idempotencyKey) => $"{tenant}/{idempotencyKey}";
+}
 
 /// <summary>A process that uses the store.</summary>
 /// <param name="Id">Random, and new for each process.</param>

@@ -17,6 +17,7 @@ internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
         TimeSpan endedRetention =
             options.EndedRetention > options.ResultRetention ? options.EndedRetention : options.ResultRetention;
         bool hasMore = await DeleteEndedAsync(HistoryRetention.Cutoff(now, endedRetention)).ConfigureAwait(false);
+        hasMore |= await ImportTable.SweepAsync(database).ConfigureAwait(false);
         hasMore |= await Tombstones.PurgeAnyAsync(database).ConfigureAwait(false);
         hasMore |= await ResultTable.SweepAsync(database, now, MaxExpiredResults).ConfigureAwait(false);
         hasMore |= await PruneByAgeAsync(HistoryRetention.Cutoff(now, options.HistoryRetention)).ConfigureAwait(false);
@@ -34,7 +35,8 @@ internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
             .QueryAsync(
                 """
                 SELECT instance FROM iridium_program {index iridium_program_ended}
-                WHERE ended_at <= $1 AND owner IS NULL AND wake_at IS NULL ORDER BY ended_at LIMIT $2
+                WHERE ended_at <= $1 AND owner IS NULL AND wake_at IS NULL AND suspension IS NULL
+                ORDER BY ended_at LIMIT $2
                 """,
                 row => row.Long(),
                 cutoff,

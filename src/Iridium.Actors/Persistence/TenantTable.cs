@@ -51,6 +51,32 @@ internal static class TenantTable
             limit
         );
 
+    public static async ValueTask<TenantUsage> ReadUsageAsync(SqlTransaction transaction, long tenant) =>
+        (await transaction.QueryAsync($"{Select} WHERE id = $1", Read, tenant).ConfigureAwait(false))[0].Usage;
+
+    /// <summary>
+    /// Returns the programs and stored bytes that a tenant is counted with, and those of its catalog rows. One
+    /// statement reads both, so they agree even in a write transaction. Both are null if there is no such tenant.
+    /// </summary>
+    public static async ValueTask<(TenantUsage? Counted, TenantUsage? Actual)> RecountAsync(
+        SqlTransaction transaction,
+        string tenant
+    )
+    {
+        List<(TenantUsage, TenantUsage)> rows = await transaction
+            .QueryAsync(
+                $"""
+                SELECT * FROM ({Select} WHERE name = $1) counted CROSS JOIN (
+                    SELECT COUNT(*), CAST(COALESCE(SUM(billed_bytes), 0) AS BIGINT) FROM iridium_program
+                    WHERE tenant = {IdByName}) actual
+                """,
+                row => (Read(row).Usage with { Calls = 0, Fuel = 0 }, new TenantUsage(row.Long(), 0, 0, row.Long())),
+                tenant
+            )
+            .ConfigureAwait(false);
+        return rows.SingleOrDefault();
+    }
+
     public static SqlQuery<LockedTenant> Lock(SqlTransaction transaction, string tenant) =>
         transaction.Add("SELECT id FROM iridium_tenant WHERE name = $1 {lock}", ReadLocked, tenant);
 

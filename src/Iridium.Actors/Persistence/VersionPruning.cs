@@ -67,7 +67,7 @@ internal static class VersionPruning
                 $"""
                 SELECT unused_since,
                     CASE WHEN EXISTS (SELECT 1 {Origins}) THEN 1 ELSE 0 END,
-                    CASE WHEN EXISTS (SELECT 1 {Origins}
+                    CASE WHEN suspension IS NOT NULL OR EXISTS (SELECT 1 {Origins}
                             AND EXISTS (SELECT 1 FROM iridium_program p WHERE p.origin = o.id))
                         OR version = (SELECT CASE WHEN latest.canary_percent > 0 THEN latest.stable_version END
                             FROM iridium_deployment latest WHERE latest.tenant = $1 AND latest.name = $2

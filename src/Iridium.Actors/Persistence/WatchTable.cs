@@ -36,6 +36,29 @@ internal static class WatchTable
             watched.Name
         );
 
+    /// <summary>Adds an imported watch, which is not delivered until its target is resumed.</summary>
+    public static void InsertSuspended(
+        SqlTransaction transaction,
+        long tenant,
+        WatchRecord watch,
+        bool isDue,
+        long import
+    ) =>
+        transaction.Add(
+            """
+            INSERT INTO iridium_watch (key, tenant, watched, target, function, arguments, is_due, suspension)
+            VALUES ($1, $2, $3, $4, $5, $6, $7, $8) ON CONFLICT DO NOTHING
+            """,
+            ColumnCodec.Encode(watch.Key),
+            tenant,
+            watch.Watched.Name,
+            ColumnCodec.Encode(watch.Target),
+            ColumnCodec.Encode(watch.Function),
+            watch.Arguments,
+            isDue,
+            import
+        );
+
     public static void MakeDue(SqlTransaction transaction, long tenant, string watched) =>
         transaction.Add(
             "UPDATE iridium_watch SET is_due = 1 WHERE tenant = $1 AND watched = $2 AND is_due = 0",
@@ -56,7 +79,7 @@ internal static class WatchTable
             SELECT w.key, (SELECT t.name FROM iridium_tenant t WHERE t.id = w.tenant), w.watched, w.target, w.function,
                 w.arguments
             FROM iridium_watch w {index iridium_watch_due}
-            WHERE w.is_due = 1 AND w.key > $1 AND (SELECT t.is_suspended FROM iridium_tenant t
+            WHERE w.is_due = 1 AND w.suspension IS NULL AND w.key > $1 AND (SELECT t.is_suspended FROM iridium_tenant t
                 WHERE t.id = w.tenant) = 0 ORDER BY w.key LIMIT $2
             """,
             Read,
@@ -79,7 +102,7 @@ internal static class WatchTable
     public static Task RemoveAsync(SqlDatabase database, string key) =>
         database.ExecuteAsync("watch", "DELETE FROM iridium_watch WHERE key = $1", ColumnCodec.Encode(key));
 
-    private static WatchRecord Read(SqlRow row) =>
+    public static WatchRecord Read(SqlRow row) =>
         new(
             ColumnCodec.DecodeText(row.Bytes()),
             new ProgramId(row.Text(), row.Text()),

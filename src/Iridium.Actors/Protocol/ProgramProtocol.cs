@@ -179,7 +179,13 @@ internal sealed record Accepted : IResponse;
 internal sealed record Done : IResponse;
 
 /// <summary>The request was not accepted, and should be repeated after a delay.</summary>
-internal sealed record Busy(string Reason) : IResponse;
+internal sealed record Busy(string Reason) : IResponse
+{
+    /// <summary>
+    /// Whether the program waits for an operator to resume it. A client is told so, and another program keeps waiting.
+    /// </summary>
+    public bool IsSuspended { get; init; }
+}
 
 /// <summary>
 /// The request arrived before its <see cref="Request.Previous"/> one, or the activation is gone. It should be repeated
@@ -211,6 +217,7 @@ internal enum FailureKind
     Quota = 10,
     NodeUnavailable = 11,
     StoreUnavailable = 12,
+    Suspended = 20,
 }
 
 /// <param name="Start">

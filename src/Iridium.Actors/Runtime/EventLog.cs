@@ -34,6 +34,13 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
     /// <summary>The <see cref="Identity.Node"/> that wrote the latest entry.</summary>
     public uint Node { get; private set; } = snapshot.Identity.Node;
 
+    /// <summary>
+    /// The tenant's name as the program reads it. After an import under another tenant, the journal still has to be
+    /// replayed with the old name.
+    /// </summary>
+    public string Tenant { get; set; } =
+        snapshot.Identity.Tenant.Length > 0 ? snapshot.Identity.Tenant : ProgramId.DefaultTenant;
+
     public long SequenceNr { get; private set; } = sequenceNr;
 
     /// <summary>Whether recovery has completed, and new events are recorded.</summary>

@@ -356,7 +356,12 @@ internal sealed class Executor : IExecutionState
 
     public void Save(ProgramSnapshot snapshot)
     {
-        snapshot.Identity = new Identity(_identity) { Engine = _log.Engine, Node = _log.Node };
+        snapshot.Identity = new Identity(_identity)
+        {
+            Engine = _log.Engine,
+            Node = _log.Node,
+            Tenant = Identity.TenantOf(_log.Tenant),
+        };
         (snapshot.Machine, snapshot.RandomNumbers, snapshot.Exit) = (Current!.Save(), _random.Position, RunExit);
         (snapshot.Failures, snapshot.Run) = (Failures.Count, Run);
         snapshot.RecentRestarts.AddRange(_recentRestarts);

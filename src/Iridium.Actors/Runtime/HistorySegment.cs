@@ -62,7 +62,7 @@ internal sealed record HistorySegment(
                     context,
                     snapshots[index],
                     TakeBefore(index + 1),
-                    state.Machine.Fuel,
+                    state.Machine?.Fuel ?? 0,
                     state.Progress?.Steps ?? 0
                 )
             );

@@ -119,7 +119,7 @@ internal sealed class HostCallBroker(
             HostCallRequest.Info => HostResultData.OfObject(
                 new
                 {
-                    _id.Tenant,
+                    log.Tenant,
                     context.Template.Deployment,
                     _id.Key,
                     context.Template.Version,

@@ -78,6 +78,12 @@ internal sealed partial class Engine
     public string ToText() => $"{Version}+{Build:x8}";
 }
 
+internal sealed partial class Identity
+{
+    /// <summary>Returns the stored form of a tenant's name, which takes no room for the default tenant.</summary>
+    public static string TenantOf(string tenant) => tenant == ProgramId.DefaultTenant ? "" : tenant;
+}
+
 internal sealed partial class RecordedLimits
 {
     /// <summary>What a stored 0 stands for. Recorded limits must keep their meaning, so these never change.</summary>
@@ -169,6 +175,17 @@ internal sealed partial class CallResult
             Type = Shorten(type),
             Traceback = Shorten(traceback),
         };
+
+    /// <summary>Whether it stands in for a corrupt result, so that the call's arguments are unknown too.</summary>
+    public bool IsCorrupt => FailureKind == FailureKind.Rejected && Type == nameof(Corrupt);
+
+    public static CallResult Corrupt() =>
+        Failed(
+            FailureKind.Rejected,
+            "The call has run, but its result is corrupt in the store. Do not repeat it under another key without "
+                + "checking the program's history.",
+            nameof(Corrupt)
+        );
 
     public IResponse ToResponse() =>
         Failure == 0 ? new Returned(Value.ToArrayWithoutCopy()) : new Failed(FailureKind, Message, Type, Traceback);

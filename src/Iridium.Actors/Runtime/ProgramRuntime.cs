@@ -224,6 +224,7 @@ internal sealed class ProgramRuntime
             Engine = Engine.Current,
             Template = context.Template.Hash,
             Node = EventLog.HashOf(context.Node),
+            Tenant = Identity.TenantOf(context.Id.Tenant),
         };
         var runtime = new ProgramRuntime(context.For(identity), new ProgramSnapshot { Identity = identity }, 0, 0);
         runtime._log.Record(new ProgramEvent { Created = identity });
@@ -276,6 +277,12 @@ internal sealed class ProgramRuntime
         _log.GoLive();
         if (_context.Node.Length > 0)
             _log.NoteOwner(_context.Node, _context.IsFailover, _executor.Fuel);
+        if (_context.Node.Length > 0 && _log.Tenant != _context.Id.Tenant)
+        {
+            // No replay should have to cross the point at which the name changes.
+            _log.Tenant = _context.Id.Tenant;
+            _executor.Service.RequireSnapshot();
+        }
         _log.Advance(now);
         _inbox.DropResultsBefore((now - _context.Options.Store.ResultRetention).ToUnixTimeMilliseconds());
         if (skipsCall)

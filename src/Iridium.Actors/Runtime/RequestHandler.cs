@@ -183,6 +183,7 @@ internal sealed class RequestHandler(ProgramContext context, Inbox inbox, Schedu
             NoteRetry(requester.Request);
         if (
             key.IdempotencyKey is not null
+            && result is not { IsCorrupt: true }
             && Call.HashOf(invoke.Function, invoke.Arguments)
                 != (pending is null ? result!.Request : pending.RequestHash)
         )

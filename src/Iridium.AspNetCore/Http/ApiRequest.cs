@@ -53,6 +53,8 @@ internal sealed class ApiRequest : IDisposable
     /// <param name="wait">How long the request means to wait, in addition to the usual time.</param>
     public void RenewDeadline(TimeSpan wait = default) => _deadline.CancelAfter(Options.RequestTimeout + wait);
 
+    public void RemoveDeadline() => _deadline.CancelAfter(Timeout.InfiniteTimeSpan);
+
     /// <exception cref="ApiProblem">The budget is exhausted.</exception>
     public void Reserve(long bytes)
     {

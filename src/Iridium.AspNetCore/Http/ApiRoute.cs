@@ -67,6 +67,11 @@ internal sealed record ApiHandler(
     int Status = StatusCodes.Status200OK
 )
 {
+    /// <summary>The media type of a body or result whose type is <see cref="System.IO.Stream"/>.</summary>
+    public const string BinaryType = "application/octet-stream";
+
+    public bool IsBinary => Result == typeof(System.IO.Stream);
+
     public bool IsStream { get; private init; }
 
     public static ApiHandler Json<TResult>(Func<ApiRequest, Task<TResult>> handle) =>

@@ -71,7 +71,10 @@ internal sealed partial class RequestPipeline
             context.Response.StatusCode = route.Handler.Status;
             await route.Handler.RunAsync(request);
         }
+        // An archive that fails midway ends with its reason. The server delivers that before it breaks the connection,
+        // which aborting the request would not.
         catch (Exception failure)
+            when (!(failure is IridiumException && route.Handler.IsBinary && context.Response.HasStarted))
         {
             await FailAsync(context, failure, caller);
         }

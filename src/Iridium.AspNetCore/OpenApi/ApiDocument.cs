@@ -21,7 +21,8 @@ internal static class ApiDocument
                 handler.Body is null ? null : builder.SchemaOf(handler.Body),
                 handler.Status,
                 handler.Result is null ? null : builder.SchemaOf(handler.Result),
-                handler.IsStream ? "text/event-stream" : "application/json"
+                handler.IsStream ? "text/event-stream" : MediaTypeOf(handler.Result),
+                MediaTypeOf(handler.Body)
             );
             if (route.StartsJob)
                 operation["responses"]!["202"] = OpenApiBuilder.Response(
@@ -41,4 +42,7 @@ internal static class ApiDocument
             "Calls and manages durable Python programs. Errors are RFC 9457 problem details."
         );
     }
+
+    private static string MediaTypeOf(Type? type) =>
+        type == typeof(Stream) ? ApiHandler.BinaryType : "application/json";
 }

@@ -39,6 +39,8 @@ internal sealed class OpenApiBuilder(JsonObject schemas)
     {
         if (type == typeof(JsonElement))
             return [];
+        if (type == typeof(Stream))
+            return new JsonObject { ["type"] = "string", ["format"] = "binary" };
         if (type == typeof(JsonObject))
             return new JsonObject { ["type"] = "object" };
         if (
@@ -70,7 +72,8 @@ internal sealed class OpenApiBuilder(JsonObject schemas)
         JsonObject? body,
         int status,
         JsonObject? result,
-        string resultType = "application/json"
+        string resultType = "application/json",
+        string bodyType = "application/json"
     )
     {
         var operation = new JsonObject
@@ -103,7 +106,7 @@ internal sealed class OpenApiBuilder(JsonObject schemas)
             operation["requestBody"] = new JsonObject
             {
                 ["required"] = body.Count > 0,
-                ["content"] = Content("application/json", body),
+                ["content"] = Content(bodyType, body),
             };
         (_paths[path] ??= new JsonObject())[method.ToLowerInvariant()] = operation;
         return operation;

@@ -152,7 +152,7 @@ internal sealed class ProgramRoutes(IServiceProvider services)
                 "POST",
                 $"{Program}/-/resume",
                 IridiumRoles.Admin,
-                "Lets a faulted program run again.",
+                "Lets a faulted or suspended program run again.",
                 ApiHandler.NoContent(async request =>
                     await (await FindAsync(request)).ResumeAsync(request.Flag(Skip), request.Cancellation)
                 )

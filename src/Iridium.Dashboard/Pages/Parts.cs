@@ -46,7 +46,10 @@ internal static class Parts
             status switch
             {
                 ProgramStatus.Running or ProgramStatus.Waiting => "good",
-                ProgramStatus.Throttled or ProgramStatus.Restarting or ProgramStatus.Stalled => "warn",
+                ProgramStatus.Throttled
+                or ProgramStatus.Restarting
+                or ProgramStatus.Stalled
+                or ProgramStatus.Suspended => "warn",
                 ProgramStatus.Faulted or ProgramStatus.Failed or ProgramStatus.Lost => "bad",
                 _ => "",
             }

@@ -110,6 +110,23 @@ internal sealed class ApiClient : IDisposable
         );
     }
 
+    /// <summary>Posts a request, and returns its response before the content has arrived.</summary>
+    public async Task<HttpResponseMessage> DownloadAsync(string path)
+    {
+        using HttpRequestMessage request = RequestOf(HttpMethod.Post, path, json: null);
+        return await OpenAsync(request);
+    }
+
+    public async Task<JsonElement> UploadAsync(string path, HttpContent content, string tenant)
+    {
+        using HttpRequestMessage request = RequestOf(HttpMethod.Post, path, json: null);
+        request.Content = content;
+        request.Headers.ExpectContinue = true;
+        request.Headers.Add("Iridium-Tenant", HeaderValue(tenant, "the tenant"));
+        using HttpResponseMessage response = await OpenAsync(request);
+        return await ReadAsync(response);
+    }
+
     /// <summary>Reads a list page by page.</summary>
     public async IAsyncEnumerable<JsonElement> ListAsync(string path)
     {

@@ -108,6 +108,8 @@ internal sealed record ClientSession(
             404 when problem.TextOrNull("type") == "urn:iridium:problem:function-not-found" =>
                 "`iridium deployments show NAME` lists a deployment's functions",
             404 => "check the name and --tenant; `iridium deployments` and `iridium ps` list what exists",
+            429 when problem.TextOrNull("type") == "urn:iridium:problem:quota-exceeded" =>
+                "try again later, or see `iridium tenants limits`",
             429 or 503 => "try again later",
             504 when problem.TextOrNull("callId") is { } id => $"`iridium result {id}` waits for the result",
             >= 500 => "see the node's log",

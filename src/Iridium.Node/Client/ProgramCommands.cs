@@ -6,7 +6,7 @@ using Iridium.Node.Options;
 namespace Iridium.Node.Client;
 
 /// <summary>
-/// <c>ps</c>, <c>describe</c>, <c>logs</c>, <c>history</c>, <c>resume</c>, <c>terminate</c> and <c>delete</c>.
+/// <c>ps</c>, <c>describe</c>, <c>logs</c>, <c>history</c>, <c>terminate</c> and <c>delete</c>.
 /// </summary>
 internal static class ProgramCommands
 {
@@ -40,10 +40,6 @@ internal static class ProgramCommands
             Description = "Show its variables instead, which activates it",
         };
         var follow = new Option<bool>("--follow", "-f") { Description = "Wait for more output until the program ends" };
-        var skip = new Option<bool>("--skip")
-        {
-            Description = "Fail the call that caused the quarantine instead of running it again",
-        };
         var limit = new Option<int>("--limit")
         {
             Description = "The number of entries, up to 1000",
@@ -89,15 +85,6 @@ internal static class ProgramCommands
                 [program, limit],
                 (words, session) =>
                     ShowHistoryAsync(session, $"{PathOf(words)}/-/history?limit={words.GetValue(limit)}")
-            ),
-            commands.Define("resume", "Let a faulted program run again", [program, skip], (words, session) =>
-                ChangeAsync(
-                    words,
-                    session,
-                    HttpMethod.Post,
-                    words.GetValue(skip) ? "/-/resume?skip=true" : "/-/resume",
-                    "Resumed"
-                )
             ),
             commands.Define("terminate", "Stop a program for good, and keep its data", [program], (words, session) =>
                 ChangeAsync(words, session, HttpMethod.Post, "/-/terminate", "Terminated")

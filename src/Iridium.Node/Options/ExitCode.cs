@@ -7,8 +7,8 @@ public enum ExitCode
     Ok = 0,
 
     /// <summary>
-    /// The program raised an exception, ran past its last instruction or met an illegal one; or the node rejected a
-    /// command.
+    /// The program raised an exception, ran past its last instruction or met an illegal one; the node rejected a
+    /// command; or a verification found damage.
     /// </summary>
     Stopped = 1,
 

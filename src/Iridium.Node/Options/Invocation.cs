@@ -61,6 +61,10 @@ public abstract record Invocation
     /// <param name="PrintsScript">Whether to print the SQL instead of running it.</param>
     public sealed record MigrateStore(bool PrintsScript, SettingResolver Settings) : Invocation;
 
+    /// <summary>Check the store for damage.</summary>
+    /// <param name="Tenant">The only tenant to check; <see langword="null"/> for all.</param>
+    public sealed record VerifyStore(string? Tenant, bool Repairs, SettingResolver Settings) : Invocation;
+
     /// <summary>Create certificates for nodes.</summary>
     public sealed record Certs(string Folder, string[] Nodes, string[] Hosts, bool Replaces) : Invocation;
 

@@ -124,6 +124,19 @@ public sealed class IridiumCommand
     );
     private readonly OperatorCommands _operators;
     private readonly Command _migrate = new("migrate", "Create the store's tables, or migrate them to this version");
+    private readonly Command _verify = new(
+        "verify",
+        "Check the store's checksums, gaps, references and usage; nodes can keep running"
+    );
+    private readonly Option<string> _verifiedTenant = new("--tenant")
+    {
+        Description = "Only this tenant",
+        HelpName = "name",
+    };
+    private readonly Option<bool> _repair = new("--repair")
+    {
+        Description = "Correct counts, and discard damaged data that no program's state depends on",
+    };
 
     /// <param name="variable">Reads an environment variable.</param>
     /// <param name="open">Opens the configuration file of this name.</param>
@@ -171,7 +184,8 @@ public sealed class IridiumCommand
         _build.Options.Add(_show);
         _debug = new Command(
             "debug",
-            "Step backward and forward through a Python script, or run assembly step by step"
+            "Step backward and forward through a Python script or an archived program (debug ARCHIVE [NAME]), "
+                + "or run assembly step by step"
         );
         _debug.Arguments.Add(_file);
         _dev = new Command("dev", "Start a cluster of several nodes on this machine, and open the first one's shell");
@@ -216,13 +230,18 @@ public sealed class IridiumCommand
     private Command Store()
     {
         _migrate.Options.Add(_script);
+        _verify.Options.Add(_verifiedTenant);
+        _verify.Options.Add(_repair);
+        _verify.Options.Add(_options[SettingTable.Output]);
+        _verify.SetAction(_ => 0);
         foreach (Setting setting in new[] { SettingTable.Store, SettingTable.ConfigFile, SettingTable.DataRoot })
         {
             _migrate.Options.Add(_options[setting]);
             _storeToken.Options.Add(_options[setting]);
+            _verify.Options.Add(_options[setting]);
         }
         _storeToken.Arguments.Add(_tokenName);
-        return new Command("store", "Manage the database of named programs") { _migrate, _storeToken };
+        return new Command("store", "Manage the database of named programs") { _migrate, _storeToken, _verify };
     }
 
     private Command Completion()
@@ -286,6 +305,8 @@ public sealed class IridiumCommand
             return operation;
         if (parsed.CommandResult.Command == _storeToken)
             return new Invocation.CreateAdminToken(parsed.GetValue(_tokenName)!, settings);
+        if (parsed.CommandResult.Command == _verify)
+            return new Invocation.VerifyStore(parsed.GetValue(_verifiedTenant), parsed.GetValue(_repair), settings);
         if (parsed.CommandResult.Command == _migrate)
             return new Invocation.MigrateStore(parsed.GetValue(_script), settings);
         if (parsed.CommandResult.Command == _check)

@@ -9,7 +9,8 @@ namespace Iridium.Node.Programs;
 
 /// <summary>
 /// The time-travel debugger on a file: <c>iridium debug report.py</c>. It runs the script as <c>iridium run</c> does
-/// while recording it, and then reads the commands of <c>!debug</c> from standard input, one per line.
+/// while recording it, and then reads the commands of <c>!debug</c> from standard input, one per line. On an archive,
+/// it opens the history of a program that has already run.
 /// </summary>
 /// <param name="prompts">Whether to show a prompt for each command.</param>
 public sealed class RecordedDebugCommand(
@@ -25,8 +26,13 @@ public sealed class RecordedDebugCommand(
     private readonly LineReader _input = new(input);
     private CancellationTokenSource? _running;
 
+    public static bool CanOpen(string path) =>
+        path.EndsWith(".py", StringComparison.Ordinal) || IridiumArchive.IsArchive(path);
+
     public async Task<ExitCode> RunAsync(string path, ImmutableArray<string> arguments)
     {
+        if (IridiumArchive.IsArchive(path))
+            return await RunArchiveAsync(path, arguments);
         if (LoadedProgram.Load(path, errors) is not { } file)
             return ExitCode.NotAProgram;
         var console = new ConsoleHost(_input, output, errors, TimeProvider.System, Random.Shared, isTerminal);
@@ -50,9 +56,7 @@ public sealed class RecordedDebugCommand(
                 ? debugger.Execute("failure", CancellationToken.None)!
                 : debugger.Location()
         );
-        while (ReadCommand() is { } line && Execute(debugger, line) is { } reply)
-            Print(reply);
-        return ExitCode.Ok;
+        return ReadCommands(debugger);
     }
 
     /// <summary>Ends the recording, or the search that a command is doing.</summary>
@@ -62,6 +66,43 @@ public sealed class RecordedDebugCommand(
         CancellationTokenSource? running = _running;
         running?.Cancel();
         return running is not null;
+    }
+
+    private async Task<ExitCode> RunArchiveAsync(string path, ImmutableArray<string> arguments)
+    {
+        const string Usage = "use `iridium debug ARCHIVE deployment/key`";
+        if (arguments is [_, var extra, ..])
+            throw new UserErrorException(new($"unexpected argument `{extra}`", "command line", Usage));
+        string? program = arguments.FirstOrDefault();
+        try
+        {
+            await using FileStream archive = File.OpenRead(path);
+            IProgramHistory history = await IridiumArchive.OpenHistoryAsync(archive, program);
+            var debugger = new HistoryDebugger(program ?? path, history);
+            Print(
+                $"The archived history covers positions {history.Start} to {history.End}. `help` lists the commands."
+            );
+            Print(debugger.Location());
+            return ReadCommands(debugger);
+        }
+        catch (ProgramNotFoundException missing)
+        {
+            throw new UserErrorException(new(missing.Message, path, Usage, ExitCode.NotAProgram), missing);
+        }
+        catch (IridiumException invalid)
+        {
+            throw new UserErrorException(
+                new(invalid.Message, path, "use another archive", ExitCode.NotAProgram),
+                invalid
+            );
+        }
+    }
+
+    private ExitCode ReadCommands(HistoryDebugger debugger)
+    {
+        while (ReadCommand() is { } line && Execute(debugger, line) is { } reply)
+            Print(reply);
+        return ExitCode.Ok;
     }
 
     private string? Execute(HistoryDebugger debugger, string line)

@@ -122,7 +122,7 @@ public sealed class CatalogTests : StoreTest
         await SweepAsync(today.AddHours(23));
         Assert.Equal(Bytes(5, 9), await Store.GetBlobAsync(loose));
         await SweepAsync(today.AddHours(25));
-        await Assert.ThrowsAsync<InvalidDataException>(() => Store.GetBlobAsync(loose));
+        await Assert.ThrowsAsync<StoreDamagedException>(() => Store.GetBlobAsync(loose));
 
         // A start that races the deletion of the image's last user still finds the image.
         await Store.PutBlobAsync(Bytes(20, 2), new BlobOwner(Tenant, ""));

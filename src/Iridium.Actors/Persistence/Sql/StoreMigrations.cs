@@ -57,8 +57,9 @@ internal static class StoreMigrations
             tenant BIGINT NOT NULL, name {name} NOT NULL, version BIGINT NOT NULL,
             template {name} NOT NULL, image {name} NOT NULL, deployed_at BIGINT NOT NULL,
             canary_percent BIGINT NOT NULL, stable_version BIGINT NOT NULL, check_at BIGINT, unused_since BIGINT,
-            PRIMARY KEY (tenant, name, version));
+            suspension BIGINT, PRIMARY KEY (tenant, name, version));
         CREATE INDEX iridium_deployment_check ON iridium_deployment (check_at) WHERE check_at IS NOT NULL;
+        CREATE INDEX iridium_deployment_suspension ON iridium_deployment (suspension) WHERE suspension IS NOT NULL;
         CREATE INDEX iridium_deployment_template ON iridium_deployment (template);
         CREATE INDEX iridium_deployment_image ON iridium_deployment (image);
 
@@ -83,6 +84,7 @@ internal static class StoreMigrations
             memory_bytes BIGINT NOT NULL, failures BIGINT NOT NULL, preferred_node TEXT,
             billed_bytes BIGINT NOT NULL, billed_sequence BIGINT NOT NULL, unbilled_bytes BIGINT NOT NULL DEFAULT 0,
             output_end BIGINT NOT NULL DEFAULT 0, oldest_at BIGINT, held_version BIGINT NOT NULL,
+            proven_sequence BIGINT NOT NULL DEFAULT 0, sender BIGINT, suspension BIGINT,
             crashes {bytes}, detail {bytes}, last_failure {bytes}, rejection {bytes});
         CREATE UNIQUE INDEX iridium_program_name ON iridium_program (tenant, name);
         CREATE INDEX iridium_program_origin ON iridium_program (origin, status, name);
@@ -90,10 +92,18 @@ internal static class StoreMigrations
         CREATE INDEX iridium_program_failure ON iridium_program (tenant, name) WHERE last_failure IS NOT NULL;
         CREATE INDEX iridium_program_rejection ON iridium_program (origin, name) WHERE rejection IS NOT NULL;
         CREATE INDEX iridium_program_owner ON iridium_program (owner) WHERE owner IS NOT NULL;
-        CREATE INDEX iridium_program_wake ON iridium_program (wake_at, instance) WHERE wake_at IS NOT NULL;
+        CREATE INDEX iridium_program_wake ON iridium_program (wake_at, instance)
+            WHERE wake_at IS NOT NULL AND suspension IS NULL;
         CREATE INDEX iridium_program_ended ON iridium_program (ended_at)
-            WHERE ended_at IS NOT NULL AND owner IS NULL AND wake_at IS NULL;
+            WHERE ended_at IS NOT NULL AND owner IS NULL AND wake_at IS NULL AND suspension IS NULL;
         CREATE INDEX iridium_program_oldest ON iridium_program (oldest_at) WHERE oldest_at IS NOT NULL;
+        CREATE UNIQUE INDEX iridium_program_sender ON iridium_program (tenant, sender) WHERE sender IS NOT NULL;
+        CREATE INDEX iridium_program_suspended ON iridium_program (tenant, name) WHERE suspension IS NOT NULL;
+        CREATE INDEX iridium_program_suspension ON iridium_program (suspension) WHERE suspension IS NOT NULL;
+
+        -- The imports that have not been published. The suspension of a program, version or watch is the id of a move
+        -- or an import, and the row is invisible while that id is in this table. renewed_at is 0 once it is abandoned.
+        CREATE TABLE iridium_import (id {key}, tenant BIGINT NOT NULL UNIQUE, renewed_at BIGINT NOT NULL);
 
         -- Deleted programs whose data has not been purged yet.
         CREATE TABLE iridium_tombstone (instance {key}, tenant BIGINT NOT NULL DEFAULT 0);
@@ -124,19 +134,22 @@ internal static class StoreMigrations
         CREATE TABLE iridium_output (
             instance BIGINT NOT NULL, end_offset BIGINT NOT NULL, start_offset BIGINT NOT NULL,
             written_at BIGINT NOT NULL,
-            is_error BIGINT NOT NULL, data {bytes} NOT NULL, PRIMARY KEY (instance, end_offset));
+            is_error BIGINT NOT NULL, checksum BIGINT NOT NULL, data {bytes} NOT NULL,
+            PRIMARY KEY (instance, end_offset));
 
+        -- sequence is that of the program's latest entry when the result was stored.
         CREATE TABLE iridium_call (
-            instance BIGINT NOT NULL, key {bytes} NOT NULL, expires_at BIGINT NOT NULL, data {bytes} NOT NULL,
-            PRIMARY KEY (instance, key));
+            instance BIGINT NOT NULL, key {bytes} NOT NULL, expires_at BIGINT NOT NULL, sequence BIGINT NOT NULL,
+            checksum BIGINT NOT NULL, data {bytes} NOT NULL, PRIMARY KEY (instance, key));
         CREATE INDEX iridium_call_expiry ON iridium_call (expires_at);
 
         CREATE TABLE iridium_watch (
             key {bytes} NOT NULL PRIMARY KEY, tenant BIGINT NOT NULL, watched {name} NOT NULL, is_due BIGINT NOT NULL,
-            target {bytes} NOT NULL, function {bytes} NOT NULL, arguments {bytes} NOT NULL);
+            suspension BIGINT, target {bytes} NOT NULL, function {bytes} NOT NULL, arguments {bytes} NOT NULL);
         CREATE INDEX iridium_watch_watched ON iridium_watch (tenant, watched);
         CREATE INDEX iridium_watch_target ON iridium_watch (tenant, target);
-        CREATE INDEX iridium_watch_due ON iridium_watch (key) WHERE is_due = 1;
+        CREATE INDEX iridium_watch_due ON iridium_watch (key) WHERE is_due = 1 AND suspension IS NULL;
+        CREATE INDEX iridium_watch_suspension ON iridium_watch (suspension) WHERE suspension IS NOT NULL;
 
         -- The tenant is a name, because a token can be created before its tenant's first use.
         CREATE TABLE iridium_token (

@@ -172,8 +172,11 @@ internal static class Tables
         status switch
         {
             ProgramStatus.Running => TextStyle.Good,
-            ProgramStatus.Throttled or ProgramStatus.Restarting or ProgramStatus.Terminated or ProgramStatus.Stalled =>
-                TextStyle.Warning,
+            ProgramStatus.Throttled
+            or ProgramStatus.Restarting
+            or ProgramStatus.Terminated
+            or ProgramStatus.Stalled
+            or ProgramStatus.Suspended => TextStyle.Warning,
             ProgramStatus.Faulted or ProgramStatus.Failed or ProgramStatus.Lost => TextStyle.Bad,
             _ => TextStyle.Quiet,
         };

@@ -1,0 +1,200 @@
+using Google.Protobuf;
+using Iridium.Actors.Persistence;
+using Iridium.Actors.Runtime;
+
+namespace Iridium.Actors.Archives;
+
+/// <summary>
+/// Decides whether the records of an archive are consistent, one at a time. Everything that a record refers to must
+/// precede it in the same archive, so an archive cannot reach what a store already holds.
+/// </summary>
+internal sealed class ArchiveRules
+{
+    /// <summary>Images and templates are the only records that are remembered, so this bounds the memory.</summary>
+    private const int MaxCodeRecords = 500_000;
+
+    private const int MaxTemplateBytes = 17 << 20;
+
+    private static readonly MessageParser<Template> TemplateParser = Template.Parser.WithDiscardUnknownFields(true);
+
+    private readonly HashSet<string> _images = [];
+    private readonly Dictionary<string, ProgramOrigin> _templates = [];
+    private readonly HashSet<(string Deployment, int Version)> _versions = [];
+    private readonly HashSet<string> _startedModules = [];
+    private readonly HashSet<string> _deployments = [];
+    private ArchiveHeader? _header;
+    private ArchiveEnd? _end;
+    private ProgramRules? _program;
+
+    public long Programs { get; private set; }
+
+    /// <summary>The identity in the latest record, if that is a snapshot or a first entry; otherwise null.</summary>
+    public Identity? Identity { get; private set; }
+
+    /// <summary>Describes the archive as far as it has been checked.</summary>
+    public ArchiveSummary Summary =>
+        new(_header!.Tenant, ArchiveFormat.ToTime(_header.ExportedAt))
+        {
+            Deployment = _header.Deployment.Length > 0 ? _header.Deployment : null,
+            Program = _header.Program.Length > 0 ? _header.Program : null,
+            IsMove = _header.IsMove,
+            Deployments = _deployments.Count,
+            Programs = Programs,
+            InMemoryPrograms = _end?.InMemoryPrograms ?? 0,
+        };
+
+    public static void Require(bool condition, string problem)
+    {
+        if (!condition)
+            throw new InvalidDataException(problem);
+    }
+
+    public static void RequireTime(long time) =>
+        Require(time >= 0 && time <= ArchiveFormat.MaxTime, "a time is out of range");
+
+    /// <param name="validate">One of the methods of <see cref="Names"/>.</param>
+    public static void RequireName(string what, Action validate)
+    {
+        try
+        {
+            validate();
+        }
+        catch (ArgumentException invalid)
+        {
+            throw new InvalidDataException(
+                $"{what} is invalid. {invalid.Message.Split(" (Parameter '")[0].TrimEnd('.')}"
+            );
+        }
+    }
+
+    /// <summary>Returns what the programs of a template in the archive are made from.</summary>
+    public ProgramOrigin OriginOf(string template) =>
+        _templates.GetValueOrDefault(template) ?? throw new InvalidDataException("a template is missing");
+
+    /// <exception cref="InvalidDataException">The record breaks a rule. The message is a clause.</exception>
+    public void Check(ArchiveRecord record)
+    {
+        bool isHeader = record.KindCase == ArchiveRecord.KindOneofCase.Header;
+        Require(isHeader ? _header is null : _header is not null, "it must have one header, at its start");
+        Identity = null;
+        switch (record.KindCase)
+        {
+            case ArchiveRecord.KindOneofCase.Header:
+                CheckHeader(record.Header);
+                break;
+            case ArchiveRecord.KindOneofCase.Image:
+                Require(_images.Add(BlobHash.Of(record.Image.Span).Hex), "an image is repeated");
+                break;
+            case ArchiveRecord.KindOneofCase.Template:
+                CheckTemplate(record.Template);
+                break;
+            case ArchiveRecord.KindOneofCase.Version:
+                CheckVersion(record.Version);
+                break;
+            case ArchiveRecord.KindOneofCase.Program:
+                CheckProgram(record.Program);
+                break;
+            case ArchiveRecord.KindOneofCase.End:
+                CheckEnd(record.End);
+                break;
+            case ArchiveRecord.KindOneofCase.None:
+                throw new InvalidDataException("a record is of an unknown kind");
+            default:
+                Require(_program is not null, "a record belongs to no program");
+                Identity = _program!.Check(record);
+                break;
+        }
+        Require(_images.Count + _templates.Count <= MaxCodeRecords, "it has too many versions for one archive");
+    }
+
+    private void CheckHeader(ArchiveHeader header)
+    {
+        if (header.Format != ArchiveFormat.Version)
+            throw new InvalidArchiveException(
+                $"The archive has format {header.Format}, and this release of Iridium reads format "
+                    + $"{ArchiveFormat.Version}. Use the release that exported it, or a later one."
+            );
+        RequireName("the tenant's name", () => Names.ValidateTenant(header.Tenant, ""));
+        if (header.Deployment.Length > 0)
+            RequireName("the deployment's name", () => Names.ValidateDeployment(header.Deployment, ""));
+        if (header.Program.Length > 0)
+            RequireName("the program's name", () => ProgramId.Parse(header.Tenant, header.Program));
+        RequireTime(header.ExportedAt);
+        _header = header;
+    }
+
+    private void CheckTemplate(ByteString bytes)
+    {
+        Require(bytes.Length <= MaxTemplateBytes, "a template is too large");
+        Template template = TemplateParser.ParseFrom(bytes);
+        Require(_images.Contains(template.Image), "the image of a template is missing, or has another hash");
+        Require(Enum.IsDefined((ProgramKind)template.Kind), "a template is of an unknown kind");
+        bool hasDeployment = template.Deployment.Length > 0;
+        if (hasDeployment)
+            RequireName("a deployment's name", () => Names.ValidateDeployment(template.Deployment, ""));
+        Require(
+            hasDeployment ? template.Version is > 0 and < int.MaxValue / 2 : template.Version == 0,
+            "a version's number is out of range"
+        );
+        bool isInScope = _header!.Deployment.Length == 0 || _header.Deployment == template.Deployment;
+        Require(isInScope, "a template is not of the deployment that the header names");
+        var hash = BlobHash.Of(bytes.Span);
+        var origin = new ProgramOrigin(
+            template.Deployment,
+            template.Version,
+            hash,
+            new BlobHash(template.Image),
+            (ProgramKind)template.Kind,
+            template.IsDurable,
+            CreatedAt: default
+        );
+        Require(_templates.TryAdd(hash.Hex, origin), "a template is repeated");
+        if (template.Module.Length > 0)
+            _startedModules.Add(hash.Hex);
+    }
+
+    private void CheckVersion(ArchivedVersion version)
+    {
+        ProgramOrigin origin = OriginOf(version.Template);
+        Require(origin.Deployment.Length > 0, "a version has no deployment");
+        RequireTime(version.DeployedAt);
+        Require(version.CanaryPercent is >= 0 and <= 99, "a canary's size is out of range");
+        Require(
+            version.CanaryPercent == 0 || _versions.Contains((origin.Deployment, version.StableVersion)),
+            $"the stable version of '{origin.Deployment}' is missing"
+        );
+        Require(
+            _versions.Add((origin.Deployment, origin.Version)),
+            $"version {origin.Version} of '{origin.Deployment}' is repeated"
+        );
+        _deployments.Add(origin.Deployment);
+        Require(_header!.Program.Length == 0 || _deployments.Count == 1, "one program has several deployments");
+    }
+
+    private void CheckProgram(ArchivedProgram program)
+    {
+        _program?.CheckEnd();
+        ProgramId id = null!;
+        RequireName("a program's name", () => id = ProgramId.Parse(_header!.Tenant, program.Name));
+        Require(id.Name == program.Name, "a program's name ends with a slash");
+        ProgramOrigin origin = OriginOf(program.Template);
+        bool isInScope = _header!.Program.Length == 0 || (_header.Program == program.Name && Programs == 0);
+        Require(isInScope, $"'{id}' is not the one program that the header names");
+        Require(id.Key.Length == 0 || id.Deployment == origin.Deployment, $"'{id}' has the code of another deployment");
+        // A program that a script has started outlives the script's deployment.
+        bool needsVersion = origin.Deployment.Length > 0 && !_startedModules.Contains(program.Template);
+        Require(
+            !needsVersion || _versions.Contains((origin.Deployment, origin.Version)),
+            $"the version of '{id}' is missing"
+        );
+        _program = new ProgramRules(program, origin, this);
+        Programs++;
+    }
+
+    private void CheckEnd(ArchiveEnd end)
+    {
+        _program?.CheckEnd();
+        Require(end.Programs == Programs, "its number of programs is wrong");
+        _end = end;
+    }
+}

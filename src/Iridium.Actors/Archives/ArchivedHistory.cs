@@ -1,0 +1,132 @@
+using Google.Protobuf;
+using Iridium.Actors.Persistence;
+using Iridium.Actors.Runtime;
+using Iridium.Palladium.Library;
+using Iridium.Vm.Execution;
+using Iridium.Vm.Image;
+
+namespace Iridium.Actors.Archives;
+
+/// <summary>Opens the history of one program in an archive, for the debugger.</summary>
+/// <remarks>
+/// The archive is read twice, first for the history and then for the code that it names, so that only this program's
+/// data is kept in memory.
+/// </remarks>
+internal sealed class ArchivedHistory
+{
+    private const int SuggestedNames = 5;
+
+    private readonly List<HistoryItem> _snapshots = [];
+    private readonly List<HistoryItem> _entries = [];
+    private readonly HashSet<string> _templates = [];
+    private readonly HashSet<string> _images = [];
+    private ArchivedProgram? _program;
+
+    /// <param name="name">Null for the archive's only program.</param>
+    public async Task<IProgramHistory> OpenAsync(Stream archive, string? name, CancellationToken cancellationToken)
+    {
+        long start = archive.Position;
+        ProgramId id = await ReadHistoryAsync(new ArchiveReader(archive), name, cancellationToken)
+            .ConfigureAwait(false);
+        archive.Position = start;
+        try
+        {
+            Dictionary<string, ProgramVersion> versions = await ReadCodeAsync(
+                    new ArchiveReader(archive),
+                    cancellationToken
+                )
+                .ConfigureAwait(false);
+            ProgramVersion current = versions[_program!.Template];
+            var context = new ProgramContext(id, current.Template, current.Image, Host: null, new IridiumOptions())
+            {
+                OtherVersions = versions,
+            };
+            List<HistorySegment> segments = HistorySegment.Split(context, _snapshots, _entries);
+            return new ProgramHistory(segments, Interpreter.Instance, _program.Fuel, new TimelineCache(), instance: 0);
+        }
+        catch (Exception unreadable)
+            when (unreadable is InvalidDataException or InvalidProtocolBufferException or ReplayDivergenceException)
+        {
+            throw new ProgramRejectedException($"The history of '{id}' cannot be replayed. {unreadable.Message}");
+        }
+    }
+
+    private async Task<ProgramId> ReadHistoryAsync(
+        ArchiveReader reader,
+        string? name,
+        CancellationToken cancellationToken
+    )
+    {
+        ArchiveHeader header = await reader.ReadHeaderAsync(cancellationToken).ConfigureAwait(false);
+        List<string> names = [];
+        bool isWanted = false;
+        while (await reader.ReadAsync(cancellationToken).ConfigureAwait(false) is { } record)
+        {
+            if (record.Program is { } program)
+            {
+                if (names.Count < SuggestedNames)
+                    names.Add(program.Name);
+                isWanted = _program is null && (name is null || name == program.Name);
+            }
+            if (isWanted)
+                Keep(record, reader.Rules);
+        }
+        long count = reader.Rules.Programs;
+        if (_program is not null && (name is not null || count == 1))
+            return new ProgramId(header.Tenant, _program.Name);
+        string contents =
+            count == 0 ? "It has no programs." : $"Name one of its {count:N0}, such as {string.Join(", ", names)}.";
+        throw new ProgramNotFoundException(
+            name is null
+                ? $"The archive does not have exactly one program. {contents}"
+                : $"The archive has no program '{name}'. {contents}"
+        );
+    }
+
+    private void Keep(ArchiveRecord record, ArchiveRules rules)
+    {
+        _program ??= record.Program;
+        if (record.Entry is { } entry)
+            _entries.Add(ItemOf(entry));
+        if (record.Snapshot is { } snapshot)
+            _snapshots.Add(ItemOf(snapshot));
+        if ((record.Program?.Template ?? rules.Identity?.Template) is not { } template)
+            return;
+        _templates.Add(template);
+        _images.Add(rules.OriginOf(template).Image.Hex);
+    }
+
+    private async Task<Dictionary<string, ProgramVersion>> ReadCodeAsync(
+        ArchiveReader reader,
+        CancellationToken cancellationToken
+    )
+    {
+        await reader.ReadHeaderAsync(cancellationToken).ConfigureAwait(false);
+        Dictionary<string, VerifiedImage> images = [];
+        Dictionary<string, ProgramVersion> versions = [];
+        while (versions.Count < _templates.Count)
+        {
+            ArchiveRecord record = await reader.ReadAsync(cancellationToken).ConfigureAwait(false)
+                ?? throw new InvalidDataException("The archive changed while it was being read.");
+            if (record.HasImage && BlobHash.Of(record.Image.Span).Hex is var image && _images.Contains(image))
+                images[image] = Verify(record.Image.Memory);
+            if (record.HasTemplate && BlobHash.Of(record.Template.Span).Hex is var hash && _templates.Contains(hash))
+            {
+                Template template = Template.Parser.ParseFrom(record.Template);
+                template.Hash = hash;
+                versions[hash] = new ProgramVersion(template, images[template.Image]);
+            }
+        }
+        return versions;
+    }
+
+    private static VerifiedImage Verify(ReadOnlyMemory<byte> image)
+    {
+        VerificationResult verification = Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance);
+        return verification.Image
+            ?? throw new InvalidDataException($"Its image is invalid: {verification.Error!.Message}");
+    }
+
+    private static HistoryItem ItemOf(ArchivedEvent archived) =>
+        new(archived.Sequence, ArchiveFormat.ToTime(archived.At), archived.Data.Memory);
+}

@@ -1,0 +1,344 @@
+using Google.Protobuf;
+using Iridium.Actors.Persistence;
+using Iridium.Actors.Runtime;
+
+namespace Iridium.Actors.Archives;
+
+/// <summary>Writes a program, a deployment or a tenant to an archive. It needs only the store.</summary>
+internal sealed class Exporter(IProgramStore store, string tenant, ExportOptions options, Stream destination)
+{
+    private const int Page = 500;
+
+    private readonly ArchiveWriter _writer = new(destination);
+    private readonly ArchiveRules _rules = new();
+    private readonly ProgramScanner _scanner = new(store.Database);
+    private readonly HashSet<BlobHash> _blobs = [];
+    private readonly Dictionary<string, int> _latestVersions = [];
+    private long _inMemoryPrograms;
+
+    /// <param name="announce">
+    /// Tells the nodes that a move has suspended deployments, or has taken the given programs from their owners.
+    /// </param>
+    public async Task<ArchiveSummary> RunAsync(
+        DateTimeOffset now,
+        Func<IReadOnlyList<ProgramRecord>, Task> announce,
+        CancellationToken cancellationToken
+    )
+    {
+        long total = await CountAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+        if (options.Move)
+            await SuspendAsync(now, announce, cancellationToken).ConfigureAwait(false);
+        try
+        {
+            await WriteAllAsync(now, total, cancellationToken).ConfigureAwait(false);
+            return _rules.Summary;
+        }
+        catch (IridiumException failure) when (_writer.HasFlushed)
+        {
+            // A reader at the other end of a stream learns the reason only this way.
+            await _writer.WriteAsync(new() { Failure = failure.Message }, cancellationToken).ConfigureAwait(false);
+            await _writer.FlushAsync(cancellationToken).ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    /// <summary>Checks that there is something to export, and returns about how many programs it has.</summary>
+    private async Task<long> CountAsync()
+    {
+        Names.ValidateTenant(tenant, nameof(tenant));
+        if (options is { Program: not null, Deployment: not null })
+            throw new ArgumentException("Export either a program or a deployment, not both.", nameof(options));
+        if (options.Program is { } name)
+        {
+            ProgramRecord program = await store.FindProgramAsync(ProgramId.Parse(tenant, name)).ConfigureAwait(false)
+                ?? throw new ProgramNotFoundException($"There is no program '{name}' in the tenant {tenant}.");
+            return program.Origin.IsDurable
+                ? 1
+                : throw new ProgramRejectedException($"'{name}' is in memory only, so it has no state to export.");
+        }
+        if (options.Deployment is { } deployment)
+        {
+            Names.ValidateDeployment(deployment, nameof(options));
+            if (await store.FindDeploymentAsync(tenant, deployment).ConfigureAwait(false) is null)
+                throw new ProgramNotFoundException($"There is no deployment '{deployment}' in the tenant {tenant}.");
+            return (await store.CountInstancesAsync(tenant, deployment, 0).ConfigureAwait(false)).Sum(version =>
+                version.Instances
+            );
+        }
+        return (await store.FindTenantAsync(tenant).ConfigureAwait(false))?.Usage.Programs
+            ?? throw new ProgramNotFoundException($"There is no tenant '{tenant}'.");
+    }
+
+    /// <summary>
+    /// Stops the creation of instances, and then suspends the programs. A message between two of them is then either in
+    /// the sender's history, which sends it again, or in both, where the recipient recognizes it.
+    /// </summary>
+    private async Task SuspendAsync(
+        DateTimeOffset now,
+        Func<IReadOnlyList<ProgramRecord>, Task> announce,
+        CancellationToken cancellationToken
+    )
+    {
+        long suspension = Suspensions.NewId();
+        if (options.Program is null)
+        {
+            await Suspensions
+                .SuspendDeploymentsAsync(store.Database, tenant, options.Deployment, suspension)
+                .ConfigureAwait(false);
+            await announce([]).ConfigureAwait(false);
+        }
+
+        // A program that is not suspended yet can still create one that the pass has already gone by.
+        for (bool hasFound = true; hasFound; )
+        {
+            hasFound = false;
+            await foreach (
+                ProgramRecord[] page in ListAsync(cancellationToken).Where(CanRun).Chunk(Page).ConfigureAwait(false)
+            )
+            {
+                hasFound = true;
+                List<ProgramRecord> active = await Suspensions
+                    .SuspendAsync(store.Database, page, suspension, now)
+                    .ConfigureAwait(false);
+                if (active.Count > 0)
+                    await announce(active).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private static bool CanRun(ProgramRecord program) => program is { Origin.IsDurable: true, Suspension: null };
+
+    private async Task WriteAllAsync(DateTimeOffset now, long total, CancellationToken cancellationToken)
+    {
+        var header = new ArchiveHeader
+        {
+            Format = ArchiveFormat.Version,
+            Tenant = tenant,
+            Deployment = options.Deployment ?? "",
+            Program = options.Program is { } name ? ProgramId.Parse(tenant, name).Name : "",
+            ExportedAt = ArchiveFormat.TimeOf(now),
+            IsMove = options.Move,
+            ExpectedPrograms = total,
+        };
+        await WriteAsync(new() { Header = header }, cancellationToken).ConfigureAwait(false);
+        await WriteDeploymentsAsync(cancellationToken).ConfigureAwait(false);
+        await foreach (ProgramRecord[] page in ListAsync(cancellationToken).Chunk(Page).ConfigureAwait(false))
+        {
+            long[] durable = [.. page.Where(program => program.Origin.IsDurable).Select(program => program.Instance)];
+            _inMemoryPrograms += page.Length - durable.Length;
+            await foreach (ProgramRows rows in _scanner.ReadAsync(durable, cancellationToken).ConfigureAwait(false))
+                await WriteProgramAsync(rows, now, cancellationToken).ConfigureAwait(false);
+            options.Progress?.Report(new StoreProgress(_rules.Programs, Math.Max(total, _rules.Programs)));
+        }
+        if (
+            options.Move
+            && await ListAsync(cancellationToken).FirstOrDefaultAsync(CanRun, cancellationToken).ConfigureAwait(false)
+                is { } late
+        )
+            throw new ProgramRejectedException(
+                $"'{late.Id}' was created or resumed during the move, so two copies could act. Export again."
+            );
+        var end = new ArchiveEnd { Programs = _rules.Programs, InMemoryPrograms = _inMemoryPrograms };
+        await WriteAsync(new() { End = end }, cancellationToken).ConfigureAwait(false);
+        await _writer.FlushAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    private IAsyncEnumerable<ProgramRecord> ListAsync(CancellationToken cancellationToken) =>
+        options.Program is { } name
+            ? AsyncEnumerable
+                .Repeat(ProgramId.Parse(tenant, name), 1)
+                .Select(
+                    async (ProgramId id, CancellationToken _) => await store.FindProgramAsync(id).ConfigureAwait(false)
+                )
+                .OfType<ProgramRecord>()
+            : store.ReadProgramsAsync(tenant, new ProgramQuery { Deployment = options.Deployment }, cancellationToken);
+
+    private async Task WriteDeploymentsAsync(CancellationToken cancellationToken)
+    {
+        if (options.Deployment is { } only)
+            await WriteVersionsAsync(only, cancellationToken).ConfigureAwait(false);
+        if (options.Deployment is not null || options.Program is not null)
+            return;
+        string? after = null;
+        while (await store.ListDeploymentsAsync(tenant, after, Page).ConfigureAwait(false) is [.., var last] page)
+        {
+            foreach (DeploymentRecord deployment in page)
+                await WriteVersionsAsync(deployment.Name, cancellationToken).ConfigureAwait(false);
+            after = last.Name;
+        }
+    }
+
+    /// <summary>Writes the versions of a deployment that the archive does not have yet.</summary>
+    private async Task WriteVersionsAsync(string deployment, CancellationToken cancellationToken)
+    {
+        IReadOnlyList<DeploymentRecord> versions = await store
+            .ListVersionsAsync(tenant, deployment)
+            .ConfigureAwait(false);
+        foreach (DeploymentRecord version in versions)
+        {
+            if (version.Version <= _latestVersions.GetValueOrDefault(deployment))
+                continue;
+            await WriteCodeAsync(version.Template, cancellationToken).ConfigureAwait(false);
+            // The stable version of a canary that has been superseded may have been pruned.
+            Canary? canary = versions.Any(other => other.Version == version.Canary?.StableVersion)
+                ? version.Canary
+                : null;
+            var record = new ArchivedVersion
+            {
+                Template = version.Template.Hex,
+                DeployedAt = ArchiveFormat.TimeOf(version.DeployedAt),
+                CanaryPercent = canary?.Percent ?? 0,
+                StableVersion = canary?.StableVersion ?? 0,
+            };
+            await WriteAsync(new() { Version = record }, cancellationToken).ConfigureAwait(false);
+            _latestVersions[deployment] = version.Version;
+        }
+    }
+
+    private async ValueTask WriteCodeAsync(BlobHash template, CancellationToken cancellationToken)
+    {
+        if (!_blobs.Add(template))
+            return;
+        byte[] bytes = await store.GetBlobAsync(template).ConfigureAwait(false);
+        var image = new BlobHash(Template.Parser.ParseFrom(bytes).Image);
+        if (_blobs.Add(image))
+        {
+            byte[] code = await store.GetBlobAsync(image).ConfigureAwait(false);
+            await WriteAsync(new() { Image = code.ToByteString() }, cancellationToken).ConfigureAwait(false);
+        }
+        await WriteAsync(new() { Template = bytes.ToByteString() }, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task WriteProgramAsync(ProgramRows rows, DateTimeOffset now, CancellationToken cancellationToken)
+    {
+        ProgramRecord program = rows.Program;
+        var history = new HistoryCheck(program.Instance, rows.Snapshots, rows.Entries, rows.ProvenSequence);
+        if (history.Problems is [var problem, ..])
+            throw Damaged(program, problem);
+        ProgramOrigin origin = program.Origin;
+        if (origin.Version > _latestVersions.GetValueOrDefault(origin.Deployment))
+            await WriteVersionsAsync(origin.Deployment, cancellationToken).ConfigureAwait(false);
+        await WriteCodeAsync(origin.Template, cancellationToken).ConfigureAwait(false);
+        var record = ArchivedProgram.Of(program, history.LastSequence, rows.OutputEnd, now);
+        await WriteAsync(new() { Program = record }, cancellationToken).ConfigureAwait(false);
+        await WriteHistoryAsync(rows, cancellationToken).ConfigureAwait(false);
+        foreach (OutputRow chunk in rows.Output)
+        {
+            if (!chunk.IsIntact(program.Instance))
+                throw Damaged(program, "Its output is corrupt");
+            var output = new ArchivedOutput
+            {
+                Offset = chunk.Start,
+                At = ArchiveFormat.TimeOf(chunk.Timestamp),
+                IsError = chunk.IsError,
+                Text = chunk.Text.ToByteString(),
+            };
+            await WriteAsync(new() { Output = output }, cancellationToken).ConfigureAwait(false);
+        }
+        await foreach (ResultRow row in _scanner.ReadResultsAsync(rows, cancellationToken).ConfigureAwait(false))
+        {
+            if (!row.IsIntact(program.Instance))
+                throw Damaged(program, "A retained result is corrupt");
+            var result = new ArchivedResult
+            {
+                Key = row.Key.ToByteString(),
+                ExpiresAt = Math.Min(ArchiveFormat.TimeOf(row.ExpiresAt), ArchiveFormat.MaxTime),
+                Data = UnsafeByteOperations.UnsafeWrap(row.Data),
+            };
+            await WriteAsync(new() { Result = result }, cancellationToken).ConfigureAwait(false);
+        }
+        foreach ((WatchRecord row, bool isDue) in rows.Watches.OrderBy(one => one.Watch.Key, StringComparer.Ordinal))
+        {
+            var watch = new ArchivedWatch
+            {
+                Key = row.IdempotencyKey,
+                Watched = row.Watched.Name,
+                Function = row.Function,
+                Arguments = row.Arguments.ToByteString(),
+                IsDue = isDue,
+            };
+            await WriteAsync(new() { Watch = watch }, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private async Task WriteHistoryAsync(ProgramRows rows, CancellationToken cancellationToken)
+    {
+        // The sort is stable, so a snapshot follows the entry of its sequence number.
+        List<(PackedEntry Row, bool IsSnapshot)> history =
+        [
+            .. rows
+                .Entries.Select(row => (Row: row, IsSnapshot: false))
+                .Concat(rows.Snapshots.Select(row => (Row: row, IsSnapshot: true)))
+                .OrderBy(one => one.Row.SequenceNr),
+        ];
+        int start = await WriteCodeOfHistoryAsync(rows.Program, history, cancellationToken).ConfigureAwait(false);
+        foreach ((PackedEntry row, bool isSnapshot) in history.Skip(start))
+        {
+            ReadOnlyMemory<byte> data = row.Unpack(rows.Program.Instance)!.Value.Data;
+            var archived = new ArchivedEvent
+            {
+                Sequence = row.SequenceNr,
+                At = ArchiveFormat.TimeOf(row.Timestamp),
+                Data = UnsafeByteOperations.UnsafeWrap(data),
+            };
+            if (row.PinnedAfter is { } pin)
+                archived.PinnedAfter = pin;
+            ArchiveRecord record = isSnapshot ? new() { Snapshot = archived } : new() { Entry = archived };
+            await WriteAsync(record, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>
+    /// Writes the code that a history ran on, going backward until it meets a version that has been pruned.
+    /// </summary>
+    /// <returns>The index from which the history can be replayed.</returns>
+    private async Task<int> WriteCodeOfHistoryAsync(
+        ProgramRecord program,
+        List<(PackedEntry Row, bool IsSnapshot)> history,
+        CancellationToken cancellationToken
+    )
+    {
+        int start = history.Count;
+        for (int index = history.Count - 1; index >= 0; index--)
+        {
+            (PackedEntry row, bool isSnapshot) = history[index];
+            if (!isSnapshot && row.SequenceNr != 1)
+                continue;
+            ReadOnlyMemory<byte> data = row.Unpack(program.Instance)!.Value.Data;
+            Identity? identity = isSnapshot ? HistoryHeaders.OfSnapshot(data) : HistoryHeaders.OfFirstEntry(data);
+            var template = new BlobHash(identity?.Template ?? "");
+            if (
+                !_blobs.Contains(template)
+                && !await BlobTable.HasOriginAsync(store.Database, template).ConfigureAwait(false)
+            )
+                break;
+            await WriteCodeAsync(template, cancellationToken).ConfigureAwait(false);
+            start = index;
+        }
+        return start;
+    }
+
+    /// <summary>
+    /// The rules are checked here too, so an export never succeeds with a file that no import accepts.
+    /// </summary>
+    private ValueTask WriteAsync(ArchiveRecord record, CancellationToken cancellationToken)
+    {
+        try
+        {
+            _rules.Check(record);
+        }
+        catch (InvalidDataException broken)
+        {
+            throw new StoreDamagedException(
+                $"The archive would be invalid: {broken.Message}. If a deployment was deleted meanwhile, export "
+                    + "again. Otherwise run `iridium store verify`."
+            );
+        }
+        return _writer.WriteAsync(record, cancellationToken);
+    }
+
+    private static StoreDamagedException Damaged(ProgramRecord program, string problem) =>
+        new(
+            $"'{program.Id}' cannot be exported. {problem} in the store. `iridium store verify` says how to repair it."
+        );
+}

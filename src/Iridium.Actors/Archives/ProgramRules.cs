@@ -1,0 +1,145 @@
+using Google.Protobuf;
+using Iridium.Actors.Persistence;
+using Iridium.Actors.Runtime;
+
+namespace Iridium.Actors.Archives;
+
+/// <summary>The part of the <see cref="ArchiveRules"/> that concerns one program's records.</summary>
+internal sealed class ProgramRules
+{
+    /// <summary>Counters must stay far from overflowing when a program continues.</summary>
+    private const long MaxCounter = 1L << 60;
+
+    private const int MaxTextBytes = 4 << 20;
+
+    private readonly ArchivedProgram _program;
+    private readonly ProgramOrigin _origin;
+    private readonly ArchiveRules _archive;
+    private long _sequence;
+    private bool _isAtSnapshot;
+    private long? _outputEnd;
+    private ByteString _resultKey = ByteString.Empty;
+    private string _watchKey = "";
+
+    public ProgramRules(ArchivedProgram program, ProgramOrigin origin, ArchiveRules archive)
+    {
+        _program = program;
+        _origin = origin;
+        _archive = archive;
+        Require(origin.IsDurable, "is not durable");
+        Require(program.Sender != 0, "has no id");
+        Require(program.CalculateSize() <= MaxTextBytes, "has too long a description");
+        var status = (ProgramStatus)program.Status;
+        Require(status is >= ProgramStatus.Passivated and <= ProgramStatus.Terminated, "has an invalid status");
+        bool hasEnded = status >= ProgramStatus.Completed;
+        Require(hasEnded || !program.HasDetail, "has a reason for an end that it has not reached");
+        long[] counters =
+        [
+            program.Calls,
+            program.Fuel,
+            program.MemoryBytes,
+            program.Failures,
+            program.Restarts,
+            program.HeldVersion,
+            program.LastSequence,
+            program.OutputEnd,
+        ];
+        Require(Array.TrueForAll(counters, count => count is >= 0 and <= MaxCounter), "has a count out of range");
+        foreach (
+            long time in (long[])[program.CreatedAt, program.WakeAt, program.EndedAt, program.LastFailure?.At ?? 0]
+        )
+            ArchiveRules.RequireTime(time);
+        Require(program.HasValidTasks, "has an invalid description of its tasks");
+    }
+
+    /// <returns>The identity in the record, if it has one.</returns>
+    public Identity? Check(ArchiveRecord record)
+    {
+        if (record.Entry is { } entry)
+            return CheckEntry(entry);
+        if (record.Snapshot is { } snapshot)
+            return CheckSnapshot(snapshot);
+        if (record.Output is { } output)
+            CheckOutput(output);
+        else if (record.Result is { } result)
+            CheckResult(result);
+        else
+            CheckWatch(record.Watch);
+        return null;
+    }
+
+    public void CheckEnd() =>
+        Require(_sequence > 0 && _sequence == _program.LastSequence, "lacks the end of its history");
+
+    private Identity? CheckEntry(ArchivedEvent entry)
+    {
+        Require(entry.Sequence == _sequence + 1, $"has event {entry.Sequence} after event {_sequence}");
+        ArchiveRules.RequireTime(entry.At);
+        _sequence = entry.Sequence;
+        _isAtSnapshot = false;
+        return entry.Sequence == 1 ? CheckIdentity(HistoryHeaders.OfFirstEntry(entry.Data.Memory)) : null;
+    }
+
+    private Identity CheckSnapshot(ArchivedEvent snapshot)
+    {
+        // Retention removes all entries between two snapshots, or none.
+        bool followsGap = _isAtSnapshot || _sequence == 0;
+        Require(
+            followsGap ? snapshot.Sequence > _sequence : snapshot.Sequence == _sequence,
+            $"has snapshot {snapshot.Sequence} after event {_sequence}"
+        );
+        Require(snapshot.Sequence <= _program.LastSequence, "has a snapshot beyond its history");
+        Require(snapshot.PinnedAfter >= 0 && snapshot.PinnedAfter < snapshot.Sequence, "has an invalid pin");
+        ArchiveRules.RequireTime(snapshot.At);
+        _sequence = snapshot.Sequence;
+        _isAtSnapshot = true;
+        return CheckIdentity(HistoryHeaders.OfSnapshot(snapshot.Data.Memory));
+    }
+
+    private Identity CheckIdentity(Identity? identity)
+    {
+        Require(identity is { Limits: not null, Engine: not null }, "has a history without a header");
+        ProgramOrigin earlier = _archive.OriginOf(identity!.Template);
+        bool isOwn = _origin.Deployment.Length == 0 ? earlier == _origin : earlier.Deployment == _origin.Deployment;
+        Require(isOwn, "has a history with the code of another deployment");
+        return identity;
+    }
+
+    private void CheckOutput(ArchivedOutput output)
+    {
+        ArchiveRules.RequireTime(output.At);
+        int length = ColumnCodec.DecodeText(output.Text.ToArrayWithoutCopy()).Length;
+        bool isInOrder = output.Offset >= (_outputEnd ?? 0) && output.Offset <= _program.OutputEnd - length;
+        Require(length > 0 && isInOrder, "has output that is out of order");
+        _outputEnd = output.Offset + length;
+    }
+
+    private void CheckResult(ArchivedResult result)
+    {
+        ArchiveRules.RequireTime(result.ExpiresAt);
+        Require(result.Key.Length <= ResultTable.MaxKeyBytes, "has a result whose key is too long");
+        Require(
+            result.Key.Span.SequenceCompareTo(_resultKey.Span) > 0,
+            "has results that are repeated or out of order"
+        );
+        _resultKey = result.Key;
+    }
+
+    private void CheckWatch(ArchivedWatch watch)
+    {
+        ArchiveRules.RequireName("a watch", () =>
+        {
+            Names.ValidateNonEmpty(watch.Key, "", "key");
+            Names.ValidateNonEmpty(watch.Function, "", "function's name");
+            ProgramId.Parse(ProgramId.DefaultTenant, watch.Watched);
+        });
+        Require(string.CompareOrdinal(watch.Key, _watchKey) > 0, "has watches that are repeated or out of order");
+        _watchKey = watch.Key;
+    }
+
+    private void Require(bool condition, string predicate)
+    {
+        if (!condition)
+            throw new InvalidDataException($"the program '{_program.Name}' {predicate}");
+    }
+}

@@ -1,0 +1,94 @@
+using Iridium.Actors.Archives;
+using Iridium.Actors.Node;
+using Iridium.Actors.Persistence;
+using Iridium.Actors.Protocol;
+
+namespace Iridium.Actors.Client;
+
+/// <summary>Exports, imports and resumes the programs of one tenant, and tells the nodes what has changed.</summary>
+internal sealed class ArchiveClient(string tenant, ClientContext context)
+{
+    private const int Page = 500;
+
+    public async Task<ArchiveSummary> ExportAsync(
+        Stream destination,
+        ExportOptions options,
+        CancellationToken cancellationToken
+    )
+    {
+        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        return await new Exporter(store, tenant, options, destination)
+            .RunAsync(node.Clock.Now, fenced => AnnounceAsync(node, fenced), cancellationToken)
+            .ConfigureAwait(false);
+    }
+
+    public async Task<ImportSummary> ImportAsync(
+        Stream source,
+        IProgress<StoreProgress>? progress,
+        CancellationToken cancellationToken
+    )
+    {
+        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        Tenant target = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
+        TenantLimits quotas = Tenant.EffectiveLimitsOf(tenant, target.Limits, context.Options);
+        return await new Importer(store, tenant, quotas, target.ProgramLimits)
+            .RunAsync(source, progress, cancellationToken)
+            .ConfigureAwait(false);
+    }
+
+    public async Task<long> ResumeAsync(ResumeOptions options, CancellationToken cancellationToken)
+    {
+        long? import = options.Import is { } id ? Suspensions.Parse(id, nameof(options)) : null;
+        if (options.Deployment is not null)
+            Names.ValidateDeployment(options.Deployment, nameof(options));
+        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        await ResumeDeploymentsAsync(store, options.Deployment, import).ConfigureAwait(false);
+        IAsyncEnumerable<ProgramRecord> programs = store
+            .ReadProgramsAsync(tenant, new ProgramQuery { Status = ProgramStatus.Suspended }, cancellationToken)
+            .Where(program => import is null || program.Suspension == import)
+            .Where(program => options.Deployment is null || program.Origin.Deployment == options.Deployment);
+        long resumed = 0;
+        await foreach (ProgramRecord[] page in programs.Chunk(Page).ConfigureAwait(false))
+            resumed += await Suspensions.ResumeAsync(store.Database, page).ConfigureAwait(false);
+        return resumed;
+    }
+
+    /// <summary>Resumes one program, and lets its deployment create the instances that it may call.</summary>
+    public async Task ResumeAsync(IProgramStore store, ProgramRecord program)
+    {
+        await ResumeDeploymentsAsync(store, program.Origin.Deployment, import: null).ConfigureAwait(false);
+        await Suspensions.ResumeAsync(store.Database, [program]).ConfigureAwait(false);
+    }
+
+    private async Task ResumeDeploymentsAsync(IProgramStore store, string? deployment, long? import)
+    {
+        if (
+            await Suspensions.ResumeDeploymentsAsync(store.Database, tenant, deployment, import).ConfigureAwait(false)
+            > 0
+        )
+            await RefreshAsync().ConfigureAwait(false);
+    }
+
+    /// <remarks>
+    /// A node that misses the message is fenced at its next commit, and reads the change with its lease.
+    /// </remarks>
+    private async Task AnnounceAsync(NodeServices node, IReadOnlyList<ProgramRecord> fenced)
+    {
+        if (fenced.Count == 0)
+            await RefreshAsync().ConfigureAwait(false);
+        IEnumerable<Task> releases =
+            from program in fenced
+            let owner = node.Membership.View.Find(program.State.Owner!.Value)
+            where owner is not null
+            select node.Outbox.SendToNodeAsync(
+                owner.Profile.Alias,
+                tenant,
+                new Release(program.Id.Name),
+                context.Options.Node.ListTimeout,
+                CancellationToken.None
+            );
+        await Task.WhenAll(releases).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private Task RefreshAsync() => context.BroadcastAsync(tenant, new RefreshTenant(), CancellationToken.None);
+}

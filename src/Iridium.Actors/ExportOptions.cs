@@ -1,0 +1,65 @@
+namespace Iridium.Actors;
+
+/// <summary>What to export. Without a deployment or a program, the whole tenant is exported.</summary>
+public sealed record ExportOptions
+{
+    /// <summary>The only deployment to export, with its instances and the programs that they have started.</summary>
+    public string? Deployment { get; init; }
+
+    /// <summary>The only program to export, such as <c>cart/ada</c>, with the versions of its deployment.</summary>
+    public string? Program { get; init; }
+
+    /// <summary>
+    /// Whether to suspend what is exported first, so that it can continue elsewhere without losing or repeating a call.
+    /// It stays suspended, even if the export fails, until it is resumed or deleted.
+    /// </summary>
+    public bool Move { get; init; }
+
+    /// <summary>Receives the number of programs that have been written.</summary>
+    public IProgress<StoreProgress>? Progress { get; init; }
+}
+
+/// <summary>Which suspended programs to resume. Without a filter, all of the tenant's are resumed.</summary>
+public sealed record ResumeOptions
+{
+    /// <summary>Only the programs and deployments of the import with this <see cref="ImportSummary.Id"/>.</summary>
+    public string? Import { get; init; }
+
+    /// <summary>Only this deployment and its programs.</summary>
+    public string? Deployment { get; init; }
+}
+
+/// <summary>How far an export, an import or a verification has come.</summary>
+/// <param name="Completed">The number of programs that are done.</param>
+/// <param name="Total">An estimate of the number of all programs. It is never below the number that is done.</param>
+public readonly record struct StoreProgress(long Completed, long Total);
+
+/// <summary>What an archive holds.</summary>
+/// <param name="Tenant">The tenant that it was exported from.</param>
+/// <param name="ExportedAt">When the export began.</param>
+public sealed record ArchiveSummary(string Tenant, DateTimeOffset ExportedAt)
+{
+    /// <summary>The deployment, if only one was asked for; otherwise <see langword="null"/>.</summary>
+    public string? Deployment { get; init; }
+
+    /// <summary>The program, if only one was asked for; otherwise <see langword="null"/>.</summary>
+    public string? Program { get; init; }
+
+    /// <summary>Whether the export suspended its programs at their source.</summary>
+    public bool IsMove { get; init; }
+
+    /// <summary>The number of deployments.</summary>
+    public long Deployments { get; init; }
+
+    /// <summary>The number of programs.</summary>
+    public long Programs { get; init; }
+
+    /// <summary>The number of programs that were left out, because they are in memory only.</summary>
+    public long InMemoryPrograms { get; init; }
+}
+
+/// <summary>An import that has completed. Its programs are suspended.</summary>
+/// <param name="Id">Identifies it in <see cref="ResumeOptions.Import"/>.</param>
+/// <param name="Tenant">The tenant that now has the programs.</param>
+/// <param name="Archive">What was imported.</param>
+public sealed record ImportSummary(string Id, string Tenant, ArchiveSummary Archive);

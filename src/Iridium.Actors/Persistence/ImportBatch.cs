@@ -1,0 +1,134 @@
+using Iridium.Actors.Persistence.Sql;
+
+namespace Iridium.Actors.Persistence;
+
+/// <summary>The catalog row of a program that is being imported.</summary>
+internal sealed record StagedProgram(ProgramRecord Record, long LastSequence, long OutputEnd);
+
+/// <summary>The rows that one short transaction of an import writes. A large program spans several batches.</summary>
+internal sealed class ImportBatch
+{
+    private const int MaxRows = 1000;
+
+    private const long MaxBytes = 2 << 20;
+
+    private long _rows;
+    private long _bytes;
+
+    /// <summary>What one batch adds to a program.</summary>
+    public sealed class Part(StagedProgram program, bool isFirst)
+    {
+        public StagedProgram Program => program;
+
+        /// <summary>Whether this batch inserts the catalog row.</summary>
+        public bool IsFirst => isFirst;
+
+        public long StoredBytes { get; set; }
+
+        /// <summary>Whether it has a snapshot or output, which the age limit can remove.</summary>
+        public bool CanExpire { get; set; }
+
+        public List<Action<SqlTransaction>> Inserts { get; } = [];
+    }
+
+    public bool IsFull => _rows >= MaxRows || _bytes >= MaxBytes;
+
+    public List<(BlobHash Hash, ReadOnlyMemory<byte> Data)> Blobs { get; } = [];
+
+    public List<DeploymentRecord> Versions { get; } = [];
+
+    /// <summary>The origins whose blobs the histories need.</summary>
+    public HashSet<OriginKey> Origins { get; } = [];
+
+    public List<Part> Parts { get; } = [];
+
+    public List<(WatchRecord Watch, bool IsDue)> Watches { get; } = [];
+
+    public void AddBlob(ReadOnlyMemory<byte> blob)
+    {
+        Count(blob.Length);
+        Blobs.Add((BlobHash.Of(blob.Span), blob));
+    }
+
+    public void AddVersion(DeploymentRecord version)
+    {
+        Count(0);
+        Versions.Add(version);
+    }
+
+    /// <param name="bytes">About the size of its row.</param>
+    public void AddProgram(StagedProgram program, int bytes)
+    {
+        Count(bytes);
+        Origins.Add(OriginKey.Of(program.Record));
+        Parts.Add(new Part(program, isFirst: true));
+    }
+
+    public void AddEntry(StagedProgram program, PackedEntry entry) =>
+        AddData(program, entry.Data.Length, transaction =>
+            HistoryTables.Insert(transaction, program.Record.Instance, entry)
+        );
+
+    /// <param name="bytesBefore">The size of the history that precedes the snapshot.</param>
+    public void AddSnapshot(StagedProgram program, PackedEntry snapshot, long bytesBefore)
+    {
+        AddData(program, snapshot.Data.Length, transaction => transaction.Add(
+                """
+                INSERT INTO iridium_snapshot (instance, sequence, written_at, checksum, size, bytes_before,
+                    pinned_after, data)
+                VALUES ($1, $2, $3, $4, $5, $6, $7, $8)
+                """,
+                program.Record.Instance,
+                snapshot.SequenceNr,
+                snapshot.Timestamp,
+                snapshot.Checksum,
+                snapshot.Size,
+                bytesBefore,
+                snapshot.PinnedAfter,
+                snapshot.Data
+            ));
+        Parts[^1].CanExpire = true;
+    }
+
+    public void AddOutput(StagedProgram program, OutputRow output)
+    {
+        AddData(program, output.Text.Length, transaction =>
+            OutputTable.Insert(transaction, program.Record.Instance, output)
+        );
+        Parts[^1].CanExpire = true;
+    }
+
+    public void AddResult(StagedProgram program, ResultRow result) =>
+        AddData(program, result.Data.Length, transaction =>
+            transaction.Add(
+                $"INSERT INTO iridium_call (instance, sequence, {ResultRow.Columns}) VALUES ($1, $2, $3, $4, $5, $6)",
+                program.Record.Instance,
+                program.LastSequence,
+                result.Key,
+                result.ExpiresAt,
+                result.Checksum,
+                result.Data
+            )
+        );
+
+    public void AddWatch(WatchRecord watch, bool isDue)
+    {
+        Count(watch.Arguments.Length);
+        Watches.Add((watch, isDue));
+    }
+
+    private void AddData(StagedProgram program, int bytes, Action<SqlTransaction> insert)
+    {
+        Count(bytes);
+        if (Parts.Count == 0)
+            Parts.Add(new Part(program, isFirst: false));
+        Parts[^1].StoredBytes += bytes;
+        Parts[^1].Inserts.Add(insert);
+    }
+
+    private void Count(int bytes)
+    {
+        _rows++;
+        _bytes += bytes;
+    }
+}

@@ -1,0 +1,292 @@
+using Iridium.Actors.Persistence.Sql;
+
+namespace Iridium.Actors.Persistence;
+
+/// <summary>Writes one import to the store in short transactions, so that it appears entirely or not at all.</summary>
+/// <remarks>
+/// Programs, versions and watches are written to their ordinary tables, suspended under the import's id. While
+/// <see cref="ImportTable"/> has a row with that id they are staged: they hold their names and count as usage, but no
+/// reader sees them. Deleting that one row publishes them all. Disposing the session before that removes them.
+/// </remarks>
+internal sealed class ImportSession(SqlDatabase database, string tenant, TenantLimits quotas) : IAsyncDisposable
+{
+    private const string Unchanged = "Nothing was imported.";
+
+    private readonly CancellationTokenSource _disposed = new();
+    private Task? _renewing;
+    private long _tenantId;
+    private long _stagedVersions;
+    private DeploymentRecord? _joined;
+
+    public long Id { get; } = Suspensions.NewId();
+
+    /// <summary>
+    /// Whether the programs may join a deployment that exists, provided that it has the same code in each version.
+    /// </summary>
+    public bool JoinsDeployment { get; set; }
+
+    /// <exception cref="ProgramRejectedException">A name is taken, or the import was abandoned.</exception>
+    /// <exception cref="QuotaExceededException">The tenant has no room.</exception>
+    public async Task StageAsync(ImportBatch batch, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        if (_renewing is null)
+        {
+            _tenantId = await ImportTable.BeginAsync(database, Id, tenant, cancellationToken).ConfigureAwait(false);
+            _renewing = ImportTable.KeepRenewingAsync(database, Id, _disposed.Token);
+        }
+        (int versions, DeploymentRecord? joined) = await database
+            .WriteAsync("import", transaction => WriteAsync(transaction, batch))
+            .ConfigureAwait(false);
+        _stagedVersions += versions;
+        _joined ??= joined;
+    }
+
+    public async Task PublishAsync()
+    {
+        try
+        {
+            await database.WriteAsync("import", PublishAsync).ConfigureAwait(false);
+        }
+        catch (StoreUnavailableException outage)
+        {
+            throw new StoreUnavailableException(
+                $"{outage.Message} The import {Suspensions.Format(Id)} has happened either entirely or not at all. "
+                    + "`iridium ps --status suspended` shows which.",
+                outage
+            );
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _disposed.CancelAsync().ConfigureAwait(false);
+        _disposed.Dispose();
+        if (_renewing is null)
+            return;
+        await _renewing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        try
+        {
+            await ImportTable.AbandonAsync(database, Id).ConfigureAwait(false);
+        }
+        catch (StoreUnavailableException)
+        {
+            // The import is no longer renewed, so the sweep removes its rows.
+        }
+    }
+
+    private async ValueTask<bool> PublishAsync(SqlTransaction transaction)
+    {
+        await LockAsync(transaction).ConfigureAwait(false);
+        List<long> staged = await transaction
+            .QueryAsync("SELECT COUNT(*) FROM iridium_deployment WHERE suspension = $1", row => row.Long(), Id)
+            .ConfigureAwait(false);
+        bool hasLostVersions = staged[0] != _stagedVersions;
+        if (_joined is not null)
+        {
+            List<DeploymentRecord> versions = await ReadVersionsAsync(transaction, _joined.Name).ConfigureAwait(false);
+            hasLostVersions |= !versions.Exists(version => version.DeployedAt == _joined.DeployedAt);
+        }
+        if (hasLostVersions)
+            throw DeploymentDeleted();
+        ImportTable.Delete(transaction, Id, _tenantId);
+        LeaseTable.AdvanceRevision(transaction);
+        return true;
+    }
+
+    private async ValueTask LockAsync(SqlTransaction transaction)
+    {
+        long? tenantId = (await TenantTable.LockAsync(transaction, tenant).ConfigureAwait(false))?.Id;
+        if (tenantId != _tenantId)
+            throw new ProgramRejectedException($"The tenant {tenant} was deleted during the import. {Unchanged}");
+        if (!await ImportTable.TryRenewAsync(transaction, Id).ConfigureAwait(false))
+            throw new ProgramRejectedException(
+                $"The import was abandoned, because this node did not reach the store for too long. {Unchanged} "
+                    + "Import again."
+            );
+    }
+
+    /// <returns>The number of versions that were inserted, and the latest version of a joined deployment.</returns>
+    private async ValueTask<(int, DeploymentRecord?)> WriteAsync(SqlTransaction transaction, ImportBatch batch)
+    {
+        await LockAsync(transaction).ConfigureAwait(false);
+        (int, DeploymentRecord?) versions = await WriteVersionsAsync(transaction, batch).ConfigureAwait(false);
+        Dictionary<OriginKey, long> origins = await WriteOriginsAsync(transaction, batch).ConfigureAwait(false);
+        List<SqlStatement> rows = batch.Parts.ConvertAll(part =>
+            part.IsFirst
+                ? Insert(transaction, part, origins[OriginKey.Of(part.Program.Record)])
+                : Extend(transaction, part)
+        );
+        await transaction.FlushAsync().ConfigureAwait(false);
+        if (rows.FindIndex(row => row.Changes == 0) is >= 0 and var conflict)
+            throw await ExplainAsync(transaction, batch.Parts[conflict]).ConfigureAwait(false);
+        foreach (Action<SqlTransaction> insert in batch.Parts.SelectMany(part => part.Inserts))
+            insert(transaction);
+        foreach ((WatchRecord watch, bool isDue) in batch.Watches)
+            WatchTable.InsertSuspended(transaction, _tenantId, watch, isDue, Id);
+        await AddUsageAsync(transaction, batch).ConfigureAwait(false);
+        foreach ((BlobHash hash, ReadOnlyMemory<byte> data) in batch.Blobs)
+            BlobTable.Put(transaction, hash, data, ImportTable.OwnerOf(tenant, Id));
+        return versions;
+    }
+
+    private async ValueTask<(int, DeploymentRecord?)> WriteVersionsAsync(SqlTransaction transaction, ImportBatch batch)
+    {
+        int inserted = 0;
+        DeploymentRecord? joined = null;
+        foreach (IGrouping<string, DeploymentRecord> deployment in batch.Versions.GroupBy(version => version.Name))
+        {
+            List<DeploymentRecord> existing = await ReadVersionsAsync(transaction, deployment.Key)
+                .ConfigureAwait(false);
+            joined = existing.LastOrDefault();
+            if (joined is not null && !JoinsDeployment)
+                throw new ProgramRejectedException(
+                    $"The deployment '{deployment.Key}' exists already in the tenant {tenant}. {Unchanged} "
+                        + "Delete it first, import under another tenant, or export single programs."
+                );
+            foreach (DeploymentRecord version in deployment)
+            {
+                DeploymentRecord? same = existing.Find(other => other.Version == version.Version);
+                if (version.Version > joined?.Version || (same is not null && same.Template != version.Template))
+                    throw new ProgramRejectedException(
+                        $"The deployment '{version.Name}' of the tenant {tenant} does not have the archive's version "
+                            + $"{version.Version}. {Unchanged} Import under another tenant, or delete the deployment."
+                    );
+                if (same is not null)
+                    continue;
+                DeploymentTable.InsertSuspended(transaction, _tenantId, version, Id);
+                inserted++;
+            }
+        }
+        return (inserted, joined);
+    }
+
+    private static async ValueTask<Dictionary<OriginKey, long>> WriteOriginsAsync(
+        SqlTransaction transaction,
+        ImportBatch batch
+    )
+    {
+        Dictionary<OriginKey, SqlQuery<long>> held = [];
+        foreach (OriginKey key in batch.Origins)
+            held[key] = OriginTable.AddAndHold(transaction, key);
+        await transaction.FlushAsync().ConfigureAwait(false);
+        return held.ToDictionary(one => one.Key, one => one.Value.Rows is [long id] ? id : throw DeploymentDeleted());
+    }
+
+    private static ProgramRejectedException DeploymentDeleted() =>
+        new($"A deployment was deleted during the import. {Unchanged} Import again.");
+
+    private ValueTask<List<DeploymentRecord>> ReadVersionsAsync(SqlTransaction transaction, string deployment) =>
+        DeploymentTable.ListVersionsAsync(transaction, tenant, deployment);
+
+    private SqlStatement Insert(SqlTransaction transaction, ImportBatch.Part part, long origin)
+    {
+        ProgramRecord program = part.Program.Record;
+        CatalogState state = program.State;
+        return transaction.Add(
+            """
+            INSERT INTO iridium_program (instance, tenant, sender, name, origin, created_at, epoch, suspension, status,
+                wake_at, ended_at, exit_code, restarts, calls, fuel, memory_bytes, failures, held_version, detail,
+                last_failure, rejection, billed_bytes, billed_sequence, output_end, oldest_at)
+            SELECT $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20, $21, $22,
+                $23, $24, $25
+            WHERE NOT EXISTS (SELECT 1 FROM iridium_program WHERE instance = $3 AND tenant = $2)
+            ON CONFLICT DO NOTHING
+            """,
+            program.Instance,
+            _tenantId,
+            program.Sender,
+            program.Id.Name,
+            origin,
+            program.Origin.CreatedAt,
+            program.Epoch,
+            Id,
+            (long)state.Status,
+            state.WakeAt,
+            state.EndedAt,
+            state.ExitCode,
+            state.Restarts,
+            state.Calls,
+            state.Fuel,
+            state.MemoryBytes,
+            state.Failures,
+            state.HeldVersion,
+            ColumnCodec.EncodeDetail(state.Detail, state.Tasks),
+            ColumnCodec.Encode(state.LastFailure),
+            state.Rejection is null ? null : ColumnCodec.Encode(state.Rejection),
+            part.StoredBytes,
+            part.Program.LastSequence,
+            part.Program.OutputEnd,
+            OldestOf(part)
+        );
+    }
+
+    private static SqlStatement Extend(SqlTransaction transaction, ImportBatch.Part part) =>
+        transaction.Add(
+            """
+            UPDATE iridium_program SET billed_bytes = billed_bytes + $2, oldest_at = COALESCE(oldest_at, $3)
+            WHERE instance = $1
+            """,
+            part.Program.Record.Instance,
+            part.StoredBytes,
+            OldestOf(part)
+        );
+
+    /// <summary>Nothing is older than the program. The sweep finds the exact time when this one has passed.</summary>
+    private static DateTimeOffset? OldestOf(ImportBatch.Part part) =>
+        part.CanExpire ? part.Program.Record.Origin.CreatedAt : null;
+
+    private async ValueTask<Exception> ExplainAsync(SqlTransaction transaction, ImportBatch.Part part)
+    {
+        ProgramRecord program = part.Program.Record;
+        const string Select =
+            $"SELECT name, suspension FROM iridium_program WHERE {CatalogTable.IsVisible} AND tenant = $1";
+        List<(string Name, long? Suspension)> rivals = await transaction
+            .QueryAsync(
+                $"{Select} AND name = $2 UNION ALL {Select} AND sender = $3 UNION ALL {Select} AND instance = $3",
+                row => (row.Text(), row.LongOrNull()),
+                _tenantId,
+                program.Id.Name,
+                program.Sender
+            )
+            .ConfigureAwait(false);
+        if (!part.IsFirst || rivals is not [var rival, ..])
+            return new ProgramRejectedException(
+                $"'{program.Id}' is being deleted. "
+                    + $"{Unchanged} Import again when `iridium jobs` shows that the deletion has ended."
+            );
+        string problem =
+            rival.Name == program.Id.Name
+                ? $"The program '{program.Id}' exists already"
+                : $"The program '{program.Id}' has the id of '{rival.Name}', which exists already";
+        return rival.Suspension == Id
+            ? new InvalidArchiveException($"{problem} earlier in the archive. {Unchanged} Export it again.")
+            : new ProgramRejectedException(
+                $"{problem} in the tenant {tenant}. {Unchanged} Delete it first, or import under another tenant."
+            );
+    }
+
+    private async ValueTask AddUsageAsync(SqlTransaction transaction, ImportBatch batch)
+    {
+        var added = new TenantUsage(
+            batch.Parts.Count(part => part.IsFirst),
+            Calls: 0,
+            Fuel: 0,
+            batch.Parts.Sum(part => part.StoredBytes)
+        );
+        TenantTable.AddUsage(transaction, _tenantId, added, []);
+        if (quotas.MaxPrograms is not null)
+            transaction.Lock(AdvisoryLock.Quota, tenant);
+        TenantUsage usage = await TenantTable.ReadUsageAsync(transaction, _tenantId).ConfigureAwait(false);
+        if (usage.Programs > quotas.MaxPrograms)
+            throw Exceeded($"{quotas.MaxPrograms:N0} programs (max-programs)");
+        if (usage.StoredBytes > quotas.MaxStoredBytes)
+            throw Exceeded($"{quotas.MaxStoredBytes:N0} stored bytes (max-stored-bytes)");
+    }
+
+    private QuotaExceededException Exceeded(string limit) =>
+        new(
+            $"With the archive, the tenant {tenant} would exceed its limit of {limit}. {Unchanged} "
+                + "Raise the limit with `iridium tenants limits`, and import again."
+        );
+}

@@ -1,0 +1,317 @@
+using System.Text.Json;
+using Iridium.Actors.Persistence.Sql;
+
+namespace Iridium.Actors.Persistence;
+
+/// <summary>Checks a store's checksums, gaps, references and usage, a page at a time, while nodes run.</summary>
+/// <remarks>
+/// Each finding comes from rows that one transaction has read together. Every commit leaves the store consistent, so
+/// the work of running nodes cannot look like damage.
+/// </remarks>
+internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options, CancellationToken cancellationToken)
+{
+    private const int Page = 500;
+
+    private const int MaxListedFindings = 10_000;
+
+    private static readonly string[] DataTables =
+    [
+        "iridium_journal",
+        "iridium_snapshot",
+        "iridium_output",
+        "iridium_call",
+    ];
+
+    private readonly ProgramScanner _scanner = new(database);
+    private readonly List<StoreFinding> _findings = [];
+    private long _programs;
+    private long _total;
+    private long _unrepaired;
+    private long _repaired;
+
+    /// <param name="Problem">What it refers to that does not exist; null if nothing.</param>
+    private sealed record CatalogEntry(long Instance, string Name, bool IsVisible, string? Problem);
+
+    public async Task<StoreVerification> RunAsync()
+    {
+        if (options.Tenant is { } only)
+        {
+            Names.ValidateTenant(only, nameof(options));
+            TenantDescription tenant = await TenantTable.FindAsync(database, only).ConfigureAwait(false)
+                ?? throw new ProgramNotFoundException($"There is no tenant '{only}'.");
+            _total = tenant.Usage.Programs;
+            await VerifyTenantAsync(only).ConfigureAwait(false);
+        }
+        else
+        {
+            await ForEachTenantAsync(tenant => Task.FromResult(_total += tenant.Usage.Programs)).ConfigureAwait(false);
+            await ForEachTenantAsync(tenant => VerifyTenantAsync(tenant.Name)).ConfigureAwait(false);
+            await VerifyTenantReferencesAsync().ConfigureAwait(false);
+            foreach (string table in DataTables)
+                await VerifyOwnersAsync(table).ConfigureAwait(false);
+        }
+        return new StoreVerification(_programs, _unrepaired, _repaired, [.. _findings]);
+    }
+
+    private async Task ForEachTenantAsync(Func<TenantDescription, Task> action)
+    {
+        string? after = null;
+        while (await TenantTable.ListAsync(database, after, Page).ConfigureAwait(false) is [.., var last] page)
+        {
+            foreach (TenantDescription tenant in page)
+                await action(tenant).ConfigureAwait(false);
+            after = last.Name;
+        }
+    }
+
+    private async Task VerifyTenantAsync(string tenant)
+    {
+        await VerifyCodeAsync(tenant).ConfigureAwait(false);
+        string after = "";
+        while (await ListProgramsAsync(tenant, after).ConfigureAwait(false) is [.., var last] page)
+        {
+            CatalogEntry[] visible = [.. page.Where(entry => entry.IsVisible)];
+            foreach (CatalogEntry entry in visible.Where(entry => entry.Problem is not null))
+                Add(LostCatalogRow(tenant, entry.Name, entry.Problem!));
+            await VerifyProgramsAsync(tenant, visible).ConfigureAwait(false);
+            _programs += visible.Length;
+            ReportProgress();
+            after = last.Name;
+        }
+        await VerifyUsageAsync(tenant).ConfigureAwait(false);
+    }
+
+    private Task<IReadOnlyList<CatalogEntry>> ListProgramsAsync(string tenant, string after) =>
+        database.QueryAsync(
+            $$"""
+            SELECT p.instance, p.name,
+                CASE WHEN o.deleted_by IS NULL AND {{ImportTable.IsPublished("p")}} THEN 1 ELSE 0 END,
+                CASE WHEN o.id IS NULL THEN 'The row that names its code is missing.' END
+            FROM iridium_program p {index iridium_program_name} LEFT JOIN iridium_origin o ON o.id = p.origin
+            WHERE p.tenant = {{TenantTable.IdByName}} AND p.name > $2 ORDER BY p.name LIMIT $3
+            """,
+            row => new CatalogEntry(row.Long(), row.Text(), row.Bool(), row.TextOrNull()),
+            tenant,
+            after,
+            Page
+        );
+
+    private async Task VerifyProgramsAsync(string tenant, CatalogEntry[] entries)
+    {
+        int done = 0;
+        try
+        {
+            long[] instances = [.. entries.Select(entry => entry.Instance)];
+            await foreach (ProgramRows rows in _scanner.ReadAsync(instances, cancellationToken).ConfigureAwait(false))
+            {
+                await VerifyProgramAsync(rows).ConfigureAwait(false);
+                done = Array.IndexOf(instances, rows.Program.Instance, done) + 1;
+            }
+        }
+        catch (Exception undecodable)
+            when (undecodable is InvalidDataException or JsonException or OverflowException or ArgumentException)
+        {
+            // One such row fails its whole batch, so the remaining programs are read one by one.
+            if (entries is [var entry])
+                Add(LostCatalogRow(tenant, entry.Name, "One of its rows has a value that cannot be decoded."));
+            else
+            {
+                foreach (CatalogEntry remaining in entries[done..])
+                    await VerifyProgramsAsync(tenant, [remaining]).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private async Task VerifyProgramAsync(ProgramRows rows)
+    {
+        List<ResultRow> corruptResults = await _scanner
+            .ReadResultsAsync(rows, cancellationToken)
+            .Where(result => !result.IsIntact(rows.Program.Instance))
+            .ToListAsync(cancellationToken)
+            .ConfigureAwait(false);
+        var damage = new ProgramDamage(rows, corruptResults);
+        List<StoreFinding> findings = [.. damage.Findings()];
+        if (options.Repair && findings.Exists(finding => finding.IsRepairable))
+            await database.WriteAsync("repair", damage.RepairAsync).ConfigureAwait(false);
+        findings.ForEach(Add);
+    }
+
+    /// <summary>Checks the blobs of the tenant's versions, and of the programs that have no deployment.</summary>
+    private async Task VerifyCodeAsync(string tenant)
+    {
+        const string Columns = "version, template, image";
+        const string Code = $"""
+            (SELECT name, {Columns} FROM iridium_deployment WHERE tenant = {TenantTable.IdByName}
+            UNION SELECT deployment, {Columns} FROM iridium_origin WHERE tenant = {TenantTable.IdByName}) code
+            """;
+        HashSet<string> intact = [];
+        (string Name, long Version, string Template, string Image) after = ("", -1, "", "");
+        while (true)
+        {
+            var page = await database
+                .QueryAsync(
+                    $"""
+                    SELECT name, {Columns} FROM {Code} WHERE (name, version, template) > ($2, $3, $4)
+                    ORDER BY name, version, template LIMIT $5
+                    """,
+                    row => (Name: row.Text(), Version: row.Long(), Template: row.Text(), Image: row.Text()),
+                    tenant,
+                    after.Name,
+                    after.Version,
+                    after.Template,
+                    Page
+                )
+                .ConfigureAwait(false);
+            foreach (var code in page)
+            {
+                foreach ((string part, string hash) in new[] { ("template", code.Template), ("image", code.Image) })
+                {
+                    ReportProgress();
+                    if (intact.Contains(hash))
+                        continue;
+                    if (
+                        await BlobTable.FindDamageAsync(database, new BlobHash(hash)).ConfigureAwait(false) is { } state
+                    )
+                        Add(DamagedCode(tenant, code.Name, code.Version, $"{part} {hash} is {state}"));
+                    else
+                        intact.Add(hash);
+                }
+            }
+            if (page.Count < Page)
+                return;
+            after = page[^1];
+        }
+    }
+
+    private async Task VerifyUsageAsync(string tenant)
+    {
+        (TenantUsage? counted, TenantUsage? actual) = await database
+            .ReadAsync(transaction => TenantTable.RecountAsync(transaction, tenant))
+            .ConfigureAwait(false);
+        if (counted is null || actual is null || counted == actual)
+            return;
+        if (options.Repair)
+        {
+            await database
+                .WriteAsync("repair", async transaction =>
+                {
+                    // The lock keeps two repairs from both adding the difference.
+                    if (await TenantTable.LockAsync(transaction, tenant).ConfigureAwait(false) is not { } locked)
+                        return false;
+                    (TenantUsage? old, TenantUsage? now) = await TenantTable
+                        .RecountAsync(transaction, tenant)
+                        .ConfigureAwait(false);
+                    var difference = new TenantUsage(
+                        now!.Programs - old!.Programs,
+                        0,
+                        0,
+                        now.StoredBytes - old.StoredBytes
+                    );
+                    TenantTable.AddUsage(transaction, locked.Id, difference, []);
+                    return true;
+                })
+                .ConfigureAwait(false);
+        }
+        string problem =
+            $"The tenant is counted with {counted.Programs:N0} programs and {counted.StoredBytes:N0} stored bytes, and "
+            + $"has {actual.Programs:N0} and {actual.StoredBytes:N0}.";
+        Add(new(StoreFindingKind.Usage, tenant, "", problem, "A repair corrects the counts.") { IsRepairable = true });
+    }
+
+    /// <summary>Finds the programs and deployments that the passes by tenant cannot reach.</summary>
+    private async Task VerifyTenantReferencesAsync()
+    {
+        IReadOnlyList<long> missing = await database
+            .QueryAsync(
+                """
+                SELECT tenant FROM (SELECT tenant FROM iridium_origin UNION SELECT tenant FROM iridium_deployment) used
+                WHERE NOT EXISTS (SELECT 1 FROM iridium_tenant t WHERE t.id = used.tenant) LIMIT $1
+                """,
+                row => row.Long(),
+                MaxListedFindings
+            )
+            .ConfigureAwait(false);
+        foreach (long tenant in missing)
+        {
+            Add(
+                new(
+                    StoreFindingKind.Reference,
+                    Tenant: null,
+                    "",
+                    $"The tenant with the id {tenant} has deployments or programs, but no row in iridium_tenant.",
+                    "Copy that row from a backup."
+                )
+            );
+        }
+    }
+
+    /// <summary>Finds rows that belong neither to a program nor to a deleted one that is still being purged.</summary>
+    private async Task VerifyOwnersAsync(string table)
+    {
+        string sql = $"""
+            SELECT instance, CASE WHEN EXISTS (SELECT 1 FROM iridium_program p WHERE p.instance = page.instance)
+                OR EXISTS (SELECT 1 FROM iridium_tombstone t WHERE t.instance = page.instance) THEN 1 ELSE 0 END
+            FROM (SELECT DISTINCT instance FROM (
+                SELECT instance FROM {table} WHERE instance > $1 ORDER BY instance LIMIT $2) following) page
+            ORDER BY instance
+            """;
+        long after = long.MinValue;
+        while (
+            await database
+                .QueryAsync(sql, row => (Instance: row.Long(), HasOwner: row.Bool()), after, 10 * Page)
+                .ConfigureAwait(false)
+                is [.., var last] page
+        )
+        {
+            foreach ((long instance, _) in page.Where(one => !one.HasOwner))
+            {
+                if (options.Repair)
+                {
+                    const string Bury = "INSERT INTO iridium_tombstone (instance) VALUES ($1) ON CONFLICT DO NOTHING";
+                    await database.ExecuteAsync("repair", Bury, instance).ConfigureAwait(false);
+                }
+                string problem = $"{table} has rows of the program instance {instance}, which is not in the catalog.";
+                string advice = "If a program is missing, import it from a backup. A repair deletes these rows.";
+                Add(new(StoreFindingKind.Reference, Tenant: null, "", problem, advice) { IsRepairable = true });
+            }
+            ReportProgress();
+            after = last.Instance;
+        }
+    }
+
+    private static StoreFinding LostCatalogRow(string tenant, string name, string problem) =>
+        new(
+            StoreFindingKind.Reference,
+            tenant,
+            name,
+            problem,
+            "Copy the row from a backup, or import the program from a backup under another tenant."
+        );
+
+    private static StoreFinding DamagedCode(string tenant, string deployment, long version, string problem) =>
+        new(
+            StoreFindingKind.Code,
+            tenant,
+            deployment,
+            deployment.Length > 0 ? $"In version {version}, the {problem}." : $"Outside any deployment, the {problem}.",
+            "Deploy the same source again with the same release, or import an archive that has this code under any "
+                + "tenant. Either replaces it."
+        );
+
+    private void ReportProgress()
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        options.Progress?.Report(new StoreProgress(_programs, Math.Max(_programs, _total)));
+    }
+
+    private void Add(StoreFinding finding)
+    {
+        bool isRepaired = options.Repair && finding.IsRepairable;
+        if (isRepaired)
+            _repaired++;
+        else
+            _unrepaired++;
+        if (_findings.Count < MaxListedFindings)
+            _findings.Add(finding with { IsRepaired = isRepaired });
+    }
+}

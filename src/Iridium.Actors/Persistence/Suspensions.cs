@@ -1,0 +1,141 @@
+using System.Globalization;
+using Iridium.Actors.Persistence.Sql;
+
+namespace Iridium.Actors.Persistence;
+
+/// <summary>
+/// Suspends and resumes programs and deployments. A suspended program is never activated, and a suspended deployment
+/// creates no instances. The mark is the id of the move or import that set it.
+/// </summary>
+internal static class Suspensions
+{
+    private const int DeploymentPage = 500;
+
+    private const string ResumeWatches = """
+        UPDATE iridium_watch SET suspension = NULL, is_due = CASE WHEN (SELECT p.status FROM iridium_program p
+            WHERE p.tenant = iridium_watch.tenant AND p.name = iridium_watch.watched) < $2 THEN is_due ELSE 1 END
+        WHERE {rows FROM iridium_watch WHERE suspension IS NOT NULL AND (tenant, target) IN
+            (SELECT tenant, {utf8 name} FROM iridium_program WHERE instance {in $1})}
+        """;
+
+    public static long NewId() => Random.Shared.NextInt64(1L << 60, 1L << 62);
+
+    public static string Format(long id) => id.ToString("x", CultureInfo.InvariantCulture);
+
+    /// <exception cref="ArgumentException">The text is not an id.</exception>
+    public static long Parse(string id, string parameter) =>
+        id.Length == 16
+        && long.TryParse(id, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out long value)
+            ? value
+            : throw new ArgumentException("An import's id has 16 hexadecimal digits. The import prints it.", parameter);
+
+    /// <summary>Suspends programs, and fences their activations.</summary>
+    /// <returns>Those that were active, as they were.</returns>
+    public static Task<List<ProgramRecord>> SuspendAsync(
+        SqlDatabase database,
+        IEnumerable<ProgramRecord> programs,
+        long suspension,
+        DateTimeOffset now
+    ) => database.WriteAsync("suspend", async transaction =>
+        {
+            long[] instances = [.. programs.Select(program => program.Instance)];
+            List<LockedProgram> locked = await CatalogTable.LockAsync(transaction, instances).ConfigureAwait(false);
+            transaction.Add(
+                """
+                UPDATE iridium_program SET suspension = $2, epoch = $2, owner = NULL,
+                    wake_at = CASE WHEN owner IS NULL THEN wake_at ELSE $3 END,
+                    status = CASE WHEN status = $4 THEN $5 ELSE status END
+                WHERE instance {in $1} AND suspension IS NULL
+                """,
+                instances,
+                suspension,
+                now,
+                (long)ProgramStatus.Running,
+                (long)ProgramStatus.Passivated
+            );
+            return locked.Select(program => program.Record).Where(program => program.State.Owner is not null).ToList();
+        });
+
+    /// <summary>
+    /// Resumes programs. An imported watch is due from now on if its watched program has not arrived, or has ended.
+    /// </summary>
+    /// <returns>The number of programs that were still suspended.</returns>
+    public static async Task<int> ResumeAsync(SqlDatabase database, IEnumerable<ProgramRecord> programs)
+    {
+        long[] instances = [.. programs.Select(program => program.Instance)];
+        SqlStatement update = await database
+            .WriteAsync("resume", async transaction =>
+            {
+                await CatalogTable.LockAsync(transaction, instances).ConfigureAwait(false);
+                transaction.Add(ResumeWatches, instances, (long)ProgramStatus.Completed);
+                return transaction.Add(
+                    "UPDATE iridium_program SET suspension = NULL WHERE instance {in $1} AND suspension IS NOT NULL",
+                    instances
+                );
+            })
+            .ConfigureAwait(false);
+        return update.Changes;
+    }
+
+    /// <param name="deployment">Null for all of the tenant's.</param>
+    public static Task<long> SuspendDeploymentsAsync(
+        SqlDatabase database,
+        string tenant,
+        string? deployment,
+        long suspension
+    ) => MarkDeploymentsAsync(database, tenant, deployment, suspension, "suspension IS NULL", []);
+
+    /// <param name="deployment">Null for all of the tenant's.</param>
+    /// <param name="import">Null for any suspension.</param>
+    /// <returns>The number of versions that were suspended.</returns>
+    public static Task<long> ResumeDeploymentsAsync(
+        SqlDatabase database,
+        string tenant,
+        string? deployment,
+        long? import
+    ) =>
+        MarkDeploymentsAsync(
+            database,
+            tenant,
+            deployment,
+            suspension: null,
+            $"suspension = COALESCE($5, suspension) AND {ImportTable.IsPublished("iridium_deployment")}",
+            [import]
+        );
+
+    private static async Task<long> MarkDeploymentsAsync(
+        SqlDatabase database,
+        string tenant,
+        string? deployment,
+        long? suspension,
+        string condition,
+        SqlValue[] arguments
+    )
+    {
+        string sql = $$"""
+            UPDATE iridium_deployment SET suspension = $3 WHERE {rows FROM iridium_deployment
+                WHERE tenant = {{TenantTable.IdByName}} AND name = COALESCE($2, name) AND {{condition}} LIMIT $4}
+            """;
+        long total = 0;
+        while (true)
+        {
+            int changes = await database
+                .WriteAsync("suspend", async transaction =>
+                {
+                    await TenantTable.LockAsync(transaction, tenant).ConfigureAwait(false);
+                    SqlStatement update = transaction.Add(
+                        sql,
+                        [tenant, deployment, suspension, DeploymentPage, .. arguments]
+                    );
+                    await transaction.FlushAsync().ConfigureAwait(false);
+                    if (update.Changes > 0)
+                        LeaseTable.AdvanceRevision(transaction);
+                    return update.Changes;
+                })
+                .ConfigureAwait(false);
+            total += changes;
+            if (changes < DeploymentPage)
+                return total;
+        }
+    }
+}

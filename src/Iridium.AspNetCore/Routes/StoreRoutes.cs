@@ -1,0 +1,143 @@
+using Iridium.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace Iridium.AspNetCore.Routes;
+
+/// <param name="Programs">The number of programs that were resumed.</param>
+internal sealed record ResumeResult(long Programs);
+
+/// <summary>Exports, imports and verifies stored programs.</summary>
+/// <remarks>
+/// These requests take as long as the data needs, so they have no deadline. They end when the client disconnects, or
+/// when the server finds it too slow.
+/// </remarks>
+internal sealed class StoreRoutes(IServiceProvider services)
+{
+    private static readonly ApiParameter Deployment = new("deployment", "string", "Only this deployment.");
+
+    private static readonly ApiParameter Program = new("program", "string", "Only this program, such as cart/ada.");
+
+    private static readonly ApiParameter Move = new("move", "boolean", "Whether to suspend what is exported first.");
+
+    private static readonly ApiParameter Import = new(
+        "import",
+        "string",
+        "Only what the import with this id has added."
+    );
+
+    private static readonly ApiParameter Tenant = new("tenant", "string", "Only this tenant.");
+
+    private static readonly ApiParameter Repair = new("repair", "boolean", "Whether to repair what can be repaired.");
+
+    public ApiRoute[] All =>
+        [
+            new(
+                "export",
+                "POST",
+                "/export",
+                IridiumRoles.Admin,
+                "Streams an archive of the tenant, a deployment or a program.",
+                new ApiHandler(ExportAsync, null, typeof(Stream))
+            )
+            {
+                Parameters = [Deployment, Program, Move],
+                IsCostly = true,
+            },
+            new(
+                "import",
+                "POST",
+                "/import",
+                IridiumRoles.Admin,
+                "Imports the archive in the body into the tenant, entirely or not at all. Its programs stay suspended.",
+                ApiHandler.Json(ImportAsync) with
+                {
+                    Body = typeof(Stream),
+                }
+            )
+            {
+                IsCostly = true,
+            },
+            new(
+                "resumePrograms",
+                "POST",
+                "/resume",
+                IridiumRoles.Admin,
+                "Lets the programs and deployments run that an import or a move has suspended.",
+                ApiHandler.Json(ResumeAsync)
+            )
+            {
+                Parameters = [Import, Deployment],
+            },
+            new(
+                "verifyStore",
+                "POST",
+                "/store/verify",
+                IridiumRoles.Admin,
+                "Checks the store's checksums, gaps, references and usage.",
+                ApiHandler.Json(VerifyAsync)
+            )
+            {
+                Parameters = [Tenant, Repair],
+                IsClusterWide = true,
+                IsCostly = true,
+            },
+        ];
+
+    private static async Task ExportAsync(ApiRequest request)
+    {
+        var options = new ExportOptions
+        {
+            Deployment = request.Text(Deployment),
+            Program = request.Text(Program),
+            Move = request.Flag(Move),
+        };
+        HttpResponse response = request.Context.Response;
+        response.ContentType = ApiHandler.BinaryType;
+        request.Context.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();
+        request.RemoveDeadline();
+        request.AuditDetail = "incomplete";
+        ArchiveSummary archive = await request.Client.ExportAsync(response.Body, options, request.Cancellation);
+        request.AuditDetail = $"{archive.Programs} programs";
+    }
+
+    private static async Task<ImportSummary> ImportAsync(ApiRequest request)
+    {
+        if (request.Context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
+            limit.MaxRequestBodySize = null;
+        request.RemoveDeadline();
+        Stream body = request.Context.Request.Body;
+        try
+        {
+            ImportSummary import = await request.Client.ImportAsync(body, progress: null, request.Cancellation);
+            request.AuditDetail =
+                $"import {import.Id}, {import.Archive.Programs} programs of tenant {import.Archive.Tenant}";
+            return import;
+        }
+        catch (IridiumException)
+        {
+            // Most clients read no response before they have sent the whole request.
+            await body.CopyToAsync(Stream.Null, request.Cancellation);
+            throw;
+        }
+    }
+
+    private static async Task<ResumeResult> ResumeAsync(ApiRequest request)
+    {
+        var options = new ResumeOptions { Import = request.Text(Import), Deployment = request.Text(Deployment) };
+        request.RemoveDeadline();
+        long programs = await request.Client.ResumeAsync(options, request.Cancellation);
+        request.AuditDetail = $"{programs} programs";
+        return new ResumeResult(programs);
+    }
+
+    private async Task<StoreVerification> VerifyAsync(ApiRequest request)
+    {
+        var options = new VerifyOptions { Tenant = request.Text(Tenant), Repair = request.Flag(Repair) };
+        request.RemoveDeadline();
+        StoreVerification result = await services
+            .GetRequiredService<IIridiumCluster>()
+            .VerifyStoreAsync(options, request.Cancellation);
+        request.AuditDetail = $"{result.Repaired} repaired, {result.Unrepaired} remaining";
+        return result;
+    }
+}

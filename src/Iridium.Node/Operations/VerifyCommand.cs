@@ -1,0 +1,100 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Iridium.Actors;
+using Iridium.Node.Hosting;
+using Iridium.Node.Options;
+using Iridium.Node.Shell;
+using Iridium.Node.Terminal;
+
+namespace Iridium.Node.Operations;
+
+/// <summary><c>iridium store verify</c>: checks the store that a node with the same settings would use.</summary>
+internal sealed class VerifyCommand(NodeSettings settings, TextWriter output, TextWriter errors)
+{
+    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
+    {
+        Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase) },
+    };
+
+    /// <returns><see cref="ExitCode.Stopped"/> if damage remains.</returns>
+    /// <exception cref="UserErrorException">The store cannot be read, or has no such tenant.</exception>
+    public async Task<ExitCode> RunAsync(string? tenant, bool repair, CancellationToken interrupted)
+    {
+        StoreVerification result;
+        try
+        {
+            result = await VerifyAsync(new VerifyOptions { Tenant = tenant, Repair = repair }, interrupted);
+        }
+        catch (StoreUnavailableException error)
+        {
+            const string Where = "--store or iridium.store.location";
+            throw new UserErrorException(
+                new(error.Message, Where, "correct this and try again", ExitCode.NotStarted),
+                error
+            );
+        }
+        catch (Exception error) when (error is ProgramNotFoundException or ArgumentException)
+        {
+            string message = error.Message.Split(" (Parameter '")[0];
+            throw new UserErrorException(new(message, "option --tenant", "`iridium tenants` lists them"), error);
+        }
+        catch (OperationCanceledException)
+        {
+            return ExitCode.Interrupted;
+        }
+        if (settings.Json)
+            output.WriteLine(JsonSerializer.Serialize(result, Json));
+        else
+            Print(result);
+        return result.Unrepaired == 0 ? ExitCode.Ok : ExitCode.Stopped;
+    }
+
+    private async Task<StoreVerification> VerifyAsync(VerifyOptions options, CancellationToken interrupted)
+    {
+        string location = StoreCommand.LocationOf(settings, () =>
+            DataDirectory.Open(settings, Environment.GetEnvironmentVariable).Path
+        );
+        TextWriter progress = settings.Json ? TextWriter.Null : errors;
+        using var bar = new ProgressBar(
+            progress,
+            ProgressBar.ErrorColumns,
+            TimeProvider.System,
+            "Verifying",
+            "programs"
+        );
+        return await IridiumStore.VerifyAsync(
+            location,
+            options with
+            {
+                Progress = new StoreProgressBar(bar),
+            },
+            interrupted
+        );
+    }
+
+    private void Print(StoreVerification result)
+    {
+        foreach (StoreFinding finding in result.Findings)
+        {
+            string subject = finding.Tenant is null ? "the store" : $"tenant {finding.Tenant}";
+            if (finding.Subject.Length > 0)
+                subject = $"{finding.Subject} of {subject}";
+            output.WriteLine(TextSanitizer.Of($"{finding.Kind}, {subject}: {finding.Problem}"));
+            output.WriteLine(TextSanitizer.Of(finding.IsRepaired ? "  Repaired." : $"  next: {finding.Advice}"));
+        }
+        long total = result.Repaired + result.Unrepaired;
+        string outcome =
+            total == 0
+                ? "Nothing is damaged."
+                : $"Findings: {result.Repaired:N0} repaired, {result.Unrepaired:N0} remaining.";
+        output.WriteLine($"Checked {result.Programs:N0} {(result.Programs == 1 ? "program" : "programs")}. {outcome}");
+        if (total > result.Findings.Length)
+            output.WriteLine($"Only the first {result.Findings.Length:N0} are listed. --tenant checks one tenant.");
+        if (
+            result.Findings.Count(finding => finding is { IsRepairable: true, IsRepaired: false })
+            is > 0
+                and var repairable
+        )
+            output.WriteLine($"Run the command again with --repair to repair {repairable:N0} of them.");
+    }
+}

@@ -1,0 +1,294 @@
+using System.IO.Pipelines;
+using Google.Protobuf;
+using Iridium.Actors.Archives;
+using Iridium.Actors.Runtime;
+using Iridium.Actors.Tests.Programs;
+
+namespace Iridium.Actors.Tests.Archives;
+
+/// <summary>An archive is untrusted, and an import happens entirely or not at all.</summary>
+public sealed class ImportTests : IAsyncLifetime
+{
+    /// <summary>More programs than one batch holds, so that a late error finds rows to remove.</summary>
+    private const int Many = 700;
+
+    private static readonly Lazy<Task<byte[]>> Sample = new(async () =>
+    {
+        await using TestNode node = await TestNode.StartAsync(":memory:");
+        await node.DeployAsync("counter", $"{Sources.Counter}\nprint('hello')");
+        IProgramHandle counter = node.Client.GetProgram("counter", "a");
+        await counter.CallAsync<int>("add", [1], new CallOptions { IdempotencyKey = "key" });
+        await node.DeployAsync("counter", $"{Sources.Counter}\nextra = 1");
+        await counter.Call("add", 2);
+        return await node.Client.ExportAsync();
+    });
+
+    private static readonly Dictionary<string, Action<List<ArchiveRecord>>> Forgeries = new()
+    {
+        ["has format 2"] = records => records[0].Header.Format = 2,
+        ["one header"] = records => records.Insert(records.Count - 1, records[0]),
+        ["tenant's name is invalid"] = records => records[0].Header.Tenant = "#1",
+        ["has another hash"] = records => records.Find(record => record.HasImage)!.Image = ByteString.CopyFrom(1, 2),
+        ["an image is repeated"] = records => records.Insert(1, records[1]),
+        ["a template is missing"] = records => LastProgram(records).Template = new string('0', 64),
+        ["version of 'counter/00001' is missing"] = records => records.RemoveAll(record => record.Version is not null),
+        ["stable version of 'counter' is missing"] = records =>
+            records.FindLast(record => record.Version is not null)!.Version.CanaryPercent = 5,
+        ["control characters"] = records => LastProgram(records).Name = "counter/\n",
+        ["code of another deployment"] = records => LastProgram(records).Name = "other/a",
+        ["'counter/00001' exists already earlier"] = records => LastProgram(records).Name = "counter/00001",
+        ["has the id of 'counter/00001'"] = records => LastProgram(records).Sender = 1,
+        ["invalid status"] = records => LastProgram(records).Status = (int)ProgramStatus.Running,
+        ["count out of range"] = records => LastProgram(records).Fuel = long.MaxValue,
+        ["time is out of range"] = records => LastProgram(records).WakeAt = long.MaxValue,
+        ["description of its tasks"] = records => LastProgram(records).Tasks = ByteString.CopyFromUtf8("[null]"),
+        ["lacks the end of its history"] = records =>
+            records.RemoveAt(records.FindLastIndex(one => one.Entry is not null)),
+        ["has event 2 after event 0"] = records =>
+            records.RemoveAt(records.FindLastIndex(one => one.Entry?.Sequence == 1)),
+        ["results that are repeated"] = records => records.Insert(records.Count - 1, records[^2]),
+        ["number of programs is wrong"] = records => records[^1].End.Programs++,
+        ["unknown kind"] = records => records.Insert(records.Count - 1, new ArchiveRecord()),
+        ["The export failed"] = records => records[^1] = new ArchiveRecord { Failure = "The disk broke." },
+        ["truncated"] = records => records.RemoveAt(records.Count - 1),
+        ["continues after its end"] = records => records.Add(records[^1]),
+        ["template is missing"] = records =>
+            ChangeIdentity(records, identity => identity.Template = new string('0', 64)),
+        ["max-program-memory-bytes"] = records =>
+            ChangeIdentity(records, identity => identity.Limits.HeapBytes = int.MaxValue),
+        ["max-fuel-per-call"] = records =>
+            ChangeIdentity(records, identity => identity.Limits.CallFuel = long.MaxValue),
+    };
+
+    private readonly TestStore _store = new();
+    private TestNode _node = null!;
+
+    public async Task InitializeAsync()
+    {
+        _node = await TestNode.StartAsync(_store.Location);
+        await _node.Cluster.WaitUntilReadyAsync();
+    }
+
+    public async Task DisposeAsync()
+    {
+        await _node.DisposeAsync();
+        _store.Dispose();
+    }
+
+    [Fact]
+    public async Task A_forged_archive_is_rejected_with_its_reason_and_leaves_nothing()
+    {
+        foreach ((string reason, Action<List<ArchiveRecord>> forge) in Forgeries)
+        {
+            List<ArchiveRecord> records = await ManyAsync(200);
+            forge(records);
+            byte[] archive = await ArchiveFiles.ForgeAsync(records);
+
+            var error = await Assert.ThrowsAnyAsync<IridiumException>(() => _node.Client.ImportAsync(archive));
+
+            Assert.Contains(reason, error.Message);
+            await AssertEmptyAsync();
+        }
+        await _node.AssertIntactAsync();
+    }
+
+    [Fact]
+    public async Task No_truncation_or_mutation_is_accepted()
+    {
+        byte[] archive = await Sample.Value;
+        int seed = Random.Shared.Next();
+        var random = new Random(seed);
+        for (int round = 0; round < 600; round++)
+        {
+            // Most of an archive is its images, and its structure is at the two ends.
+            int at = random.Next(3) switch
+            {
+                0 => random.Next(80),
+                1 => archive.Length - 1 - random.Next(800),
+                _ => random.Next(archive.Length),
+            };
+            byte[] damaged = random.Next(4) switch
+            {
+                0 => archive[..at],
+                1 => [.. archive[..at], .. archive[(at + 1)..]],
+                2 => [.. archive[..at], (byte)random.Next(256), .. archive[at..]],
+                _ => [.. archive[..at], (byte)(archive[at] ^ (1 << random.Next(8))), .. archive[(at + 1)..]],
+            };
+            Exception? error = await Record.ExceptionAsync(() => _node.Client.ImportAsync(damaged));
+            Assert.True(error is InvalidArchiveException, $"Seed {seed}, round {round}: {error}");
+        }
+        await AssertEmptyAsync();
+    }
+
+    [Fact]
+    public async Task Any_records_with_valid_checksums_are_rejected_or_leave_a_consistent_store()
+    {
+        List<ArchiveRecord> original = await ArchiveFiles.RecordsOfAsync(await Sample.Value);
+        int seed = Random.Shared.Next();
+        var random = new Random(seed);
+        int accepted = 0;
+        for (int round = 0; round < 300; round++)
+        {
+            List<ArchiveRecord> records = [.. original];
+            int at = random.Next(records.Count);
+            records[at] = Mutate(records[at], random);
+            if (random.Next(4) == 0)
+                records.Insert(random.Next(records.Count), records[at]);
+            IIridiumClient client = _node.Client.ForTenant($"t{round}");
+            Exception? error = await Record.ExceptionAsync(async () =>
+            {
+                await client.ImportAsync(await ArchiveFiles.ForgeAsync(records));
+                await client.ListProgramsAsync().ToListAsync();
+                accepted++;
+            });
+            bool isClean = error is null or InvalidArchiveException or QuotaExceededException;
+            Assert.True(isClean, $"Seed {seed}, round {round}: {error}");
+        }
+        Assert.InRange(accepted, 1, 299);
+        Assert.Equal(accepted, _store.Count("iridium_program"));
+        await _node.AssertIntactAsync();
+    }
+
+    [Fact]
+    public async Task An_announced_length_allocates_nothing()
+    {
+        List<ArchiveRecord> records = await ArchiveFiles.RecordsOfAsync(await Sample.Value);
+        byte[] start = await ArchiveFiles.ForgeAsync(records[..1]);
+        byte[] archive = [.. start, .. BitConverter.GetBytes(2_000_000_000), .. new byte[100_000]];
+
+        long before = GC.GetAllocatedBytesForCurrentThread();
+        await Assert.ThrowsAsync<InvalidArchiveException>(() => IridiumArchive.CheckAsync(new MemoryStream(archive)));
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 5_000_000);
+
+        var error = await Assert.ThrowsAsync<InvalidArchiveException>(() => _node.Client.ImportAsync(archive));
+        Assert.Contains("claims 2,000,000,000 bytes", error.Message);
+    }
+
+    [Theory, InlineData(Many - 1, null, "max-programs"), InlineData(null, 200_000L, "max-stored-bytes")]
+    public async Task An_archive_must_fit_the_quotas(int? programs, long? bytes, string limit)
+    {
+        await _node.Tenants.SetLimitsAsync(
+            "default",
+            new TenantLimits { MaxPrograms = programs, MaxStoredBytes = bytes }
+        );
+        byte[] archive = await ArchiveFiles.ForgeAsync(await ManyAsync(Many));
+
+        var error = await Assert.ThrowsAsync<QuotaExceededException>(() => _node.Client.ImportAsync(archive));
+
+        Assert.Contains(limit, error.Message);
+        await AssertEmptyAsync();
+    }
+
+    [Fact]
+    public async Task An_existing_deployment_is_left_alone()
+    {
+        IProgramHandle counter = await _node.DeployAsync("counter", Sources.Counter);
+        await counter.Call("add", 5);
+        byte[] archive = await Sample.Value;
+
+        var error = await Assert.ThrowsAsync<ProgramRejectedException>(() => _node.Client.ImportAsync(archive));
+
+        Assert.Contains("The deployment 'counter' exists already", error.Message);
+        Assert.Equal((1, 1), (_store.Count("iridium_program"), _store.Count("iridium_deployment")));
+        Assert.Equal(6, await counter.Call<int>("add", 1));
+    }
+
+    [Fact]
+    public async Task An_archive_reaches_no_other_tenant_and_gets_no_free_work()
+    {
+        IProgramHandle victim = await _node.DeployAsync("counter", Sources.Counter, tenant: "victim");
+        await victim.Call("add", 100);
+        List<ArchiveRecord> records = await ArchiveFiles.RecordsOfAsync(await Sample.Value);
+        records[0].Header.Tenant = "victim";
+        LastProgram(records).Sender = _store.Scalar("SELECT instance FROM iridium_program");
+        LastProgram(records).Calls = 1L << 50;
+
+        await _node.Client.ImportAsync(await ArchiveFiles.ForgeAsync(records));
+        await _node.Client.ResumeAsync();
+
+        Assert.Equal(4, await _node.Client.GetProgram("counter", "a").Call<int>("add", 1));
+        await TestNode.Until(async () => (await _node.Tenants.GetAsync("default"))!.Usage.Calls == 1);
+        await _node.Client.GetProgram("counter", "a").DeleteAsync();
+        Assert.Equal(101, await victim.Call<int>("add", 1));
+        await _node.AssertIntactAsync();
+    }
+
+    [Fact]
+    public async Task An_import_is_invisible_until_its_end_and_is_removed_if_its_node_dies()
+    {
+        byte[] archive = await ArchiveFiles.ForgeAsync(await ManyAsync(Many));
+        var pipe = new Pipe(new PipeOptions(pauseWriterThreshold: 0));
+        await pipe.Writer.WriteAsync(archive.AsMemory(..^1));
+        Task import = _node.Client.ImportAsync(pipe.Reader.AsStream());
+        await TestNode.Until(() => _store.Count("iridium_program") > Many / 2);
+
+        Assert.Empty(await _node.Client.ListProgramsAsync().ToListAsync());
+        Assert.Empty(await _node.Client.ListDeploymentsAsync().ToListAsync());
+        await Assert.ThrowsAsync<ProgramNotFoundException>(() =>
+            _node.Client.GetProgram("counter", "00001").DescribeAsync()
+        );
+        Assert.Equal(0, await _node.Client.ResumeAsync());
+        await _node.AssertIntactAsync();
+
+        await _node.CrashAsync();
+        await pipe.Writer.WriteAsync(archive.AsMemory(^1..));
+        await pipe.Writer.CompleteAsync();
+        await Assert.ThrowsAsync<StoreUnavailableException>(() => import);
+        await _node.DisposeAsync();
+        Assert.Equal(1, _store.Execute("UPDATE iridium_import SET renewed_at = 1"));
+        _store.ExpireLeases();
+        await InitializeAsync();
+
+        await TestNode.Until(() => _store.Count("iridium_import") + _store.Count("iridium_journal") == 0);
+        await AssertEmptyAsync();
+        Assert.Equal(Many, (await _node.Client.ImportAsync(archive)).Archive.Programs);
+        await _node.AssertIntactAsync();
+    }
+
+    private static async Task<List<ArchiveRecord>> ManyAsync(int count) =>
+        ArchiveFiles.Multiply(await ArchiveFiles.RecordsOfAsync(await Sample.Value), count);
+
+    private static ArchivedProgram LastProgram(List<ArchiveRecord> records) =>
+        records.FindLast(record => record.Program is not null)!.Program;
+
+    private static void ChangeIdentity(List<ArchiveRecord> records, Action<Identity> change)
+    {
+        int index = records.FindLastIndex(record => record.Snapshot is not null);
+        records[index] = records[index].Clone();
+        ProgramSnapshot snapshot = ProgramSnapshot.Parser.ParseFrom(records[index].Snapshot.Data);
+        change(snapshot.Identity);
+        records[index].Snapshot.Data = snapshot.ToByteString();
+    }
+
+    private static ArchiveRecord Mutate(ArchiveRecord record, Random random)
+    {
+        while (true)
+        {
+            byte[] bytes = record.ToByteArray();
+            bytes[random.Next(Math.Min(bytes.Length, 200))] = (byte)random.Next(256);
+            try
+            {
+                return ArchiveRecord.Parser.ParseFrom(bytes);
+            }
+            catch (InvalidProtocolBufferException)
+            {
+                // Only a record that can be decoded reaches the rules.
+            }
+        }
+    }
+
+    private async Task AssertEmptyAsync()
+    {
+        string[] tables =
+        [
+            "iridium_program",
+            "iridium_deployment",
+            "iridium_origin",
+            "iridium_watch",
+            "iridium_import",
+        ];
+        Assert.All(tables, table => Assert.Equal(0, _store.Count(table)));
+        var none = new TenantUsage(0, 0, 0, 0);
+        Assert.Equal(none, (await _node.Tenants.GetAsync("default"))?.Usage ?? none);
+    }
+}

@@ -1,0 +1,38 @@
+namespace Iridium.AspNetCore.Tests;
+
+public sealed class ArchiveRouteTests(SecuredApplication app) : IClassFixture<SecuredApplication>
+{
+    [Fact]
+    public async Task An_archive_goes_to_the_callers_tenant_and_each_step_is_audited()
+    {
+        await app.Client.GetProgram("cart", "ada").CallAsync<int>("add", ["tea"]);
+        string bound = await app.CreateTokenAsync(IridiumRoles.Admin, "acme");
+        (await app.SendAsync("POST /export?deployment=cart", null, bound)).Is(404);
+        (await app.SendAsync("POST /export?deployment=cart&program=cart/ada", null, app.Admin)).Is(400);
+        Assert.EndsWith("invalid-archive", (await app.SendAsync("POST /import", "{}", bound)).Is(400)["type"]);
+
+        using HttpRequestMessage export = app.Request("POST /export?program=cart/ada", null, app.Admin);
+        using HttpResponseMessage archive = await app.Http.SendAsync(export);
+        using HttpRequestMessage import = app.Request("POST /import", null, bound);
+        import.Content = archive.Content;
+        Reply imported = (await app.SendAsync(import)).Is(200);
+
+        Assert.Equal("acme", imported["tenant"]);
+        Reply suspended = await app.SendAsync("POST /call/cart/ada/add", """["tea"]""", bound);
+        Assert.EndsWith("program-suspended", suspended.Is(409)["type"]);
+        Assert.Equal(
+            "0",
+            (await app.SendAsync($"POST /resume?import={imported["id"]}", null, app.Admin)).Is(200)["programs"]
+        );
+        Assert.Equal(
+            "1",
+            (await app.SendAsync($"POST /resume?import={imported["id"]}", null, bound)).Is(200)["programs"]
+        );
+        Assert.Equal("2", (await app.SendAsync("POST /call/cart/ada/add", """["tea"]""", bound)).Is(200).Text);
+        Assert.Equal("0", (await app.SendAsync("POST /store/verify", null, app.Admin)).Is(200)["unrepaired"]);
+        Assert.Contains(app.Audit, entry => entry.Contains("/export?program=cart/ada -> 200 1 programs"));
+        Assert.Contains(app.Audit, entry =>
+            entry.Contains($"tenant acme: POST /iridium/import -> 200 import {imported["id"]}")
+        );
+    }
+}
