@@ -178,7 +178,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         catch (Exception failure)
             when (failure is StoreUnavailableException or StoreDamagedException or InvalidDataException)
         {
-            if (failure is InvalidDataException)
+            if (failure is not StoreUnavailableException)
                 _node.Logger.OperationFailed(failure, "Reading a new version");
             else
                 Volatile.Write(ref _offeredRevision, -1);

@@ -227,11 +227,8 @@ internal static partial class References
                 .Except(["Iridium-Tenant"]);
         IEnumerable<string> body =
             operation.TryGetProperty("requestBody", out JsonElement request)
-            && request
-                .GetProperty("content")
-                .GetProperty("application/json")
-                .GetProperty("schema")
-                .TryGetProperty("$ref", out JsonElement schema)
+            && request.GetProperty("content").TryGetProperty("application/json", out JsonElement json)
+            && json.GetProperty("schema").TryGetProperty("$ref", out JsonElement schema)
                 ? $"{schema}"
                     .Split('/')
                     .Skip(1)
