@@ -23,9 +23,9 @@ internal sealed class StoreCostBenchmark : IBenchmark
             yield return figure;
     }
 
-    private static ProxiedCluster Start(int nodes)
+    private static ProxiedCluster Start(int nodes, string passivateAfter = "10m")
     {
-        var cluster = new ProxiedCluster(nodes, "iridium.node.passivate-after = 3s");
+        var cluster = new ProxiedCluster(nodes, $"iridium.node.passivate-after = {passivateAfter}");
         cluster.Server.ExecuteAsync("ALTER SYSTEM SET full_page_writes = off").Wait();
         cluster.Server.ExecuteAsync("ALTER SYSTEM SET autovacuum = off").Wait();
         cluster.Server.ExecuteAsync("SELECT pg_reload_conf()").Wait();
@@ -40,33 +40,39 @@ internal sealed class StoreCostBenchmark : IBenchmark
         return [.. idle.Per(idle.Seconds).Report(name), Connections($"idle cluster of {nodes}", cluster)];
     }
 
-    private static IEnumerable<Figure> Operations(BenchmarkOptions options)
+    private static List<Figure> Operations(BenchmarkOptions options)
     {
-        using ProxiedCluster cluster = Start(1);
         int count = options.Scaled(300);
-        Cost idle = MeasureIdle(cluster);
-        // The first round prepares the statements and opens the connections.
-        Concurrently(2 * Clients, number => cluster.CallAsync(0, $"warm{number}", "workflow", key: "warm"));
-        WaitUntilPassivated();
-        cluster.CallAsync(0, "hot").Wait();
-
-        List<Figure> figures = [];
-        Add("call", count, () => InTurn(_ => cluster.CallAsync(0, "hot")));
-        Add("keyed call", count, () => InTurn(number => cluster.CallAsync(0, "hot", key: $"key{number}")), "2");
-        Add("creation", count, () => InTurn(number => cluster.CallAsync(0, $"new{number}")), "2");
-        WaitUntilPassivated();
-        Add("activation, call, passivation", count, () => UntilPassivated(n => cluster.CallAsync(0, $"new{n}")));
-        Add("workflow", count, () => UntilPassivated(number => cluster.CallAsync(0, $"flow{number}", "workflow")));
         int many = 20 * count;
-        Add($"call, {Clients} at once", many, () => Concurrently(many, n => cluster.CallAsync(0, Warm(n))));
-        Add($"keyed call, {Clients} at once", many, () =>
-            Concurrently(many, number => cluster.CallAsync(0, Warm(number), key: $"key{number}"))
-        );
-        return [.. figures, Connections("a node under load", cluster)];
+        List<Figure> figures = [];
+        Cost idle;
+        using (ProxiedCluster cluster = Start(1))
+        {
+            idle = MeasureIdle(cluster);
+            WarmUp(cluster);
+            Add("call", count, cluster, () => InTurn(_ => cluster.CallAsync(0, "hot")));
+            Add("keyed call", count, cluster, () => InTurn(n => cluster.CallAsync(0, "hot", key: $"key{n}")), "2");
+            Add("creation", count, cluster, () => InTurn(number => cluster.CallAsync(0, $"new{number}")), "2");
+            Add($"call, {Clients} at once", many, cluster, () =>
+                Concurrently(many, number => cluster.CallAsync(0, Warm(number)))
+            );
+            Add($"keyed call, {Clients} at once", many, cluster, () =>
+                Concurrently(many, number => cluster.CallAsync(0, Warm(number), key: $"key{number}"))
+            );
+            figures.Add(Connections("a node under load", cluster));
+        }
 
-        static string Warm(int number) => $"warm{number % Clients}";
+        // These figures include the passivation of their instances, which the ones above must not.
+        using (ProxiedCluster cluster = Start(1, passivateAfter: "2s"))
+        {
+            WarmUp(cluster);
+            WaitUntilPassivated(cluster);
+            Add("workflow", count, cluster, () => CallUntilPassivated(cluster, "workflow"));
+            Add("activation, call, passivation", count, cluster, () => CallUntilPassivated(cluster, "add"));
+        }
+        return figures;
 
-        void Add(string name, int times, Action work, string? target = null) =>
+        void Add(string name, int times, ProxiedCluster cluster, Action work, string? target = null) =>
             figures.AddRange(Measure(cluster, work).Without(idle).Per(times).Report(name, target));
 
         void InTurn(Func<int, Task> call)
@@ -75,19 +81,23 @@ internal sealed class StoreCostBenchmark : IBenchmark
                 call(number).Wait();
         }
 
-        void UntilPassivated(Func<int, Task> call)
+        void CallUntilPassivated(ProxiedCluster cluster, string function)
         {
-            InTurn(call);
-            WaitUntilPassivated();
+            InTurn(number => cluster.CallAsync(0, $"flow{number}", function));
+            WaitUntilPassivated(cluster);
         }
+    }
 
-        void WaitUntilPassivated()
-        {
-            while (
-                cluster.Server.ScalarAsync("SELECT COUNT(*) FROM iridium_program WHERE owner IS NOT NULL").Result > 0
-            )
-                Thread.Sleep(250);
-        }
+    private static string Warm(int number) => $"warm{number % Clients}";
+
+    /// <summary>Opens the connections, prepares the statements, and creates the instances that exist already.</summary>
+    private static void WarmUp(ProxiedCluster cluster) =>
+        Concurrently(2 * Clients, number => cluster.CallAsync(0, Warm(number), "workflow", key: $"warm{number}"));
+
+    private static void WaitUntilPassivated(ProxiedCluster cluster)
+    {
+        while (cluster.Server.ScalarAsync("SELECT COUNT(*) FROM iridium_program WHERE owner IS NOT NULL").Result > 0)
+            Thread.Sleep(250);
     }
 
     private static void Concurrently(int count, Func<int, Task> call) =>

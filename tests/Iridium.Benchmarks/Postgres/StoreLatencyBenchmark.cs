@@ -52,7 +52,8 @@ internal sealed class StoreLatencyBenchmark : IBenchmark
     {
         const int nodes = 3;
         const int creators = 12;
-        using var cluster = new ProxiedCluster(nodes, "iridium.node.passivate-after = 5s");
+        // Passivations would continue into the rounds of the baseline, and slow it.
+        using var cluster = new ProxiedCluster(nodes, "iridium.node.passivate-after = 10m");
         TimeSpan round = TimeSpan.FromSeconds(3) * options.Scale;
         cluster.Place("hot", 0, "other");
         cluster.SetLatency(40);
