@@ -61,14 +61,22 @@ public sealed class PlanGateTests : IDisposable
         IProgramHandle shop = await node.DeployAsync("shop", Working);
         await shop.Call("price", "tea");
         await DeployAsync(node, $"{Working} + 1");
-        await TestNode.Until(shop, described => described.Version == 2);
+        await UpgradeIsStoredAsync(2);
 
         Assert.Equal(1, (await RejectedAsync(DeployAsync(node, Broken))).NewlyFailingCalls);
 
         // A failure that has been accepted is not new to the next version.
         await DeployAsync(node, Broken, new DeployOptions { AllowFailures = true });
-        await TestNode.Until(shop, described => described.Version == 3);
+        await UpgradeIsStoredAsync(3);
         Assert.Equal(4, (await DeployAsync(node, $"{Broken} + 1")).Version);
+
+        // A plan reads the store, and a program describes its new version before it has committed the upgrade.
+        Task UpgradeIsStoredAsync(int version) =>
+            TestNode.Until(async () =>
+            {
+                var stored = await node.Services.Session.Store!.FindProgramAsync(shop.Id);
+                return stored!.Origin.Version == version;
+            });
     }
 
     [Fact]
