@@ -23,14 +23,16 @@ internal sealed class JoinActor : ReceiveActor, IWithTimers
     private readonly string _host;
     private readonly int _port;
     private readonly bool _isExact;
+    private readonly TimeSpan _timeout;
     private readonly Akka.Cluster.Cluster _cluster = Akka.Cluster.Cluster.Get(Context.System);
     private readonly HashSet<Address> _refused = [];
     private Queue<Address> _peers = [];
     private Address? _accepted;
 
-    public JoinActor(NodeOptions options, NodeProfile profile, string host, int port, bool isExact)
+    public JoinActor(NodeOptions options, NodeProfile profile, string host, int port, bool isExact, TimeSpan timeout)
     {
         (_options, _profile, _host, _port, _isExact) = (options, profile, host, port, isExact);
+        _timeout = timeout;
         Receive<PeersFound>(OnPeers);
         Receive<HelloAck>(_ => Join(Sender.Path.Address));
         Receive<HelloRejected>(OnRejected);
@@ -64,7 +66,7 @@ internal sealed class JoinActor : ReceiveActor, IWithTimers
     {
         Context.System.EventStream.Subscribe(Self, typeof(AssociationErrorEvent));
         Timers.StartPeriodicTimer("retry", new Retry(), _options.HelloInterval);
-        Timers.StartSingleTimer("timeout", new TimedOut(), _options.JoinTimeout);
+        Timers.StartSingleTimer("timeout", new TimedOut(), _timeout);
         if (_isExact)
             Self.Tell(new PeersFound([AddressHost]));
         else
@@ -88,12 +90,7 @@ internal sealed class JoinActor : ReceiveActor, IWithTimers
         else
         {
             // The most likely name gets half of the time, because a busy machine can take seconds to reply.
-            Timers.StartPeriodicTimer(
-                "next",
-                new TryNext(),
-                _options.JoinTimeout / 2,
-                _options.JoinTimeout / 2 / _peers.Count
-            );
+            Timers.StartPeriodicTimer("next", new TryNext(), _timeout / 2, _timeout / 2 / _peers.Count);
             SendHello(_peers.Peek());
         }
     }
@@ -145,7 +142,7 @@ internal sealed class JoinActor : ReceiveActor, IWithTimers
         // A busy peer may have used most of the time to reply, and giving up now would abandon a join that is about to
         // succeed.
         if (_accepted is null)
-            Timers.StartSingleTimer("timeout", new TimedOut(), _options.JoinTimeout);
+            Timers.StartSingleTimer("timeout", new TimedOut(), _timeout);
         _accepted = peer;
         Context.Parent.Tell(new Accepted(peer));
         _cluster.Join(peer);

@@ -103,9 +103,9 @@ internal sealed class Membership
 
     /// <summary>Joins the cluster of a node whose own address is known.</summary>
     /// <exception cref="JoinFailedException">The node did not join.</exception>
-    public Task<JoinResult> JoinAsync(Address peer, CancellationToken cancellationToken) =>
+    public Task<JoinResult> JoinAsync(Address peer, TimeSpan timeout, CancellationToken cancellationToken) =>
         RequestAsync(
-            new MembershipActor.JoinCluster(peer.Host!.Trim('[', ']'), peer.Port!.Value, IsExact: true),
+            new MembershipActor.JoinCluster(peer.Host!.Trim('[', ']'), peer.Port!.Value, IsExact: true, timeout),
             cancellationToken
         );
 

@@ -45,7 +45,8 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
     /// <param name="IsExact">
     /// Whether the peer is known to call itself <paramref name="Host"/>, so that no other name is tried.
     /// </param>
-    public sealed record JoinCluster(string Host, int Port, bool IsExact = false);
+    /// <param name="Timeout">Replaces <see cref="NodeOptions.JoinTimeout"/> if it is shorter.</param>
+    public sealed record JoinCluster(string Host, int Port, bool IsExact = false, TimeSpan? Timeout = null);
 
     /// <summary>Sends Hello to the members that have not acknowledged the current profile.</summary>
     public sealed record SendHello : IDeadLetterSuppression;
@@ -105,8 +106,9 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
             Sender.Tell(new JoinActor.Failed(reason, $"{join.Host}:{join.Port}"));
             return;
         }
+        TimeSpan timeout = join.Timeout < _options.JoinTimeout ? join.Timeout.Value : _options.JoinTimeout;
         IActorRef joiner = Context.ActorOf(
-            Props.Create(() => new JoinActor(_options, Profile, join.Host, join.Port, join.IsExact))
+            Props.Create(() => new JoinActor(_options, Profile, join.Host, join.Port, join.IsExact, timeout))
         );
         _join = new PendingJoin(Sender, joiner, Through: null);
     }

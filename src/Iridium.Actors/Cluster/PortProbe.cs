@@ -26,10 +26,10 @@ internal static class PortProbe
     /// <summary>A reply takes one round trip, and a probe that times out is repeated.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(250);
 
-    public static async Task<PortStatus> ProbeAsync(Address node)
+    public static async Task<PortStatus> ProbeAsync(Address node, TimeSpan? patience = null)
     {
         using var socket = new TcpClient();
-        using var timeout = new CancellationTokenSource(Timeout);
+        using var timeout = new CancellationTokenSource(patience ?? Timeout);
         try
         {
             await socket.ConnectAsync(node.Host!, node.Port!.Value, timeout.Token).ConfigureAwait(false);

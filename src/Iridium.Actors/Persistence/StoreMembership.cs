@@ -19,6 +19,18 @@ internal sealed class StoreMembership(ActorSystem system, Membership membership,
     /// <summary>Joining usually fails a few times while the nodes of a cluster start together.</summary>
     private static readonly TimeSpan WarnAfter = TimeSpan.FromSeconds(15);
 
+    /// <summary>
+    /// While an attempt to join runs, the node can neither try another member nor found a cluster. So the first attempt
+    /// at a member is short, and each further one is longer by this much, for a member that is merely slow.
+    /// </summary>
+    private static readonly TimeSpan AttemptTime = TimeSpan.FromSeconds(5);
+
+    /// <summary>
+    /// A member that fails the probe is not asked, and may be taken for dead. So the probe allows for a busy machine
+    /// and a distant member.
+    /// </summary>
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(2);
+
     /// <summary>A row that is not removed in time expires by itself.</summary>
     private static readonly TimeSpan RemoveTimeout = TimeSpan.FromSeconds(2);
 
@@ -137,7 +149,7 @@ internal sealed class StoreMembership(ActorSystem system, Membership membership,
             .. members.Where(member => member.Address != $"{self}" && IsCompatible(Address.Parse(member.Address))),
         ];
         PortStatus[] ports = await Task.WhenAll(
-                candidates.Select(member => PortProbe.ProbeAsync(Address.Parse(member.Address)))
+                candidates.Select(member => PortProbe.ProbeAsync(Address.Parse(member.Address), ProbeTimeout))
             )
             .ConfigureAwait(false);
         _listening = [.. candidates.Where((_, index) => ports[index] == PortStatus.Open).Select(member => member.Id)];
@@ -171,7 +183,8 @@ internal sealed class StoreMembership(ActorSystem system, Membership membership,
     {
         try
         {
-            await membership.JoinAsync(Address.Parse(peer.Address), _stopped.Token).ConfigureAwait(false);
+            TimeSpan timeout = AttemptTime * _attempts[peer.Id];
+            await membership.JoinAsync(Address.Parse(peer.Address), timeout, _stopped.Token).ConfigureAwait(false);
         }
         catch (JoinFailedException failed)
         {

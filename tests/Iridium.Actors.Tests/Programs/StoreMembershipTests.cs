@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
 
@@ -95,7 +97,48 @@ public sealed class StoreMembershipTests
         Assert.Equal(0, store.Count("iridium_member"));
     }
 
+    [Fact]
     [Trait("Category", "Long")]
+    public async Task A_node_does_not_spend_its_whole_join_timeout_on_a_member_that_goes_silent()
+    {
+        using var store = new TestStore();
+        await IridiumStore.MigrateAsync(store.Location);
+        using var silent = new TcpListener(IPAddress.Loopback, 0);
+        silent.Start();
+        await using TestNode node = await StartBehindMemberAsync(store, silent.LocalEndpoint);
+        using var patience = new CancellationTokenSource(TestNode.Patience);
+        using Socket probe = await silent.AcceptSocketAsync(patience.Token);
+        using Socket attempt = await silent.AcceptSocketAsync(patience.Token);
+
+        store.Execute("DELETE FROM iridium_member WHERE alias = 'silent'");
+
+        await node.Cluster.WaitUntilReadyAsync(patience.Token);
+    }
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task A_member_becomes_ready_although_its_first_start_of_sharding_timed_out()
+    {
+        using var store = new TestStore();
+        await using TestNode node = await TestNode.StartAsync(
+            store.Location,
+            "a",
+            hocon: """
+            akka.actor.creation-timeout = 5s
+            akka.cluster.sharding.use-dispatcher = busy
+            busy { type = ForkJoinDispatcher, dedicated-thread-pool.thread-count = 1 }
+            """
+        );
+        var released = new TaskCompletionSource();
+        node.System.Dispatchers.Lookup("busy").Schedule(() => released.Task.Wait());
+        await node.Cluster.StartClusterAsync();
+        await TestNode.Until(() => node.Log.Any(line => line.Contains("Starting Akka.Cluster.Sharding")));
+
+        released.SetResult();
+
+        await node.Cluster.WaitUntilReadyAsync().WaitAsync(TestNode.Patience);
+    }
+
     [Fact]
     [Trait("Category", "Long")]
     public async Task Members_stay_when_a_backup_from_before_their_start_is_restored()
@@ -166,5 +209,24 @@ public sealed class StoreMembershipTests
         Assert.DoesNotContain(second.Log, line => line.Contains("stock", StringComparison.Ordinal));
         await second.Client.GetProgram("chatty").Call("say", 3000);
         Assert.Contains(second.Log, line => line.Contains("were left out", StringComparison.Ordinal));
+    }
+
+    /// <summary>Starts a node that finds a member in the store, and would wait an hour for it.</summary>
+    private static Task<TestNode> StartBehindMemberAsync(TestStore store, EndPoint member)
+    {
+        long now = (DateTimeOffset.UtcNow - DateTimeOffset.UnixEpoch).Ticks;
+        store.Execute(
+            $"""
+            INSERT INTO iridium_member (id, alias, address, process, renewed_at, is_admitted)
+            VALUES (2, 'silent', 'akka.tcp://test@{member}', 'elsewhere', {now}, 1)
+            """
+        );
+        return TestNode.StartAsync(
+            store.Location,
+            "a",
+            options => options.Node.JoinTimeout = TimeSpan.FromHours(1),
+            hocon: "akka.remote { handshake-timeout = 1h, dot-netty.tcp.connection-timeout = 1h }",
+            extend: akka => akka.WithStoreMembership()
+        );
     }
 }
