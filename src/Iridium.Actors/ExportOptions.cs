@@ -11,7 +11,8 @@ public sealed record ExportOptions
 
     /// <summary>
     /// Whether to suspend what is exported first, so that it can continue elsewhere without losing or repeating a call.
-    /// It stays suspended, even if the export fails, until it is resumed or deleted.
+    /// It stays suspended, even if the export fails, until it is resumed or deleted. In-memory programs cannot move,
+    /// and are deleted when everything else has been written.
     /// </summary>
     public bool Move { get; init; }
 

@@ -3,6 +3,36 @@ namespace Iridium.AspNetCore.Tests;
 public sealed class ArchiveRouteTests(SecuredApplication app) : IClassFixture<SecuredApplication>
 {
     [Fact]
+    public async Task An_import_and_a_verification_send_their_progress_as_events_on_request()
+    {
+        const string Events = "Accept: text/event-stream";
+        IIridiumClient source = app.Client.ForTenant("source");
+        await source.DeployAsync("empty", source.Compile("", "empty.py"));
+        await source.GetProgram("empty").StartAsync();
+        var archive = new MemoryStream();
+        await source.ExportAsync(archive);
+        using HttpRequestMessage import = app.Request(
+            "POST /import",
+            null,
+            app.Admin,
+            "Iridium-Tenant: target",
+            Events
+        );
+        import.Content = new ByteArrayContent(archive.ToArray());
+
+        Reply[] replies =
+        [
+            await app.SendAsync(import),
+            await app.SendAsync("POST /store/verify?tenant=target", null, app.Admin, Events),
+        ];
+
+        Assert.All(replies, reply =>
+            Assert.Contains("event: progress\ndata: {\"completed\":1,\"total\":1,\"result\":{", reply.Text)
+        );
+        Assert.Contains("event: problem", (await app.SendAsync("POST /import", "{}", app.Admin, Events)).Text);
+    }
+
+    [Fact]
     public async Task An_archive_goes_to_the_callers_tenant_and_each_step_is_audited()
     {
         await app.Client.GetProgram("cart", "ada").CallAsync<int>("add", ["tea"]);

@@ -86,7 +86,7 @@ public sealed class StoreOutageStories(ITestOutputHelper output) : StoreStories(
         await api.Deploy("alarm", Alarm);
         await OpenLedger(api, "ledger/alarms", nodes[2]);
         foreach (StoreNode node in nodes)
-            await OpenLedger(node.Api, $"ledger/{node.Name}", node);
+            await OpenLedger(api, $"ledger/{node.Name}", node);
 
         // All leases expire. The oldest node returns first, and finds the others' leases expired.
         Array.ForEach(nodes, node => node.Proxy.Refuse());
@@ -102,6 +102,7 @@ public sealed class StoreOutageStories(ITestOutputHelper output) : StoreStories(
         // The oldest node runs the scheduler. Nothing calls the alarm, so only a scheduler can make it ring.
         await api.Call<object>("alarm/cut", "arm", 3);
         await api.Move("alarm/cut", nodes[0].Name);
+        // No call has passed through this node, so it has cached no deployment for the HTTP API.
         nodes[0].Proxy.Blackhole();
         Task<int> inDoubt = nodes[0].Api.Call<int>("ledger/node1", "append", "in-doubt");
         await nodes[0].Api.BecomesReady(false);

@@ -16,6 +16,9 @@ internal sealed class Exporter(IProgramStore store, string tenant, ExportOptions
     private readonly Dictionary<string, int> _latestVersions = [];
     private long _inMemoryPrograms;
 
+    /// <summary>Stops the activations of deleted programs. Otherwise they stop at their node's next renewal.</summary>
+    public Func<Task> EvictDeleted { get; init; } = () => Task.CompletedTask;
+
     /// <param name="announce">
     /// Tells the nodes that a move has suspended deployments, or has taken the given programs from their owners.
     /// </param>
@@ -31,6 +34,11 @@ internal sealed class Exporter(IProgramStore store, string tenant, ExportOptions
         try
         {
             await WriteAllAsync(now, total, cancellationToken).ConfigureAwait(false);
+            if (options.Move && _inMemoryPrograms > 0)
+                await DeleteInMemoryProgramsAsync(cancellationToken).ConfigureAwait(false);
+            var end = new ArchiveEnd { Programs = _rules.Programs, InMemoryPrograms = _inMemoryPrograms };
+            await WriteAsync(new() { End = end }, cancellationToken).ConfigureAwait(false);
+            await _writer.FlushAsync(cancellationToken).ConfigureAwait(false);
             return _rules.Summary;
         }
         catch (IridiumException failure) when (_writer.HasFlushed)
@@ -138,9 +146,20 @@ internal sealed class Exporter(IProgramStore store, string tenant, ExportOptions
             throw new ProgramRejectedException(
                 $"'{late.Id}' was created or resumed during the move, so two copies could act. Export again."
             );
-        var end = new ArchiveEnd { Programs = _rules.Programs, InMemoryPrograms = _inMemoryPrograms };
-        await WriteAsync(new() { End = end }, cancellationToken).ConfigureAwait(false);
-        await _writer.FlushAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// An in-memory program cannot move, and the target creates a new one under its name. So the original must be gone
+    /// before the archive is complete.
+    /// </summary>
+    private async Task DeleteInMemoryProgramsAsync(CancellationToken cancellationToken)
+    {
+        IAsyncEnumerable<long> instances = ListAsync(cancellationToken)
+            .Where(program => !program.Origin.IsDurable)
+            .Select(program => program.Instance);
+        await foreach (long[] page in instances.Chunk(Page).ConfigureAwait(false))
+            await Deletions.DeleteProgramsAsync(store.Database, page).ConfigureAwait(false);
+        await EvictDeleted().ConfigureAwait(false);
     }
 
     private IAsyncEnumerable<ProgramRecord> ListAsync(CancellationToken cancellationToken) =>

@@ -17,7 +17,11 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
     )
     {
         (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        return await new Exporter(store, tenant, options, destination)
+        var exporter = new Exporter(store, tenant, options, destination)
+        {
+            EvictDeleted = () => context.EvictAsync(tenant, new EvictDeleted(), CancellationToken.None),
+        };
+        return await exporter
             .RunAsync(node.Clock.Now, fenced => AnnounceAsync(node, fenced), cancellationToken)
             .ConfigureAwait(false);
     }

@@ -70,23 +70,8 @@ internal sealed class Deployer(
         return new Deployer(tenant, name, context, node, store);
     }
 
-    public static async Task<Deployment> DescribeAsync(NodeServices node, DeploymentRecord record)
-    {
-        Template template = await node.Catalog.GetTemplateAsync(record.Template.Hex).ConfigureAwait(false);
-        return new Deployment(
-            record.Tenant,
-            record.Name,
-            record.Version,
-            template.File,
-            template.ProgramKind,
-            template.IsDurable,
-            record.DeployedAt
-        )
-        {
-            Canary = record.Canary,
-            RolledBackTo = template.RolledBackTo > 0 ? template.RolledBackTo : null,
-        };
-    }
+    public static Task<Deployment> DescribeAsync(NodeServices node, DeploymentRecord record) =>
+        node.Catalog.DescribeAsync(record);
 
     /// <exception cref="ProgramNotFoundException">There is no such deployment.</exception>
     public async Task<Rollout> ReadAsync(CancellationToken cancellationToken) =>
@@ -162,7 +147,7 @@ internal sealed class Deployer(
             tenant,
             name,
             template.Version,
-            await node.Catalog.PutAsync(tenant, template, candidate.Image).ConfigureAwait(false),
+            await node.Catalog.PutAsync(new BlobOwner(tenant, name), template, candidate.Image).ConfigureAwait(false),
             new BlobHash(template.Image),
             node.Clock.Now
         )

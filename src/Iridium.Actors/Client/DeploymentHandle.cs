@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
+using Iridium.Actors.Protocol;
 using Iridium.Palladium;
 
 namespace Iridium.Actors.Client;
@@ -28,16 +29,10 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
 
     public async Task<ProgramImage> GetImageAsync(int? version = null, CancellationToken cancellationToken = default)
     {
-        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        DeploymentRecord record = await store
-            .FindDeploymentAsync(tenant, name, version)
-            .WaitAsync(cancellationToken)
-            .ConfigureAwait(false)
-            ?? throw NotFound(version);
-        return new ProgramImage(
-            (await Deployer.DescribeAsync(node, record).ConfigureAwait(false)).File,
-            await store.GetBlobAsync(record.Image).ConfigureAwait(false)
-        );
+        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+        var find = new FindDeployment(name, version, IncludesImage: true);
+        var found = (DeploymentFound)await node.Reader.ReadAsync(tenant, find, cancellationToken).ConfigureAwait(false);
+        return new ProgramImage((found.Deployment ?? throw NotFound(version)).File, found.Image);
     }
 
     public async Task<RolloutStatus> GetStatusAsync(CancellationToken cancellationToken = default)

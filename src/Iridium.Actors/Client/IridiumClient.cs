@@ -60,12 +60,10 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     public async Task<Deployment?> GetDeploymentAsync(string name, CancellationToken cancellationToken = default)
     {
         Names.ValidateDeployment(name, nameof(name));
-        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        return
-            await store.FindDeploymentAsync(tenant, name).WaitAsync(cancellationToken).ConfigureAwait(false)
-                is { } record
-            ? await Deployer.DescribeAsync(node, record).ConfigureAwait(false)
-            : null;
+        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+        var find = new FindDeployment(name, Version: null, IncludesImage: false);
+        var found = (DeploymentFound)await node.Reader.ReadAsync(tenant, find, cancellationToken).ConfigureAwait(false);
+        return found.Deployment;
     }
 
     public IDeploymentHandle GetDeploymentHandle(string name)

@@ -1,7 +1,9 @@
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text;
+using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
+using Iridium.Actors.Protocol;
 
 namespace Iridium.Actors.Client;
 
@@ -12,7 +14,8 @@ namespace Iridium.Actors.Client;
 /// A secret cannot be guessed, so a fast hash without a salt protects it as well as a password hash would.
 /// </remarks>
 /// <param name="store">Null on a node without a store.</param>
-internal sealed class IridiumTokens(IProgramStore? store, TimeProvider time) : IIridiumTokens
+/// <param name="node">Null in a process without a node.</param>
+internal sealed class IridiumTokens(IProgramStore? store, TimeProvider time, NodeAccessor? node = null) : IIridiumTokens
 {
     private const int IdLength = 16;
     private const int KeyLength = 64;
@@ -60,7 +63,7 @@ internal sealed class IridiumTokens(IProgramStore? store, TimeProvider time) : I
         ArgumentNullException.ThrowIfNull(secret);
         if (secret.Length != IssuedToken.SecretPrefix.Length + IdLength + 1 + KeyLength)
             return null;
-        TokenRecord? record = await FindAsync(
+        TokenFound? record = await FindAsync(
                 secret.Substring(IssuedToken.SecretPrefix.Length, IdLength),
                 cancellationToken
             )
@@ -79,31 +82,35 @@ internal sealed class IridiumTokens(IProgramStore? store, TimeProvider time) : I
     {
         for (string? after = null; store is not null; )
         {
-            IReadOnlyList<TokenRecord> page = await store
-                .ListTokensAsync(after, PageSize)
-                .WaitAsync(cancellationToken)
-                .ConfigureAwait(false);
-            foreach (TokenRecord record in page)
-                yield return record.Token;
-            if (page.Count < PageSize)
+            var page = (TokensListed)
+                await ReadAsync(new ListTokens(after, PageSize), cancellationToken).ConfigureAwait(false);
+            foreach (AccessToken token in page.Tokens)
+                yield return token;
+            if (page.Tokens.Length < PageSize)
                 yield break;
-            after = page[^1].Token.Id;
+            after = page.Tokens[^1].Id;
         }
     }
 
     public async Task<bool> RevokeAsync(string id, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(id);
-        if (await FindAsync(id, cancellationToken).ConfigureAwait(false) is null)
+        if (await FindAsync(id, cancellationToken).ConfigureAwait(false) is not { Token: not null })
             return false;
         await store!.RevokeTokenAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false);
         return true;
     }
 
-    private Task<TokenRecord?> FindAsync(string id, CancellationToken cancellationToken) =>
+    private async Task<TokenFound?> FindAsync(string id, CancellationToken cancellationToken) =>
         store is not null && id.All(char.IsAsciiHexDigitLower)
-            ? store.FindTokenAsync(id).WaitAsync(cancellationToken)
-            : Task.FromResult<TokenRecord?>(null);
+            ? (TokenFound)await ReadAsync(new FindToken(id), cancellationToken).ConfigureAwait(false)
+            : null;
+
+    /// <summary>Tokens are also checked before the node has started and opened its store.</summary>
+    private Task<IResponse> ReadAsync(IStoreRead read, CancellationToken cancellationToken) =>
+        node?.Current is { Session.Store: not null } running
+            ? running.Reader.ReadAsync(ProgramId.DefaultTenant, read, cancellationToken)
+            : StoreReader.ReadTokensAsync(store!, read).WaitAsync(cancellationToken);
 
     private static byte[] Hash(string secret) => SHA256.HashData(Encoding.UTF8.GetBytes(secret));
 }

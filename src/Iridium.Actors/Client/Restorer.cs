@@ -31,6 +31,7 @@ internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices
                     cancellationToken
                 )
                 .ConfigureAwait(false);
+            await RequireVersionAsync(past.Identity.Template, point).ConfigureAwait(false);
             (ProgramRecord fenced, CatalogState earlier) = await FenceAsync(program.Instance, cancellationToken)
                 .ConfigureAwait(false);
             try
@@ -54,6 +55,22 @@ internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices
                 $"The history of '{id}' cannot be replayed, so nothing was changed. {unreadable.Message}"
             );
         }
+    }
+
+    /// <summary>A node can still have the code of a version that the store has dropped.</summary>
+    private async Task RequireVersionAsync(string templateHash, RestorePoint point)
+    {
+        Template template = await node.Catalog.GetTemplateAsync(templateHash).ConfigureAwait(false);
+        if (template.Deployment.Length == 0)
+            return;
+        if (
+            await store.FindDeploymentAsync(id.Tenant, template.Deployment, template.Version).ConfigureAwait(false)
+            is null
+        )
+            throw new ProgramRejectedException(
+                $"At {point}, '{id}' ran version {template.Version} of '{template.Deployment}', which has been pruned "
+                    + "or deleted, so nothing was changed. Choose a later point, or recover the program from a backup."
+            );
     }
 
     private (ProgramSnapshot State, long Number) StateAt(

@@ -1,5 +1,6 @@
 using Iridium.Actors.Delivery;
 using Iridium.Actors.Node;
+using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
 using Iridium.Actors.Runtime;
 using Iridium.Palladium;
@@ -60,6 +61,22 @@ internal sealed class KvModule(NodeAccessor accessor)
             .Add("kv.keys", (IdempotencyKey call, CancellationToken stop) => kv.CallAsync(call, "keys", [], stop));
     }
 
+    /// <summary>
+    /// Keeps a program of a deleted tenant, which runs until its node notices the deletion, from creating the tenant
+    /// again. The node ends such a program, and that cancels its host calls.
+    /// </summary>
+    private static async Task RequireCallerAsync(NodeServices node, string tenant, CancellationToken cancellationToken)
+    {
+        Tenant known = node.Tenants[tenant];
+        await node.Tenants.ReloadAsync(known).ConfigureAwait(false);
+        if (known.IsStored)
+            return;
+        await node
+            .Outbox.SendToNodeAsync(node.Alias, tenant, new EvictDeleted(), Timeout.InfiniteTimeSpan, cancellationToken)
+            .ConfigureAwait(false);
+        cancellationToken.ThrowIfCancellationRequested();
+    }
+
     private async Task<object?> CallAsync(
         IdempotencyKey key,
         string function,
@@ -77,12 +94,17 @@ internal sealed class KvModule(NodeAccessor accessor)
         IResponse response = await SendAsync(null).ConfigureAwait(false);
         if (response is Failed { Kind: FailureKind.NotFound })
         {
+            await RequireCallerAsync(node, key.Tenant, cancellationToken).ConfigureAwait(false);
             (VerifiedImage image, string hash) = node.Catalog.Verify(Image.Value);
             var template = Template.For(image, hash, "kv.py", ProgramKind.Service);
             template.IsDurable = true;
             response = await SendAsync(
                     new Creation(
-                        (await node.Catalog.PutAsync(key.Tenant, template, Image.Value).ConfigureAwait(false)).Hex,
+                        (
+                            await node
+                                .Catalog.PutAsync(new BlobOwner(key.Tenant, ""), template, Image.Value)
+                                .ConfigureAwait(false)
+                        ).Hex,
                         null
                     )
                 )

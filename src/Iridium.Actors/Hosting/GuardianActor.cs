@@ -26,9 +26,7 @@ internal sealed class GuardianActor : ReceiveActor
         Receive<IMembershipMessage>(message => _membership.Forward(message));
         Receive<ClusterView>(view => OnClusterChanged(view.IsMember));
         Receive<ShardsStarted>(started => _node.Routes.Entities = started.Region);
-        Receive<Status.Failure>(failure =>
-            _node.Logger.OperationFailed(failure.Cause, "Starting Akka.Cluster.Sharding")
-        );
+        Receive<Status.Failure>(failure => OnShardsFailed(failure.Cause));
     }
 
     private sealed record ShardsStarted(IActorRef Region);
@@ -53,7 +51,7 @@ internal sealed class GuardianActor : ReceiveActor
                     ),
             ]
         );
-        node.Tenants.Outbox = node.Outbox;
+        node.Reader.Outbox = node.Outbox;
         node.Watches = new WatchDelivery(node.Session, node.Outbox);
         routes.LocalNode = Context.ActorOf(Props.Create(() => new NodeActor(node)), Routes.NodeActorName);
         node.Session.DropActivations = programs =>
@@ -80,6 +78,19 @@ internal sealed class GuardianActor : ReceiveActor
         if (!isClustered || _hasShards)
             return;
         (_hasShards, _node.Routes.Entities) = (true, null);
+        StartShards();
+    }
+
+    /// <summary>The start times out on a machine that is busy, and the node cannot serve calls without it.</summary>
+    private void OnShardsFailed(Exception cause)
+    {
+        _node.Logger.OperationFailed(cause, "Starting Akka.Cluster.Sharding");
+        if (cause.GetBaseException() is AskTimeoutException)
+            StartShards();
+    }
+
+    private void StartShards()
+    {
         ActorSystem system = Context.System;
         Task.Run(() => ProgramShards.StartAsync(system, _node.Routes, _node.Options.Node.Role))
             .PipeTo(Self, success: region => new ShardsStarted(region));

@@ -71,7 +71,8 @@ public static class IridiumHostingExtensions
         ));
         services.TryAddSingleton<IIridiumTokens>(provider => new IridiumTokens(
             provider.GetRequiredService<ConfiguredStore>().Store,
-            provider.GetService<TimeProvider>() ?? TimeProvider.System
+            provider.GetService<TimeProvider>() ?? TimeProvider.System,
+            provider.GetRequiredService<NodeAccessor>()
         ));
         return new Builder(services);
     }

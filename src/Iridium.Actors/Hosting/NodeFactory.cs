@@ -65,6 +65,8 @@ internal sealed class NodeFactory(
             options.Node.MemoryBudgetBytes > 0
                 ? options.Node.MemoryBudgetBytes
                 : (long)(BudgetShare * GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+        var catalog = new ProgramCatalog(session);
+        var reader = new StoreReader(session, membership, catalog, options);
         var node = new NodeServices
         {
             Options = options,
@@ -73,8 +75,9 @@ internal sealed class NodeFactory(
             Membership = membership,
             Session = session,
             Host = host,
-            Catalog = new ProgramCatalog(session),
-            Tenants = new TenantRegistry(system, session, membership, options),
+            Catalog = catalog,
+            Reader = reader,
+            Tenants = new TenantRegistry(system, session, reader, options),
             Routes = new Routes(system, membership),
             Memory = new MemoryBudget(budget, options.Node.MaxActivePrograms),
             Turns = VmDispatcher.Register(system, options.Vm.Threads),

@@ -31,6 +31,8 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
     private readonly CancellationTokenSource _stopped = new();
     private readonly Dictionary<long, PendingRequest> _messages = [];
     private readonly Dictionary<long, CancellationTokenSource> _functions = [];
+    private readonly Dictionary<ModuleKey, StoredModule> _heldModules = [];
+    private SourceHold? _hold;
 
     public sealed record HostCallCompleted(long Number, HostResultData Result);
 
@@ -55,6 +57,8 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
     public void Start(ProgramEffect.CallHost call)
     {
         CancellationToken stopped = _stopped.Token;
+        if (call.Request is HostCallRequest.Start && activation.Template.Deployment.Length == 0)
+            _hold ??= new SourceHold(Id.Tenant, node.Session);
         Task<HostResultData> outcome = call.Request is HostCallRequest.HostFunction function
             ? CallFunctionAsync(function, call, (_functions[call.Number] = new CancellationTokenSource()).Token)
             : Task.Run(() => PerformAsync(call, stopped), CancellationToken.None);
@@ -121,6 +125,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
     public void Dispose()
     {
         _ = _stopped.CancelAsync();
+        _ = _hold?.ReleaseAsync();
         foreach (long number in _functions.Keys.ToArray())
             Cancel(number);
         // The newest first: withdrawing an older request would let a newer one overtake it.
@@ -220,6 +225,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
         Names.ValidateDeployment(name, null!);
         if (start.Node.Length > 0 && node.Membership.View.Find(start.Node) is null)
             return HostResultData.Error("RuntimeError", $"{name} was not started: there is no node {start.Node}");
+        _hold?.BeginStart();
         Creation creation = await StoreModuleAsync(start, call.Image).ConfigureAwait(false);
         var request = new PendingRequest(new ProgramId(Id.Tenant, name), new Invoke("", [], CallMode.Call))
         {
@@ -227,8 +233,9 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
             Creation = creation with { Node = start.Node.Length > 0 ? start.Node : null },
         };
         // The wait is bounded even for a durable program, because the new program's top-level code could call back.
-        return
-            await SendAsync(request, node.Options.Limits.CallTimeout, stopped).ConfigureAwait(false) is Failed failure
+        IResponse response = await SendAsync(request, node.Options.Limits.CallTimeout, stopped).ConfigureAwait(false);
+        _hold?.EndStart();
+        return response is Failed failure
             ? HostResultData.Error(
                 failure.Kind == FailureKind.Rejected ? "ValueError" : "RuntimeError",
                 $"{name} was not started: {failure.Message}"
@@ -239,7 +246,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
     private async Task<Creation> StoreModuleAsync(HostCallRequest.Start start, VerifiedImage image)
     {
         Template parent = activation.Template;
-        Dictionary<ModuleKey, StoredModule> known = Modules.GetOrCreateValue(image);
+        Dictionary<ModuleKey, StoredModule> known = _hold is null ? Modules.GetOrCreateValue(image) : _heldModules;
         var key = new ModuleKey(
             node.Catalog,
             node.Session.Generation,
@@ -272,8 +279,9 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
             parent.Deployment,
             parent.Version
         );
+        BlobOwner owner = _hold?.Owner ?? new BlobOwner(Id.Tenant, parent.Deployment);
         var creation = new Creation(
-            (await node.Catalog.PutAsync(Id.Tenant, template, bytes).ConfigureAwait(false)).Hex,
+            (await node.Catalog.PutAsync(owner, template, bytes).ConfigureAwait(false)).Hex,
             null,
             template.SourceHash
         )
@@ -316,7 +324,8 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
                     target.Name,
                     watch.Function,
                     watch.Arguments
-                )
+                ),
+                Id.Node is null ? activation.Record.Instance : null
             )
             .ConfigureAwait(false);
         node.Watches.Nudge();

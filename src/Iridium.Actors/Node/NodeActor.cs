@@ -393,8 +393,8 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
                     .Tenants.ReloadAsync(_node.Tenants[tenant])
                     .PipeTo(sender, success: () => request.ReplyWith(new Done()));
                 break;
-            case FindTenant:
-                _node.Tenants.DescribeAsync(tenant).PipeTo(sender, success: found => request.ReplyWith(found));
+            case IStoreRead read:
+                _node.Reader.AnswerAsync(tenant, read).PipeTo(sender, success: found => request.ReplyWith(found));
                 break;
             case RefreshDeployment refresh:
                 OfferUpgradesAsync(

@@ -83,10 +83,9 @@ internal sealed class ProgramCatalog(StoreSession session)
 
     /// <summary>Stores a template and its image.</summary>
     /// <returns>The template's hash.</returns>
-    public async Task<BlobHash> PutAsync(string tenant, Template template, ReadOnlyMemory<byte> image)
+    public async Task<BlobHash> PutAsync(BlobOwner owner, Template template, ReadOnlyMemory<byte> image)
     {
         IProgramStore store = await session.GetAsync().ConfigureAwait(false);
-        var owner = new BlobOwner(tenant, template.Deployment);
         BlobHash[] hashes = await Task.WhenAll(
                 store.PutBlobAsync(image, owner),
                 store.PutBlobAsync(template.ToByteArray(), owner)
@@ -112,6 +111,24 @@ internal sealed class ProgramCatalog(StoreSession session)
         if (found is not null)
             _deployments.AddOrUpdate((tenant, name), (found, now));
         return found;
+    }
+
+    public async Task<Deployment> DescribeAsync(DeploymentRecord record)
+    {
+        Template template = await GetTemplateAsync(record.Template.Hex).ConfigureAwait(false);
+        return new Deployment(
+            record.Tenant,
+            record.Name,
+            record.Version,
+            template.File,
+            template.ProgramKind,
+            template.IsDurable,
+            record.DeployedAt
+        )
+        {
+            Canary = record.Canary,
+            RolledBackTo = template.RolledBackTo > 0 ? template.RolledBackTo : null,
+        };
     }
 
     public void InvalidateDeployments() => Interlocked.Increment(ref _generation);

@@ -1,7 +1,5 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
-using Iridium.Actors.Cluster;
-using Iridium.Actors.Delivery;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
 
@@ -14,7 +12,7 @@ namespace Iridium.Actors.Node;
 internal sealed class TenantRegistry(
     ActorSystem system,
     StoreSession session,
-    Membership membership,
+    StoreReader reader,
     IridiumOptions options
 )
 {
@@ -35,9 +33,6 @@ internal sealed class TenantRegistry(
 
     /// <summary>Published on the event stream when a tenant's limits or suspension have changed.</summary>
     public sealed record Changed(Tenant Tenant);
-
-    /// <summary>Set by the guardian before any other actor starts.</summary>
-    public Outbox Outbox { get; set; } = null!;
 
     /// <summary>Returns a tenant as it is known, without reading the store.</summary>
     public Tenant this[string name] => _tenants.TryGetValue(name, out Tenant? known) ? known : Add(name);
@@ -74,48 +69,23 @@ internal sealed class TenantRegistry(
         {
             if (onlyIfStale && !IsStale(tenant))
                 return;
-            long revision = session.ReachableStore is null ? RemoteRevision : session.Revision;
-            IResponse? response =
-                revision != RemoteRevision ? await DescribeAsync(tenant.Name).ConfigureAwait(false)
-                : FindReader() is not { } reader ? null
-                : await Outbox
-                    .SendToNodeAsync(
-                        reader.Profile.Alias,
-                        tenant.Name,
-                        new FindTenant(),
-                        options.Node.ListTimeout,
-                        CancellationToken.None
-                    )
-                    .ConfigureAwait(false);
-            if (response is not TenantFound found)
+            if (session.ReachableStore is null && !reader.HasPeer)
                 return;
+            long revision = session.ReachableStore is null ? RemoteRevision : session.Revision;
+            var found = (TenantFound)
+                await reader.ReadAsync(tenant.Name, new FindTenant(), CancellationToken.None).ConfigureAwait(false);
             bool hasChanged = tenant.Update(found.Tenant);
             (tenant.Revision, tenant.LoadedAt) = (revision, Environment.TickCount64);
             if (hasChanged)
                 system.EventStream.Publish(new Changed(tenant));
         }
-        catch (IridiumTimeoutException)
+        catch (StoreUnavailableException)
         {
             // The tenant stays stale, and is read again at its next use.
         }
         finally
         {
             tenant.Loading.Release();
-        }
-    }
-
-    /// <summary>Reads a tenant from this node's store.</summary>
-    /// <returns>A <see cref="TenantFound"/>, or a <see cref="Failed"/> if the store is unavailable.</returns>
-    public async Task<IResponse> DescribeAsync(string name)
-    {
-        try
-        {
-            IProgramStore store = await session.GetAsync().ConfigureAwait(false);
-            return new TenantFound(await store.FindTenantAsync(name).ConfigureAwait(false));
-        }
-        catch (StoreUnavailableException outage)
-        {
-            return new Failed(FailureKind.StoreUnavailable, outage.Message);
         }
     }
 
@@ -144,12 +114,9 @@ internal sealed class TenantRegistry(
         return tenant;
     }
 
-    private Peer? FindReader() =>
-        membership.View.Nodes.FirstOrDefault(peer => peer is { IsAvailable: true, Profile.AcceptsNamedPrograms: true });
-
     private bool IsStale(Tenant tenant) =>
         session.ReachableStore is null
-            ? FindReader() is not null && (tenant.Revision != RemoteRevision || IsOld(tenant))
+            ? reader.HasPeer && (tenant.Revision != RemoteRevision || IsOld(tenant))
             : tenant.Revision != session.Revision || (tenant.Limits.MaxStoredBytes is not null && IsOld(tenant));
 
     private static bool IsOld(Tenant tenant) => Environment.TickCount64 - tenant.LoadedAt > MaxAgeMilliseconds;

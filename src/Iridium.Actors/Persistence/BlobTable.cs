@@ -3,7 +3,7 @@ using Iridium.Actors.Persistence.Sql;
 namespace Iridium.Actors.Persistence;
 
 /// <summary>What a blob is stored for.</summary>
-/// <param name="Deployment">Empty for a program that has none.</param>
+/// <param name="Deployment">For a program that has none, it is empty or starts with a slash.</param>
 internal readonly record struct BlobOwner(string Tenant, string Deployment);
 
 /// <summary>
@@ -107,6 +107,14 @@ internal static class BlobTable
         );
         return transaction.Add($"DELETE FROM {table} WHERE {condition}", arguments);
     }
+
+    public static Task ReleaseAsync(SqlDatabase database, BlobOwner owner) =>
+        database.ExecuteAsync(
+            "blob",
+            $"{Release} WHERE tenant = $1 AND deployment = $2",
+            owner.Tenant,
+            owner.Deployment
+        );
 
     public static void ReleaseTenant(SqlTransaction transaction, string tenant) =>
         transaction.Add($"{Release} WHERE tenant = $1", tenant);

@@ -101,8 +101,9 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         if (creations.Length == 0)
             return;
         transaction.Subject = creations;
-        long programs = await TenantTable.LockQuotaAsync(transaction, creations[0].Tenant).ConfigureAwait(false);
-        long room = creations.Min(creation => creation.Commit.MaxPrograms) - programs;
+        long limit = creations.Min(creation => creation.Commit.MaxPrograms);
+        long programs = await TenantTable.LockQuotaAsync(transaction, creations[0].Tenant, limit).ConfigureAwait(false);
+        long room = limit - programs;
         while (room > 0 && creations.Length > 0)
         {
             // A creation whose name is taken leaves its room to the next.

@@ -15,6 +15,14 @@ internal static class Deletions
             return programs.SingleOrDefault()?.Record;
         });
 
+    /// <summary>Deletes programs, and has all nodes look for their activations.</summary>
+    public static Task DeleteProgramsAsync(SqlDatabase database, long[] instances) =>
+        database.DeleteAsync(async transaction =>
+        {
+            Delete(transaction, await CatalogTable.LockAsync(transaction, instances).ConfigureAwait(false));
+            return LeaseTable.AdvanceRevision(transaction);
+        });
+
     /// <summary>Removes the data of a deleted program, and the sources that only it used.</summary>
     public static async Task PurgeProgramAsync(SqlDatabase database, long instance)
     {

@@ -106,6 +106,9 @@ internal interface IProgramStore : IAsyncDisposable
     /// </summary>
     Task<BlobHash> PutBlobAsync(ReadOnlyMemory<byte> blob, BlobOwner owner = default);
 
+    /// <summary>Ends the protection of the blobs that were stored for an owner.</summary>
+    Task ReleaseBlobsAsync(BlobOwner owner);
+
     Task<byte[]> GetBlobAsync(BlobHash hash);
 
     /// <summary>Adds a version if it directly follows the latest one, and creates the tenant if necessary.</summary>
@@ -159,7 +162,8 @@ internal interface IProgramStore : IAsyncDisposable
     /// <summary>
     /// Adds a watch unless its key exists. It is due at once if the watched program has ended or does not exist.
     /// </summary>
-    Task AddWatchAsync(WatchRecord watch);
+    /// <param name="caller">The named program that asks for it. If that has been deleted, nothing is added.</param>
+    Task AddWatchAsync(WatchRecord watch, long? caller = null);
 
     /// <summary>Reads due watches of tenants that are not suspended, ordered by key.</summary>
     Task<IReadOnlyList<WatchRecord>> ListDueWatchesAsync(string? after, int limit);

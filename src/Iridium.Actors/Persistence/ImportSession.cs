@@ -275,11 +275,13 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
             batch.Parts.Sum(part => part.StoredBytes)
         );
         TenantTable.AddUsage(transaction, _tenantId, added, []);
-        if (quotas.MaxPrograms is not null)
-            transaction.Lock(AdvisoryLock.Quota, tenant);
+        if (quotas.MaxPrograms is { } limit)
+        {
+            long programs = await TenantTable.LockQuotaAsync(transaction, tenant, limit).ConfigureAwait(false);
+            if (programs > limit)
+                throw Exceeded($"{limit:N0} programs (max-programs)");
+        }
         TenantUsage usage = await TenantTable.ReadUsageAsync(transaction, _tenantId).ConfigureAwait(false);
-        if (usage.Programs > quotas.MaxPrograms)
-            throw Exceeded($"{quotas.MaxPrograms:N0} programs (max-programs)");
         if (usage.StoredBytes > quotas.MaxStoredBytes)
             throw Exceeded($"{quotas.MaxStoredBytes:N0} stored bytes (max-stored-bytes)");
     }

@@ -37,7 +37,7 @@ internal static class ImportTable
             (long tenantId, SqlStatement insert) = await database
                 .WriteAsync("import", async transaction =>
                 {
-                    long locked = (await TenantTable.CreateAndLockAsync(transaction, tenant).ConfigureAwait(false)).Id;
+                    long locked = await ProvideTenantAsync(transaction, tenant).ConfigureAwait(false);
                     const string Insert = """
                         INSERT INTO iridium_import (id, tenant, renewed_at) VALUES ($1, $2, {now})
                         ON CONFLICT DO NOTHING
@@ -61,6 +61,7 @@ internal static class ImportTable
     public static void Delete(SqlTransaction transaction, long id, long tenant)
     {
         transaction.Add("DELETE FROM iridium_import WHERE id = $1", id);
+        transaction.Add("UPDATE iridium_tenant SET is_provisional = 0 WHERE id = $1", tenant);
         BlobTable.ReleaseDeployment(transaction, tenant, HoldName(id));
     }
 
@@ -111,6 +112,36 @@ internal static class ImportTable
 
     private static string HoldName(long id) => $"/{id:x}";
 
+    /// <summary>Locks a tenant's row. If there is none, it adds a provisional one.</summary>
+    private static async ValueTask<long> ProvideTenantAsync(SqlTransaction transaction, string tenant)
+    {
+        const string Upsert = """
+            INSERT INTO iridium_tenant (name, is_provisional) VALUES ($1, 1)
+            ON CONFLICT (name) DO UPDATE SET is_provisional = iridium_tenant.is_provisional RETURNING id
+            """;
+        return (await transaction.QueryAsync(Upsert, row => row.Long(), tenant).ConfigureAwait(false))[0];
+    }
+
+    /// <summary>Removes the tenant that a failed import has added, unless a script has used it meanwhile.</summary>
+    private static void RemoveTenantIfUnused(SqlTransaction transaction, long tenant)
+    {
+        // The lock waits for creations in flight, so the next statement sees their origins.
+        transaction.Add("SELECT id FROM iridium_tenant WHERE id = $1 {exclusive}", _ => true, tenant);
+        transaction.Add(
+            """
+            DELETE FROM iridium_tenant WHERE id = $1 AND name NOT LIKE '#%'
+                AND NOT EXISTS (SELECT 1 FROM iridium_origin WHERE tenant = $1)
+                AND NOT EXISTS (SELECT 1 FROM iridium_watch WHERE tenant = $1)
+                AND NOT EXISTS (SELECT 1 FROM iridium_usage WHERE tenant = $1 AND fuel > 0)
+            """,
+            tenant
+        );
+        transaction.Add(
+            "DELETE FROM iridium_usage WHERE tenant = $1 AND NOT EXISTS (SELECT 1 FROM iridium_tenant WHERE id = $1)",
+            tenant
+        );
+    }
+
     /// <param name="silence">How long the import must have gone without a renewal.</param>
     /// <returns>Whether the import has more rows.</returns>
     private static Task<bool> RemovePageAsync(SqlDatabase database, long id, TimeSpan silence) =>
@@ -135,7 +166,12 @@ internal static class ImportTable
                 return false;
             if (await RemoveRowsAsync(transaction, id, tenant).ConfigureAwait(false))
                 return true;
+            List<bool> isProvisional = await transaction
+                .QueryAsync("SELECT is_provisional FROM iridium_tenant WHERE id = $1", row => row.Bool(), tenant)
+                .ConfigureAwait(false);
             Delete(transaction, id, tenant);
+            if (isProvisional is [true])
+                RemoveTenantIfUnused(transaction, tenant);
             return false;
         });
 

@@ -99,6 +99,8 @@ internal sealed class SqlProgramStore : IProgramStore
     public Task<BlobHash> PutBlobAsync(ReadOnlyMemory<byte> blob, BlobOwner owner = default) =>
         BlobTable.PutAsync(_database, blob, owner);
 
+    public Task ReleaseBlobsAsync(BlobOwner owner) => BlobTable.ReleaseAsync(_database, owner);
+
     public Task<byte[]> GetBlobAsync(BlobHash hash) => BlobTable.GetAsync(_database, hash);
 
     public Task<bool> AddDeploymentAsync(DeploymentRecord deployment) =>
@@ -149,7 +151,7 @@ internal sealed class SqlProgramStore : IProgramStore
 
     public Task RevokeTokenAsync(string id) => TokenTable.RevokeAsync(_database, id);
 
-    public Task AddWatchAsync(WatchRecord watch) => WatchTable.AddAsync(_database, watch);
+    public Task AddWatchAsync(WatchRecord watch, long? caller = null) => WatchTable.AddAsync(_database, watch, caller);
 
     public Task<IReadOnlyList<WatchRecord>> ListDueWatchesAsync(string? after, int limit) =>
         WatchTable.ListDueAsync(_database, after, limit);

@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
+using System.Data.Common;
 using System.Diagnostics;
+using System.Net.Sockets;
 using Akka.Actor;
 using Iridium.Actors.Cluster;
 using Iridium.Actors.Diagnostics;
@@ -49,6 +51,7 @@ internal sealed class StoreSession(
     private string? _lostTo;
     private long _deniedSince;
     private long _refreshes;
+    private bool _hasReportedOutage;
     private volatile bool _isOpen;
     private volatile bool _isDemanded = !membership.HasClustering;
     private volatile bool _isSuspended;
@@ -179,7 +182,7 @@ internal sealed class StoreSession(
         catch (Exception failure) when (failure is StoreUnavailableException or InvalidDataException)
         {
             UpdateLease(lease => lease.NoteFailure());
-            SetProblem(failure.Message);
+            SetProblem(failure.Message, IsOutage(failure.InnerException));
         }
         finally
         {
@@ -467,14 +470,22 @@ internal sealed class StoreSession(
         );
     }
 
-    private void SetProblem(string? problem)
+    private static bool IsOutage(Exception? cause) =>
+        cause is DbException { IsTransient: true } or TimeoutException or OperationCanceledException or SocketException;
+
+    /// <param name="isOutage">
+    /// Whether the store does not answer. Each attempt can then fail in other words, and only the first is reported.
+    /// </param>
+    private void SetProblem(string? problem, bool isOutage = false)
     {
         _problem = problem;
         // The lease of a cluster that was killed takes a few seconds to expire, which is not worth a warning.
         string? reported = _deniedSince != 0 && !IsProblemLasting ? null : problem;
-        if (reported == _reported || _isClosed)
+        if (reported == _reported || (isOutage && _hasReportedOutage) || _isClosed)
             return;
-        membership.SetStoreProblem(_reported = reported);
+        _reported = reported;
+        _hasReportedOutage = isOutage && reported is not null;
+        membership.SetStoreProblem(reported);
         if (reported is not null)
             logger.StoreProblem(reported);
     }

@@ -86,7 +86,12 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
             $$"""
             SELECT p.instance, p.name,
                 CASE WHEN o.deleted_by IS NULL AND {{ImportTable.IsPublished("p")}} THEN 1 ELSE 0 END,
-                CASE WHEN o.id IS NULL THEN 'The row that names its code is missing.' END
+                CASE WHEN o.id IS NULL THEN 'The row that names its code is missing.'
+                    WHEN SUBSTR(p.name || '/', 1, LENGTH(o.deployment) + 1) = o.deployment || '/'
+                        AND NOT EXISTS (SELECT 1 FROM iridium_deployment d
+                            WHERE d.tenant = o.tenant AND d.name = o.deployment AND d.version = o.version)
+                    THEN 'The row of its version ' || CAST(o.version AS TEXT) || ' is missing from iridium_deployment.'
+                END
             FROM iridium_program p {index iridium_program_name} LEFT JOIN iridium_origin o ON o.id = p.origin
             WHERE p.tenant = {{TenantTable.IdByName}} AND p.name > $2 ORDER BY p.name LIMIT $3
             """,
@@ -185,33 +190,14 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
 
     private async Task VerifyUsageAsync(string tenant)
     {
-        (TenantUsage? counted, TenantUsage? actual) = await database
-            .ReadAsync(transaction => TenantTable.RecountAsync(transaction, tenant))
+        UsageRecount? recount = await UsageRecount
+            .ReadAsync(database, tenant, Page, cancellationToken)
             .ConfigureAwait(false);
-        if (counted is null || actual is null || counted == actual)
+        cancellationToken.ThrowIfCancellationRequested();
+        if (recount is not { IsCorrect: false, Counted: var counted, Actual: var actual })
             return;
         if (options.Repair)
-        {
-            await database
-                .WriteAsync("repair", async transaction =>
-                {
-                    // The lock keeps two repairs from both adding the difference.
-                    if (await TenantTable.LockAsync(transaction, tenant).ConfigureAwait(false) is not { } locked)
-                        return false;
-                    (TenantUsage? old, TenantUsage? now) = await TenantTable
-                        .RecountAsync(transaction, tenant)
-                        .ConfigureAwait(false);
-                    var difference = new TenantUsage(
-                        now!.Programs - old!.Programs,
-                        0,
-                        0,
-                        now.StoredBytes - old.StoredBytes
-                    );
-                    TenantTable.AddUsage(transaction, locked.Id, difference, []);
-                    return true;
-                })
-                .ConfigureAwait(false);
-        }
+            await recount.RepairAsync(database).ConfigureAwait(false);
         string problem =
             $"The tenant is counted with {counted.Programs:N0} programs and {counted.StoredBytes:N0} stored bytes, and "
             + $"has {actual.Programs:N0} and {actual.StoredBytes:N0}.";

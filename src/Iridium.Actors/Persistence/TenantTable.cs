@@ -17,6 +17,19 @@ internal static class TenantTable
 
     private const string Programs = $"(SELECT CAST(COALESCE(SUM(u.programs), 0) AS BIGINT) {OfTenant})";
 
+    /// <summary>The programs of deleted deployments that their jobs have not removed yet.</summary>
+    private static readonly string Deleted = $"""
+        (SELECT CAST(COALESCE(SUM(j.total - j.succeeded), 0) AS BIGINT) FROM iridium_job j
+            WHERE j.owner = iridium_tenant.name AND j.status = {(int)JobStatus.Running}
+                AND j.kind = {(int)JobAction.DeleteDeployment} AND j.total > j.succeeded)
+        """;
+
+    /// <summary>
+    /// The programs that count toward the limit <c>$2</c>. Deleted ones are exempt only up to that limit, or else slow
+    /// deletions would let a tenant keep any number of rows.
+    /// </summary>
+    private static readonly string Limited = $"({Programs} - CASE WHEN {Deleted} < $2 THEN {Deleted} ELSE $2 END)";
+
     private const string Select = $"""
         SELECT name, max_programs, max_stored_bytes, max_program_memory_bytes, max_memory_bytes, max_fuel_per_call,
             max_fuel_per_second, max_calls_per_second, max_concurrent_host_calls, {Programs},
@@ -54,29 +67,6 @@ internal static class TenantTable
     public static async ValueTask<TenantUsage> ReadUsageAsync(SqlTransaction transaction, long tenant) =>
         (await transaction.QueryAsync($"{Select} WHERE id = $1", Read, tenant).ConfigureAwait(false))[0].Usage;
 
-    /// <summary>
-    /// Returns the programs and stored bytes that a tenant is counted with, and those of its catalog rows. One
-    /// statement reads both, so they agree even in a write transaction. Both are null if there is no such tenant.
-    /// </summary>
-    public static async ValueTask<(TenantUsage? Counted, TenantUsage? Actual)> RecountAsync(
-        SqlTransaction transaction,
-        string tenant
-    )
-    {
-        List<(TenantUsage, TenantUsage)> rows = await transaction
-            .QueryAsync(
-                $"""
-                SELECT * FROM ({Select} WHERE name = $1) counted CROSS JOIN (
-                    SELECT COUNT(*), CAST(COALESCE(SUM(billed_bytes), 0) AS BIGINT) FROM iridium_program
-                    WHERE tenant = {IdByName}) actual
-                """,
-                row => (Read(row).Usage with { Calls = 0, Fuel = 0 }, new TenantUsage(row.Long(), 0, 0, row.Long())),
-                tenant
-            )
-            .ConfigureAwait(false);
-        return rows.SingleOrDefault();
-    }
-
     public static SqlQuery<LockedTenant> Lock(SqlTransaction transaction, string tenant) =>
         transaction.Add("SELECT id FROM iridium_tenant WHERE name = $1 {lock}", ReadLocked, tenant);
 
@@ -103,7 +93,7 @@ internal static class TenantTable
                 .QueryAsync(
                     """
                     INSERT INTO iridium_tenant (name) VALUES ($1)
-                    ON CONFLICT (name) DO UPDATE SET is_suspended = iridium_tenant.is_suspended RETURNING id
+                    ON CONFLICT (name) DO UPDATE SET is_provisional = 0 RETURNING id
                     """,
                     ReadLocked,
                     tenant
@@ -112,12 +102,12 @@ internal static class TenantTable
         )[0];
 
     /// <summary>Keeps other transactions from creating programs of a tenant that has a limit of programs.</summary>
-    /// <returns>The number of its programs.</returns>
-    public static async ValueTask<long> LockQuotaAsync(SqlTransaction transaction, string tenant)
+    /// <returns>The number of its programs that count toward the limit.</returns>
+    public static async ValueTask<long> LockQuotaAsync(SqlTransaction transaction, string tenant, long maxPrograms)
     {
         transaction.Lock(AdvisoryLock.Quota, tenant);
         List<long> programs = await transaction
-            .QueryAsync($"SELECT {Programs} FROM iridium_tenant WHERE name = $1", row => row.Long(), tenant)
+            .QueryAsync($"SELECT {Limited} FROM iridium_tenant WHERE name = $1", row => row.Long(), tenant, maxPrograms)
             .ConfigureAwait(false);
         return programs.SingleOrDefault();
     }
@@ -131,7 +121,7 @@ internal static class TenantTable
         transaction.Lock(AdvisoryLock.Quota, tenant);
         transaction.Require(
             transaction.Add(
-                $"SELECT id FROM iridium_tenant WHERE name = $1 AND {Programs} <= $2",
+                $"SELECT id FROM iridium_tenant WHERE name = $1 AND {Limited} <= $2",
                 _ => true,
                 tenant,
                 maxPrograms

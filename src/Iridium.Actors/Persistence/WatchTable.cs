@@ -5,16 +5,19 @@ namespace Iridium.Actors.Persistence;
 /// <summary>Watches. Adding one and ending a program both lock the program's row, so no end is missed.</summary>
 internal static class WatchTable
 {
-    public static Task AddAsync(SqlDatabase database, WatchRecord watch) => database.WriteAsync("watch", transaction =>
+    public static Task AddAsync(SqlDatabase database, WatchRecord watch, long? caller) =>
+        database.WriteAsync("watch", transaction =>
         {
-            TenantTable.Create(transaction, watch.Watched.Tenant);
+            if (caller is null)
+                TenantTable.Create(transaction, watch.Watched.Tenant);
             SqlStatement insert = transaction.Add(
-                """
+                $$"""
                 INSERT INTO iridium_watch (key, tenant, watched, target, function, arguments, is_due)
                 SELECT $1, t.id, $3, $4, $5, $6,
                     CASE WHEN (SELECT status FROM iridium_program WHERE tenant = t.id AND name = $3 {lock}) < $7
                     THEN 0 ELSE 1 END
-                FROM iridium_tenant t WHERE t.name = $2 {share}
+                FROM iridium_tenant t WHERE t.name = $2 AND ($8 = 0 OR EXISTS (
+                    SELECT 1 FROM iridium_program WHERE instance = $8 AND {{CatalogTable.IsVisible}})) {share}
                 ON CONFLICT DO NOTHING
                 """,
                 ColumnCodec.Encode(watch.Key),
@@ -23,7 +26,8 @@ internal static class WatchTable
                 ColumnCodec.Encode(watch.Target),
                 ColumnCodec.Encode(watch.Function),
                 watch.Arguments,
-                (long)ProgramStatus.Completed
+                (long)ProgramStatus.Completed,
+                caller ?? 0
             );
             return ValueTask.FromResult(insert);
         });

@@ -33,14 +33,6 @@ internal sealed record EvictScripts : INodeRequest;
 internal sealed record RefreshTenant : INodeRequest;
 
 /// <summary>
-/// Reads the tenant for a node that lacks the cluster's store. The reply is <see cref="TenantFound"/>.
-/// </summary>
-internal sealed record FindTenant : INodeRequest;
-
-/// <param name="Tenant">Null if the store does not know it.</param>
-internal sealed record TenantFound(TenantDescription? Tenant) : IResponse;
-
-/// <summary>
 /// Offers the active programs of a deployment its stored versions. After <see cref="Done"/>, the node starts no call on
 /// an older one.
 /// </summary>

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Iridium.AspNetCore.Http;
 
 namespace Iridium.AspNetCore.Access;
 
@@ -28,8 +29,13 @@ internal sealed class TokenCache(IServiceProvider services, TimeProvider? time =
 
     private sealed record Entry<T>(T Value, long ReadAt, int Generation)
     {
+        public CacheRefresh? Refresh { get; set; }
+
         /// <summary>The read that replaces the entry. All requests that find the entry stale share it.</summary>
-        public Task<Entry<T>>? Refresh { get; set; }
+        public Task<Entry<T>>? Pending { get; set; }
+
+        /// <summary>What that read has found, even if no request was waiting for it.</summary>
+        public Entry<T>? Successor { get; set; }
     }
 
     public IIridiumTokens Tokens => field ??= services.GetRequiredService<IIridiumTokens>();
@@ -90,28 +96,33 @@ internal sealed class TokenCache(IServiceProvider services, TimeProvider? time =
 
     private ValueTask<Entry<T>> RefreshAsync<T>(Entry<T>? known, Func<CancellationToken, Task<T>> read)
     {
-        (long now, int generation) = (_time.GetTimestamp(), Volatile.Read(ref _generation));
+        known = known?.Successor ?? known;
+        long now = _time.GetTimestamp();
+        int generation = Volatile.Read(ref _generation);
         TimeSpan age = known?.Generation == generation ? _time.GetElapsedTime(known.ReadAt, now) : TimeSpan.MaxValue;
         if (age < MaxAge)
             return new(known!);
         if (age >= MaxAgeDuringOutage)
-            return new(ReadAsync(null, read, now, generation));
+            return new(ReadAsync(read, now, generation));
         lock (known!)
-            return new(
-                known.Refresh is { IsCompleted: false } running
-                    ? running
-                    : known.Refresh = ReadAsync(known, read, now, generation)
-            );
+        {
+            known.Refresh ??= new CacheRefresh(_time, RefreshTimeout);
+            if (known.Pending is not { IsCompleted: false })
+                known.Pending = known.Refresh.RunAsync(known, ReplaceAsync);
+            return new(known.Pending);
+        }
+
+        async Task<Entry<T>> ReplaceAsync(CancellationToken cancellationToken)
+        {
+            var successor = new Entry<T>(await read(cancellationToken), now, generation);
+            known.Successor = successor;
+            return successor;
+        }
     }
 
-    private static async Task<Entry<T>> ReadAsync<T>(
-        Entry<T>? fallback,
-        Func<CancellationToken, Task<T>> read,
-        long now,
-        int generation
-    )
+    private static async Task<Entry<T>> ReadAsync<T>(Func<CancellationToken, Task<T>> read, long now, int generation)
     {
-        using var timeout = new CancellationTokenSource(fallback is null ? StoreTimeout : RefreshTimeout);
+        using var timeout = new CancellationTokenSource(StoreTimeout);
         try
         {
             return new Entry<T>(await read(timeout.Token).WaitAsync(timeout.Token), now, generation);
@@ -119,12 +130,11 @@ internal sealed class TokenCache(IServiceProvider services, TimeProvider? time =
         catch (Exception outage) when (outage is StoreUnavailableException or OperationCanceledException)
         {
             // The caller is not authenticated yet, so the message has no details of the store.
-            return fallback
-                ?? throw new StoreUnavailableException(
-                    "Access cannot be checked, because the store that holds the tokens is unavailable. "
-                        + "The node's log says why.",
-                    outage
-                );
+            throw new StoreUnavailableException(
+                "Access cannot be checked, because the store that holds the tokens is unavailable. "
+                    + "The node's log says why.",
+                outage
+            );
         }
     }
 }

@@ -1,3 +1,4 @@
+using Iridium.AspNetCore.Http;
 using Iridium.Palladium;
 using Microsoft.Extensions.Caching.Memory;
 
@@ -27,6 +28,8 @@ internal sealed class InterfaceCache
     private sealed record Entry(Deployment Deployment, PythonInterface Interface)
     {
         public long CheckedAt { get; set; }
+
+        public CacheRefresh Refresh { get; } = new(TimeProvider.System, RefreshTimeout);
     }
 
     /// <summary>The interface, if it is known to be recent.</summary>
@@ -55,27 +58,15 @@ internal sealed class InterfaceCache
     /// Reads the current interface. While the store is unavailable it returns the last one, so that calls wait or run
     /// as they would in .NET.
     /// </summary>
-    public async Task<PythonInterface> RefreshAsync(
-        IIridiumClient client,
-        string name,
-        CancellationToken cancellationToken
-    )
+    public Task<PythonInterface> RefreshAsync(IIridiumClient client, string name, CancellationToken cancellationToken)
     {
-        Entry? known = _entries.Get<Entry>((client.Tenant, name));
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        if (known is not null)
-            patience.CancelAfter(RefreshTimeout);
-        try
-        {
-            // A program that another one started has no deployment. If it does not exist either, the call says so.
-            return (await LoadAsync(client, name, patience.Token))?.Interface ?? PythonInterface.Empty;
-        }
-        catch (Exception outage)
-            when (known is not null && outage is StoreUnavailableException or OperationCanceledException)
-        {
-            cancellationToken.ThrowIfCancellationRequested();
-            return known.Interface;
-        }
+        return _entries.Get<Entry>((client.Tenant, name)) is { } known
+            ? known.Refresh.RunAsync(known.Interface, ReadAsync).WaitAsync(cancellationToken)
+            : ReadAsync(cancellationToken);
+
+        // A program that another one started has no deployment. If it does not exist either, the call says so.
+        async Task<PythonInterface> ReadAsync(CancellationToken cancellation) =>
+            (await LoadAsync(client, name, cancellation))?.Interface ?? PythonInterface.Empty;
     }
 
     public void Remove(IIridiumClient client, string name) => _entries.Remove((client.Tenant, name));

@@ -127,6 +127,9 @@ internal sealed class RolloutRoutes(InterfaceCache interfaces)
     public static IDeploymentHandle HandleOf(ApiRequest request) =>
         request.Client.GetDeploymentHandle(request.Segment("deployment"));
 
+    public static bool AcceptsEvents(ApiRequest request) =>
+        request.Context.Request.Headers.Accept.ToString().Contains("text/event-stream", StringComparison.Ordinal);
+
     /// <summary>
     /// Runs a long operation, and responds with its result or, if the client accepts them, with events.
     /// </summary>
@@ -135,7 +138,7 @@ internal sealed class RolloutRoutes(InterfaceCache interfaces)
         Func<IProgress<RolloutProgress>, CancellationToken, Task<T>> operation
     )
     {
-        if (request.Context.Request.Headers.Accept.ToString().Contains("text/event-stream", StringComparison.Ordinal))
+        if (AcceptsEvents(request))
             await EventStream.WriteAsync(request, "progress", cancellation => ReportAsync(operation, cancellation));
         else
             await request.WriteAsync(

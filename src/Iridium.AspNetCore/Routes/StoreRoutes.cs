@@ -48,11 +48,9 @@ internal sealed class StoreRoutes(IServiceProvider services)
                 "POST",
                 "/import",
                 IridiumRoles.Admin,
-                "Imports the archive in the body into the tenant, entirely or not at all. Its programs stay suspended.",
-                ApiHandler.Json(ImportAsync) with
-                {
-                    Body = typeof(Stream),
-                }
+                "Imports the archive in the body into the tenant, entirely or not at all. Its programs stay suspended."
+                    + RolloutRoutes.ProgressNote,
+                new ApiHandler(ImportAsync, typeof(Stream), typeof(ImportSummary))
             )
             {
                 IsCostly = true,
@@ -73,8 +71,8 @@ internal sealed class StoreRoutes(IServiceProvider services)
                 "POST",
                 "/store/verify",
                 IridiumRoles.Admin,
-                "Checks the store's checksums, gaps, references and usage.",
-                ApiHandler.Json(VerifyAsync)
+                $"Checks the store's checksums, gaps, references and usage.{RolloutRoutes.ProgressNote}",
+                new ApiHandler(VerifyAsync, null, typeof(StoreVerification))
             )
             {
                 Parameters = [Tenant, Repair],
@@ -100,15 +98,45 @@ internal sealed class StoreRoutes(IServiceProvider services)
         request.AuditDetail = $"{archive.Programs} programs";
     }
 
-    private static async Task<ImportSummary> ImportAsync(ApiRequest request)
+    /// <summary>Runs an operation without a deadline, and responds with its result or with events.</summary>
+    private static async Task RespondAsync<T>(
+        ApiRequest request,
+        Func<IProgress<StoreProgress>?, CancellationToken, Task<T>> operation
+    )
+    {
+        if (!RolloutRoutes.AcceptsEvents(request))
+        {
+            request.RemoveDeadline();
+            await request.WriteAsync(await operation(null, request.Cancellation));
+            return;
+        }
+        // A stream of events has the status 200 even if the operation fails.
+        request.AuditDetail = "incomplete";
+        await RolloutRoutes.RespondAsync(request, (progress, cancellation) =>
+            operation(
+                new Reporter<StoreProgress>(done => progress.Report(new(done.Completed, done.Total))),
+                cancellation
+            )
+        );
+    }
+
+    private static Task ImportAsync(ApiRequest request)
     {
         if (request.Context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
             limit.MaxRequestBodySize = null;
-        request.RemoveDeadline();
+        return RespondAsync(request, (progress, cancellation) => ImportAsync(request, progress, cancellation));
+    }
+
+    private static async Task<ImportSummary> ImportAsync(
+        ApiRequest request,
+        IProgress<StoreProgress>? progress,
+        CancellationToken cancellationToken
+    )
+    {
         Stream body = request.Context.Request.Body;
         try
         {
-            ImportSummary import = await request.Client.ImportAsync(body, progress: null, request.Cancellation);
+            ImportSummary import = await request.Client.ImportAsync(body, progress, cancellationToken);
             request.AuditDetail =
                 $"import {import.Id}, {import.Archive.Programs} programs of tenant {import.Archive.Tenant}";
             return import;
@@ -116,7 +144,7 @@ internal sealed class StoreRoutes(IServiceProvider services)
         catch (IridiumException)
         {
             // Most clients read no response before they have sent the whole request.
-            await body.CopyToAsync(Stream.Null, request.Cancellation);
+            await body.CopyToAsync(Stream.Null, cancellationToken);
             throw;
         }
     }
@@ -130,14 +158,16 @@ internal sealed class StoreRoutes(IServiceProvider services)
         return new ResumeResult(programs);
     }
 
-    private async Task<StoreVerification> VerifyAsync(ApiRequest request)
+    private Task VerifyAsync(ApiRequest request)
     {
         var options = new VerifyOptions { Tenant = request.Text(Tenant), Repair = request.Flag(Repair) };
-        request.RemoveDeadline();
-        StoreVerification result = await services
-            .GetRequiredService<IIridiumCluster>()
-            .VerifyStoreAsync(options, request.Cancellation);
-        request.AuditDetail = $"{result.Repaired} repaired, {result.Unrepaired} remaining";
-        return result;
+        return RespondAsync(request, async (progress, cancellation) =>
+        {
+            StoreVerification result = await services
+                .GetRequiredService<IIridiumCluster>()
+                .VerifyStoreAsync(options with { Progress = progress }, cancellation);
+            request.AuditDetail = $"{result.Repaired} repaired, {result.Unrepaired} remaining";
+            return result;
+        });
     }
 }

@@ -113,5 +113,8 @@ internal sealed class TenantRoutes(IServiceProvider services)
         });
 
     private static ApiProblem NotFound(ApiRequest request) =>
-        ApiProblem.NotFound($"There is no tenant '{request.Client.Tenant}'. A tenant exists from its first use.");
+        ApiProblem.NotFound(
+            $"There is no tenant '{request.Client.Tenant}'. A tenant exists from its first use until it is deleted. "
+                + "GET /jobs shows the progress of a deletion."
+        );
 }

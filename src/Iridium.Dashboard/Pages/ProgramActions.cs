@@ -40,6 +40,7 @@ internal static class ProgramActions
               <form class="joined" method="post" action="{visit.Link("move", id)}" data-confirm="Move {id.Name}? Its calls wait while it moves." data-target="result">
                 <select name="to" aria-label="Node to move to">{Each(nodes, node => H($"<option>{node}</option>"))}</select><button>Move</button></form>
               """)}
+            {(isAdmin && program.Status == ProgramStatus.Suspended ? Button(visit.Link("resume", id), "Resume", $"Let {id.Name} run? Make sure that no other copy of it runs.") : None)}
             {(isAdmin && program.Status == ProgramStatus.Faulted ? Button(visit.Link("resume", id), "Resume", $"Let {id.Name} run again? It may crash its node again.") : None)}
             {(isAdmin && program.Status == ProgramStatus.Faulted
                 ? Button(visit.Link("resume", id, ("skip", 1)), "Skip the call", $"Fail the call that caused the fault, and let {id.Name} run again?") : None)}

@@ -164,7 +164,10 @@ internal static class ArchiveCommands
                 + $"{archive.Tenant} to {(path == StandardStream ? "standard output" : path)}.",
         ];
         if (archive.InMemoryPrograms > 0)
-            lines.Add($"Left out {Count(archive.InMemoryPrograms, "in-memory program")}, whose state is not stored.");
+        {
+            string action = archive.IsMove ? "Deleted" : "Left out";
+            lines.Add($"{action} {Count(archive.InMemoryPrograms, "in-memory program")}, whose state is not stored.");
+        }
         string scope = archive.Program ?? (archive.Deployment is { } name ? $"--deployment {name}" : "--all");
         if (archive.IsMove)
             lines.Add(

@@ -101,6 +101,7 @@ public sealed class DamageTests : IDisposable
 
     [Theory]
     [InlineData("DELETE FROM iridium_origin", "names its code")]
+    [InlineData("DELETE FROM iridium_deployment", "version 1 is missing")]
     [InlineData("UPDATE iridium_program SET crashes = @bytes", "cannot be decoded")]
     [InlineData("DELETE FROM iridium_tenant", "no row in iridium_tenant")]
     [InlineData("DELETE FROM iridium_blob", "is missing")]

@@ -76,6 +76,22 @@ public sealed class ImportTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_failed_import_removes_the_tenant_only_if_nothing_else_has_asked_for_it()
+    {
+        byte[] truncated = (await ArchiveFiles.ForgeAsync(await ManyAsync(Many)))[..^1];
+        await _node.Tenants.SetLimitsAsync("limited", new TenantLimits { MaxPrograms = Many });
+
+        foreach (string tenant in (string[])["new", "limited"])
+            await Assert.ThrowsAsync<InvalidArchiveException>(() =>
+                _node.Client.ForTenant(tenant).ImportAsync(truncated)
+            );
+
+        Assert.Null(await _node.Tenants.GetAsync("new"));
+        Assert.NotNull(await _node.Tenants.GetAsync("limited"));
+        Assert.Equal(0, _store.Count("iridium_usage WHERE tenant NOT IN (SELECT id FROM iridium_tenant)"));
+    }
+
+    [Fact]
     public async Task A_forged_archive_is_rejected_with_its_reason_and_leaves_nothing()
     {
         foreach ((string reason, Action<List<ArchiveRecord>> forge) in Forgeries)

@@ -85,7 +85,10 @@ public sealed class MoveTests : IDisposable
         Assert.Equal("first\n", await old.GetProgram("shop", "ada").OutputAsync(follow: false));
         await target.AssertIntactAsync();
 
+        // The in-memory program has not continued beside the one that the target would create.
+        await Assert.ThrowsAsync<ProgramSuspendedException>(() => old.GetProgram("cache").Call("add", 1));
         Assert.Equal(3, await old.ResumeAsync());
+        Assert.Equal(1, await old.GetProgram("cache").Call<int>("add", 1));
         Assert.Equal(1, await old.GetProgram("shop", "new").Call<int>("note", "again"));
     }
 

@@ -79,6 +79,29 @@ public sealed class DeletionTests : StoreTest
     }
 
     [Fact]
+    public async Task Programs_that_await_their_removal_leave_room_for_others_but_not_without_bound()
+    {
+        const int Limit = 2;
+        List<CommitOutcome> outcomes = [];
+        foreach (string name in (string[])["first", "second", "third"])
+        {
+            DeploymentRecord deployment = await DeployAsync(name);
+            for (int key = 0; key <= Limit; key++)
+                outcomes.Add(
+                    await Store.CommitAsync(
+                        Creation(NewProgram($"{name}/{key}", of: deployment)) with
+                        {
+                            MaxPrograms = Limit,
+                        }
+                    )
+                );
+            await Store.DeletionJobs.DeleteDeploymentAsync(Tenant, name, 1, Now);
+        }
+
+        Assert.Equal("++-++----", string.Concat(outcomes.Select(one => one == CommitOutcome.Committed ? '+' : '-')));
+    }
+
+    [Fact]
     public async Task Nodes_that_take_the_same_steps_count_each_program_once()
     {
         DeploymentRecord cart = await DeployAsync("cart");

@@ -77,6 +77,32 @@ public sealed class CutOffNodeSpec : IAsyncLifetime
         Assert.Equal(3, await idle.Call<int>("add", 1));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task It_reads_deployments_tenants_and_tokens_through_another_node_from_the_first_moment(bool isSilent)
+    {
+        IIridiumTokens tokens = _oldest.Get<IIridiumTokens>();
+        IIridiumClient acme = _oldest.Client.ForTenant("acme");
+        _faults[0].Before = isSilent ? _ => _silence.Task : FaultyStore.Refuse;
+        await _other.DeployAsync("new", Sources.Counter, tenant: "acme");
+        IssuedToken issued = await _other.Get<IIridiumTokens>().CreateAsync("shop", IridiumRoles.Call);
+        using var patience = new CancellationTokenSource(TestNode.Patience);
+
+        Assert.Equal(1, (await acme.GetDeploymentAsync("new", patience.Token))!.Version);
+        Assert.Equal(issued.Token, await tokens.ValidateAsync(issued.Secret, patience.Token));
+        await TestNode.Until(() => _oldest.Services.Session.IsCutOff);
+
+        ProgramImage image = await _other.Client.ForTenant("acme").GetDeploymentHandle("new").GetImageAsync();
+        ProgramImage forwarded = await acme.GetDeploymentHandle("new").GetImageAsync(1, patience.Token);
+        Assert.Equal(image.Bytes.ToArray(), forwarded.Bytes.ToArray());
+        Assert.Null(await acme.GetDeploymentAsync("missing", patience.Token));
+        Assert.Equal(1, await acme.GetProgram("new").Call<int>("add", 1));
+        await _other.Get<IIridiumTokens>().RevokeAsync(issued.Token.Id);
+        Assert.Null(await tokens.ValidateAsync(issued.Secret, patience.Token));
+        Assert.True(Assert.Single(await tokens.ListAsync().ToListAsync(patience.Token)).IsRevoked);
+    }
+
     [Fact]
     public async Task Nothing_moves_after_a_general_outage_even_if_one_node_returns_later()
     {

@@ -229,6 +229,72 @@ public sealed class JobTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_source_of_an_unnamed_script_goes_with_the_last_program_that_it_started()
+    {
+        TestNode node = await StartAsync();
+        string source = $"import helper\nfrom iridium import start\nstart(helper, 'child').put('{Code}')";
+        await (await node.SpawnAsync(source, modules: ("helper", Helper))).WaitForExitAsync();
+        await TestNode.Until(() => _store.Count("iridium_blob_hold WHERE held_at > 0") == 0);
+        await node.Services.Session.Store!.SweepAsync(DateTimeOffset.UtcNow);
+        Assert.Contains("iridium_blob.data", _store.Search(Code));
+
+        await node.Client.GetProgram("child").DeleteAsync();
+
+        Assert.Empty(_store.Search(Code));
+    }
+
+    [Theory]
+    [InlineData("kv.set('key', 1)")]
+    [InlineData("watch(instance('zombie', 'other'), act)")]
+    public async Task A_program_that_still_runs_does_not_create_its_deleted_tenant_again(string action)
+    {
+        var faults = new FaultyStore();
+        TestNode node = await StartAsync(passivates: false, build: iridium => faults.Install(iridium, _store.Location));
+        string source = $"import kv\nfrom iridium import instance, watch\ndef act(): {action}";
+        IProgramHandle zombie = await node.DeployAsync("zombie", source, isDurable: false, tenant: "acme");
+        await zombie.StartAsync();
+
+        // The node learns of the deletion with its next renewal.
+        var renewals = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var held = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        faults.After = operation =>
+        {
+            if (operation.Name != nameof(IProgramStore.ExtendLeaseAsync))
+                return Task.CompletedTask;
+            held.TrySetResult();
+            return renewals.Task;
+        };
+        await held.Task.WaitAsync(TestNode.Patience);
+        await node.Services.Session.Store!.DeletionJobs.DeleteTenantAsync("acme", null, DateTimeOffset.UtcNow);
+        Task acting = zombie.Call("act");
+        await Task.WhenAny(acting, TestNode.Until(() => node.Services.Session.IsCutOff));
+        renewals.SetResult();
+
+        await acting.ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+        );
+        Assert.Null(await node.Tenants.GetAsync("acme"));
+    }
+
+    [Fact]
+    public async Task A_restore_to_a_version_that_has_been_pruned_says_so_and_leaves_the_program_running()
+    {
+        TestNode node = await StartAsync(passivates: false);
+        IProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
+        await counter.Call("add", 1);
+        await node.DeployAsync("counter", $"{Sources.Counter}\nadded = 1");
+        await counter.Call("add", 1);
+        _store.Execute("DELETE FROM iridium_deployment WHERE version = 1");
+
+        var error = await Assert.ThrowsAsync<ProgramRejectedException>(() =>
+            counter.RestoreAsync(RestorePoint.BeforeUpgrade)
+        );
+
+        Assert.Contains("version 1 of 'counter', which has been pruned", error.Message);
+        Assert.Equal(3, await counter.Call<int>("add", 1));
+    }
+
+    [Fact]
     public async Task A_source_that_is_deployed_again_after_its_deletion_is_stored_again()
     {
         TestNode node = await StartAsync();

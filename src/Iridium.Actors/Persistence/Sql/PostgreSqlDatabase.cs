@@ -66,7 +66,7 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
             await _readers.WaitAsync(timeout.Token).ConfigureAwait(false);
         try
         {
-            return await RunUntilCommittedAsync(body, isWrite, timeout.Token).ConfigureAwait(false);
+            return await RunUntilCommittedAsync(body, isWrite, timeout).ConfigureAwait(false);
         }
         finally
         {
@@ -135,9 +135,10 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
     private async Task<T> RunUntilCommittedAsync<T>(
         Func<SqlTransaction, ValueTask<T>> body,
         bool isWrite,
-        CancellationToken timeout
+        CancellationTokenSource deadline
     )
     {
+        CancellationToken timeout = deadline.Token;
         int lostConnections = 0;
         while (true)
         {
@@ -152,7 +153,10 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
             {
                 continue;
             }
-            var transaction = new PostgreSqlTransaction(connection, _monitor, isWrite, _searchPath, timeout);
+            var transaction = new PostgreSqlTransaction(connection, _monitor, isWrite, _searchPath, timeout)
+            {
+                RenewDeadline = () => deadline.CancelAfter(Timeout),
+            };
             try
             {
                 T result = await body(transaction).ConfigureAwait(false);

@@ -9,6 +9,9 @@ internal abstract class SqlTransaction
     /// <summary>What the statements that are added from now on are written for.</summary>
     public object? Subject { get; set; }
 
+    /// <summary>Starts the timeout again, for a long read that has made progress. The database sets it.</summary>
+    public Action RenewDeadline { get; set; } = () => { };
+
     /// <summary>Adds a statement that returns no rows.</summary>
     /// <param name="sql">SQL with the placeholders of <see cref="SqlDialect"/>.</param>
     public SqlStatement Add(string sql, params SqlValue[] arguments) => Submit(new SqlStatement(sql, arguments));

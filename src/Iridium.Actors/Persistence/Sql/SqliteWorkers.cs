@@ -38,7 +38,12 @@ internal sealed class SqliteWorkers
 
     public async Task<T> RunAsync<T>(Func<SqliteSession, T> work, TimeSpan timeout)
     {
-        var job = new Job<T>(work);
+        using var deadline = new CancellationTokenSource(timeout);
+        var job = new Job<T>(session =>
+        {
+            session.RenewDeadline = () => deadline.CancelAfter(timeout);
+            return work(session);
+        });
         try
         {
             _jobs.Add(job);
@@ -49,7 +54,11 @@ internal sealed class SqliteWorkers
         }
         try
         {
-            return await job.Task.WaitAsync(timeout).ConfigureAwait(false);
+            return await job.Task.WaitAsync(deadline.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (deadline.IsCancellationRequested)
+        {
+            throw new TimeoutException();
         }
         finally
         {

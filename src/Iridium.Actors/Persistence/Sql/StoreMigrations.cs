@@ -30,8 +30,10 @@ internal static class StoreMigrations
             id {key}, alias TEXT NOT NULL, address TEXT NOT NULL, process TEXT NOT NULL, renewed_at BIGINT NOT NULL,
             is_admitted BIGINT NOT NULL, problem TEXT);
 
+        -- A tenant is provisional while only an unpublished import has asked for it. recounts fences repairs of usage.
         CREATE TABLE iridium_tenant (
             id {identity}, name {name} NOT NULL UNIQUE, is_suspended BIGINT NOT NULL DEFAULT 0,
+            is_provisional BIGINT NOT NULL DEFAULT 0, recounts BIGINT NOT NULL DEFAULT 0,
             max_programs BIGINT, max_stored_bytes BIGINT, max_program_memory_bytes BIGINT, max_memory_bytes BIGINT,
             max_fuel_per_call BIGINT, max_fuel_per_second BIGINT, max_calls_per_second BIGINT,
             max_concurrent_host_calls BIGINT);

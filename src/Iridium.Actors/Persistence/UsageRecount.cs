@@ -1,0 +1,76 @@
+using Iridium.Actors.Persistence.Sql;
+
+namespace Iridium.Actors.Persistence;
+
+/// <summary>What a tenant is counted with, and what its catalog rows add up to, as of one moment.</summary>
+/// <remarks>
+/// Every commit changes both by the same amount. So their difference stays valid while nodes run, and a repair need not
+/// count again while it holds a lock.
+/// </remarks>
+/// <param name="Repairs">How often the tenant's usage had been repaired.</param>
+internal sealed record UsageRecount(long Tenant, long Repairs, TenantUsage Counted, TenantUsage Actual)
+{
+    private const string SumPage = """
+        SELECT COUNT(*), CAST(COALESCE(SUM(billed_bytes), 0) AS BIGINT), MAX(name) FROM (
+            SELECT name, billed_bytes FROM iridium_program {index iridium_program_name}
+            WHERE tenant = $1 AND name > $2 ORDER BY name LIMIT $3) page
+        """;
+
+    public bool IsCorrect => Counted.Programs == Actual.Programs && Counted.StoredBytes == Actual.StoredBytes;
+
+    /// <summary>Reads the catalog in pages of one snapshot, for as long as that takes.</summary>
+    /// <returns>Null if there is no such tenant.</returns>
+    public static Task<UsageRecount?> ReadAsync(
+        SqlDatabase database,
+        string tenant,
+        int pageSize,
+        CancellationToken cancellationToken
+    ) =>
+        database.ReadAsync(async transaction =>
+        {
+            List<(long Id, long Repairs)> found = await transaction
+                .QueryAsync(
+                    "SELECT id, recounts FROM iridium_tenant WHERE name = $1",
+                    row => (row.Long(), row.Long()),
+                    tenant
+                )
+                .ConfigureAwait(false);
+            if (found is not [var (id, repairs)])
+                return null;
+            TenantUsage counted = await TenantTable.ReadUsageAsync(transaction, id).ConfigureAwait(false);
+            long programs = 0;
+            long bytes = 0;
+            for (string? after = ""; after is not null && !cancellationToken.IsCancellationRequested; )
+            {
+                transaction.RenewDeadline();
+                List<(long Programs, long Bytes, string? Last)> page = await transaction
+                    .QueryAsync(SumPage, row => (row.Long(), row.Long(), row.TextOrNull()), id, after, pageSize)
+                    .ConfigureAwait(false);
+                programs += page[0].Programs;
+                bytes += page[0].Bytes;
+                after = page[0].Programs == pageSize ? page[0].Last : null;
+            }
+            TenantUsage actual = counted with { Programs = programs, StoredBytes = bytes };
+            return cancellationToken.IsCancellationRequested ? null : new UsageRecount(id, repairs, counted, actual);
+        });
+
+    /// <summary>Adds the difference to the tenant's usage, unless another repair has done so.</summary>
+    public Task RepairAsync(SqlDatabase database) => database.WriteAsync("repair", async transaction =>
+        {
+            SqlStatement fence = transaction.Add(
+                "UPDATE iridium_tenant SET recounts = recounts + 1 WHERE id = $1 AND recounts = $2",
+                Tenant,
+                Repairs
+            );
+            await transaction.FlushAsync().ConfigureAwait(false);
+            var difference = new TenantUsage(
+                Actual.Programs - Counted.Programs,
+                0,
+                0,
+                Actual.StoredBytes - Counted.StoredBytes
+            );
+            if (fence.Changes > 0)
+                TenantTable.AddUsage(transaction, Tenant, difference, []);
+            return true;
+        });
+}
