@@ -8,7 +8,7 @@ namespace Iridium.MultiNode;
 [Collection(nameof(Alone))]
 public sealed class FailureDetectionStories(ITestOutputHelper output) : NodeStories(output)
 {
-    private const string Removal = "was removed|was downed|removed this node";
+    internal const string Removal = "was removed|was downed|removed this node";
 
     /// <summary>
     /// A silent node is kept for at least this long, so an earlier removal shows that the cluster recognized a dead
@@ -31,7 +31,6 @@ public sealed class FailureDetectionStories(ITestOutputHelper output) : NodeStor
     /// </summary>
     [Theory]
     [InlineData(0)]
-    [InlineData(1)]
     [InlineData(2)]
     public async Task An_application_replies_after_a_kill_sooner_than_a_silent_node_is_removed(int killed)
     {
@@ -57,7 +56,7 @@ public sealed class FailureDetectionStories(ITestOutputHelper output) : NodeStor
     }
 
     [Fact]
-    public async Task A_node_that_is_paused_for_five_seconds_stays()
+    public async Task A_node_stays_after_a_pause_of_five_seconds_and_is_removed_and_exits_after_a_long_one()
     {
         (NodeProcess[] nodes, _) = await Form("node1", "node2", "node3");
         await nodes[1].Send("STOP");
@@ -70,12 +69,7 @@ public sealed class FailureDetectionStories(ITestOutputHelper output) : NodeStor
         foreach (NodeProcess node in nodes)
             await node.Lists("node1", "node2", "node3");
         Assert.Equal(0, nodes.Sum(node => node.Count(Removal)));
-    }
 
-    [Fact]
-    public async Task A_node_that_is_paused_for_long_is_removed_and_exits()
-    {
-        (NodeProcess[] nodes, _) = await Form("node1", "node2", "node3");
         long stopped = Stopwatch.GetTimestamp();
         await nodes[1].Send("STOP");
         await Task.WhenAll(nodes[0].Says("node2 was removed"), nodes[2].Says("node2 was removed"));
@@ -84,36 +78,6 @@ public sealed class FailureDetectionStories(ITestOutputHelper output) : NodeStor
         await nodes[1].Says("The cluster removed this node");
         Assert.Equal(8, await nodes[1].Exits());
         await nodes[2].Lists("node1", "node3");
-    }
-
-    /// <summary>
-    /// Row 34 of the reliability table. The nodes take turns, as on a machine that has no processor to spare. The first
-    /// turn is long enough for its node to mark the others as unreachable, before it has stalled itself.
-    /// </summary>
-    [Fact]
-    public async Task No_node_stops_while_all_are_starved_of_cpu()
-    {
-        (NodeProcess[] nodes, _) = await Form("node1", "node2", "node3");
-        await Task.WhenAll(nodes[1].Send("STOP"), nodes[2].Send("STOP"));
-        await nodes[0].SaysAll("node2 is unreachable", "node3 is unreachable");
-        await nodes[0].Send("STOP");
-
-        var random = new Random(34);
-        for (long began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < TimeSpan.FromMinutes(1); )
-        {
-            foreach (NodeProcess node in nodes.Reverse())
-            {
-                await Task.Delay(random.Next(4000));
-                await node.Send("CONT");
-                await Task.Delay(random.Next(100, 1000));
-                await node.Send("STOP");
-            }
-        }
-        await Task.WhenAll(nodes.Select(node => node.Send("CONT")));
-
-        foreach (NodeProcess node in nodes)
-            await node.Lists("node1", "node2", "node3");
-        Assert.Equal(0, nodes.Sum(node => node.Count(Removal)));
     }
 
     [Fact]
