@@ -52,6 +52,9 @@ public sealed class PythonScript
     /// </param>
     /// <param name="host">The host functions that the script can call.</param>
     /// <param name="shape">Your platform's script conventions, if scripts are not plain modules.</param>
+    /// <param name="files">
+    /// The source and data files that the program carries. It can import their modules, also by computed names.
+    /// </param>
     /// <param name="cancellationToken">Ends the compilation with an <see cref="OperationCanceledException"/>.</param>
     /// <remarks>
     /// A program may have 1,000,000 characters in 1,000 modules. One that is larger, or takes too much work to compile,
@@ -63,11 +66,12 @@ public sealed class PythonScript
         Func<string, PythonModule?>? find = null,
         HostFunctions? host = null,
         ProgramShape? shape = null,
+        ProgramFiles? files = null,
         CancellationToken cancellationToken = default
-    ) => Compile(text, file, find, host, shape, tests: null, cancellationToken);
+    ) => Compile(text, file, find, host, shape, tests: null, files, cancellationToken);
 
     /// <param name="tests">The test modules, if the source is only a test driver.</param>
-    /// <inheritdoc cref="Compile(string, string, Func{string, PythonModule}, HostFunctions, ProgramShape, CancellationToken)"/>
+    /// <inheritdoc cref="Compile(string, string, Func{string, PythonModule}, HostFunctions, ProgramShape, ProgramFiles, CancellationToken)"/>
     internal static PythonScript Compile(
         string text,
         string file,
@@ -75,6 +79,7 @@ public sealed class PythonScript
         HostFunctions? host,
         ProgramShape? shape,
         string[]? tests,
+        ProgramFiles? files = null,
         CancellationToken cancellationToken = default
     )
     {
@@ -105,12 +110,14 @@ public sealed class PythonScript
                 []
             );
         }
+        if (made.Image is { } image)
+            made = made with { Image = ImageFormat.Attach(image, files ?? ProgramFiles.Empty) };
         return new PythonScript(made, file, host);
 
         PythonModule? Find(string name)
         {
             isInFind = true;
-            PythonModule? module = host?.Find(name) ?? find?.Invoke(name);
+            PythonModule? module = host?.Find(name) ?? find?.Invoke(name) ?? ModuleFiles.Find(files, name);
             isInFind = false;
             return module;
         }

@@ -30,7 +30,7 @@ public sealed class PythonTests
     /// <summary>All compile errors. If there are any, no test can run.</summary>
     public ImmutableArray<SourceError> Errors => _script.Errors;
 
-    /// <inheritdoc cref="PythonScript.Compile(string, string, Func{string, PythonModule}, HostFunctions, ProgramShape, CancellationToken)"/>
+    /// <inheritdoc cref="PythonScript.Compile(string, string, Func{string, PythonModule}, HostFunctions, ProgramShape, Iridium.Vm.Image.ProgramFiles, CancellationToken)"/>
     public static PythonTests Compile(
         string text,
         string file = "test.py",

@@ -1,4 +1,6 @@
 using System.Buffers.Binary;
+using Iridium.Vm.Isa;
+using Iridium.Vm.Values;
 
 namespace Iridium.Vm.Image;
 
@@ -7,14 +9,16 @@ namespace Iridium.Vm.Image;
 /// <code>
 ///   0 –  3   magic 45 50 49 45, "EPIE"
 ///   4        version: 0, 1 or 2
-///   5 – 63   zero, reserved
+///   5 – 59   zero, reserved
+///  60 – 63   in version 2, the length of the file section, u32 little-endian; otherwise zero
 ///  64 – 67   length of the read-only section, u32 little-endian
-///  68 –      read-only section, then code
+///  68 –      read-only section, code, and the file section: each bundle's length, then its bytes
 /// </code>
 /// </summary>
 public static class ImageFormat
 {
     internal const int VersionOffset = 4;
+    internal const int FilesLengthOffset = 60;
     internal const int ReadOnlyLengthOffset = 64;
     internal const int HeaderBytes = 68;
 
@@ -31,5 +35,46 @@ public static class ImageFormat
         readOnlyData.CopyTo(image.AsSpan(HeaderBytes));
         code.CopyTo(image.AsSpan(HeaderBytes + readOnlyData.Length));
         return image;
+    }
+
+    /// <summary>Appends files to a version 2 image that has none.</summary>
+    internal static byte[] Attach(byte[] image, ProgramFiles files)
+    {
+        if (files.Bundles.IsEmpty)
+            return image;
+        var to = new ByteWriter();
+        to.Raw(image);
+        foreach (FileBundle bundle in files.Bundles)
+            to.Bytes(bundle.Bytes.Span);
+        byte[] whole = to.ToBytes();
+        BinaryPrimitives.WriteInt32LittleEndian(whole.AsSpan(FilesLengthOffset), whole.Length - image.Length);
+        return whole;
+    }
+
+    /// <summary>The inverse of <see cref="Attach"/>. Bytes that have no file section are returned as they are.</summary>
+    /// <exception cref="ImageException">The file section is invalid.</exception>
+    internal static (ReadOnlyMemory<byte> Image, ProgramFiles Files) Detach(ReadOnlyMemory<byte> whole)
+    {
+        ReadOnlySpan<byte> bytes = whole.Span;
+        bool isPython =
+            bytes.Length >= HeaderBytes && bytes.StartsWith(Magic) && bytes[VersionOffset] == InstructionSet.ValueVersion;
+        uint length = isPython ? BinaryPrimitives.ReadUInt32LittleEndian(bytes[FilesLengthOffset..]) : 0;
+        if (length == 0)
+            return (whole, ProgramFiles.Empty);
+        if (length > bytes.Length - HeaderBytes)
+            throw new ImageException(ImageErrorKind.TooShort, 0, "The image is shorter than its file section.");
+        var from = new ByteReader(whole[^(int)length..]);
+        var bundles = new List<FileBundle>();
+        for (long total = 0; !from.IsAtEnd; )
+        {
+            ReadOnlySpan<byte> bundle = from.Bytes();
+            total += bundle.Length;
+            if (total > ProgramFiles.MaxBytes || bundles.Count == ProgramFiles.MaxBundles)
+                throw from.Invalid("too many or too large files");
+            bundles.Add(new FileBundle(bundle.ToArray()));
+        }
+        byte[] image = bytes[..^(int)length].ToArray();
+        image.AsSpan(FilesLengthOffset, sizeof(uint)).Clear();
+        return (image, new ProgramFiles(bundles));
     }
 }

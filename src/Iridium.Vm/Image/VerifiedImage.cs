@@ -54,9 +54,12 @@ public sealed class VerifiedImage
     public ImmutableArray<ImageError> Warnings { get; }
 
     /// <summary>
-    /// The SHA-256 hash of the version, data, code start and code. It ties a snapshot to its program.
+    /// The SHA-256 hash of the version, data, code start, code and files. It ties a snapshot to its program.
     /// </summary>
     public ReadOnlyMemory<byte> Hash => _hash ??= ComputeHash();
+
+    /// <summary>The source and data files that the image carries.</summary>
+    public ProgramFiles Files => Values?.Files ?? ProgramFiles.Empty;
 
     internal byte[] ReadOnlyBytes { get; }
 
@@ -90,13 +93,15 @@ public sealed class VerifiedImage
         if (own.Length == 0 || own.Any(module => module.Source is null))
             return Hash;
         IEnumerable<string> sources = own.Select(module => $"{module.Source!.Length} {module.Source}");
+        if (only is null)
+            sources = sources.Concat(Files.Bundles.Select(bundle => Convert.ToHexString(bundle.Hash.Span)));
         return SHA256.HashData(
             System.Text.Encoding.UTF8.GetBytes(string.Concat(sources.Order(StringComparer.Ordinal)))
         );
     }
 
     /// <summary>Returns the whole image, including the header.</summary>
-    public byte[] ToBytes() => ImageFormat.Compose(Version, ReadOnlyBytes, CodeBytes);
+    public byte[] ToBytes() => ImageFormat.Attach(ImageFormat.Compose(Version, ReadOnlyBytes, CodeBytes), Files);
 
     /// <summary>
     /// Creates an image from raw instructions that start at address 0, as in a shell. Nothing is rejected: an invalid
@@ -154,6 +159,8 @@ public sealed class VerifiedImage
         hash.AppendData(BitConverter.GetBytes(ReadOnlyBytes.Length));
         hash.AppendData(ReadOnlyBytes);
         hash.AppendData(CodeBytes);
+        foreach (FileBundle bundle in Files.Bundles)
+            hash.AppendData(bundle.Hash.Span);
         return hash.GetHashAndReset();
     }
 }

@@ -34,6 +34,28 @@ public static class Verifier
     /// <param name="library">The library for version 2 programs.</param>
     public static VerificationResult Verify(ReadOnlyMemory<byte> image, Limits? limits = null, ILibrary? library = null)
     {
+        try
+        {
+            (ReadOnlyMemory<byte> code, ProgramFiles files) = ImageFormat.Detach(image);
+            return Verify(code, files, limits, library);
+        }
+        catch (ImageException wrong)
+        {
+            return new VerificationResult(
+                null,
+                new ImageError(wrong.Reason, ImageFormat.FilesLengthOffset, wrong.Message)
+            );
+        }
+    }
+
+    /// <summary>Verifies an image without a file section, and gives it files that are already in memory.</summary>
+    internal static VerificationResult Verify(
+        ReadOnlyMemory<byte> image,
+        ProgramFiles files,
+        Limits? limits,
+        ILibrary? library
+    )
+    {
         ReadOnlySpan<byte> bytes = image.Span;
         if (CheckHeader(bytes, limits ?? Limits.Default) is { } reject)
             return new VerificationResult(null, reject);
@@ -42,7 +64,7 @@ public static class Verifier
         ReadOnlySpan<byte> data = bytes.Slice(ImageFormat.HeaderBytes, dataLength);
         ReadOnlySpan<byte> code = bytes[(ImageFormat.HeaderBytes + dataLength)..];
         if (version == InstructionSet.ValueVersion)
-            return VerifyValues(bytes, data, code, library);
+            return VerifyValues(files, data, code, library);
         ImmutableArray<ImageError> findings = CheckCode(version, data, code, ImageFormat.HeaderBytes + dataLength);
         return version > 0 && findings.Length > 0
             ? new VerificationResult(null, findings[0])
@@ -50,7 +72,7 @@ public static class Verifier
     }
 
     private static VerificationResult VerifyValues(
-        ReadOnlySpan<byte> image,
+        ProgramFiles files,
         ReadOnlySpan<byte> data,
         ReadOnlySpan<byte> code,
         ILibrary? library
@@ -67,10 +89,9 @@ public static class Verifier
             );
         try
         {
-            return new VerificationResult(
-                VerifiedImage.Create(data, code, ImageLoader.Load(data.ToArray(), code, library)),
-                null
-            );
+            ProgramCode program = ImageLoader.Load(data.ToArray(), code, library);
+            program.Files = files;
+            return new VerificationResult(VerifiedImage.Create(data, code, program), null);
         }
         catch (ImageException wrong)
         {

@@ -76,6 +76,9 @@ internal sealed unsafe class ProgramCode
 
     public ILibrary Library { get; }
 
+    /// <summary>The source and data files of the deployment.</summary>
+    public Iridium.Vm.Image.ProgramFiles Files { get; set; } = Iridium.Vm.Image.ProgramFiles.Empty;
+
     /// <summary>The part of the image that is the version as it was compiled.</summary>
     public OwnCounts Own { get; set; }
 

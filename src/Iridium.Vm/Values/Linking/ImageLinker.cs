@@ -59,7 +59,7 @@ internal sealed class ImageLinker(Relocation start, Func<int, string> nameOfGlob
     {
         while (_uncopied.TryDequeue(out (FunctionBody Old, FunctionBuilder New) next))
             Copy(next.Old, next.New);
-        VerificationResult result = Verifier.Verify(_image.ToBytes(), Limits.Default, From.Library);
+        VerificationResult result = Verifier.Verify(_image.ToBytes(), start.To.Files, Limits.Default, From.Library);
         return new Relocation(
             From,
             result.Image ?? throw new ImageException(result.Error!.Kind, 0, result.Error.Message),
