@@ -42,11 +42,15 @@ public static class AIFunctions
             }
         );
 
-        async Task<object?> Call(object?[] given, IdempotencyKey key, CancellationToken cancellationToken)
+        async Task<object?> Call(object?[] given, HostCallContext context, CancellationToken cancellationToken)
         {
             var arguments = new AIFunctionArguments
             {
-                Context = new Dictionary<object, object?> { [typeof(IdempotencyKey)] = key },
+                Context = new Dictionary<object, object?>
+                {
+                    [typeof(IdempotencyKey)] = context.IdempotencyKey,
+                    [typeof(HostCallContext)] = context,
+                },
             };
             for (int index = 0; index < given.Length; index++)
                 if (given[index] != NotGiven)

@@ -37,6 +37,9 @@ public sealed record Deployment(
     /// For a rollback, the version whose source was deployed again; otherwise <see langword="null"/>.
     /// </summary>
     public int? RolledBackTo { get; init; }
+
+    /// <summary>The version's own grants. Its programs may use only what the tenant's grants allow too.</summary>
+    public Grants Grants { get; init; } = new();
 }
 
 /// <summary>
@@ -60,6 +63,12 @@ public sealed record DeployOptions
     /// arguments.
     /// </summary>
     public IReadOnlyList<string>? Arguments { get; init; }
+
+    /// <summary>
+    /// Limits the instances, and the programs that they start, to a part of the tenant's grants. By default an existing
+    /// deployment keeps its grants, and a new one has all of the tenant's.
+    /// </summary>
+    public Grants? Grants { get; init; }
 
     /// <summary>
     /// Gives the version to this share of keys only, from 1 to 99 percent, until it is promoted. By default all keys

@@ -1,7 +1,8 @@
 namespace Iridium.Actors;
 
 /// <summary>
-/// Manages tenants: limits, usage, suspension and deletion. Changes reach all reachable nodes before a method returns.
+/// Manages tenants: limits, grants, isolation, usage, suspension and deletion. Changes reach all reachable nodes before
+/// a method returns.
 /// </summary>
 /// <remarks>Every operation needs the store, and throws <see cref="StoreUnavailableException"/> without it.</remarks>
 public interface IIridiumTenants
@@ -28,6 +29,19 @@ public interface IIridiumTenants
     /// A limit is zero or negative, or a limit on memory is below 48 KB.
     /// </exception>
     Task SetLimitsAsync(string tenant, TenantLimits limits, CancellationToken cancellationToken = default);
+
+    /// <summary>Replaces a tenant's grants. They apply to the next host call or message of each program.</summary>
+    /// <param name="tenant">The tenant's name.</param>
+    /// <param name="grants">The new grants.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="ArgumentException">The name of a module or host is invalid.</exception>
+    Task SetGrantsAsync(string tenant, Grants grants, CancellationToken cancellationToken = default);
+
+    /// <summary>Sets the kind of process that a tenant's programs run in.</summary>
+    /// <param name="tenant">The tenant's name.</param>
+    /// <param name="isolation">The new isolation; <see langword="null"/> for each node's default.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    Task SetIsolationAsync(string tenant, TenantIsolation? isolation, CancellationToken cancellationToken = default);
 
     /// <summary>
     /// Stops a tenant's programs from running, and rejects calls to them. Their state and timers are kept.
@@ -82,8 +96,8 @@ public sealed record TenantLimits
     public long? MaxPrograms { get; init; }
 
     /// <summary>
-    /// Bytes of journals, snapshots, output and results in the cluster. Above it, calls are rejected and durable
-    /// programs pause. The default is no limit.
+    /// Bytes of all the tenant's rows in the store. Above it, calls and deploys are rejected, and durable programs
+    /// pause. The default is <see cref="LimitOptions.MaxStoredBytesPerTenant"/>, and no limit for the default tenant.
     /// </summary>
     public long? MaxStoredBytes { get; init; }
 
@@ -92,11 +106,15 @@ public sealed record TenantLimits
 
     /// <summary>
     /// Bytes that the tenant's programs may reserve on each node. Above it, they are passivated or paused. It also
-    /// bounds each program's heap. The default is the node's budget.
+    /// bounds each program's heap. The default is <see cref="LimitOptions.MaxMemoryBytesPerTenant"/>, and the node's
+    /// budget for the default tenant.
     /// </summary>
     public long? MaxMemoryBytes { get; init; }
 
-    /// <summary>Fuel for one call. The default is <see cref="VmOptions.MaxCallFuel"/>.</summary>
+    /// <summary>
+    /// Fuel for one call, and for a script between two waits. The default is <see cref="VmOptions.MaxCallFuel"/>. It
+    /// does not limit the scripts of the default tenant.
+    /// </summary>
     public long? MaxFuelPerCall { get; init; }
 
     /// <summary>Fuel per second on each node. Above it, programs are slowed. The default is no limit.</summary>
@@ -112,16 +130,22 @@ public sealed record TenantLimits
     /// <see cref="LimitOptions.MaxConcurrentHostCalls"/>.
     /// </summary>
     public int? MaxConcurrentHostCalls { get; init; }
+
+    /// <summary>
+    /// Running jobs in the cluster. Further ones are rejected. The default is
+    /// <see cref="LimitOptions.MaxConcurrentJobsPerTenant"/>, and no limit for the default tenant.
+    /// </summary>
+    public int? MaxConcurrentJobs { get; init; }
 }
 
 /// <summary>What a tenant has used. Replay is not counted.</summary>
 /// <param name="Programs">The number of named programs that exist.</param>
 /// <param name="Calls">The number of calls that have completed, including timers.</param>
 /// <param name="Fuel">The fuel that its programs have used.</param>
-/// <param name="StoredBytes">The size of its programs' data, as of each program's latest checkpoint.</param>
+/// <param name="StoredBytes">The size of its rows in the store, as of each program's latest checkpoint.</param>
 public sealed record TenantUsage(long Programs, long Calls, long Fuel, long StoredBytes);
 
-/// <summary>A tenant's limits, usage and state.</summary>
+/// <summary>A tenant's settings, usage and state.</summary>
 /// <param name="Name">The tenant's name.</param>
 /// <param name="Limits">The limits that were set.</param>
 /// <param name="Usage">The usage since the tenant was created.</param>
@@ -133,4 +157,10 @@ public sealed record TenantDescription(string Name, TenantLimits Limits, TenantU
     /// that the tenant has no limit.
     /// </summary>
     public TenantLimits EffectiveLimits { get; init; } = new();
+
+    /// <summary>The grants that were set.</summary>
+    public Grants Grants { get; init; } = new();
+
+    /// <summary>The isolation that was set; <see langword="null"/> if each node's default applies.</summary>
+    public TenantIsolation? Isolation { get; init; }
 }

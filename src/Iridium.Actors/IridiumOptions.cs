@@ -63,6 +63,10 @@ public sealed class NodeOptions
     [Range(0, long.MaxValue)]
     public long MemoryBudgetBytes { get; set; }
 
+    /// <remarks>The rest of the memory is for garbage, one slice's allocations, and the application.</remarks>
+    internal long EffectiveMemoryBudgetBytes =>
+        MemoryBudgetBytes > 0 ? MemoryBudgetBytes : (long)(0.4 * GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+
     /// <summary>How long an idle durable program stays in memory.</summary>
     [PositiveDuration]
     public TimeSpan PassivateAfter { get; set; } = TimeSpan.FromSeconds(30);
@@ -114,6 +118,25 @@ public sealed class LimitOptions
     /// </summary>
     [Range(1, long.MaxValue)]
     public long MaxProgramsPerTenant { get; set; } = 100_000;
+
+    /// <summary>
+    /// The default of <see cref="TenantLimits.MaxStoredBytes"/>, for every tenant except the default one.
+    /// </summary>
+    [Range(1, long.MaxValue)]
+    public long MaxStoredBytesPerTenant { get; set; } = 1L << 30;
+
+    /// <summary>
+    /// The default of <see cref="TenantLimits.MaxMemoryBytes"/>, for every tenant except the default one. 0 means a
+    /// quarter of <see cref="NodeOptions.MemoryBudgetBytes"/>.
+    /// </summary>
+    [Range(0, long.MaxValue)]
+    public long MaxMemoryBytesPerTenant { get; set; }
+
+    /// <summary>
+    /// The default of <see cref="TenantLimits.MaxConcurrentJobs"/>, for every tenant except the default one.
+    /// </summary>
+    [Range(1, int.MaxValue)]
+    public int MaxConcurrentJobsPerTenant { get; set; } = 10;
 
     /// <summary>The default of <see cref="TenantLimits.MaxConcurrentHostCalls"/>.</summary>
     [Range(1, int.MaxValue)]

@@ -9,7 +9,14 @@ internal static class Names
 {
     public const int MaxBytes = 256;
 
+    /// <summary>The program that holds a tenant's <c>kv</c> values.</summary>
+    public const string KvProgram = InternalPrefix + "kv";
+
+    private const string InternalPrefix = "iridium.";
+
     private const int MaxTenantLength = 128;
+
+    private const int MaxLabelLength = 64;
 
     private static readonly SearchValues<char> TenantCharacters = SearchValues.Create(
         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-@"
@@ -28,6 +35,30 @@ internal static class Names
                 parameter
             );
     }
+
+    /// <summary>Returns whether a text can name a shared worker or a secret.</summary>
+    public static bool IsLabel(string text) =>
+        text is not ("" or "." or "..")
+        && text.Length <= MaxLabelLength
+        && text.All(character => char.IsAsciiLetterOrDigit(character) || character is '.' or '_' or '-');
+
+    /// <param name="subject">What the text names, as the start of a sentence.</param>
+    public static void ValidateLabel(string text, string parameter, string subject)
+    {
+        ArgumentNullException.ThrowIfNull(text, parameter);
+        if (!IsLabel(text))
+            throw new ArgumentException($"{subject} must be 1 to {MaxLabelLength} of A-Z a-z 0-9 . _ -.", parameter);
+    }
+
+    /// <summary>
+    /// Returns why a program cannot be deployed, started, called or ended, if the node runs it for a module of its own;
+    /// otherwise null.
+    /// </summary>
+    public static string? FindInternalUse(string program) =>
+        program.StartsWith(InternalPrefix, StringComparison.Ordinal)
+            ? $"'{program}' is reserved: names that start with '{InternalPrefix}' belong to the node's own programs, "
+                + "which only its modules can use."
+            : null;
 
     public static void ValidateDeployment(string name, string parameter)
     {

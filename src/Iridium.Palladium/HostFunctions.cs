@@ -59,7 +59,7 @@ public sealed class HostFunctions
 
     /// <summary>
     /// Registers a function. Its signature determines how arguments are validated and converted. The host supplies any
-    /// <see cref="IdempotencyKey"/> and <see cref="CancellationToken"/> parameters.
+    /// <see cref="HostCallContext"/>, <see cref="IdempotencyKey"/> and <see cref="CancellationToken"/> parameters.
     /// </summary>
     /// <param name="name">
     /// The qualified name. <c>charge</c> is in the <c>host</c> module, and <c>crm.orders.find</c> is in
@@ -205,7 +205,7 @@ public sealed class HostFunctions
     internal async Task<object?> Call(
         HostFunction function,
         object?[] arguments,
-        IdempotencyKey key,
+        HostCallContext context,
         bool mayBlock,
         CancellationToken cancellationToken
     )
@@ -228,9 +228,9 @@ public sealed class HostFunctions
             );
         CancellationToken token = late?.Token ?? cancellationToken;
         Task<object?> call =
-            mayBlock ? function.Call(arguments, key, token)
-            : function.IsAsynchronous ? Task.Run(() => function.Call(arguments, key, token), CancellationToken.None)
-            : BlockingThreads.Run(() => function.Call(arguments, key, token));
+            mayBlock ? function.Call(arguments, context, token)
+            : function.IsAsynchronous ? Task.Run(() => function.Call(arguments, context, token), CancellationToken.None)
+            : BlockingThreads.Run(() => function.Call(arguments, context, token));
         // A call that times out keeps its slot until it completes.
         if (call.IsCompleted)
             places.Release();

@@ -156,7 +156,13 @@ internal sealed class Importer(IProgramStore store, string tenant, TenantLimits 
         CheckLimit(recorded.MaxTasks, programLimits.MaxTasks, "iridium.limits.max-tasks");
         CheckLimit(recorded.MaxTimers, programLimits.MaxTimers, "iridium.limits.max-timers");
         CheckLimit(recorded.MaxHostCalls, programLimits.MaxHostCalls, "iridium.limits.max-host-calls-in-flight");
-        var origin = OriginKey.Of(_program!.Record with { Origin = rules.OriginOf(identity.Template) });
+        bool isUnboundedScript = _program!.Record.Origin.Kind == ProgramKind.Script && !recorded.BoundsScripts;
+        if (isUnboundedScript && programLimits.BoundsScripts)
+            throw new QuotaExceededException(
+                $"The script '{_program.Record.Id}' ran without a limit on its fuel, which only the tenant "
+                    + $"{ProgramId.DefaultTenant} allows. Nothing was imported. Import it there, or leave it out."
+            );
+        var origin = OriginKey.Of(_program.Record with { Origin = rules.OriginOf(identity.Template) });
         if (_origins.Add(origin))
             _batch.Origins.Add(origin);
     }

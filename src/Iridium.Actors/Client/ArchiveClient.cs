@@ -34,8 +34,7 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
     {
         (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         Tenant target = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
-        TenantLimits quotas = Tenant.EffectiveLimitsOf(tenant, target.Limits, context.Options);
-        return await new Importer(store, tenant, quotas, target.ProgramLimits)
+        return await new Importer(store, tenant, target.Limits, target.ProgramLimits)
             .RunAsync(source, progress, cancellationToken)
             .ConfigureAwait(false);
     }

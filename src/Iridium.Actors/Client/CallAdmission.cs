@@ -57,6 +57,12 @@ internal sealed class CallAdmission(string name, ClientContext context)
         CancellationToken cancellationToken
     )
     {
+        if (
+            request.IsOrdered
+            && request.Program.Node is null
+            && Names.FindInternalUse(request.Program.Name) is { } reserved
+        )
+            throw new ProgramRejectedException(reserved);
         int permits = PermitsFor(bytes);
         if (
             cancellationToken.IsCancellationRequested

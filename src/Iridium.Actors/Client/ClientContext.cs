@@ -110,7 +110,7 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
     public async Task EvictAsync(string tenant, INodeRequest evict, CancellationToken cancellationToken)
     {
         await BroadcastAsync(tenant, evict, cancellationToken, _ => options.Limits.CallTimeout).ConfigureAwait(false);
-        await accessor.Current!.Watches.DeliverAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+        await accessor.Current!.Watches.DeliverAsync(tenant).WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <exception cref="PayloadTooLargeException">The arguments exceed the limit.</exception>

@@ -240,6 +240,7 @@ internal sealed class Deployer(
 
     private static void Validate(DeployOptions options)
     {
+        options.Grants?.Validate(nameof(options));
         if (options.CanaryPercent is < 1 or > 99)
             throw new ArgumentException("A canary must be from 1 to 99 percent.", nameof(options));
         if (options.PlanInstances < 1)
@@ -270,6 +271,8 @@ internal sealed class Deployer(
     )
     {
         Validate(options);
+        if (Names.FindInternalUse(name) is { } reserved)
+            throw new DeploymentRejectedException(reserved);
         CallAdmission.Check(await node.Tenants.GetAsync(tenant).ConfigureAwait(false));
         int version = current?.Latest.Version ?? 0;
         if (options.ExpectedVersion is { } expected && expected != version)
@@ -295,6 +298,8 @@ internal sealed class Deployer(
             options.Arguments is { } arguments ? context.CheckStrings(arguments, nameof(options)) : settings.Arguments
         );
         template.Environment.AddRange(settings.Environment);
+        // A rollback keeps the current grants, so that it never brings back one that was taken away.
+        template.Grants = options.Grants?.ToStored() ?? previous?.Template.Grants ?? "";
         var candidate = new Candidate(new ProgramVersion(template, verified), image.Bytes, current, previous);
         if (!candidate.IsUnchanged && await FindObstacleAsync(candidate, options).ConfigureAwait(false) is { } obstacle)
             throw new DeploymentRejectedException(obstacle);

@@ -160,11 +160,11 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         long behind = versions.Where(used => used.Version < latest.Version).Sum(used => used.Instances);
         JobRecord job = JobRecord.New(JobAction.Upgrade, tenant, name, instancesPerSecond, behind, node.Clock.Now);
         string goal = $"version {latest.Version} for {latest.Canary?.Percent ?? 100} %";
-        JobRecord started = await store.Jobs.StartAsync(job, goal).WaitAsync(cancellationToken).ConfigureAwait(false)
-            ?? throw new QuotaExceededException(
-                $"Tenant {tenant} has {JobTable.MaxRunning} running jobs, which is the limit. "
-                    + $"Wait for one, or cancel it."
-            );
+        int? maxJobs = node.Tenants[tenant].Limits.MaxConcurrentJobs;
+        JobRecord started = await store
+            .Jobs.StartAsync(job, goal, maxJobs)
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
         node.Jobs.Tell(new JobActor.ReadJobs(), ActorRefs.NoSender);
         return started.Description;
     }

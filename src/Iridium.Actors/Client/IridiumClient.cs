@@ -113,8 +113,9 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
 
         async Task<JobDescription?> DeleteAsync()
         {
+            int? maxJobs = (await node.Tenants.GetAsync(tenant).ConfigureAwait(false)).Limits.MaxConcurrentJobs;
             JobRecord? job = await store
-                .DeletionJobs.DeleteDeploymentAsync(tenant, name, programsPerSecond, node.Clock.Now)
+                .DeletionJobs.DeleteDeploymentAsync(tenant, name, programsPerSecond, node.Clock.Now, maxJobs)
                 .ConfigureAwait(false);
             if (job is not null)
                 await context.EvictAsync(tenant, new EvictDeleted(), CancellationToken.None).ConfigureAwait(false);

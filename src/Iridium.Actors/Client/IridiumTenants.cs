@@ -61,14 +61,27 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
                 $"A limit on memory must be at least {MemoryBudget.BaseBytes:N0} bytes.",
                 nameof(limits)
             );
-        return UpdateAsync(tenant, limits, null, cancellationToken);
+        return UpdateAsync(tenant, new TenantChange { Limits = limits }, cancellationToken);
     }
 
+    public Task SetGrantsAsync(string tenant, Grants grants, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(grants);
+        grants.Validate(nameof(grants));
+        return UpdateAsync(tenant, new TenantChange { Grants = grants }, cancellationToken);
+    }
+
+    public Task SetIsolationAsync(
+        string tenant,
+        TenantIsolation? isolation,
+        CancellationToken cancellationToken = default
+    ) => UpdateAsync(tenant, new TenantChange { SetsIsolation = true, Isolation = isolation }, cancellationToken);
+
     public Task SuspendAsync(string tenant, CancellationToken cancellationToken = default) =>
-        UpdateAsync(tenant, null, isSuspended: true, cancellationToken);
+        UpdateAsync(tenant, new TenantChange { IsSuspended = true }, cancellationToken);
 
     public Task ResumeAsync(string tenant, CancellationToken cancellationToken = default) =>
-        UpdateAsync(tenant, null, isSuspended: false, cancellationToken);
+        UpdateAsync(tenant, new TenantChange { IsSuspended = false }, cancellationToken);
 
     public async Task<bool> DeleteAsync(string tenant, CancellationToken cancellationToken = default)
     {
@@ -109,16 +122,11 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
         }
     }
 
-    private async Task UpdateAsync(
-        string tenant,
-        TenantLimits? limits,
-        bool? isSuspended,
-        CancellationToken cancellationToken
-    )
+    private async Task UpdateAsync(string tenant, TenantChange change, CancellationToken cancellationToken)
     {
         Names.ValidateTenant(tenant, nameof(tenant));
         (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        await store.UpdateTenantAsync(tenant, limits, isSuspended).WaitAsync(cancellationToken).ConfigureAwait(false);
+        await store.UpdateTenantAsync(tenant, change).WaitAsync(cancellationToken).ConfigureAwait(false);
         await context
             .BroadcastAsync(tenant, new RefreshTenant(), cancellationToken, _ => context.Options.Limits.CallTimeout)
             .ConfigureAwait(false);

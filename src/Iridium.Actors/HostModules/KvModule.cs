@@ -15,8 +15,6 @@ namespace Iridium.Actors.HostModules;
 /// </summary>
 internal sealed class KvModule(NodeAccessor accessor)
 {
-    private const string ProgramName = "iridium.kv";
-
     private const string Source = """
         values = {}
 
@@ -85,7 +83,7 @@ internal sealed class KvModule(NodeAccessor accessor)
     )
     {
         NodeServices node = await accessor.GetAsync(cancellationToken).ConfigureAwait(false);
-        var id = new ProgramId(key.Tenant, ProgramName);
+        var id = new ProgramId(key.Tenant, Names.KvProgram);
         // A change that is retried after a failure must not take effect twice. Repeating a read is harmless.
         var invoke = new Invoke(function, ProgramCalls.Arguments(node.Host.Reader, arguments), CallMode.Call)
         {

@@ -52,7 +52,7 @@ internal sealed class GuardianActor : ReceiveActor
             ]
         );
         node.Reader.Outbox = node.Outbox;
-        node.Watches = new WatchDelivery(node.Session, node.Outbox);
+        node.Watches = new WatchDelivery(node.Session, node.Outbox, node.Options.Limits.CallTimeout);
         routes.LocalNode = Context.ActorOf(Props.Create(() => new NodeActor(node)), Routes.NodeActorName);
         node.Session.DropActivations = programs =>
             routes.LocalNode.Ask(new NodeActor.Drop(programs), Timeout.InfiniteTimeSpan);

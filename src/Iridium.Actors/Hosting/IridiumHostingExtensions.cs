@@ -129,9 +129,9 @@ public static class IridiumHostingExtensions
     /// </param>
     /// <returns>The builder.</returns>
     /// <remarks>
-    /// A method may take an <see cref="IdempotencyKey"/> and a <see cref="CancellationToken"/>. It is called at least
-    /// once: if its node fails before the result is committed, it is called again with the same key. A
-    /// <see cref="HostException"/> passes its message to the program.
+    /// A method may take a <see cref="HostCallContext"/>, an <see cref="IdempotencyKey"/> and a
+    /// <see cref="CancellationToken"/>. It is called at least once: if its node fails before the result is committed,
+    /// it is called again with the same key. A <see cref="HostException"/> passes its message to the program.
     /// </remarks>
     public static IIridiumBuilder AddHostModule<T>(
         this IIridiumBuilder builder,

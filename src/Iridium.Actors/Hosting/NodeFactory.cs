@@ -26,12 +26,6 @@ internal sealed class NodeFactory(
     IServiceProvider services
 )
 {
-    /// <summary>
-    /// The default budget's share of the available memory. The rest is for garbage, one slice's allocations, and the
-    /// application.
-    /// </summary>
-    private const double BudgetShare = 0.4;
-
     /// <summary>What the actor system must know by name.</summary>
     public static string Hocon =>
         string.Create(
@@ -61,10 +55,6 @@ internal sealed class NodeFactory(
             logger,
             awaitsCluster: membership.HasClustering && (registration is not null || JoinsByItself(system))
         );
-        long budget =
-            options.Node.MemoryBudgetBytes > 0
-                ? options.Node.MemoryBudgetBytes
-                : (long)(BudgetShare * GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
         var catalog = new ProgramCatalog(session);
         var reader = new StoreReader(session, membership, catalog, options);
         var node = new NodeServices
@@ -79,7 +69,7 @@ internal sealed class NodeFactory(
             Reader = reader,
             Tenants = new TenantRegistry(system, session, reader, options),
             Routes = new Routes(system, membership),
-            Memory = new MemoryBudget(budget, options.Node.MaxActivePrograms),
+            Memory = new MemoryBudget(options.Node.EffectiveMemoryBudgetBytes, options.Node.MaxActivePrograms),
             Turns = VmDispatcher.Register(system, options.Vm.Threads),
             Engine = options.Vm.Jit ? new JitEngine(compile => CompileInBackground(compile)) : Interpreter.Instance,
             ProgramLogger = services.GetService<ILoggerFactory>()?.CreateLogger(ProgramLog.Category) ?? logger,

@@ -18,7 +18,7 @@ internal sealed record Setting(string Path, object Owner, PropertyInfo Property)
     public object? Value => Property.GetValue(Owner);
 
     /// <summary>Whether HOCON may give the value with a unit, such as <c>64MiB</c>.</summary>
-    public bool IsSize => Property.Name.EndsWith("Bytes", StringComparison.Ordinal);
+    public bool IsSize => Property.Name.Contains("Bytes", StringComparison.Ordinal);
 
     /// <summary>Describes the valid values, to follow "must be".</summary>
     public string Requirement =>

@@ -30,7 +30,23 @@ internal sealed record Activation(
     private long _commitStarted;
     private UpgradeOffer? _upgrade;
 
+    private (string Stored, GrantCheck Check)? _grants;
+
     public ProgramId Id => Record.Id;
+
+    /// <summary>What the program may use now. Only its VmActor reads this.</summary>
+    public GrantCheck Grants
+    {
+        get
+        {
+            Grants ofTenant = Tenant.Grants;
+            string stored = Template.Grants;
+            if (_grants is { } known && known.Stored == stored && ReferenceEquals(known.Check.OfTenant, ofTenant))
+                return known.Check;
+            _grants = (stored, new GrantCheck(Id.Tenant, ofTenant, Actors.Grants.FromStored(stored)));
+            return _grants.Value.Check;
+        }
+    }
 
     /// <summary>The VmActor replaces it after an upgrade.</summary>
     public Template Template { get; set; } = Template;

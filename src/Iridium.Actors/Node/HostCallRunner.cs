@@ -30,6 +30,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
     private readonly long? _generation = activation.Template.IsDurable ? node.Session.Generation : null;
     private readonly CancellationTokenSource _stopped = new();
     private readonly Dictionary<long, PendingRequest> _messages = [];
+    private readonly Dictionary<long, PendingRequest> _denied = [];
     private readonly Dictionary<long, CancellationTokenSource> _functions = [];
     private readonly Dictionary<ModuleKey, StoredModule> _heldModules = [];
     private SourceHold? _hold;
@@ -56,6 +57,11 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
 
     public void Start(ProgramEffect.CallHost call)
     {
+        if (activation.Grants.Deny(call.Request, Id.Name) is { } denial)
+        {
+            actor.Tell(new HostCallCompleted(call.Number, HostResultData.Error(GrantCheck.ErrorType, denial)));
+            return;
+        }
         CancellationToken stopped = _stopped.Token;
         if (call.Request is HostCallRequest.Start && activation.Template.Deployment.Length == 0)
             _hold ??= new SourceHold(Id.Tenant, node.Session);
@@ -86,6 +92,12 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
             Acknowledged = send.Acknowledged,
             Generation = _generation,
         };
+        if (activation.Grants.DenyCall(send.Program, Id.Name) is { } denial)
+        {
+            _denied.Add(send.Number, request);
+            actor.Tell(new MessageCompleted(send.Number, new Failed(FailureKind.Raised, denial, GrantCheck.ErrorType)));
+            return;
+        }
         _messages.Add(send.Number, node.Outbox.Submit(request));
         request.Response.PipeTo(actor, success: response =>
             response is Failed failed && IsHostFailure(failed)
@@ -101,14 +113,15 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
     }
 
     /// <returns>
-    /// The failure of a send whose recipient does not exist; otherwise null. A send to a program that has ended is
-    /// dropped.
+    /// The failure of a send whose recipient does not exist, or that is not granted; otherwise null. A send to a
+    /// program that has ended is dropped.
     /// </returns>
     public ProgramFailure? Complete(MessageCompleted completed)
     {
+        if (!_messages.Remove(completed.Number, out PendingRequest? request))
+            _denied.Remove(completed.Number, out request);
         if (
-            !_messages.Remove(completed.Number, out PendingRequest? request)
-            || request.Body is not Invoke { Mode: CallMode.OneWay } send
+            request?.Body is not Invoke { Mode: CallMode.OneWay } send
             || completed.Response is not Failed { Kind: not FailureKind.Ended } failure
         )
             return null;
@@ -150,7 +163,12 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
     {
         // This part runs on the program's thread.
         Func<CancellationToken, Task<HostResultData>> call = function.Prepare(
-            new IdempotencyKey(effect.Key) { Tenant = Id.Tenant }
+            new HostCallContext(new IdempotencyKey(effect.Key) { Tenant = Id.Tenant })
+            {
+                Program = Id.Name,
+                CallNumber = effect.Number,
+                Caller = activation.Grants,
+            }
         );
         long began = Stopwatch.GetTimestamp();
         using Activity? span = Telemetry.StartHostCall(Id, function.Name, effect.TraceParent);
@@ -279,6 +297,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
             parent.Deployment,
             parent.Version
         );
+        template.Grants = parent.Grants;
         BlobOwner owner = _hold?.Owner ?? new BlobOwner(Id.Tenant, parent.Deployment);
         var creation = new Creation(
             (await node.Catalog.PutAsync(owner, template, bytes).ConfigureAwait(false)).Hex,
@@ -328,7 +347,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
                 Id.Node is null ? activation.Record.Instance : null
             )
             .ConfigureAwait(false);
-        node.Watches.Nudge();
+        node.Watches.Nudge(Id.Tenant);
         return HostResultData.None;
     }
 
@@ -346,7 +365,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
         )
             return HostResultData.Error("RuntimeError", faulted.Message);
         // Watchers are notified of the end before anything that this program does next.
-        await node.Watches.DeliverAsync().ConfigureAwait(false);
+        await node.Watches.DeliverAsync(Id.Tenant).ConfigureAwait(false);
         return HostResultData.None;
     }
 

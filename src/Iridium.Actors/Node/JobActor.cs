@@ -129,7 +129,7 @@ internal sealed class JobActor : ReceiveActor, IWithTimers
         if (!job.IsDeletion)
             return await new UpgradeStep(_node, store, job).RunAsync(step).ConfigureAwait(false);
         int deleted = await store.DeletionJobs.StepAsync(job, step.MaxPrograms, _node.Clock.Now).ConfigureAwait(false);
-        _node.Watches.Nudge();
+        _node.Watches.Nudge(job.Description.Tenant);
         return deleted;
     }
 }

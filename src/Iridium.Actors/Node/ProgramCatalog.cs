@@ -128,6 +128,7 @@ internal sealed class ProgramCatalog(StoreSession session)
         {
             Canary = record.Canary,
             RolledBackTo = template.RolledBackTo > 0 ? template.RolledBackTo : null,
+            Grants = Grants.FromStored(template.Grants),
         };
     }
 

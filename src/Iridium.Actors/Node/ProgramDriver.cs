@@ -239,7 +239,7 @@ internal sealed class ProgramDriver : IRuntimeObserver, IDisposable
                     Subscriptions.Add(exited);
                     HasExited |= exited.IsFinal;
                     if (exited.IsFinal && _activation.Id.Node is null)
-                        _node.Watches.Nudge();
+                        _node.Watches.Nudge(_activation.Id.Tenant);
                     break;
             }
         }

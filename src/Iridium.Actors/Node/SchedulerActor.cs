@@ -208,7 +208,7 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers
             hasMore |= released > 0;
         }
         if (hasMore || sweeps)
-            _node.Watches.Nudge();
+            await _node.Watches.NudgeAllAsync().ConfigureAwait(false);
         if (sweeps && await store.SweepAsync(_node.Clock.Now).ConfigureAwait(false))
             Volatile.Write(ref _sweepAt, 0);
         return hasMore;

@@ -4,32 +4,41 @@ using Iridium.Actors.Runtime;
 namespace Iridium.Actors.Node;
 
 /// <summary>
-/// A tenant as one node sees it: its limits, and what its programs and clients use on this node. It is thread-safe.
+/// A tenant as one node sees it: its settings, and what its programs and clients use on this node. It is thread-safe.
 /// </summary>
 internal sealed class Tenant
 {
     private readonly IridiumOptions _options;
-    private TenantLimits _effective;
+    private TenantLimits _configured = new();
     private long _unrecordedCalls;
     private long _unrecordedFuel;
 
     public Tenant(string name, IridiumOptions options)
     {
-        (Name, _options) = (name, options);
-        _effective = EffectiveLimitsOf(name, Limits, options);
+        Name = name;
+        _options = options;
+        Limits = EffectiveLimitsOf(name, _configured, options);
         HostCalls = NewLimiter();
-        ProgramLimits = ProgramLimitsOf(Limits);
+        ProgramLimits = ProgramLimitsOf(_configured);
+        Memory.Limit = Limits.MaxMemoryBytes ?? long.MaxValue;
     }
 
     public string Name { get; }
 
-    public TenantLimits Limits { get; private set; } = new();
+    /// <inheritdoc cref="TenantDescription.EffectiveLimits"/>
+    public TenantLimits Limits { get; private set; }
+
+    /// <inheritdoc cref="TenantDescription.Grants"/>
+    public Grants Grants { get; private set; } = new();
+
+    /// <inheritdoc cref="TenantDescription.Isolation"/>
+    public TenantIsolation? Isolation { get; private set; }
 
     public bool IsSuspended { get; private set; }
 
     public long StoredBytes { get; private set; }
 
-    public long MaxPrograms => _effective.MaxPrograms ?? long.MaxValue;
+    public long MaxPrograms => Limits.MaxPrograms ?? long.MaxValue;
 
     /// <summary>The limits for each of its programs. The object is replaced when they change.</summary>
     public RecordedLimits ProgramLimits { get; private set; }
@@ -69,11 +78,10 @@ internal sealed class Tenant
     public SemaphoreSlim Loading { get; } = new(1);
 
     /// <inheritdoc cref="TenantDescription.EffectiveLimits"/>
-    public static TenantLimits EffectiveLimitsOf(string name, TenantLimits limits, IridiumOptions options) =>
-        limits with
+    public static TenantLimits EffectiveLimitsOf(string name, TenantLimits limits, IridiumOptions options)
+    {
+        TenantLimits common = limits with
         {
-            MaxPrograms = limits.MaxPrograms
-                ?? (name == ProgramId.DefaultTenant ? null : options.Limits.MaxProgramsPerTenant),
             MaxProgramMemoryBytes = (int)
                 Math.Min(
                     limits.MaxProgramMemoryBytes ?? options.Vm.MaxHeapBytes,
@@ -82,6 +90,21 @@ internal sealed class Tenant
             MaxFuelPerCall = limits.MaxFuelPerCall ?? options.Vm.MaxCallFuel,
             MaxConcurrentHostCalls = limits.MaxConcurrentHostCalls ?? options.Limits.MaxConcurrentHostCalls,
         };
+        if (name == ProgramId.DefaultTenant)
+            return common;
+        LimitOptions shares = options.Limits;
+        long memoryShare =
+            shares.MaxMemoryBytesPerTenant > 0
+                ? shares.MaxMemoryBytesPerTenant
+                : options.Node.EffectiveMemoryBudgetBytes / 4;
+        return common with
+        {
+            MaxPrograms = limits.MaxPrograms ?? shares.MaxProgramsPerTenant,
+            MaxStoredBytes = limits.MaxStoredBytes ?? shares.MaxStoredBytesPerTenant,
+            MaxMemoryBytes = limits.MaxMemoryBytes ?? Math.Max(memoryShare, MemoryBudget.BaseBytes),
+            MaxConcurrentJobs = limits.MaxConcurrentJobs ?? shares.MaxConcurrentJobsPerTenant,
+        };
+    }
 
     public void AddUnrecorded(long calls, long fuel)
     {
@@ -92,28 +115,42 @@ internal sealed class Tenant
     }
 
     /// <param name="stored">Null if the store does not know the tenant.</param>
-    /// <returns>Whether its limits or suspension changed.</returns>
+    /// <returns>Whether its settings or suspension changed.</returns>
     public bool Update(TenantDescription? stored)
     {
-        (TenantLimits limits, bool isSuspended) = (stored?.Limits ?? new TenantLimits(), stored?.IsSuspended ?? false);
-        (IsStored, StoredBytes) = (stored is not null, stored?.Usage.StoredBytes ?? 0);
-        if (limits == Limits && isSuspended == IsSuspended)
+        IsStored = stored is not null;
+        stored ??= new TenantDescription(Name, new TenantLimits(), new TenantUsage(0, 0, 0, 0), IsSuspended: false);
+        StoredBytes = stored.Usage.StoredBytes;
+        if (
+            (stored.Limits, stored.Grants, stored.Isolation, stored.IsSuspended)
+            == (_configured, Grants, Isolation, IsSuspended)
+        )
             return false;
-        _effective = EffectiveLimitsOf(Name, limits, _options);
-        if (limits.MaxConcurrentHostCalls != Limits.MaxConcurrentHostCalls)
-            HostCalls = NewLimiter();
-        CallRate = limits.MaxCallsPerSecond is { } calls ? new TokenBucket(calls, calls) : null;
-        FuelRate = limits.MaxFuelPerSecond is { } fuel ? new TokenBucket(fuel, fuel) : null;
-        Memory.Limit = limits.MaxMemoryBytes ?? long.MaxValue;
-        (Limits, IsSuspended, ProgramLimits) = (limits, isSuspended, ProgramLimitsOf(limits));
+        if (stored.Limits != _configured)
+            SetLimits(stored.Limits);
+        Grants = stored.Grants;
+        Isolation = stored.Isolation;
+        IsSuspended = stored.IsSuspended;
         return true;
+    }
+
+    private void SetLimits(TenantLimits configured)
+    {
+        Limits = EffectiveLimitsOf(Name, configured, _options);
+        if (configured.MaxConcurrentHostCalls != _configured.MaxConcurrentHostCalls)
+            HostCalls = NewLimiter();
+        CallRate = Limits.MaxCallsPerSecond is { } calls ? new TokenBucket(calls, calls) : null;
+        FuelRate = Limits.MaxFuelPerSecond is { } fuel ? new TokenBucket(fuel, fuel) : null;
+        Memory.Limit = Limits.MaxMemoryBytes ?? long.MaxValue;
+        ProgramLimits = ProgramLimitsOf(configured);
+        _configured = configured;
     }
 
     private ConcurrencyLimiter NewLimiter() =>
         new(
             new ConcurrencyLimiterOptions
             {
-                PermitLimit = _effective.MaxConcurrentHostCalls!.Value,
+                PermitLimit = Limits.MaxConcurrentHostCalls!.Value,
                 QueueLimit = int.MaxValue,
             }
         );
@@ -121,14 +158,15 @@ internal sealed class Tenant
     private RecordedLimits ProgramLimitsOf(TenantLimits limits) =>
         new()
         {
-            HeapBytes = _effective.MaxProgramMemoryBytes!.Value,
+            HeapBytes = Limits.MaxProgramMemoryBytes!.Value,
             HeapSource =
-                _effective.MaxProgramMemoryBytes == limits.MaxMemoryBytes ? LimitSource.TenantMemory
+                Limits.MaxProgramMemoryBytes == limits.MaxMemoryBytes ? LimitSource.TenantMemory
                 : limits.MaxProgramMemoryBytes is null ? LimitSource.Node
                 : LimitSource.Tenant,
             StackSlots = _options.Vm.MaxStackSlots,
-            CallFuel = _effective.MaxFuelPerCall!.Value,
+            CallFuel = Limits.MaxFuelPerCall!.Value,
             FuelSource = limits.MaxFuelPerCall is null ? LimitSource.Node : LimitSource.Tenant,
+            BoundsScripts = Name != ProgramId.DefaultTenant,
             OutputBytes = _options.Vm.Output.Total,
             PayloadBytes = _options.Limits.MaxPayloadBytes,
             MaxTasks = _options.Limits.MaxTasks,

@@ -31,7 +31,7 @@ internal sealed class TenantRegistry(
     private readonly ConcurrentQueue<Tenant> _recent = [];
     private long _checkedRevision;
 
-    /// <summary>Published on the event stream when a tenant's limits or suspension have changed.</summary>
+    /// <summary>Published on the event stream when a tenant's settings or suspension have changed.</summary>
     public sealed record Changed(Tenant Tenant);
 
     /// <summary>Returns a tenant as it is known, without reading the store.</summary>

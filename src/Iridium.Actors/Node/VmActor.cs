@@ -790,7 +790,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
         if (state is { Status: ProgramStatus.Faulted })
             _node.Logger.ProgramFaulted(_activation.Id.Tenant, _activation.Id.Name, state.LastFailure!.Message);
         if (state is { Status: ProgramStatus.Lost })
-            _node.Watches.Nudge();
+            _node.Watches.Nudge(_activation.Id.Tenant);
         // Without a row to fence, a creation that is still on its way to the store can succeed later.
         Deactivate(isInDoubt: state is null);
     }

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Iridium.Actors.Delivery;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
@@ -10,38 +9,56 @@ namespace Iridium.Actors.Node;
 /// scheduler repeats what is left. A watch's key is the idempotency key of its call, so several nodes may try. It is
 /// thread-safe.
 /// </summary>
-internal sealed class WatchDelivery(StoreSession session, Outbox outbox)
+/// <remarks>
+/// A pass reads one tenant's watches, so no tenant waits for another's. It leaves large arguments in the store. Those
+/// are read for one watch of a tenant at a time, and the tenants take turns, which bounds the memory that they take.
+/// </remarks>
+internal sealed class WatchDelivery(StoreSession session, Outbox outbox, TimeSpan timeout)
 {
     private const int Page = 200;
 
-    private const int MaxInFlight = 2000;
+    private const int MaxInFlightPerTenant = 1000;
+
+    private const int MaxLargeInFlight = 4;
 
     /// <summary>How long a pass waits for a page before it reads the next.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
-    private readonly ConcurrentDictionary<string, Lazy<Task>> _inFlight = [];
-    private int _nudges;
+    private readonly Dictionary<string, Lane> _lanes = [];
+    private readonly SemaphoreSlim _largeTurns = new(MaxLargeInFlight);
 
-    /// <summary>Starts a pass, or has the running one followed by another.</summary>
-    public void Nudge()
+    /// <summary>Starts a pass over a tenant's due watches, or has the running one followed by another.</summary>
+    public void Nudge(string tenant)
     {
-        if (Interlocked.Increment(ref _nudges) == 1)
-            _ = Task.Run(RunAsync);
+        Lane lane = Enter(tenant);
+        if (Interlocked.Increment(ref lane.Nudges) == 1)
+            _ = Task.Run(() => RunAsync(lane));
+        else
+            Leave(lane);
     }
 
-    /// <summary>Makes one pass over the due watches.</summary>
-    public async Task DeliverAsync()
+    /// <summary>Starts a pass for each tenant that has due watches.</summary>
+    public async Task NudgeAllAsync()
     {
+        if (session.Store is not { } store)
+            return;
+        foreach (string tenant in await store.ListTenantsWithDueWatchesAsync().ConfigureAwait(false))
+            Nudge(tenant);
+    }
+
+    /// <summary>Makes one pass over a tenant's due watches.</summary>
+    public async Task DeliverAsync(string tenant)
+    {
+        Lane lane = Enter(tenant);
         try
         {
-            for (string? after = null; session.Store is { } store && _inFlight.Count < MaxInFlight; )
+            string? after = null;
+            while (session.Store is { } store && lane.InFlight.Count < MaxInFlightPerTenant)
             {
-                IReadOnlyList<WatchRecord> page = await store.ListDueWatchesAsync(after, Page).ConfigureAwait(false);
-                Task deliveries = Task.WhenAll(
-                    page.Select(watch =>
-                        _inFlight.GetOrAdd(watch.Key, new Lazy<Task>(() => DeliverAsync(watch, store))).Value
-                    )
-                );
+                IReadOnlyList<DueWatch> page = await store
+                    .ListDueWatchesAsync(tenant, after, Page)
+                    .ConfigureAwait(false);
+                Task deliveries = Task.WhenAll(page.Select(watch => Start(lane, watch, store)));
                 await deliveries.WaitAsync(Patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 if (page.Count < Page)
                     return;
@@ -52,41 +69,142 @@ internal sealed class WatchDelivery(StoreSession session, Outbox outbox)
         {
             // The watches stay due.
         }
+        finally
+        {
+            Leave(lane);
+        }
     }
 
-    private async Task RunAsync()
+    private async Task RunAsync(Lane lane)
     {
-        for (int seen = 1; seen > 0; seen = Interlocked.Add(ref _nudges, -seen))
-            await DeliverAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        for (int seen = 1; seen > 0; seen = Interlocked.Add(ref lane.Nudges, -seen))
+            await DeliverAsync(lane.Tenant).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Leave(lane);
     }
 
-    private async Task DeliverAsync(WatchRecord watch, IProgramStore store)
+    /// <summary>Returns the delivery of a watch, which another pass may have started.</summary>
+    private Task Start(Lane lane, DueWatch watch, IProgramStore store)
+    {
+        lock (_lanes)
+        {
+            if (lane.InFlight.TryGetValue(watch.Key, out Task? running))
+                return running;
+            lane.Users++;
+            Task delivery = Task.Run(() => DeliverAsync(lane, watch, store));
+            lane.InFlight.Add(watch.Key, delivery);
+            return delivery;
+        }
+    }
+
+    private async Task DeliverAsync(Lane lane, DueWatch watch, IProgramStore store)
     {
         try
         {
-            var call = new Invoke(watch.Function, watch.Arguments, CallMode.OneWay)
-            {
-                IdempotencyKey = watch.IdempotencyKey,
-            };
-            // A watcher that was deleted is not created again.
-            var request = new PendingRequest(new ProgramId(watch.Watched.Tenant, watch.Target), call)
-            {
-                Creation = null,
-                FailsWhenBusy = true,
-            };
-            if (
-                await outbox.Submit(request).Response.ConfigureAwait(false)
-                is Accepted
-                    or Failed
-                    {
-                        Kind: not (FailureKind.Faulted or FailureKind.NodeUnavailable or FailureKind.StoreUnavailable)
-                    }
-            )
-                await store.RemoveWatchAsync(watch.Key).ConfigureAwait(false);
+            if (watch.Small is { } small)
+                await TrySendAsync(small, store).ConfigureAwait(false);
+            else
+                await DeliverLargeAsync(lane, watch.Key, store).ConfigureAwait(false);
         }
         finally
         {
-            _inFlight.TryRemove(watch.Key, out _);
+            lock (_lanes)
+                lane.InFlight.Remove(watch.Key);
+            Leave(lane);
         }
+    }
+
+    private async Task DeliverLargeAsync(Lane lane, string key, IProgramStore store)
+    {
+        await lane.LargeTurn.WaitAsync().ConfigureAwait(false);
+        try
+        {
+            // The pause keeps watches that cannot be delivered from being read at full speed again and again.
+            if (!await TrySendLargeAsync(key, store).ConfigureAwait(false))
+                await Task.Delay(Patience).ConfigureAwait(false);
+        }
+        finally
+        {
+            lane.LargeTurn.Release();
+        }
+    }
+
+    private async Task<bool> TrySendLargeAsync(string key, IProgramStore store)
+    {
+        await _largeTurns.WaitAsync().ConfigureAwait(false);
+        try
+        {
+            WatchRecord? watch = await store.FindWatchAsync(key).ConfigureAwait(false);
+            return watch is null || await TrySendAsync(watch, store).ConfigureAwait(false);
+        }
+        finally
+        {
+            _largeTurns.Release();
+        }
+    }
+
+    /// <returns>False if the watch stays due.</returns>
+    private async Task<bool> TrySendAsync(WatchRecord watch, IProgramStore store)
+    {
+        var call = new Invoke(watch.Function, watch.Arguments, CallMode.OneWay)
+        {
+            IdempotencyKey = watch.IdempotencyKey,
+        };
+        // A watcher that was deleted is not created again.
+        var request = new PendingRequest(new ProgramId(watch.Watched.Tenant, watch.Target), call)
+        {
+            Creation = null,
+            FailsWhenBusy = true,
+        };
+        IResponse response = await outbox.SendAsync(request, timeout, CancellationToken.None).ConfigureAwait(false);
+        bool isFinal =
+            response
+            is Accepted
+                or Failed
+                {
+                    Kind: not (FailureKind.Faulted or FailureKind.NodeUnavailable or FailureKind.StoreUnavailable)
+                };
+        if (isFinal)
+            await store.RemoveWatchAsync(watch.Key).ConfigureAwait(false);
+        return isFinal;
+    }
+
+    /// <summary>Returns a tenant's lane, which exists until everyone who has entered it has left it.</summary>
+    private Lane Enter(string tenant)
+    {
+        lock (_lanes)
+        {
+            if (!_lanes.TryGetValue(tenant, out Lane? lane))
+            {
+                lane = new Lane(tenant);
+                _lanes.Add(tenant, lane);
+            }
+            lane.Users++;
+            return lane;
+        }
+    }
+
+    private void Leave(Lane lane)
+    {
+        lock (_lanes)
+        {
+            lane.Users--;
+            if (lane.Users == 0)
+                _lanes.Remove(lane.Tenant);
+        }
+    }
+
+    /// <summary>One tenant's passes and deliveries.</summary>
+    private sealed class Lane(string tenant)
+    {
+        /// <summary>The nudges that no pass has begun after.</summary>
+        public int Nudges;
+
+        public string Tenant => tenant;
+
+        public int Users { get; set; }
+
+        public Dictionary<string, Task> InFlight { get; } = [];
+
+        public SemaphoreSlim LargeTurn { get; } = new(1);
     }
 }

@@ -24,7 +24,14 @@ internal sealed class DeletionJobs(SqlDatabase database)
     /// The job that removes the deployment, which may be one that is already running; null if there is no such
     /// deployment.
     /// </returns>
-    public async Task<JobRecord?> DeleteDeploymentAsync(string tenant, string name, int? rate, DateTimeOffset now)
+    /// <exception cref="QuotaExceededException">The tenant has <paramref name="maxJobs"/> running jobs.</exception>
+    public async Task<JobRecord?> DeleteDeploymentAsync(
+        string tenant,
+        string name,
+        int? rate,
+        DateTimeOffset now,
+        int? maxJobs = null
+    )
     {
         IReadOnlyList<long> count = await database
             .QueryAsync(
@@ -38,7 +45,9 @@ internal sealed class DeletionJobs(SqlDatabase database)
             )
             .ConfigureAwait(false);
         JobRecord job = JobRecord.New(JobAction.DeleteDeployment, tenant, name, rate, count[0], now);
-        return await database.DeleteAsync(transaction => HideDeploymentAsync(transaction, job)).ConfigureAwait(false);
+        return await database
+            .DeleteAsync(transaction => HideDeploymentAsync(transaction, job, maxJobs))
+            .ConfigureAwait(false);
     }
 
     /// <returns>
@@ -78,7 +87,11 @@ internal sealed class DeletionJobs(SqlDatabase database)
         return deleted;
     }
 
-    private static async ValueTask<JobRecord?> HideDeploymentAsync(SqlTransaction transaction, JobRecord job)
+    private static async ValueTask<JobRecord?> HideDeploymentAsync(
+        SqlTransaction transaction,
+        JobRecord job,
+        int? maxJobs
+    )
     {
         string name = job.Description.Deployment!;
         if (
@@ -98,6 +111,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
         if (versions.Changes + origins.Changes == 0)
             return await JobTable.JoinAsync(transaction, job).ConfigureAwait(false);
         await JobTable.CancelForDeletionAsync(transaction, job).ConfigureAwait(false);
+        await JobTable.RequireRoomAsync(transaction, job, maxJobs).ConfigureAwait(false);
         return Start(transaction, job with { TenantId = id });
     }
 

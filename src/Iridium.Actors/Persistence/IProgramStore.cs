@@ -145,8 +145,8 @@ internal interface IProgramStore : IAsyncDisposable
 
     Task<IReadOnlyList<TenantDescription>> ListTenantsAsync(string? after, int limit);
 
-    /// <summary>Creates the tenant if necessary, and changes what is not null.</summary>
-    Task UpdateTenantAsync(string tenant, TenantLimits? limits, bool? isSuspended);
+    /// <summary>Creates the tenant if necessary, and changes its settings.</summary>
+    Task UpdateTenantAsync(string tenant, TenantChange change);
 
     /// <summary>Adds the usage of an unnamed script.</summary>
     Task AddUsageAsync(string tenant, long calls, long fuel);
@@ -165,10 +165,15 @@ internal interface IProgramStore : IAsyncDisposable
     /// <param name="caller">The named program that asks for it. If that has been deleted, nothing is added.</param>
     Task AddWatchAsync(WatchRecord watch, long? caller = null);
 
-    /// <summary>Reads due watches of tenants that are not suspended, ordered by key.</summary>
-    Task<IReadOnlyList<WatchRecord>> ListDueWatchesAsync(string? after, int limit);
+    /// <summary>Returns the tenants that have due watches, and are not suspended.</summary>
+    Task<IReadOnlyList<string>> ListTenantsWithDueWatchesAsync();
 
-    /// <summary>Reads the watches that will call a program.</summary>
+    /// <summary>Reads the due watches of a tenant, ordered by key. A suspended tenant has none.</summary>
+    Task<IReadOnlyList<DueWatch>> ListDueWatchesAsync(string tenant, string? after, int limit);
+
+    Task<WatchRecord?> FindWatchAsync(string key);
+
+    /// <summary>Reads the watches that will call a program, as far as their arguments fit into a megabyte.</summary>
     Task<IReadOnlyList<WatchRecord>> ListWatchesAsync(ProgramId target, int limit);
 
     Task RemoveWatchAsync(string key);

@@ -8,9 +8,6 @@ internal sealed class JobTable(SqlDatabase database)
     /// <summary>The ended jobs that are kept for each owner.</summary>
     public const int MaxEnded = 100;
 
-    /// <summary>A tenant that has this many running jobs can start only deletions.</summary>
-    public const int MaxRunning = 100;
-
     /// <summary>The condition of the index <c>iridium_job_running</c>.</summary>
     private const string IsRunning = "status = 0";
 
@@ -31,21 +28,15 @@ internal sealed class JobTable(SqlDatabase database)
 
     /// <summary>Adds a job, unless one with the same goal is running. That one then gets the new rate.</summary>
     /// <param name="goal">What distinguishes the job from others of its action and deployment.</param>
-    /// <returns>The job that is running; null if the tenant has <see cref="MaxRunning"/> jobs.</returns>
-    public Task<JobRecord?> StartAsync(JobRecord job, string goal) => database.WriteAsync("job", async transaction =>
+    /// <returns>The job that is running.</returns>
+    /// <exception cref="QuotaExceededException">The tenant has <paramref name="maxRunning"/> jobs.</exception>
+    public Task<JobRecord> StartAsync(JobRecord job, string goal, int? maxRunning = null) =>
+        database.WriteAsync("job", async transaction =>
         {
             await TenantTable.LockAsync(transaction, job.Description.Tenant).ConfigureAwait(false);
             if (await JoinAsync(transaction, job, goal).ConfigureAwait(false) is { } running)
                 return running;
-            List<long> count = await transaction
-                .QueryAsync(
-                    $"SELECT COUNT(*) FROM iridium_job WHERE owner = $1 AND {IsRunning}",
-                    row => row.Long(),
-                    job.Owner
-                )
-                .ConfigureAwait(false);
-            if (count[0] >= MaxRunning)
-                return null;
+            await RequireRoomAsync(transaction, job, maxRunning).ConfigureAwait(false);
             Insert(transaction, job, goal);
             return job;
         });
@@ -109,6 +100,26 @@ internal sealed class JobTable(SqlDatabase database)
                 .ExecuteAsync("sweep", "DELETE FROM iridium_job WHERE id {in $1}", page.ToArray())
                 .ConfigureAwait(false);
         return page.Count == limit;
+    }
+
+    /// <summary>Fails the transaction unless the job's owner, which it has locked, may start another job.</summary>
+    /// <exception cref="QuotaExceededException">The owner has <paramref name="maxRunning"/> jobs.</exception>
+    public static async ValueTask RequireRoomAsync(SqlTransaction transaction, JobRecord job, int? maxRunning)
+    {
+        if (maxRunning is null)
+            return;
+        List<long> count = await transaction
+            .QueryAsync(
+                $"SELECT COUNT(*) FROM iridium_job WHERE owner = $1 AND {IsRunning}",
+                row => row.Long(),
+                job.Owner
+            )
+            .ConfigureAwait(false);
+        if (count[0] >= maxRunning)
+            throw new QuotaExceededException(
+                $"Tenant {job.Owner} has {count[0]:N0} running jobs; its limit is {maxRunning:N0} (MaxConcurrentJobs). "
+                    + "Wait for one, or cancel it."
+            );
     }
 
     public static void Insert(SqlTransaction transaction, JobRecord job, string goal = "") =>

@@ -136,8 +136,8 @@ internal sealed class SqlProgramStore : IProgramStore
     public Task<IReadOnlyList<TenantDescription>> ListTenantsAsync(string? after, int limit) =>
         TenantTable.ListAsync(_database, after, limit);
 
-    public Task UpdateTenantAsync(string tenant, TenantLimits? limits, bool? isSuspended) =>
-        TenantTable.UpdateAsync(_database, tenant, limits, isSuspended);
+    public Task UpdateTenantAsync(string tenant, TenantChange change) =>
+        TenantTable.UpdateAsync(_database, tenant, change);
 
     public Task AddUsageAsync(string tenant, long calls, long fuel) =>
         TenantTable.AddUsageAsync(_database, tenant, calls, fuel);
@@ -153,8 +153,12 @@ internal sealed class SqlProgramStore : IProgramStore
 
     public Task AddWatchAsync(WatchRecord watch, long? caller = null) => WatchTable.AddAsync(_database, watch, caller);
 
-    public Task<IReadOnlyList<WatchRecord>> ListDueWatchesAsync(string? after, int limit) =>
-        WatchTable.ListDueAsync(_database, after, limit);
+    public Task<IReadOnlyList<string>> ListTenantsWithDueWatchesAsync() => WatchTable.ListDueTenantsAsync(_database);
+
+    public Task<IReadOnlyList<DueWatch>> ListDueWatchesAsync(string tenant, string? after, int limit) =>
+        WatchTable.ListDueAsync(_database, tenant, after, limit);
+
+    public Task<WatchRecord?> FindWatchAsync(string key) => WatchTable.FindAsync(_database, key);
 
     public Task<IReadOnlyList<WatchRecord>> ListWatchesAsync(ProgramId target, int limit) =>
         WatchTable.ListAsync(_database, target, limit);

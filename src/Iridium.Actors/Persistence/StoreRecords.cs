@@ -271,6 +271,10 @@ internal sealed record WatchRecord(string Key, ProgramId Watched, string Target,
     public static string KeyOf(string tenant, string idempotencyKey) => $"{tenant}/{idempotencyKey}";
 }
 
+/// <summary>A watch whose program has ended.</summary>
+/// <param name="Small">The watch; null if its arguments are so large that it must be read alone.</param>
+internal sealed record DueWatch(string Key, WatchRecord? Small);
+
 /// <summary>A process that uses the store.</summary>
 /// <param name="Id">Random, and new for each process.</param>
 /// <param name="Address">Its Akka.NET address.</param>

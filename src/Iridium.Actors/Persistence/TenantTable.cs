@@ -7,7 +7,22 @@ namespace Iridium.Actors.Persistence;
 /// </summary>
 internal sealed record LockedTenant(long Id);
 
-/// <summary>Tenants, with their limits and usage.</summary>
+/// <summary>A change to a tenant's settings. What is not set stays as it is.</summary>
+internal sealed record TenantChange
+{
+    public TenantLimits? Limits { get; init; }
+
+    public Grants? Grants { get; init; }
+
+    public bool? IsSuspended { get; init; }
+
+    /// <summary>Whether <see cref="Isolation"/> is set, which can be to null.</summary>
+    public bool SetsIsolation { get; init; }
+
+    public TenantIsolation? Isolation { get; init; }
+}
+
+/// <summary>Tenants, with their settings and usage.</summary>
 internal static class TenantTable
 {
     /// <summary>The id of the tenant whose name is the first argument.</summary>
@@ -32,10 +47,10 @@ internal static class TenantTable
 
     private const string Select = $"""
         SELECT name, max_programs, max_stored_bytes, max_program_memory_bytes, max_memory_bytes, max_fuel_per_call,
-            max_fuel_per_second, max_calls_per_second, max_concurrent_host_calls, {Programs},
+            max_fuel_per_second, max_calls_per_second, max_concurrent_host_calls, max_concurrent_jobs, {Programs},
             (SELECT CAST(COALESCE(SUM(u.calls), 0) AS BIGINT) {OfTenant}),
             (SELECT CAST(COALESCE(SUM(u.fuel), 0) AS BIGINT) {OfTenant}),
-            (SELECT CAST(COALESCE(SUM(u.stored_bytes), 0) AS BIGINT) {OfTenant}), is_suspended
+            (SELECT CAST(COALESCE(SUM(u.stored_bytes), 0) AS BIGINT) {OfTenant}), is_suspended, grants, isolation
         FROM iridium_tenant
         """;
 
@@ -148,20 +163,28 @@ internal static class TenantTable
             return ValueTask.FromResult(true);
         });
 
-    public static Task UpdateAsync(SqlDatabase database, string tenant, TenantLimits? limits, bool? isSuspended) =>
+    public static Task UpdateAsync(SqlDatabase database, string tenant, TenantChange change) =>
         database.WriteAsync("tenant", async transaction =>
         {
             long id = (await CreateAndLockAsync(transaction, tenant).ConfigureAwait(false)).Id;
-            if (isSuspended is { } value)
+            if (change.IsSuspended is { } value)
                 transaction.Add("UPDATE iridium_tenant SET is_suspended = $2 WHERE id = $1", id, value);
-            if (limits is not null)
+            if (change.Grants is { } grants)
+                transaction.Add("UPDATE iridium_tenant SET grants = $2 WHERE id = $1", id, grants.ToStored());
+            if (change.SetsIsolation)
+                transaction.Add(
+                    "UPDATE iridium_tenant SET isolation = $2 WHERE id = $1",
+                    id,
+                    change.Isolation?.ToString()
+                );
+            if (change.Limits is { } limits)
             {
                 transaction.Add(
                     """
                     UPDATE iridium_tenant SET max_programs = $2, max_stored_bytes = $3, max_program_memory_bytes = $4,
                         max_memory_bytes = $5,
                         max_fuel_per_call = $6, max_fuel_per_second = $7, max_calls_per_second = $8,
-                        max_concurrent_host_calls = $9
+                        max_concurrent_host_calls = $9, max_concurrent_jobs = $10
                     WHERE id = $1
                     """,
                     id,
@@ -172,7 +195,8 @@ internal static class TenantTable
                     limits.MaxFuelPerCall,
                     limits.MaxFuelPerSecond,
                     (long?)limits.MaxCallsPerSecond,
-                    (long?)limits.MaxConcurrentHostCalls
+                    (long?)limits.MaxConcurrentHostCalls,
+                    (long?)limits.MaxConcurrentJobs
                 );
             }
             return LeaseTable.AdvanceRevision(transaction);
@@ -196,8 +220,13 @@ internal static class TenantTable
                 MaxFuelPerSecond = row.LongOrNull(),
                 MaxCallsPerSecond = (int?)row.LongOrNull(),
                 MaxConcurrentHostCalls = (int?)row.LongOrNull(),
+                MaxConcurrentJobs = (int?)row.LongOrNull(),
             },
             new TenantUsage(row.Long(), row.Long(), row.Long(), row.Long()),
             row.Bool()
-        );
+        )
+        {
+            Grants = Grants.FromStored(row.Text()),
+            Isolation = row.TextOrNull() is { } isolation ? TenantIsolation.Parse(isolation) : null,
+        };
 }

@@ -5,6 +5,18 @@ namespace Iridium.Actors.Persistence;
 /// <summary>Watches. Adding one and ending a program both lock the program's row, so no end is missed.</summary>
 internal static class WatchTable
 {
+    /// <summary>The largest arguments that are read together with a page of due watches.</summary>
+    private const int MaxSmallBytes = 4 << 10;
+
+    private const int MaxListedBytes = 1 << 20;
+
+    private const string IsDue = "w.is_due = 1 AND w.suspension IS NULL";
+
+    private const string Select = """
+        SELECT w.key, t.name, w.watched, w.target, w.function, w.arguments
+        FROM iridium_watch w JOIN iridium_tenant t ON t.id = w.tenant
+        """;
+
     public static Task AddAsync(SqlDatabase database, WatchRecord watch, long? caller) =>
         database.WriteAsync("watch", transaction =>
         {
@@ -77,30 +89,61 @@ internal static class WatchTable
             ColumnCodec.Encode(target)
         );
 
-    public static Task<IReadOnlyList<WatchRecord>> ListDueAsync(SqlDatabase database, string? after, int limit) =>
-        database.QueryAsync(
-            """
-            SELECT w.key, (SELECT t.name FROM iridium_tenant t WHERE t.id = w.tenant), w.watched, w.target, w.function,
-                w.arguments
-            FROM iridium_watch w {index iridium_watch_due}
-            WHERE w.is_due = 1 AND w.suspension IS NULL AND w.key > $1 AND (SELECT t.is_suspended FROM iridium_tenant t
-                WHERE t.id = w.tenant) = 0 ORDER BY w.key LIMIT $2
+    /// <remarks>It steps from one tenant to the next in the index, so it does not read their watches.</remarks>
+    public static Task<IReadOnlyList<string>> ListDueTenantsAsync(SqlDatabase database)
+    {
+        const string First =
+            $$"""SELECT MIN(w.tenant) FROM iridium_watch w {index iridium_watch_due} WHERE {{IsDue}}""";
+        return database.QueryAsync(
+            $"""
+            WITH RECURSIVE due (id) AS (
+                SELECT ({First})
+                UNION ALL SELECT ({First} AND w.tenant > due.id) FROM due WHERE due.id IS NOT NULL)
+            SELECT t.name FROM due JOIN iridium_tenant t ON t.id = due.id WHERE t.is_suspended = 0
             """,
-            Read,
-            ColumnCodec.Encode(after ?? ""),
-            limit
+            row => row.Text()
         );
+    }
+
+    public static Task<IReadOnlyList<DueWatch>> ListDueAsync(
+        SqlDatabase database,
+        string tenant,
+        string? after,
+        int limit
+    ) =>
+        database.QueryAsync(
+            $$"""
+            SELECT length(w.arguments), w.key, CAST($1 AS TEXT), w.watched, w.target, w.function,
+                CASE WHEN length(w.arguments) <= $4 THEN w.arguments END
+            FROM iridium_watch w {index iridium_watch_due}
+            WHERE w.tenant = (SELECT id FROM iridium_tenant WHERE name = $1 AND is_suspended = 0)
+                AND {{IsDue}} AND w.key > $2 ORDER BY w.key LIMIT $3
+            """,
+            ReadDue,
+            tenant,
+            ColumnCodec.Encode(after ?? ""),
+            limit,
+            MaxSmallBytes
+        );
+
+    public static Task<WatchRecord?> FindAsync(SqlDatabase database, string key) =>
+        database.FindAsync($"{Select} WHERE w.key = $1", Read, ColumnCodec.Encode(key));
 
     public static Task<IReadOnlyList<WatchRecord>> ListAsync(SqlDatabase database, ProgramId target, int limit) =>
         database.QueryAsync(
-            """
-            SELECT w.key, t.name, w.watched, w.target, w.function, w.arguments
-            FROM iridium_tenant t JOIN iridium_watch w ON w.tenant = t.id WHERE t.name = $1 AND w.target = $2 LIMIT $3
+            $"""
+            {Select} WHERE w.key IN (
+                SELECT key FROM (
+                    SELECT key, SUM(size) OVER (ORDER BY size, key) AS total FROM (
+                        SELECT key, length(arguments) AS size FROM iridium_watch
+                        WHERE tenant = {TenantTable.IdByName} AND target = $2 LIMIT $3) sizes) totals
+                WHERE total <= $4)
             """,
             Read,
             target.Tenant,
             ColumnCodec.Encode(target.Name),
-            limit
+            limit,
+            MaxListedBytes
         );
 
     public static Task RemoveAsync(SqlDatabase database, string key) =>
@@ -114,4 +157,12 @@ internal static class WatchTable
             ColumnCodec.DecodeText(row.Bytes()),
             row.Bytes()
         );
+
+    private static DueWatch ReadDue(SqlRow row)
+    {
+        if (row.Long() > MaxSmallBytes)
+            return new DueWatch(ColumnCodec.DecodeText(row.Bytes()), Small: null);
+        WatchRecord watch = Read(row);
+        return new DueWatch(watch.Key, watch);
+    }
 }

@@ -212,7 +212,13 @@ internal sealed class Executor : IExecutionState
             fuel -= request.Kind == HostRequestKind.Function ? StepFuel : 1;
             return TryReply(current, request, ref fuel);
         }
-        long slice = Kind == ProgramKind.Service ? Math.Clamp(current.CallFuelLeft, 1, fuel) : fuel;
+        bool isBoundedScript = Kind == ProgramKind.Script && Limits.BoundsScripts;
+        if (isBoundedScript && current.CallFuelLeft <= 0)
+        {
+            current.Machine.EndAtFuelLimit();
+            return true;
+        }
+        long slice = Kind == ProgramKind.Service || isBoundedScript ? Math.Clamp(current.CallFuelLeft, 1, fuel) : fuel;
         fuel -= Math.Max(1, engine.Run(current.Machine, slice, _output.Printed).FuelUsed);
         if (_output.Printed.Count > 0)
             _output.LiveTraceParent =
@@ -244,6 +250,7 @@ internal sealed class Executor : IExecutionState
         {
             IsRunning = old.IsRunning,
             Fuel = old.Fuel + 1,
+            CallBegan = machine.FuelUsed,
             HostCalls = hostCalls,
         };
         Current = new ProgramMachine(machine, Limits, _context.Id.Tenant, _context.Host, old.Module, state);
@@ -454,7 +461,10 @@ internal sealed class Executor : IExecutionState
             case HostRequestKind.Line:
                 (string Text, long Id)? line = _input.Read();
                 if (line is { Id: var id })
+                {
                     _host.Causes.BeginLine(current, id);
+                    current.EndWait(Kind);
+                }
                 _log.Observer?.LineRead(line?.Text);
                 _log.Step([], Fuel);
                 current.Machine.Reply(ReplyOf(line?.Text));

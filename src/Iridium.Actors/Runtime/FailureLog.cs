@@ -57,7 +57,13 @@ internal sealed class FailureLog(EventLog log, ProgramOutput output, long count)
             string message = PythonTraceback.MessageOf(machine);
             Report("", message.Split(':')[0], message, PythonTraceback.Of(machine)!);
         }
-        else if (machine is { Values: not null, State.Fault: Fault.HeapLimit or Fault.OutputLimit or Fault.WorkLimit })
+        else if (
+            machine is
+            {
+                Values: not null,
+                State.Fault: Fault.HeapLimit or Fault.OutputLimit or Fault.WorkLimit or Fault.FuelLimit
+            }
+        )
         {
             string message = limits.MessageOf("The script", machine.State.Fault);
             Report("", "Crash", message, $"{PythonTraceback.LocationOf(machine)}{message}\n");

@@ -231,6 +231,7 @@ internal sealed class HostCallBroker(
         Cancel();
         log.Observer?.HostCallCompleted(result);
         log.Step([], machine.Fuel);
+        machine.EndWait(context.Template.ProgramKind);
         machine.Calls.CompleteHostCall(result.ToData());
     }
 
@@ -379,6 +380,7 @@ internal sealed class HostCallBroker(
             case LoopRequest.Take take:
                 HostResultData taken = Operations.Take(take.Number, machine);
                 log.Step(BitConverter.GetBytes(take.Number), machine.Fuel);
+                machine.EndWait(context.Template.ProgramKind);
                 return taken;
             case LoopRequest.ReadLimit read:
                 return HostResultData.OfNumber(read.IsOfTasks ? limits.MaxTasks : limits.MaxTimers);

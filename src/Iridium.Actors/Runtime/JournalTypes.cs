@@ -51,8 +51,8 @@ internal sealed partial class Template
     /// Returns whether two templates have the same source and settings, whichever compiler made their images.
     /// </summary>
     public bool IsEquivalentTo(Template other) =>
-        (SourceHash, Kind, IsDurable, Restart, IsInputClosed)
-            == (other.SourceHash, other.Kind, other.IsDurable, other.Restart, other.IsInputClosed)
+        (SourceHash, Kind, IsDurable, Restart, IsInputClosed, Grants)
+            == (other.SourceHash, other.Kind, other.IsDurable, other.Restart, other.IsInputClosed, other.Grants)
         && Arguments.Equals(other.Arguments)
         && Environment.Equals(other.Environment);
 

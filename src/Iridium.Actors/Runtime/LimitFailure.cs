@@ -46,7 +46,7 @@ internal sealed class LimitFailure(RecordedLimits limits, string tenant)
                 + $"That limit is fixed, so split the operation into smaller ones.",
             _ => Needs(
                 limits.CallFuel,
-                "fuel",
+                fault == Fault.FuelLimit ? "fuel between two waits" : "fuel",
                 limits.FuelSource,
                 "iridium.vm.max-call-fuel",
                 "Limits.Fuel",

@@ -209,6 +209,13 @@ internal sealed class ProgramMachine
     /// </summary>
     public void RenewFuel() => _callBegan = Machine.FuelUsed;
 
+    /// <summary>Renews the fuel of a script, which has the fuel of a call between two waits.</summary>
+    public void EndWait(ProgramKind kind)
+    {
+        if (kind == ProgramKind.Script)
+            RenewFuel();
+    }
+
     /// <inheritdoc cref="ProgramCalls.Checkpoint"/>
     public void Checkpoint()
     {

@@ -180,7 +180,7 @@ internal sealed class UpgradeHost(
         return result;
     }
 
-    /// <returns>Null unless there are too many.</returns>
+    /// <returns>Null unless there are too many, or they are too large.</returns>
     private HostResultData? Defer(DeferredRequest request)
     {
         if (Deferred.Count >= MaxDeferred)
@@ -188,6 +188,12 @@ internal sealed class UpgradeHost(
                 "RuntimeError",
                 $"an upgrade can start or watch at most {MaxDeferred:N0} programs"
             );
+        long bytes = _bytes + request.CalculateSize();
+        if (bytes > Schedule.MaxBytes)
+            return HostResultData.LimitExceeded(
+                $"the program's timers, and the watches and starts of its upgrade, exceed {Schedule.MaxBytes:N0} bytes"
+            );
+        _bytes = bytes;
         request.Number = -++HostCalls;
         Deferred.Add(request);
         return null;

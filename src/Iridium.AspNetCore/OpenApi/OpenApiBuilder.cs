@@ -26,7 +26,10 @@ internal sealed class OpenApiBuilder(JsonObject schemas)
     {
         TreatNullObliviousAsNonNullable = true,
         TransformSchemaNode = (context, schema) =>
-            context.TypeInfo.Type == typeof(ProgramId) ? new JsonObject { ["type"] = "string" } : schema,
+            context.TypeInfo.Type == typeof(ProgramId) ? new JsonObject { ["type"] = "string" }
+            : context.TypeInfo.Type == typeof(TenantIsolation)
+                ? new JsonObject { ["type"] = new JsonArray("string", "null") }
+            : schema,
     };
 
     private readonly JsonObject _paths = [];

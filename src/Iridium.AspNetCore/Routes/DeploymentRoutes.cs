@@ -15,10 +15,17 @@ internal sealed record DeployRequest(
     string? File = null,
     Dictionary<string, string>? Modules = null,
     bool? IsDurable = null,
-    string[]? Arguments = null
+    string[]? Arguments = null,
+    Grants? Grants = null
 ) : RolloutRequest
 {
-    public override DeployOptions ToOptions() => base.ToOptions() with { IsDurable = IsDurable, Arguments = Arguments };
+    public override DeployOptions ToOptions() =>
+        base.ToOptions() with
+        {
+            IsDurable = IsDurable,
+            Arguments = Arguments,
+            Grants = Grants,
+        };
 }
 
 internal sealed record DeployResult(Deployment Deployment, IReadOnlyList<SourceProblem> Warnings);

@@ -4,8 +4,13 @@ using Iridium.AspNetCore.Http;
 
 namespace Iridium.AspNetCore.Routes;
 
+/// <param name="Isolation">
+/// <c>dedicated</c>, <c>shared:NAME</c> or <c>in-process</c>; null for each node's default.
+/// </param>
+internal sealed record IsolationRequest(string? Isolation);
+
 /// <summary>
-/// Tenants' limits and usage. An identity that is bound to a tenant can read its own, and change nothing.
+/// Tenants' settings and usage. An identity that is bound to a tenant can read its own, and change nothing.
 /// </summary>
 internal sealed class TenantRoutes(IServiceProvider services)
 {
@@ -31,7 +36,7 @@ internal sealed class TenantRoutes(IServiceProvider services)
                 "GET",
                 Tenant,
                 IridiumRoles.Read,
-                "Returns a tenant's limits and usage.",
+                "Returns a tenant's limits, grants, isolation and usage.",
                 ApiHandler.Json(async request =>
                     await Tenants.GetAsync(request.Client.Tenant, request.Cancellation) ?? throw NotFound(request)
                 )
@@ -43,6 +48,28 @@ internal sealed class TenantRoutes(IServiceProvider services)
                 IridiumRoles.Admin,
                 "Replaces a tenant's limits. A limit that is left out has its default.",
                 ApiHandler.NoContent<TenantLimits>(SetLimitsAsync)
+            )
+            {
+                IsClusterWide = true,
+            },
+            new(
+                "setTenantGrants",
+                "PUT",
+                $"{Tenant}/grants",
+                IridiumRoles.Admin,
+                "Replaces a tenant's grants. A grant that is left out has its default.",
+                ApiHandler.NoContent<Grants>(SetGrantsAsync)
+            )
+            {
+                IsClusterWide = true,
+            },
+            new(
+                "setTenantIsolation",
+                "PUT",
+                $"{Tenant}/isolation",
+                IridiumRoles.Admin,
+                "Sets where a tenant's programs run: dedicated, shared:NAME, in-process, or null for the default.",
+                ApiHandler.NoContent<IsolationRequest>(SetIsolationAsync)
             )
             {
                 IsClusterWide = true,
@@ -103,6 +130,21 @@ internal sealed class TenantRoutes(IServiceProvider services)
     {
         request.AuditDetail = JsonSerializer.Serialize(limits, ApiJson.Options);
         return Tenants.SetLimitsAsync(request.Client.Tenant, limits, request.Cancellation);
+    }
+
+    private Task SetGrantsAsync(ApiRequest request, Grants grants)
+    {
+        request.AuditDetail = ApiRequest.Shorten(JsonSerializer.Serialize(grants, ApiJson.Options), 2000);
+        return Tenants.SetGrantsAsync(request.Client.Tenant, grants, request.Cancellation);
+    }
+
+    private Task SetIsolationAsync(ApiRequest request, IsolationRequest wanted)
+    {
+        TenantIsolation? isolation = null;
+        if (wanted.Isolation is not null && !TenantIsolation.TryParse(wanted.Isolation, out isolation))
+            throw ApiProblem.BadRequest("'isolation' must be dedicated, shared:NAME, in-process or null.");
+        request.AuditDetail = isolation?.ToString() ?? "default";
+        return Tenants.SetIsolationAsync(request.Client.Tenant, isolation, request.Cancellation);
     }
 
     private Task DeleteAsync(ApiRequest request) => JobRoutes.DeleteAsync(request, Tenants.Jobs, async rate =>

@@ -52,16 +52,14 @@ internal static class CallCommands
                 "Call a function and print its result: iridium call cart/ada add tea 2",
                 [program, function, arguments, key, timeout],
                 async (words, session) =>
-                    session.Output.WriteLine(
-                        (
-                            await CallAsync(
-                                session.Api,
-                                PathOf(words),
-                                BodyOf(words),
-                                words.GetValue(key),
-                                words.GetValue(timeout)
-                            )
-                        ).GetRawText()
+                    session.PrintValue(
+                        await CallAsync(
+                            session.Api,
+                            PathOf(words),
+                            BodyOf(words),
+                            words.GetValue(key),
+                            words.GetValue(timeout)
+                        )
                     )
             ),
             commands.Define(
@@ -85,8 +83,8 @@ internal static class CallCommands
                 "Wait for the result of a call that was sent, and print it",
                 [id, timeout],
                 async (words, session) =>
-                    session.Output.WriteLine(
-                        (await WaitAsync(session.Api, words.GetRequiredValue(id), words.GetValue(timeout))).GetRawText()
+                    session.PrintValue(
+                        await WaitAsync(session.Api, words.GetRequiredValue(id), words.GetValue(timeout))
                     )
             ),
             commands.Define(
@@ -114,14 +112,14 @@ internal static class CallCommands
                 async (words, session) =>
                 {
                     string body = new JsonObject { ["expression"] = words.GetRequiredValue(expression) }.ToJsonString();
-                    session.Output.WriteLine(
+                    session.PrintValue(
                         (
                             await session.Api.SendAsync(
                                 HttpMethod.Post,
                                 $"/query/{ApiClient.PathOf(words.GetRequiredValue(program))}",
                                 body
                             )
-                        ).Body.GetRawText()
+                        ).Body
                     );
                 }
             ),

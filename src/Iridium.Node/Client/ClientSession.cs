@@ -25,6 +25,15 @@ internal sealed record ClientSession(
 
     public static string Sanitize(string text) => string.Join('\n', text.Split('\n').Select(TextSanitizer.Of));
 
+    /// <summary>
+    /// Returns JSON that is safe for a terminal, and has the same value. The API's JSON has no white space outside its
+    /// strings, and within them the sanitizer's escapes are those of JSON.
+    /// </summary>
+    public static string Sanitize(JsonElement json) => TextSanitizer.Of(json.GetRawText());
+
+    /// <summary>Prints a program's result, which is JSON in either format of output.</summary>
+    public void PrintValue(JsonElement value) => Output.WriteLine(Sanitize(value));
+
     /// <summary>Runs a command, and turns its errors into messages and an exit code.</summary>
     public async Task<ExitCode> RunAsync(Func<ClientSession, Task> command)
     {
@@ -35,7 +44,7 @@ internal sealed record ClientSession(
         }
         catch (ApiException rejected)
         {
-            Errors.Write(Json ? $"{rejected.Problem.GetRawText()}\n" : Describe(rejected));
+            Errors.Write(Json ? $"{Sanitize(rejected.Problem)}\n" : Describe(rejected));
             return ExitCode.Stopped;
         }
         catch (OperationCanceledException) when (Interrupted.IsCancellationRequested)
@@ -46,7 +55,7 @@ internal sealed record ClientSession(
 
     public void Print(JsonElement json, string text)
     {
-        Output.WriteLine(Json ? json.GetRawText() : Sanitize(text));
+        Output.WriteLine(Json ? Sanitize(json) : Sanitize(text));
         // A plan must be seen before the error, the question or the wait that follows it.
         Output.Flush();
     }
@@ -73,7 +82,7 @@ internal sealed record ClientSession(
         if (Json)
         {
             await foreach (JsonElement row in rows)
-                Output.WriteLine(row.GetRawText());
+                Output.WriteLine(Sanitize(row));
             return;
         }
         bool isEmpty = true;

@@ -218,7 +218,7 @@ internal static class ProgramCommands
                     (offset, failures) = (chunk.Number("end"), 0);
                     string text = chunk.Text("text");
                     session.Output.Write(
-                        session.Json ? $"{chunk.GetRawText()}\n"
+                        session.Json ? $"{ClientSession.Sanitize(chunk)}\n"
                         : Console.IsOutputRedirected ? text
                         : ClientSession.Sanitize(text)
                     );

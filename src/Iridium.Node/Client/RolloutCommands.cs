@@ -60,6 +60,14 @@ internal sealed class RolloutCommands
         {
             Description = "Deploy again whenever the file or a module that it imports is saved",
         };
+        var grants = new Option<string[]>("--grant")
+        {
+            Description =
+                "Limit the deployment to fewer than its tenant's grants, such as host-modules=kv or end-programs=no; "
+                + "repeat it for each; without any, the deployment keeps its grants",
+            HelpName = "name=value",
+        };
+        grants.CompletionSources.Add(GrantArguments.Completions);
         var deployment = new Argument<string>("deployment") { Description = "The deployment's name" };
         var program = new Argument<string>("program") { Description = "deployment or deployment/key" };
         var point = new Option<string>("--to")
@@ -79,6 +87,8 @@ internal sealed class RolloutCommands
             JsonObject body = sources.Read();
             if (words.GetValue(inMemory))
                 body["isDurable"] = false;
+            if (words.GetValue(grants) is { Length: > 0 } changes)
+                body["grants"] = GrantArguments.Apply([], changes, "--grant");
             string path = PathOf(
                 words.GetValue(name) ?? Path.GetFileNameWithoutExtension(words.GetRequiredValue(file))
             );
@@ -90,7 +100,7 @@ internal sealed class RolloutCommands
             commands.Define(
                 "deploy",
                 "Deploy a Python module, or upgrade its instances to changed source",
-                [file, name, inMemory, watch, .. Shared],
+                [file, name, inMemory, grants, watch, .. Shared],
                 (words, session) =>
                 {
                     var sources = new SourceBundle(words.GetRequiredValue(file));

@@ -21,6 +21,21 @@ internal static partial class TenantCommands
                 "Limits to change, such as max-programs=1000 or max-programs=default; without any, they are shown",
             Arity = ArgumentArity.ZeroOrMore,
         };
+        var grants = new Argument<string[]>("grants")
+        {
+            Description =
+                "Grants to change, such as host-modules=kv,billing, http-hosts=none, http-hosts=default or "
+                + "end-programs=no; without any, they are shown",
+            Arity = ArgumentArity.ZeroOrMore,
+        };
+        grants.CompletionSources.Add(GrantArguments.Completions);
+        var isolation = new Option<string>("--isolation")
+        {
+            Description = "Where its programs run: dedicated, shared:NAME, in-process or default",
+            HelpName = "kind",
+            Required = true,
+        };
+        isolation.CompletionSources.Add("dedicated", "shared:", "in-process", "default");
 
         string PathOf(ParseResult words) => $"/tenants/{ApiClient.Segment(words.GetRequiredValue(name))}";
         Command Change(string verb, string description, string action, string done) =>
@@ -36,6 +51,15 @@ internal static partial class TenantCommands
             [
                 commands.Define("limits", "Show or change a tenant's limits", [name, changes], (words, session) =>
                     ChangeLimitsAsync(session, PathOf(words), words.GetValue(changes) ?? [])
+                ),
+                commands.Define(
+                    "grants",
+                    "Show or change what a tenant's programs may use",
+                    [name, grants],
+                    (words, session) => ChangeGrantsAsync(session, PathOf(words), words.GetValue(grants) ?? [])
+                ),
+                commands.Define("set", "Set a tenant's isolation", [name, isolation], (words, session) =>
+                    SetIsolationAsync(session, words.GetRequiredValue(name), words.GetRequiredValue(isolation))
                 ),
                 Change("suspend", "Stop a tenant's programs, and reject calls to them", "/suspend", "Suspended"),
                 Change("resume", "End a suspension", "/resume", "Resumed"),
@@ -64,6 +88,7 @@ internal static partial class TenantCommands
             "There are no tenants. A tenant exists from its first use.",
             ("TENANT", row => row.Text("name")),
             ("STATUS", row => row.Flag("isSuspended") ? "suspended" : "active"),
+            ("ISOLATION", row => row.TextOrNull("isolation") ?? "default"),
             ("PROGRAMS", Usage("programs")),
             ("CALLS", Usage("calls")),
             ("FUEL", Usage("fuel")),
@@ -71,11 +96,42 @@ internal static partial class TenantCommands
         );
     }
 
+    private static async Task SetIsolationAsync(ClientSession session, string tenant, string isolation)
+    {
+        if (isolation != "default" && !TenantIsolation.TryParse(isolation, out _))
+            throw new UserErrorException(
+                new(
+                    $"`{isolation}` is not an isolation",
+                    "--isolation",
+                    "write dedicated, shared:NAME, in-process or default"
+                )
+            );
+        var body = new JsonObject { ["isolation"] = isolation == "default" ? null : isolation };
+        await session.Api.SendAsync(
+            HttpMethod.Put,
+            $"/tenants/{ApiClient.Segment(tenant)}/isolation",
+            body.ToJsonString()
+        );
+        session.Confirm($"The isolation of the tenant {tenant} is now {isolation}.");
+    }
+
+    private static async Task ChangeGrantsAsync(ClientSession session, string path, string[] changes)
+    {
+        if (changes.Length > 0)
+        {
+            JsonObject grants = await ReadSettingAsync(session, path, "grants");
+            GrantArguments.Apply(grants, changes, "iridium tenants grants");
+            await session.Api.SendAsync(HttpMethod.Put, $"{path}/grants", grants.ToJsonString());
+        }
+        JsonElement current = (await session.Api.GetAsync(path)).Field("grants");
+        session.Print(current, string.Join('\n', GrantArguments.Describe(current)));
+    }
+
     private static async Task ChangeLimitsAsync(ClientSession session, string path, string[] changes)
     {
         if (changes.Length > 0)
         {
-            JsonObject limits = await ReadLimitsAsync(session, path);
+            JsonObject limits = await ReadSettingAsync(session, path, "limits");
             foreach (string change in changes)
                 Apply(limits, change);
             await session.Api.SendAsync(HttpMethod.Put, $"{path}/limits", limits.ToJsonString());
@@ -100,11 +156,11 @@ internal static partial class TenantCommands
         );
     }
 
-    private static async Task<JsonObject> ReadLimitsAsync(ClientSession session, string path)
+    private static async Task<JsonObject> ReadSettingAsync(ClientSession session, string path, string setting)
     {
         try
         {
-            return JsonObject.Create((await session.Api.GetAsync(path)).Field("limits"))!;
+            return JsonObject.Create((await session.Api.GetAsync(path)).Field(setting))!;
         }
         catch (ApiException missing) when (missing.Status == 404)
         {

@@ -15,7 +15,7 @@ internal abstract record HostCallRequest
     /// </param>
     public sealed record HostFunction(
         string Name,
-        Func<IdempotencyKey, Func<CancellationToken, Task<HostResultData>>> Prepare
+        Func<HostCallContext, Func<CancellationToken, Task<HostResultData>>> Prepare
     ) : HostCallRequest;
 
     /// <summary>A request that fails the same way on every host.</summary>

@@ -38,7 +38,7 @@ internal sealed class HostCalls(
     public Task<object?> Begin(HostRequest request, TimeProvider clock, CancellationToken cancellationToken) =>
         SleepOf(request) is { } time
             ? Sleep(time, clock, cancellationToken)
-            : Retry(Prepare(request, NextKey(), mayBlock: true), clock, cancellationToken);
+            : Retry(Prepare(request, NextContext(), mayBlock: true), clock, cancellationToken);
 
     /// <summary>Starts a host function on another thread, for a task of a program that runs alone.</summary>
     public Task<object?> Begin(
@@ -47,7 +47,7 @@ internal sealed class HostCalls(
         CancellationToken cancellationToken
     ) =>
         Retry(
-            Prepare(start.Name, target: null, () => start.Arguments, isArranged: false, NextKey(), mayBlock: false),
+            Prepare(start.Name, target: null, () => start.Arguments, isArranged: false, NextContext(), mayBlock: false),
             clock,
             cancellationToken
         );
@@ -64,7 +64,7 @@ internal sealed class HostCalls(
             name.StartsWith(ProgramsModule.Prefix, StringComparison.Ordinal) && request.Call[1].Ref is TupleObject given
         )
             return HostCallRequest.Read(name[ProgramsModule.Prefix.Length..], given, maxBytes);
-        return Describe(name, key => Prepare(request, key, mayBlock: false));
+        return Describe(name, context => Prepare(request, context, mayBlock: false));
     }
 
     /// <param name="maxBytes">
@@ -83,33 +83,34 @@ internal sealed class HostCalls(
     /// <summary>Describes a host call that a task has started, from its stored form.</summary>
     /// <param name="arguments">The result of <see cref="LoopRequest.StartFunction.TrySerialize"/>.</param>
     public HostCallRequest.HostFunction Read(string name, ReadOnlyMemory<byte> arguments) =>
-        Describe(name, key =>
+        Describe(name, context =>
             Prepare(
                 name,
                 target: null,
                 () => (TupleObject)DataReader.ToHostValue(arguments, isPublic: true).Ref!,
                 isArranged: false,
-                key,
+                context,
                 mayBlock: false
             )
         );
 
-    /// <summary>Returns the key of the next call of a program that runs alone.</summary>
-    private IdempotencyKey NextKey()
+    /// <summary>Returns the context of the next call of a program that runs alone.</summary>
+    private HostCallContext NextContext()
     {
         UInt128 first = Unsafe.BitCast<Guid, UInt128>(program);
-        return new IdempotencyKey(Unsafe.BitCast<UInt128, Guid>(unchecked(first + (ulong)Count)));
+        var key = new IdempotencyKey(Unsafe.BitCast<UInt128, Guid>(unchecked(first + (ulong)Count)));
+        return new HostCallContext(key) { CallNumber = Count + 1 };
     }
 
     private HostCallRequest.HostFunction Describe(
         string name,
-        Func<IdempotencyKey, Func<CancellationToken, Task<object?>>> prepare
+        Func<HostCallContext, Func<CancellationToken, Task<object?>>> prepare
     )
     {
         int heapBytes = machine.Limits.HeapBytes;
-        return new HostCallRequest.HostFunction(name, key =>
+        return new HostCallRequest.HostFunction(name, context =>
         {
-            Func<CancellationToken, Task<object?>> prepared = prepare(key);
+            Func<CancellationToken, Task<object?>> prepared = prepare(context);
             return async cancellationToken =>
             {
                 Task<object?> call = prepared(cancellationToken);
@@ -144,7 +145,7 @@ internal sealed class HostCalls(
         }
     }
 
-    private Func<CancellationToken, Task<object?>> Prepare(HostRequest request, IdempotencyKey key, bool mayBlock)
+    private Func<CancellationToken, Task<object?>> Prepare(HostRequest request, HostCallContext context, bool mayBlock)
     {
         (string name, HostObject? target) = (request.Call![0].String ?? "", HostMethod.TargetOf(request));
         // A script without a host cannot start a host call either, and its error names what it tried to call.
@@ -157,7 +158,7 @@ internal sealed class HostCalls(
             target,
             () => (TupleObject)request.Call[1].Ref!,
             isArranged: target is null,
-            key,
+            context,
             mayBlock
         );
     }
@@ -171,7 +172,7 @@ internal sealed class HostCalls(
         HostObject? target,
         Func<TupleObject> read,
         bool isArranged,
-        IdempotencyKey key,
+        HostCallContext context,
         bool mayBlock
     )
     {
@@ -197,7 +198,7 @@ internal sealed class HostCalls(
             if (!isArranged)
                 given = function.Arrange((TupleObject)given[0].Ref!, (DictObject)given[1].Ref!);
             object?[] arguments = function.Convert(functions!.Writer, given);
-            return cancellationToken => functions.Call(function, arguments, key, mayBlock, cancellationToken);
+            return cancellationToken => functions.Call(function, arguments, context, mayBlock, cancellationToken);
         }
         catch (Exception rejected) when (rejected is ProgramError or HostException)
         {

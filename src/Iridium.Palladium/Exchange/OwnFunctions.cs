@@ -6,7 +6,7 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Exchange;
 
 /// <summary>
-/// Decides what outside callers may call: only what the main module itself defines, by <c>def</c>, <c>class</c> or an
+/// Decides what outside callers may call: only the functions that the main module itself defines, by <c>def</c> or an
 /// assignment. Otherwise <c>from host import charge</c> would let every caller charge with arguments of its own.
 /// </summary>
 internal static class OwnFunctions
@@ -30,9 +30,10 @@ internal static class OwnFunctions
     public static Value Find(ValueMachine machine, string name, bool isInternal = false)
     {
         int slot = machine.Program.SlotOf(machine.MainModuleNumber, name);
-        return slot >= 0 && (isInternal || !IsHidden(machine, slot)) && IsOwn(machine, slot)
-            ? machine.Globals[slot]
-            : default;
+        if (slot < 0)
+            return default;
+        bool isListed = !IsHidden(machine, slot) && machine.Globals[slot].Ref is not ClassObject;
+        return (isInternal || isListed) && IsOwn(machine, slot) ? machine.Globals[slot] : default;
     }
 
     /// <summary>

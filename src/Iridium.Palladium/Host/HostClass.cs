@@ -64,13 +64,13 @@ internal sealed class HostClass
             name,
             unbound.Parameters,
             unbound.Result,
-            async (arguments, key, cancellationToken) =>
+            async (arguments, context, cancellationToken) =>
             {
                 object self = original ?? _find(copy!);
                 return (
                     await HostFunction
                         .Of(Name, name, method, self, _naming)
-                        .Call(arguments, key, cancellationToken)
+                        .Call(arguments, context, cancellationToken)
                         .ConfigureAwait(false),
                     self
                 );

@@ -7,7 +7,11 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Host;
 
 /// <summary>Performs a host call. The arguments correspond to <see cref="HostFunction.Parameters"/>.</summary>
-internal delegate Task<object?> HostCall(object?[] arguments, IdempotencyKey key, CancellationToken cancellationToken);
+internal delegate Task<object?> HostCall(
+    object?[] arguments,
+    HostCallContext context,
+    CancellationToken cancellationToken
+);
 
 /// <summary>Obtains the object for one call of a method, runs the call, and releases the object.</summary>
 internal delegate Task<object?> HostCallScope(Func<object?, Task<object?>> call);
@@ -73,8 +77,8 @@ internal sealed class HostFunction(
             select new HostParameter(naming?.ConvertName(parameter.Name!) ?? parameter.Name!, parameter),
         ];
         HostCall call = scope is null
-            ? (arguments, key, token) => Call(target, arguments, key, token)
-            : (arguments, key, token) => scope(scoped => Call(scoped, arguments, key, token));
+            ? (arguments, context, token) => Call(target, arguments, context, token)
+            : (arguments, context, token) => scope(scoped => Call(scoped, arguments, context, token));
         string description = method.GetCustomAttribute<DescriptionAttribute>()?.Description ?? "";
         return new HostFunction(module, name, given, result, call)
         {
@@ -86,7 +90,7 @@ internal sealed class HostFunction(
         async Task<object?> Call(
             object? self,
             object?[] arguments,
-            IdempotencyKey key,
+            HostCallContext context,
             CancellationToken cancellationToken
         )
         {
@@ -96,7 +100,8 @@ internal sealed class HostFunction(
             {
                 Type type = all[index].ParameterType;
                 values[index] =
-                    type == typeof(IdempotencyKey) ? key
+                    type == typeof(HostCallContext) ? context
+                    : type == typeof(IdempotencyKey) ? context.IdempotencyKey
                     : type == typeof(CancellationToken) ? cancellationToken
                     : arguments[next++];
             }
@@ -149,10 +154,10 @@ internal sealed class HostFunction(
     }
 
     /// <param name="arguments">The result of <see cref="Convert(ValueWriter, ReadOnlySpan{Value})"/>.</param>
-    /// <param name="key">The call's idempotency key.</param>
+    /// <param name="context">Who calls.</param>
     /// <param name="cancellationToken">Canceled when the program stops waiting.</param>
-    public Task<object?> Call(object?[] arguments, IdempotencyKey key, CancellationToken cancellationToken) =>
-        call(arguments, key, cancellationToken);
+    public Task<object?> Call(object?[] arguments, HostCallContext context, CancellationToken cancellationToken) =>
+        call(arguments, context with { Function = $"{module}.{name}" }, cancellationToken);
 
     private Array ConvertAll(ValueWriter writer, HostParameter parameter, ReadOnlySpan<Value> given)
     {
@@ -188,5 +193,5 @@ internal sealed class HostFunction(
 
     /// <summary>Whether the host, rather than the program, supplies a parameter of this type.</summary>
     private static bool IsHostProvided(Type type) =>
-        type == typeof(IdempotencyKey) || type == typeof(CancellationToken);
+        type == typeof(HostCallContext) || type == typeof(IdempotencyKey) || type == typeof(CancellationToken);
 }

@@ -46,6 +46,9 @@ public enum Fault
 
     /// <summary>A value instruction that would take seconds.</summary>
     WorkLimit = 13,
+
+    /// <summary>The host ended the program, because it had used up the fuel that the host allows.</summary>
+    FuelLimit = 14,
 }
 
 /// <summary>Extension methods for <see cref="Fault"/>.</summary>
@@ -69,6 +72,7 @@ public static class Faults
             Fault.HeapLimit => "heap limit reached",
             Fault.OutputLimit => "output limit reached",
             Fault.WorkLimit => "one operation needs more fuel than its limit allows",
+            Fault.FuelLimit => "fuel limit reached",
             _ => throw new ArgumentOutOfRangeException(nameof(fault), fault, null),
         };
 }

@@ -219,6 +219,13 @@ public sealed class Machine
         return true;
     }
 
+    /// <summary>Ends a program that has not ended with <see cref="Fault.FuelLimit"/>. No handler runs.</summary>
+    public void EndAtFuelLimit()
+    {
+        if (!Last.Ended)
+            Last = new RunResult(Stop.Crashed, Fault.FuelLimit, (int)Fault.FuelLimit, 0);
+    }
+
     /// <summary>Starts the main module's top-level code, regardless of the current state.</summary>
     internal void BeginTopLevelCode()
     {

@@ -67,6 +67,8 @@ internal sealed class SampleMessages
             return Enum.GetValues(type).Cast<object>().Last();
         if (type.IsPrimitive)
             return Convert.ChangeType(1 + number % 100, type, null);
+        if (type == typeof(IReadOnlyList<string>))
+            return Create(typeof(string[]));
         if (type.IsInterface)
             return Create(Types.First(type.IsAssignableFrom));
         if (type.IsArray)

@@ -74,7 +74,7 @@ public sealed class CatalogTests : StoreTest
             programs.Add(await CreateAsync($"p{programs.Count}", Passivated with { WakeAt = Now.AddSeconds(seconds) }));
         await CreateAsync("idle");
         await CreateAsync("suspended", Passivated with { WakeAt = Now }, tenant: "other");
-        await Store.UpdateTenantAsync("other", null, isSuspended: true);
+        await Store.UpdateTenantAsync("other", new() { IsSuspended = true });
         DueProgram first = Assert.Single(await Store.ListDueProgramsAsync(Now.AddSeconds(2), null, 1));
         Assert.Equal(new DueProgram(programs[1].Id, programs[1].Instance, Now.AddSeconds(1)), first);
         Assert.Equal(
@@ -180,8 +180,8 @@ public sealed class CatalogTests : StoreTest
             MaxCallsPerSecond = 7,
         };
         await Store.AddUsageAsync(Tenant, 1, 10);
-        await Store.UpdateTenantAsync(Tenant, limits, null);
-        await Store.UpdateTenantAsync(Tenant, null, true);
+        await Store.UpdateTenantAsync(Tenant, new() { Limits = limits });
+        await Store.UpdateTenantAsync(Tenant, new() { IsSuspended = true });
         await Store.AddUsageAsync(Tenant, 2, 20);
         Assert.Equal(
             new TenantDescription(Tenant, limits, new TenantUsage(0, 3, 30, 0), true),
@@ -224,21 +224,24 @@ public sealed class CatalogTests : StoreTest
         {
             await Store.AddWatchAsync(new WatchRecord(program.Id.Name, program.Id, "target", "f\0", [1]));
         }
-        Assert.Equal(["ended", "missing"], (await Store.ListDueWatchesAsync(null, 10)).Select(watch => watch.Key));
+        Assert.Equal(
+            ["ended", "missing"],
+            (await Store.ListDueWatchesAsync(Tenant, null, 10)).Select(watch => watch.Key)
+        );
         await CommitAsync(Checkpoint(programs[0], Completed));
         await Store.DeleteProgramAsync(programs[1].Instance);
         await Store.RemoveWatchAsync("missing");
         Assert.Equal(
             ["deleted", "ended", "ends"],
-            (await Store.ListDueWatchesAsync(null, 10)).Select(watch => watch.Key)
+            (await Store.ListDueWatchesAsync(Tenant, null, 10)).Select(watch => watch.Key)
         );
-        WatchRecord last = Assert.Single(await Store.ListDueWatchesAsync("ended", 10));
+        WatchRecord last = Assert.Single(await Store.ListDueWatchesAsync(Tenant, "ended", 10)).Small!;
         Assert.Equal(
             (programs[0].Id, "target", "f\0", (byte)1),
             (last.Watched, last.Target, last.Function, last.Arguments.Single())
         );
-        await Store.UpdateTenantAsync(Tenant, null, isSuspended: true);
-        Assert.Empty(await Store.ListDueWatchesAsync(null, 10));
+        await Store.UpdateTenantAsync(Tenant, new() { IsSuspended = true });
+        Assert.Empty(await Store.ListDueWatchesAsync(Tenant, null, 10));
     }
 
     private static bool Matches(ProgramRecord program, ProgramQuery query) =>

@@ -71,7 +71,7 @@ public sealed class DeletionTests : StoreTest
         Assert.Equal(Bytes(20, 2), await Store.GetBlobAsync(successor.Image));
         Assert.Equal(new TenantUsage(2, 0, 0, 260), await UsageAsync());
         Assert.Single(await Store.ListWatchesAsync(programs[1].Id, 10));
-        Assert.Empty(await Store.ListDueWatchesAsync(null, 10));
+        Assert.Empty(await Store.ListDueWatchesAsync(Tenant, null, 10));
         Assert.Equal(
             (2, 1, 1),
             (Database.Count("iridium_journal"), Database.Count("iridium_origin"), Database.Count("iridium_tenant"))
@@ -136,9 +136,11 @@ public sealed class DeletionTests : StoreTest
     [Fact]
     public async Task Ended_jobs_are_bounded_in_number_and_age_and_running_ones_in_number()
     {
-        for (int i = 0; i < JobTable.MaxRunning; i++)
-            Assert.NotNull(await Store.Jobs.StartAsync(Upgrade($"d{i}"), "goal"));
-        Assert.Null(await Store.Jobs.StartAsync(Upgrade("one more"), "goal"));
+        for (int i = 0; i < JobTable.MaxEnded; i++)
+            Assert.NotNull(await Store.Jobs.StartAsync(Upgrade($"d{i}"), "goal", JobTable.MaxEnded));
+        await Assert.ThrowsAsync<QuotaExceededException>(() =>
+            Store.Jobs.StartAsync(Upgrade("one more"), "goal", JobTable.MaxEnded)
+        );
         foreach (JobRecord job in await Store.Jobs.ListRunningAsync())
             await Store.Jobs.EndAsync(job, JobStatus.Cancelled, null, Now);
         JobRecord latest = (await Store.Jobs.StartAsync(Upgrade("latest"), "goal"))!;

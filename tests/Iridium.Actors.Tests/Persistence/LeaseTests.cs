@@ -35,7 +35,7 @@ public sealed class LeaseTests : StoreTest
         [
             () => Task.CompletedTask,
             () => DeployAsync("cart"),
-            () => Store.UpdateTenantAsync(Tenant, null, true),
+            () => Store.UpdateTenantAsync(Tenant, new() { IsSuspended = true }),
             () => DeleteDeploymentAsync("cart"),
             () => DeleteTenantAsync(),
         ];
@@ -81,7 +81,7 @@ public sealed class LeaseTests : StoreTest
             (await Store.FindProgramAsync(inMemory.Id))!.State
         );
         Assert.Equal(elsewhere, await Store.FindProgramAsync(elsewhere.Id));
-        Assert.Single(await Store.ListDueWatchesAsync(null, 10));
+        Assert.Single(await Store.ListDueWatchesAsync(Tenant, null, 10));
         Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(Append(durable, 2)));
     }
 

@@ -11,7 +11,7 @@ public sealed class ReceiptTests : StoreTest
         IProgramStore bystander = Connect();
         await bystander.PutBlobAsync(Bytes(1, 1));
         Database.Execute("CREATE TABLE backup AS SELECT * FROM iridium_receipt");
-        await Store.UpdateTenantAsync(Tenant, null, isSuspended: false);
+        await Store.UpdateTenantAsync(Tenant, new() { IsSuspended = false });
         Database.Execute("DELETE FROM iridium_receipt WHERE id NOT IN (SELECT id FROM backup)");
 
         foreach (IProgramStore store in (IProgramStore[])[Store, bystander])

@@ -45,7 +45,7 @@ public sealed class TokenTests : StoreTest
 
         Assert.True(await Tokens.RevokeAsync(revoked.Token.Id));
         Assert.False(await Tokens.RevokeAsync("0123456789abcdef"));
-        await Store.UpdateTenantAsync(Tenant, null, null);
+        await Store.UpdateTenantAsync(Tenant, new());
         await Store.DeletionJobs.DeleteTenantAsync(Tenant, null, Now);
 
         Assert.Null(await Tokens.ValidateAsync(revoked.Secret));

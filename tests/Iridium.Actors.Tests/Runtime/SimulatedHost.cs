@@ -72,7 +72,7 @@ internal sealed class SimulatedHost
     {
         HostResultData result = Assert
             .IsType<HostCallRequest.HostFunction>(call.Request)
-            .Prepare(new IdempotencyKey(call.Key))(CancellationToken.None)
+            .Prepare(new HostCallContext(new IdempotencyKey(call.Key)))(CancellationToken.None)
             .GetAwaiter()
             .GetResult();
         Assert.Equal(result.Retry is null ? "" : "flaky() failed", result.Message);

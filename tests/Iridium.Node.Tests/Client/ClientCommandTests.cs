@@ -160,12 +160,52 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
             (await node.RunAsync("tenants", "limits", "acme", "max-calls-per-second=1000")).Succeeded()
         );
         Assert.Contains(
-            "max-stored-bytes=default (no limit)\nmax-program-memory-bytes=default (67108864)\n",
+            "max-stored-bytes=default (1073741824)\nmax-program-memory-bytes=default (67108864)\n",
             (await node.RunAsync("tenants", "limits", "acme")).Succeeded()
         );
         (await node.RunAsync("call", "theirs/1", "add", "1", "--tenant", "acme")).Succeeded();
         (await node.RunAsync("call", "theirs/2", "add", "1", "--tenant", "acme")).Failed();
-        Assert.Matches(@"acme +active +1 ", (await node.RunAsync("tenants")).Succeeded());
+        Assert.Matches(@"acme +active +default +1 ", (await node.RunAsync("tenants")).Succeeded());
+    }
+
+    [Fact]
+    public async Task Grants_and_isolation_are_set_and_shown()
+    {
+        (
+            await node.RunAsync("tenants", "grants", "strict", "host-modules=kv,crm.orders", "end-programs=no")
+        ).Succeeded();
+        Assert.Equal(
+            "host-modules=kv,crm.orders\nhttp-hosts=none\ncall-programs=yes\nstart-programs=yes\nend-programs=no",
+            (await node.RunAsync("tenants", "grants", "strict", "http-hosts=none")).Succeeded()
+        );
+        Assert.Contains(
+            "is not a grant",
+            (await node.RunAsync("tenants", "grants", "strict", "modules=kv")).Failed(ExitCode.Usage)
+        );
+        Assert.Contains(
+            "'https://a.com', which is not a host",
+            (await node.RunAsync("tenants", "grants", "strict", "http-hosts=https://a.com")).Failed()
+        );
+
+        (await node.RunAsync("tenants", "set", "strict", "--isolation", "shared:free")).Succeeded();
+        Assert.Matches("strict +active +shared:free ", (await node.RunAsync("tenants")).Succeeded());
+        Assert.Contains(
+            "is not an isolation",
+            (await node.RunAsync("tenants", "set", "strict", "--isolation", "shared")).Failed(ExitCode.Usage)
+        );
+        (await node.RunAsync("tenants", "delete", "strict")).Succeeded();
+    }
+
+    [Fact]
+    public async Task Characters_that_disguise_text_are_escaped_in_results()
+    {
+        await DeployCounterAsync("--name", "disguise");
+        const string Escaped = """[["a\u202Eb"],{}]""";
+
+        Assert.Equal(Escaped, (await node.RunAsync("call", "disguise", "echo", "a\u202Eb")).Succeeded());
+        string id = (await node.RunAsync("send", "disguise", "echo", "a\u202Eb")).Succeeded();
+        Assert.Equal(Escaped, (await node.RunAsync("result", id, "--output", "json")).Succeeded());
+        Assert.Equal(Escaped, (await node.RunAsync("query", "disguise", "echo('a\u202Eb')")).Succeeded());
     }
 
     [Fact]

@@ -52,9 +52,10 @@ public sealed class OutsideCallTests
         .Add("crm.unused", () => 1);
 
     [Theory]
-    [InlineData("plain cached wrapped assigned partial audit Own", true)]
+    [InlineData("plain cached wrapped assigned partial audit", true)]
     [InlineData(
-        "charge give_back pay sqrt Decimal Money Helper Tool starred logged fast json number print _private __name__",
+        "charge give_back pay sqrt Decimal Money Helper Tool starred logged fast json number print _private "
+            + "__name__ Own",
         false
     )]
     public void Only_the_main_modules_own_functions_can_be_called(string names, bool isCallable) =>
@@ -160,7 +161,15 @@ public sealed class OutsideCallTests
             object?[] results = await Task.WhenAll(
                 Enumerable
                     .Range(0, Calls)
-                    .Select(_ => host.Call(host.Function("host.block")!, [], default, mayBlock: false, default))
+                    .Select(_ =>
+                        host.Call(
+                            host.Function("host.block")!,
+                            [],
+                            new(default(IdempotencyKey)),
+                            mayBlock: false,
+                            default
+                        )
+                    )
             );
             Assert.All(results, result => Assert.Equal((true, false, name), result));
         }

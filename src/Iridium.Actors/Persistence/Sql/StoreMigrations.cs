@@ -36,7 +36,8 @@ internal static class StoreMigrations
             is_provisional BIGINT NOT NULL DEFAULT 0, recounts BIGINT NOT NULL DEFAULT 0,
             max_programs BIGINT, max_stored_bytes BIGINT, max_program_memory_bytes BIGINT, max_memory_bytes BIGINT,
             max_fuel_per_call BIGINT, max_fuel_per_second BIGINT, max_calls_per_second BIGINT,
-            max_concurrent_host_calls BIGINT);
+            max_concurrent_host_calls BIGINT, max_concurrent_jobs BIGINT, isolation TEXT,
+            grants TEXT NOT NULL DEFAULT '');
 
         -- A tenant's usage is the sum of its rows. A transaction adds to a row that no other holds, or to a new one.
         CREATE TABLE iridium_usage (
@@ -150,7 +151,7 @@ internal static class StoreMigrations
             suspension BIGINT, target {bytes} NOT NULL, function {bytes} NOT NULL, arguments {bytes} NOT NULL);
         CREATE INDEX iridium_watch_watched ON iridium_watch (tenant, watched);
         CREATE INDEX iridium_watch_target ON iridium_watch (tenant, target);
-        CREATE INDEX iridium_watch_due ON iridium_watch (key) WHERE is_due = 1 AND suspension IS NULL;
+        CREATE INDEX iridium_watch_due ON iridium_watch (tenant, key) WHERE is_due = 1 AND suspension IS NULL;
         CREATE INDEX iridium_watch_suspension ON iridium_watch (suspension) WHERE suspension IS NOT NULL;
 
         -- The tenant is a name, because a token can be created before its tenant's first use.

@@ -1,0 +1,85 @@
+using Iridium.Palladium;
+using Iridium.Palladium.Exchange;
+
+namespace Iridium.Actors.Node;
+
+/// <summary>Decides what a program may use, from the grants of its tenant and of its deployment. It is pure.</summary>
+/// <remarks>
+/// Each method returns the message that names the missing grant, or null if the program may proceed. The arguments come
+/// from the program, and are not trusted.
+/// </remarks>
+internal sealed class GrantCheck(string tenant, Grants ofTenant, Grants ofDeployment)
+{
+    /// <summary>The class of the exception that a program gets for a missing grant.</summary>
+    public const string ErrorType = "PermissionError";
+
+    private const int MaxShownLength = 300;
+
+    public Grants OfTenant => ofTenant;
+
+    /// <param name="self">The name of the program that makes the request.</param>
+    public string? Deny(HostCallRequest request, string self) =>
+        request switch
+        {
+            HostCallRequest.HostFunction function => DenyModule(ModuleOf(function.Name)),
+            HostCallRequest.Start start => Names.FindInternalUse(start.Name) ?? DenyStart(),
+            HostCallRequest.End end when end.Program != self => Names.FindInternalUse(end.Program) ?? DenyEnd(),
+            HostCallRequest.Watch { Program: { } recipient } => DenyCall(recipient, self),
+            _ => null,
+        };
+
+    /// <summary>Checks a call, a send, a timer or a watch that runs a function of a program.</summary>
+    public string? DenyCall(string program, string self) =>
+        program == self ? null : Names.FindInternalUse(program) ?? DenyCall();
+
+    public string? DenyCall() => Deny(grants => grants.CallPrograms, "call other programs", "call-programs");
+
+    public string? DenyStart() => Deny(grants => grants.StartPrograms, "start programs", "start-programs");
+
+    public string? DenyEnd() => Deny(grants => grants.EndPrograms, "end other programs", "end-programs");
+
+    public string? DenyModule(string module)
+    {
+        bool isGranted = Includes(ofTenant.HostModules, module) && Includes(ofDeployment.HostModules, module);
+        return isGranted
+            ? null
+            : Deny(grants => Includes(grants.HostModules, module), $"use the module {Shorten(module)}", "host-modules");
+    }
+
+    /// <summary>Checks one request of the module <c>http</c>, or one redirect.</summary>
+    /// <param name="defaultHosts">The hosts of a tenant whose grants name none.</param>
+    public string? DenyHost(Uri url, IReadOnlyList<string> defaultHosts)
+    {
+        string action = $"reach {Shorten(url.IdnHost)}:{url.Port}";
+        if (ofTenant.HttpHosts is null && !Reaches(defaultHosts, url))
+            return $"programs may not {action}: it is not in iridium.modules.http.allowed-hosts, which applies "
+                + $"because tenant {tenant} does not have the grant http-hosts";
+        return Deny(grants => grants.HttpHosts is null || Reaches(grants.HttpHosts, url), action, "http-hosts");
+    }
+
+    /// <summary>
+    /// A name without a module is a method of one of the host's objects, whose classes are in <c>host</c>.
+    /// </summary>
+    private static string ModuleOf(string function) =>
+        function.LastIndexOf('.') is >= 0 and var dot ? function[..dot] : HostFunctions.MainModule;
+
+    private static bool Includes(IReadOnlyList<string>? granted, string module) =>
+        granted is null
+        || granted.Any(name => module == name || module.StartsWith($"{name}.", StringComparison.Ordinal));
+
+    private static bool Reaches(IReadOnlyList<string> patterns, Uri url) =>
+        patterns.Any(pattern => HostPattern.Matches(pattern, url));
+
+    private static string Shorten(string text) => text.Length <= MaxShownLength ? text : text[..MaxShownLength];
+
+    private string? Deny(Func<Grants, bool> allows, string action, string grant)
+    {
+        if (!allows(ofTenant))
+            return $"programs of tenant {tenant} may not {action} (the tenant's grant {grant}); an operator can allow "
+                + $"it with `iridium tenants grants {tenant} {grant}=...`";
+        if (!allows(ofDeployment))
+            return $"programs of this deployment may not {action} (the deployment's grant {grant}); allow it with "
+                + $"`iridium deploy --grant {grant}=...`";
+        return null;
+    }
+}

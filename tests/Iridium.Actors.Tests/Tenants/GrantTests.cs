@@ -1,0 +1,117 @@
+using Iridium.Palladium;
+
+namespace Iridium.Actors.Tests.Tenants;
+
+/// <summary>The node enforces grants on code that was compiled while they were still given.</summary>
+public sealed class GrantTests : IDisposable
+{
+    private const string Source = """
+        import crm.orders, mail, helper
+        from iridium import call, end, instance, me, send, start, watch
+        def ping(): return "pong"
+        def order(): return crm.orders.find()
+        def write(): return mail.send()
+        async def write_later(): return await call(mail.send)
+        def ask(): return instance("app", "other").ping()
+        async def ask_later(): return await call(instance("app", "other").ping)
+        def tell(): send(instance("app", "other").ping)
+        def tell_on_end(): watch(me(), instance("app", "other").ping)
+        def tell_self(): send(ping)
+        def begin(): return start(helper).write()
+        def stop(): end(instance("app", "other"))
+        """;
+
+    private static readonly (string, string) Helper = ("helper", "import mail\ndef write(): return mail.send()");
+
+    private readonly TestStore _store = new();
+
+    public void Dispose() => _store.Dispose();
+
+    [Fact]
+    public async Task A_missing_grant_is_an_error_that_names_it_and_applies_to_active_programs()
+    {
+        await using TestNode node = await StartAsync();
+        IProgramHandle app = await node.DeployAsync("app", Source, tenant: "acme", modules: Helper);
+        Assert.Equal("sent", await app.Call<string>("begin"));
+
+        var grants = new Grants
+        {
+            HostModules = ["crm"],
+            CallPrograms = false,
+            StartPrograms = false,
+            EndPrograms = false,
+        };
+        await node.Tenants.SetGrantsAsync("acme", grants);
+
+        Assert.Equal(grants, (await node.Tenants.GetAsync("acme"))!.Grants);
+        foreach (string function in (string[])["write", "write_later"])
+            await DeniedAsync(app, function, "use the module mail (the tenant's grant host-modules)");
+        foreach (string function in (string[])["ask", "ask_later", "tell_on_end"])
+            await DeniedAsync(app, function, "grant call-programs");
+        await DeniedAsync(app, "begin", "grant start-programs");
+        await DeniedAsync(app, "stop", "grant end-programs");
+        await app.Call("tell");
+        await TestNode.Until(app, described => described.LastFailure is { Type: "Undelivered" });
+        await app.Call("tell_self");
+        Assert.Equal("order", await app.Call<string>("order"));
+        await Assert.ThrowsAsync<ProgramNotFoundException>(() =>
+            node.Client.ForTenant("acme").GetProgram("app", "other").DescribeAsync()
+        );
+
+        await node.Tenants.SetGrantsAsync("acme", new Grants());
+        Assert.Equal("pong", await app.Call<string>("ask"));
+    }
+
+    [Fact]
+    public async Task A_host_function_learns_its_caller_from_its_context()
+    {
+        List<HostCallContext> seen = [];
+        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
+            iridium.AddHostFunctions(host => host.Add("audit.note", (HostCallContext context, IdempotencyKey key) =>
+                {
+                    seen.Add(context);
+                    return context.IdempotencyKey == key;
+                }))
+        );
+        await node.DeployAsync("app", "import audit\ndef run(): return audit.note() and audit.note()", tenant: "acme");
+
+        Assert.True(await node.Client.ForTenant("acme").GetProgram("app", "ada").Call<bool>("run"));
+
+        Assert.Equal(
+            [("acme", "app/ada", "audit.note", 1L), ("acme", "app/ada", "audit.note", 2L)],
+            seen.Select(context => (context.Tenant, context.Program, context.Function, context.CallNumber))
+        );
+    }
+
+    [Fact]
+    public async Task Isolation_and_grants_reach_a_node_that_reads_tenants_through_another()
+    {
+        await using TestNode stored = await TestNode.StartAsync(_store.Location, "stored");
+        await using TestNode storeless = await TestNode.StartAsync(null, "storeless");
+        await TestNode.JoinAsync(stored, storeless);
+        var grants = new Grants { HostModules = ["kv"], HttpHosts = [] };
+
+        await stored.Tenants.SetIsolationAsync("acme", TenantIsolation.Shared("free"));
+        await stored.Tenants.SetGrantsAsync("acme", grants);
+
+        foreach (TestNode node in (TestNode[])[stored, storeless])
+        {
+            Iridium.Actors.Node.Tenant tenant = await node.Services.Tenants.GetAsync("acme");
+            Assert.Equal((TenantIsolation.Parse("shared:free"), grants), (tenant.Isolation, tenant.Grants));
+        }
+        await stored.Tenants.SetIsolationAsync("acme", null);
+        Assert.Null(stored.Services.Tenants["acme"].Isolation);
+    }
+
+    private static async Task DeniedAsync(IProgramHandle program, string function, string reason)
+    {
+        var denied = await Assert.ThrowsAsync<UncaughtException>(() => program.Call(function));
+        Assert.Equal("PermissionError", denied.Type);
+        Assert.Contains(reason, denied.Message);
+    }
+
+    private Task<TestNode> StartAsync() =>
+        TestNode.StartAsync(_store.Location, build: iridium =>
+            iridium.AddHostFunctions(host => host.Add("crm.orders.find", () => "order").Add("mail.send", () => "sent"))
+        );
+}

@@ -1,0 +1,160 @@
+using Iridium.Palladium;
+
+namespace Iridium.Actors.Tests.Tenants;
+
+/// <summary>A tenant that stays within the VM's limits attacks what the node shares among tenants.</summary>
+public sealed class HostileTenantTests : IDisposable
+{
+    private const string Hostile = "mallory";
+
+    private readonly TestStore _store = new();
+
+    public void Dispose() => _store.Dispose();
+
+    [Fact]
+    public async Task The_watches_of_a_migration_are_bounded_in_bytes()
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location);
+        IProgramHandle program = await node.DeployAsync("grower", "def ping(): return 1", tenant: Hostile);
+        await program.Call("ping");
+        const string Source = """
+            from iridium import me, migration, watch
+            def ping(): return 1
+            def gone(data): pass
+            @migration
+            def grow(old):
+                data = b"x" * 2_000_000
+                for _ in range(12): watch(me(), gone, data)
+            """;
+
+        var rejected = await Assert.ThrowsAsync<DeploymentRejectedException>(() =>
+            node.DeployAsync("grower", Source, tenant: Hostile)
+        );
+
+        Assert.Contains("exceed 16,777,216 bytes", Assert.Single(rejected.Plan!.Rejections).Reason);
+    }
+
+    [Fact]
+    public async Task A_tenant_waits_for_no_read_of_another_tenants_watches()
+    {
+        var faults = new FaultyStore();
+        var never = new TaskCompletionSource();
+        faults.Before = operation =>
+            operation.Name == "ListDueWatchesAsync" && !operation.Arguments.Contains("victim")
+                ? never.Task
+                : Task.CompletedTask;
+        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
+            faults.Install(iridium, _store.Location)
+        );
+        const string Source = """
+            from iridium import end, instance, watch
+            seen = []
+            def gone(data): seen.append(len(data))
+            def ping(): pass
+            def arm_and_fire():
+                target = instance("watcher", "target")
+                target.ping()
+                watch(target, gone, b"x")
+                watch(target, gone, b"x" * 100_000)
+                end(target)
+            def sizes(): return sorted(seen)
+            """;
+        IProgramHandle watcher = await node.DeployAsync("watcher", Source, tenant: "victim");
+        await (await node.DeployAsync("watcher", Source, tenant: Hostile)).SendAsync("arm_and_fire", []);
+        await TestNode.Until(() => _store.Scalar("SELECT COUNT(*) FROM iridium_watch WHERE is_due = 1") == 2);
+
+        await watcher.Call("arm_and_fire");
+
+        await TestNode.Until(async () => await watcher.Call<int[]>("sizes") is [1, 100_000]);
+    }
+
+    [Fact]
+    public async Task In_memory_programs_cannot_fill_the_node_without_a_configured_limit()
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
+            options.Node.MemoryBudgetBytes = 16 << 20
+        );
+        const string Source = "def hold(size):\n    global data\n    data = b'x' * size";
+        await node.DeployAsync("holder", Source, isDurable: false, tenant: Hostile);
+        IProgramHandle victim = await node.DeployAsync("holder", Source, isDurable: false, tenant: "victim");
+
+        var full = await Assert.ThrowsAnyAsync<IridiumException>(async () =>
+        {
+            for (int key = 0; key < 5; key++)
+                await node.Client.ForTenant(Hostile).GetProgram("holder", $"{key}").Call("hold", 2_200_000);
+        });
+
+        Assert.Contains("no room", full.Message);
+        await victim.Call("hold", 10);
+    }
+
+    [Fact]
+    public async Task Internal_programs_and_classes_cannot_be_addressed()
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
+            options.Modules.Kv = true
+        );
+        const string Source = """
+            import kv
+            from iridium import end, instance
+            class Receipt:
+                def __init__(self): kv.set("a", "forged")
+            def write(): kv.set("a", "own")
+            def read(): return kv.get("a")
+            def call(): instance("iridium.kv").put("a", "forged")
+            def stop(): end(instance("iridium.kv"))
+            """;
+        IProgramHandle program = await node.DeployAsync("app", Source, tenant: Hostile);
+        await program.Call("write");
+        IProgramHandle kv = node.Client.ForTenant(Hostile).GetProgram("iridium.kv");
+
+        await Assert.ThrowsAsync<ProgramRejectedException>(() => kv.Call("put", "a", "forged"));
+        await Assert.ThrowsAsync<ProgramRejectedException>(() => kv.SendAsync("put", ["a", "forged"]));
+        await Assert.ThrowsAsync<DeploymentRejectedException>(() =>
+            node.DeployAsync("iridium.kv", Source, tenant: "new")
+        );
+        await Assert.ThrowsAsync<MissingFunctionException>(() => program.Call("Receipt"));
+        foreach (string function in (string[])["call", "stop"])
+            Assert.Contains(
+                "is reserved",
+                (await Assert.ThrowsAsync<UncaughtException>(() => program.Call(function))).Message
+            );
+
+        Assert.Equal("own", await program.Call<string>("read"));
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("durable")]
+    public async Task A_script_has_the_fuel_of_a_call_between_two_waits(string? name)
+    {
+        const string Source = """
+            import time
+            def work(count):
+                for _ in range(count): pass
+            for _ in range(20):
+                work(5_000)
+                time.sleep(0.001)
+            print("waited")
+            work(1_000_000)
+            print("never waited")
+            """;
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
+            options.Vm.MaxCallFuel = 100_000
+        );
+        var image = ProgramImage.FromScript(node.Compile(Source, "script.py"));
+
+        IProgramHandle script = await node
+            .Client.ForTenant(Hostile)
+            .SpawnAsync(image, new SpawnOptions { Name = name });
+        IProgramHandle operators = await node.Client.SpawnAsync(image, new SpawnOptions { Name = name });
+
+        Assert.Equal("waited\n", await script.OutputAsync());
+        ProgramDescription failed = await TestNode.Until(script, described => described.LastFailure is not null);
+        Assert.Equal(ProgramStatus.Failed, failed.Status);
+        Assert.Contains("more than 100,000 fuel between two waits", failed.LastFailure!.Message);
+        Assert.Equal("waited\nnever waited\n", await operators.OutputAsync());
+        if (name is not null)
+            await script.OpenHistoryAsync();
+    }
+}
