@@ -18,17 +18,22 @@ namespace Iridium.Palladium;
 /// expressions print their values. After adding an input, run <see cref="Machine"/> until it ends.
 /// </summary>
 /// <remarks>
-/// Each input creates a new image that extends the previous one, and the state is transferred as a snapshot. An input
-/// that exceeds the memory limit is therefore rolled back completely.
+/// Each input is compiled and run as by <c>exec</c>, in the main module. A snapshot is taken before it, so an input that
+/// exceeds the memory limit is rolled back completely.
 /// </remarks>
 public sealed class InteractivePython
 {
+    private const string File = "<prompt>";
+
     private static readonly string[] BlockWords = ["if", "for", "while", "def", "class", "try", "with", "async"];
 
-    private readonly PromptCompiler _compiler = new();
+    /// <summary>An empty program that can load code. Naming <c>exec</c> makes it one.</summary>
+    private static readonly Lazy<VerifiedImage> Image = new(() => PythonScript.Compile("if 0: exec('')", File).Verified);
+
     private readonly Vm.Isa.Limits? _limits;
     private readonly Guid _id;
-    private (byte[] Bytes, ProgramCode Of)? _state;
+    private byte[]? _state;
+    private int _lines;
 
     /// <summary>Creates an empty session.</summary>
     /// <param name="limits">The machine's limits.</param>
@@ -36,7 +41,7 @@ public sealed class InteractivePython
     public InteractivePython(Vm.Isa.Limits? limits = null, Guid id = default)
     {
         (_limits, _id) = (limits, id);
-        Machine = Load(_compiler.Compile("", out _)!);
+        Machine = NewMachine();
         while (!Interpreter.Instance.Run(Machine, long.MaxValue / 64, []).Ended) { }
     }
 
@@ -63,20 +68,21 @@ public sealed class InteractivePython
     /// <returns>The errors. If there are any, nothing has changed.</returns>
     public ImmutableArray<SourceError> Append(string text)
     {
-        if (_compiler.Compile(text, out ImmutableArray<SourceError> errors) is not { } image)
+        // Pad with empty lines so that positions are relative to the whole session.
+        string source = new string('\n', _lines) + text;
+        if (Check(source) is { IsEmpty: false } errors)
             return errors;
+        _lines += text.Length == 0 ? 0 : 1 + text.Count(letter => letter == '\n');
         if (_state is null || !ExceededMemory)
         {
             Machine.Abandon();
             var state = new ByteWriter();
             SnapshotWriter.Write(Machine.Values!, state);
-            _state = (state.ToBytes(), Machine.Values!.Program);
+            _state = state.ToBytes();
         }
-        Machine = Load(image);
-        Machine.Values!.Continues = _state.Value.Of;
-        SnapshotReader.Fill(Machine.Values, new ByteReader(_state.Value.Bytes));
-        Machine.Values.Continues = null;
-        Machine.BeginTopLevelCode();
+        Machine = NewMachine();
+        SnapshotReader.Fill(Machine.Values!, new ByteReader(_state));
+        Machine.Begin(Machine.Values!.PreludeFunction("run_input"), [source, File]);
         return [];
     }
 
@@ -166,14 +172,35 @@ public sealed class InteractivePython
 
     private bool ExceededMemory => Machine.State.Fault == Fault.HeapLimit || Machine.Values!.IsOutOfMemory;
 
-    private Machine Load(byte[] image)
+    private Machine NewMachine() => new(Image.Value, _limits) { Id = _id };
+
+    /// <summary>Finds syntax errors, and uses of what the library lacks.</summary>
+    private static ImmutableArray<SourceError> Check(string source)
     {
-        VerificationResult verification = Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance);
-        return verification.Image is { } verified
-            ? new Machine(verified, _limits) { Id = _id }
-            : throw new InvalidOperationException(
-                $"BUG: the compiler produced an image that the verifier rejects: {verification.Error?.Message}"
-            );
+        SourceModule input = SourceModule.Read(ProgramCompiler.MainModule, new SourceText(source, File), sharesGlobals: true);
+        if (input.Errors.Count > 0)
+            return [.. input.Errors.Sorted()];
+        IReadOnlySet<object> unused = LibraryCheck.Run(
+            input,
+            new Findings(input, isImported: false),
+            LibrarySources.Find,
+            new UserDefinedNames([input], () => null),
+            allowsPrograms: true
+        );
+        // An import that this input does not use is meant for a later one.
+        foreach (object missing in unused)
+        {
+            if (missing is ImportedModule module)
+                input.Errors.Add(
+                    SourceErrorKind.ModuleNotFoundError,
+                    module.Span,
+                    ErrorMessages.NoModule(module.Module),
+                    MissingModules.HintAtPrompt(module.Module)
+                );
+            else if (missing is ImportedName name)
+                input.Errors.Add(SourceErrorKind.ImportError, name.Span, $"cannot import name '{name.Name}'");
+        }
+        return [.. input.Errors.Sorted()];
     }
 
     /// <summary>Whether the last statement can continue on further lines.</summary>

@@ -92,7 +92,8 @@ public sealed class PythonScript
                 Find,
                 shape,
                 tests,
-                host?.AllowsPrograms ?? true
+                host?.AllowsPrograms ?? true,
+                files
             );
         }
         catch (ProgramTooLargeException tooLarge)
@@ -117,7 +118,7 @@ public sealed class PythonScript
         PythonModule? Find(string name)
         {
             isInFind = true;
-            PythonModule? module = host?.Find(name) ?? find?.Invoke(name) ?? ModuleFiles.Find(files, name);
+            PythonModule? module = host?.Find(name) ?? find?.Invoke(name) ?? ModuleFiles.Find(files ?? ProgramFiles.Empty, name);
             isInFind = false;
             return module;
         }

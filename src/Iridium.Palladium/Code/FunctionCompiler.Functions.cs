@@ -19,7 +19,10 @@ internal sealed partial class FunctionCompiler
     {
         FunctionBuilder code = module.Image.NewFunction();
         var compiler = new FunctionCompiler(module, code, module.Names.Module);
-        compiler.WriteFunction(new FrameCode(), () =>
+        FrameCode frame = module.Names.FindsGlobalsByName
+            ? new FrameCode { Parameters = [ValueMachine.GlobalsVariable, ValueMachine.LocalsVariable], Positional = 2 }
+            : new FrameCode();
+        compiler.WriteFunction(frame, () =>
         {
             if (DocstringOf(body) is { } documentation)
             {
@@ -373,7 +376,7 @@ internal sealed partial class FunctionCompiler
     private void WriteClassBody(Statement.Class type)
     {
         int value = Temporary();
-        Emit(Opcode.Getglobal, value, d: Image.Global(_module.GlobalsNumber, "__name__"));
+        LoadGlobal("__name__", value);
         if (_module.AccumulatesGlobals)
             Emit(Opcode.Check, value, d: StringConstant("__name__"));
         Store("__module__", value);

@@ -462,14 +462,14 @@ internal sealed partial class FunctionCompiler
         if (import.Names.IsEmpty && !LibrarySources.Has(source) && source != ShapedModule.Prelude)
         {
             // The names in a user module are known only after it has run.
-            foreach (string name in _module.StarNames(source))
+            foreach (string name in _module.Names.FindsGlobalsByName ? [] : _module.StarNames(source))
             {
                 _module.Errors.Source.Spend(2 + name.Length / 16);
                 Image.Global(_module.GlobalsNumber, name);
             }
             Emit(Opcode.Prelude, value, d: StringConstant("import_all"));
             Move(Temporary(), module);
-            LoadConstant(_module.Module.Name, Temporary());
+            LoadConstant(_module.Names.FindsGlobalsByName ? Value.None : _module.Module.Name, Temporary());
             Emit(Opcode.Callv, value, 2, 0, -1);
         }
         else if (import.Names.IsEmpty)

@@ -120,7 +120,7 @@ internal sealed partial class FunctionCompiler
             else if (_module.IsPrelude)
                 Emit(Opcode.Prelude, target, d: StringConstant(name));
             else
-                Emit(Opcode.Getglobal, target, d: Image.Global(_module.GlobalsNumber, name));
+                LoadGlobal(name, target);
             if (IsAccumulator(id))
                 Emit(Opcode.Check, target, d: StringConstant(name));
             return;
@@ -136,6 +136,31 @@ internal sealed partial class FunctionCompiler
             Emit(Opcode.Getname, target, register, d: StringConstant(name));
         else
             Emit(Opcode.Getcell, target, register, own ? 1 : 0, StringConstant(name));
+    }
+
+    private void LoadGlobal(string name, int target)
+    {
+        if (_module.Names.FindsGlobalsByName)
+            UseNamespace("_get_name", name, NoRegister, target);
+        else
+            Emit(Opcode.Getglobal, target, d: Image.Global(_module.GlobalsNumber, name));
+    }
+
+    /// <summary>Calls one of the <see cref="Namespaces"/> functions. The value and the target are optional.</summary>
+    private void UseNamespace(string function, string name, int value, int target)
+    {
+        bool isLocal = _frame.Kind == ScopeKind.Module && (_frame.UseOf(name) & NameUse.Global) == 0;
+        int top = _top;
+        int callee = Temporaries(4);
+        if (value != NoRegister)
+            Move(callee + 3, value);
+        Emit(Opcode.Prelude, callee, d: StringConstant(function));
+        LoadConstant(name, callee + 1);
+        LoadConstant(isLocal, callee + 2);
+        Emit(Opcode.Callv, callee, value == NoRegister ? 2 : 3, 0, -1);
+        if (target != NoRegister)
+            Move(target, callee);
+        _top = top;
     }
 
     /// <summary>Calls a prelude function, or a built-in that programs cannot override.</summary>
@@ -176,6 +201,8 @@ internal sealed partial class FunctionCompiler
         {
             if (_scope.IsClassName(id))
                 Emit(Opcode.Setname, value, d: StringConstant(name));
+            else if (_module.Names.FindsGlobalsByName)
+                UseNamespace("_set_name", name, value, NoRegister);
             else
                 Emit(Opcode.Setglobal, value, d: Image.Global(_module.GlobalsNumber, name));
             return;
@@ -198,6 +225,8 @@ internal sealed partial class FunctionCompiler
         {
             if (_scope.IsClassName(id))
                 Emit(Opcode.Delname, d: StringConstant(name));
+            else if (_module.Names.FindsGlobalsByName)
+                UseNamespace("_delete_name", name, NoRegister, NoRegister);
             else
                 Emit(Opcode.Delglobal, d: Image.Global(_module.GlobalsNumber, name));
             return;

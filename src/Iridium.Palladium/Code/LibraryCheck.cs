@@ -89,8 +89,6 @@ internal sealed class LibraryCheck
             findings.Add(SourceErrorKind.TypeError, use.Span, ErrorMessages.NotSupported(use.What), use.Instead);
         foreach (NameRead inside in module.Names.InternalsUses)
             check.Check(inside);
-        foreach (NameRead read in module.Names.Reads.Where(read => read.Name == "__builtins__"))
-            check.Check(read);
         foreach (GlobalUse use in module.Names.GlobalUses)
             check.Check(use);
         check.CheckStarImport();
@@ -362,7 +360,7 @@ internal sealed class LibraryCheck
     private bool IsPythonName(string module) => _find(module) is not { IsHostProvided: true } && IsLibrary(module);
 
     private bool IsLibrary(string module) =>
-        _find(module) is { } found ? found.IsLibrary : module != ProgramCompiler.MainModule && IsAvailable(module);
+        _find(module) is { } found ? found.IsLibrary : module != ProgramCompiler.MainModule && !_own.Deferred.Contains(module) && IsAvailable(module);
 
     private bool IsAvailable(string module) => Exists(module) && !LibrarySources.IsInternal(module, _find);
 
@@ -380,16 +378,17 @@ internal sealed class LibraryCheck
             _ => false,
         };
 
-    /// <summary>Whether a parent package installs an import hook, as <c>six</c> does for <c>six.moves</c>.</summary>
+    /// <summary>Whether a parent package can provide a module that has no source, through an import hook or <c>sys.modules</c>.</summary>
     private bool MayComeFromHook(string module) =>
         ReachableCode
             .PackagesAround(module)
             .Any(package =>
-                _find(package) is { IsLibrary: false } parent && parent.Names.Members.Contains("meta_path")
+                _find(package) is { IsLibrary: false } parent ? parent.Names.Members.Overlaps(["meta_path", "modules"]) : _own.Deferred.Contains(package)
             );
 
     private bool Exists(string module) =>
         _find(module) is not null
+        || _own.Deferred.Contains(module)
         || module is "builtins" or ProgramCompiler.MainModule
         || (
             StandardLibrary.Instance.Modules.ContainsKey(module)
@@ -403,6 +402,7 @@ internal sealed class LibraryCheck
         if (
             module is "builtins" or ProgramCompiler.MainModule
             || ModuleMembers.Contains(name)
+            || _own.Deferred.Contains(module)
             || IsAvailable($"{module}.{name}")
         )
             return true;
@@ -417,7 +417,7 @@ internal sealed class LibraryCheck
         return (source.Names.Module.UseOf(name) & NameUse.Bound) != 0
             || source.Names.HasStarImport
             || !source.IsLibrary
-                && (source.Names.WholeNames.Contains("globals") || source.Names.Globals.Contains(name));
+                && (source.Names.WholeNames.Overlaps(["globals", "exec", "vars", "locals"]) || source.Names.Members.Contains("modules") || source.Names.Globals.Contains(name));
     }
 
     /// <summary>Whether a scope's code can run, because its enclosing functions are referenced somewhere.</summary>

@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using System.Reflection;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Library;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Code;
 
@@ -15,11 +17,8 @@ internal static class LibrarySources
 
     private static readonly Assembly Assembly = typeof(LibrarySources).Assembly;
     private static readonly string[] Resources = Assembly.GetManifestResourceNames();
-    private static readonly HashSet<string> ModulesAndPackages =
-    [
-        .. Resources,
-        .. Resources.SelectMany(ReachableCode.PackagesAround),
-    ];
+    private static readonly HashSet<string> Packages = [.. Resources.SelectMany(ReachableCode.PackagesAround)];
+    private static readonly HashSet<string> ModulesAndPackages = [.. Resources, .. Packages];
     private static readonly ConcurrentDictionary<string, SourceModule?> Known = new();
 
     public static IEnumerable<SourceModule> Prelude =>
@@ -36,8 +35,20 @@ internal static class LibrarySources
         return ModulesAndPackages.Contains(resource) ? Known.GetOrAdd(resource, Read) : null;
     }
 
+    /// <summary>Tells whether the library has the source of a module, without parsing it.</summary>
+    public static ModuleKind KindOf(string name) =>
+        Packages.Contains(ModuleFolder + name) ? ModuleKind.Package | ModuleKind.Library
+        : ModulesAndPackages.Contains(ModuleFolder + name) ? ModuleKind.Module | ModuleKind.Library
+        : ModuleKind.Missing;
+
+    /// <summary>Returns the names that <c>import *</c> imports from a Python or native module of the library.</summary>
+    public static ImmutableArray<string> PublicNames(string module) =>
+        Find(module)?.PublicNames() ?? (StandardLibrary.Instance.Modules.TryGetValue(module, out var members)
+            ? [.. members.Keys.Where(name => !name.StartsWith('_')).Order()]
+            : []);
+
     /// <summary>Whether the library has a Python or native module with this name.</summary>
-    public static bool Has(string name) => Find(name) is not null || StandardLibrary.Instance.Modules.ContainsKey(name);
+    public static bool Has(string name) => KindOf(name) != ModuleKind.Missing || StandardLibrary.Instance.Modules.ContainsKey(name);
 
     /// <summary>
     /// Whether a module is internal to the library. CPython has four modules with the same names, which editors
@@ -50,7 +61,7 @@ internal static class LibrarySources
     private static SourceModule? Read(string resource)
     {
         using Stream? stream = Assembly.GetManifestResourceStream(resource);
-        bool isPackage = Resources.Any(other => other.StartsWith(resource + "."));
+        bool isPackage = Packages.Contains(resource);
         // A package need not have a file of its own.
         if (stream is null && !isPackage)
             return null;

@@ -30,7 +30,11 @@ internal sealed record ModuleContext(
     public Queue<Action> Pending { get; } = new();
 
     /// <summary>Whether <c>from __future__ import annotations</c> keeps annotations as strings.</summary>
-    public bool AnnotationsAreStrings { get; init; }
+    public bool AnnotationsAreStrings { get; } =
+        Module.Names.Imports.Exists(import =>
+            import.Statement is Syntax.Statement.ImportFrom { Module: "__future__" } future
+            && future.Names.Any(name => name.Name == "annotations")
+        );
 
     /// <summary>The missing but unused imported modules and names, compared by reference.</summary>
     public IReadOnlySet<object> UnusedImports { get; init; } = new HashSet<object>();
@@ -47,8 +51,7 @@ internal sealed record ModuleContext(
     public Func<string, bool> IsInternal { get; init; } = _ => false;
 
     /// <summary>
-    /// Whether module variables may hold growing strings. In a REPL they may not, because later entries would not
-    /// expect them.
+    /// Whether module variables may hold growing strings. They may not where other code shares them and would not expect that.
     /// </summary>
     public bool AccumulatesGlobals { get; init; }
 

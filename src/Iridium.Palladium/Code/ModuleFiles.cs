@@ -1,22 +1,53 @@
 using System.Text;
+using Iridium.Palladium.Library;
+using Iridium.Palladium.Library.Modules;
 using Iridium.Vm.Image;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Code;
 
 /// <summary>Finds modules among a program's files.</summary>
 internal static class ModuleFiles
 {
-    /// <summary>Returns the module with an import name, or null. A package takes precedence over a single file.</summary>
-    public static PythonModule? Find(ProgramFiles? files, string name)
-    {
-        if (files is null || name.Contains('/'))
-            return null;
-        string path = name.Replace('.', '/');
-        return Read($"{path}/__init__.py", isPackage: true) ?? Read($"{path}.py", isPackage: false);
+    private const int MaxNameLength = 200;
 
-        PythonModule? Read(string file, bool isPackage) =>
-            files.TryRead(file, out ReadOnlyMemory<byte> bytes)
-                ? new PythonModule(Encoding.UTF8.GetString(bytes.Span).TrimStart('\uFEFF'), file, isPackage)
-                : null;
+    /// <summary>Returns the path of a module's source, or null. A package takes precedence over a single file.</summary>
+    public static string? PathOf(ProgramFiles files, string name)
+    {
+        if (FolderOf(name) is not { } folder)
+            return null;
+        return Array.Find([$"{folder}/__init__.py", $"{folder}.py"], path => files.TryRead(path, out _));
     }
+
+    /// <summary>Returns the module with an import name, or null.</summary>
+    public static PythonModule? Find(ProgramFiles files, string name)
+    {
+        if (PathOf(files, name) is not { } path || !files.TryRead(path, out ReadOnlyMemory<byte> bytes))
+            return null;
+        return new PythonModule(Encoding.UTF8.GetString(bytes.Span), path, IsPackage(name, path));
+    }
+
+    /// <summary>
+    /// Decides where a module comes from at run time: a file, the library, or a folder without <c>__init__.py</c>. A
+    /// file cannot replace the modules that the host and the library rely on.
+    /// </summary>
+    public static ModuleKind KindOf(ProgramFiles files, string name)
+    {
+        if (FolderOf(name) is not { } folder)
+            return ModuleKind.Missing;
+        ModuleKind inLibrary = LibrarySources.KindOf(name);
+        if (IsReserved(name) || inLibrary != ModuleKind.Missing && StandardLibrary.Instance.IsInternalModule(name))
+            return inLibrary;
+        if (PathOf(files, name) is { } path)
+            return IsPackage(name, path) ? ModuleKind.Package : ModuleKind.Module;
+        return inLibrary == ModuleKind.Missing && files.HasFolder(folder) ? ModuleKind.Package : inLibrary;
+    }
+
+    /// <summary>Whether a program's own module of this name is ignored, because it is a stand-in for CPython.</summary>
+    public static bool IsReserved(string name) => name.Split('.')[0] is "iridium" or HostCallModule.Name;
+
+    private static bool IsPackage(string name, string path) => path.Length > name.Length + ".py".Length;
+
+    private static string? FolderOf(string name) =>
+        name.Length is 0 or > MaxNameLength || name.Contains('/') ? null : name.Replace('.', '/');
 }

@@ -5,6 +5,7 @@ using Iridium.Palladium.Library.Modules;
 using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Palladium.Names;
 using Iridium.Palladium.Syntax;
+using Iridium.Vm.Image;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Code;
@@ -18,6 +19,12 @@ internal sealed class ProgramCompiler
     /// The most errors, and the most warnings, of all modules together. Hosts format and store each of them.
     /// </summary>
     private const int MaxErrors = 1000;
+
+    /// <summary>
+    /// How much of the program's files is compiled into its image. Code in an image is shared by all programs and stays
+    /// out of their snapshots, but a large package must not cost more than is used. The rest is compiled on import.
+    /// </summary>
+    private const int MaxCharactersOfFiles = 1_500_000;
 
     private static readonly Lazy<ImageBuilder> Prelude = new(MakePrelude);
     private static bool _isWarmingUp;
@@ -37,6 +44,11 @@ internal sealed class ProgramCompiler
 
     private string[] _tests = [];
     private CompileBudget _budget = null!;
+    private CompileBudget _budgetOfFiles = null!;
+    private ProgramFiles _files = ProgramFiles.Empty;
+
+    /// <summary>The modules of the program's files that are left to be compiled when they are imported.</summary>
+    private readonly HashSet<string> _deferred = [];
 
     private ProgramCompiler(Func<string, PythonModule?> find)
     {
@@ -51,12 +63,14 @@ internal sealed class ProgramCompiler
     /// The test modules, if the source is only a test driver. Assertions then report their operands.
     /// </param>
     /// <param name="allowsPrograms">Whether the <c>iridium</c> module can be imported.</param>
+    /// <param name="files">The files that the image will carry.</param>
     public static Compilation Compile(
         SourceText source,
         Func<string, PythonModule?> find,
         ProgramShape? shape = null,
         string[]? tests = null,
-        bool allowsPrograms = true
+        bool allowsPrograms = true,
+        ProgramFiles? files = null
     )
     {
         WarmUp();
@@ -67,12 +81,14 @@ internal sealed class ProgramCompiler
             _tests = tests ?? [],
             _budget = source.Budget ?? new CompileBudget(CancellationToken.None),
         };
+        compiler._files = files ?? ProgramFiles.Empty;
+        compiler._budgetOfFiles = compiler._budget.ForFiles(MaxCharactersOfFiles);
         SourceModule main = SourceModule.Read(MainModule, source, isOfLibrary: tests is not null, shape: shape);
         compiler._found.Add(main);
         if (shape is { Prelude.Length: > 0 })
             compiler._found.Add(compiler._modules[ShapedModule.Prelude] = ShapedModule.ReadPrelude(shape));
         compiler._reachable.AddAll(main);
-        compiler._reachable.AddImportsByName(main);
+        compiler._reachable.AddImportsByCall();
         compiler._reachable.AddReexportedModules();
         compiler._reachable.AddIfUsed(ValueMachine.ImportModule, "load");
         compiler._reachable.AddIfUsed(Codecs.PythonModule, "convert");
@@ -80,7 +96,8 @@ internal sealed class ProgramCompiler
         foreach (string name in tests is null ? [] : new[] { "run", "sleep", "ensure_future" })
             compiler._reachable.AddIfUsed("asyncio", name);
         compiler._reachable.AddClassesOfHints();
-        var own = new UserDefinedNames(compiler._found, () => find("host"));
+        compiler.CompleteIfOpen();
+        var own = new UserDefinedNames(compiler._found, () => find("host")) { Deferred = compiler._deferred };
         foreach (SourceModule module in compiler._found.ToArray())
         {
             if (module is not { IsLibrary: false, Errors.Count: 0 })
@@ -152,6 +169,21 @@ internal sealed class ProgramCompiler
         _reachable.AddAll(Find(TasksModule.LoopModule)!);
     }
 
+    /// <summary>
+    /// A program that can load code at run time gets whole modules, because that code can use any part of them. What
+    /// the image lacks altogether is compiled when it is imported.
+    /// </summary>
+    private void CompleteIfOpen()
+    {
+        if (_deferred.Count == 0 && !_reachable.CanLoadCode())
+            return;
+        _reachable.AddAll(Find(ValueMachine.ImportModule)!);
+        _reachable.AddAll(Find(OptionalAttributes.Module)!);
+        _reachable.Complete(_found);
+        AddEventLoopIfNeeded();
+        _reachable.Complete(_found);
+    }
+
     private ImmutableArray<SourceError> Warnings() =>
         [
             .. _found
@@ -174,12 +206,11 @@ internal sealed class ProgramCompiler
         _found[0].Errors.Source.Spend(1 + name.Length / 16);
         if (_modules.TryGetValue(name, out SourceModule? known))
             return known;
-        // Ignore a program's own stand-ins for these modules, which are meant for CPython.
-        SourceModule? module = (name.Split('.')[0] is "iridium" or HostCallModule.Name ? null : _find(name)) switch
+        SourceModule? module = (ModuleFiles.IsReserved(name) ? null : _find(name)) switch
         {
             { IsStub: true } stub => SourceModule.ReadStub(name, stub),
-            { } own => SourceModule.Read(name, _budget.Admit(own.Text, own.File), own.IsPackage).AsImported(),
-            null => LibrarySources.Find(name),
+            { } own => ReadOwn(name, own),
+            null => LibrarySources.Find(name) ?? ReadFolder(name),
         };
         _modules[name] = module;
         if (module is null)
@@ -189,12 +220,30 @@ internal sealed class ProgramCompiler
         return module;
     }
 
+    /// <returns>Null if the module is deferred.</returns>
+    private SourceModule? ReadOwn(string name, PythonModule own)
+    {
+        bool isInFiles = ModuleFiles.PathOf(_files, name) is not null;
+        if (isInFiles && !_budgetOfFiles.HasRoomFor(own.Text))
+        {
+            _deferred.Add(name);
+            return null;
+        }
+        SourceText source = (isInFiles ? _budgetOfFiles : _budget).Admit(own.Text, own.File);
+        return SourceModule.Read(name, source, own.IsPackage).AsImported();
+    }
+
+    private SourceModule? ReadFolder(string name) =>
+        !LibrarySources.Has(name) && ModuleFiles.KindOf(_files, name) == ModuleKind.Package
+            ? SourceModule.Read(name, new SourceText("", name), isPackage: true)
+            : null;
+
     /// <summary>A folder needs no <c>__init__.py</c>. It is a package because it contains a module.</summary>
     private void AddPackagesAround(string module)
     {
         foreach (string name in ReachableCode.PackagesAround(module))
         {
-            if (Find(name) is null && !LibrarySources.Has(name))
+            if (Find(name) is null && !LibrarySources.Has(name) && !_deferred.Contains(name))
                 _found.Add(_modules[name] = SourceModule.Read(name, _budget.Admit("", name), isPackage: true));
         }
     }
@@ -215,10 +264,6 @@ internal sealed class ProgramCompiler
                     IsSubmodule = IsSubmodule,
                     IsInternal = name => LibrarySources.IsInternal(name, _modules.GetValueOrDefault),
                     ExplainsAsserts = _tests.Length > 0 && !module.IsLibrary,
-                    AnnotationsAreStrings = module.Names.Imports.Any(import =>
-                        import.Statement is Statement.ImportFrom { Module: "__future__" } future
-                        && future.Names.Any(name => name.Name == "annotations")
-                    ),
                 },
                 context => main = FunctionCompiler.WriteModule(context, _reachable.StatementsOf(module))
             );
@@ -269,12 +314,6 @@ internal sealed class ProgramCompiler
         return binding.All(statement => statement.Imports.Count > 0);
     }
 
-    private ImmutableArray<string> StarNames(string module)
-    {
-        if (_modules.GetValueOrDefault(module) is { } found)
-            return found.PublicNames();
-        return StandardLibrary.Instance.Modules.TryGetValue(module, out var members)
-            ? [.. members.Keys.Where(name => !name.StartsWith('_')).Order()]
-            : [];
-    }
+    private ImmutableArray<string> StarNames(string module) =>
+        _modules.GetValueOrDefault(module)?.PublicNames() ?? LibrarySources.PublicNames(module);
 }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Iridium.Palladium.Names;
 using Iridium.Palladium.Syntax;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Code;
 
@@ -16,6 +17,11 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
     /// stack.
     /// </summary>
     private const int MaxDepth = 50;
+
+    /// <summary>The function of <see cref="ValueMachine.ImportModule"/> that exactly the programs which can load code have.</summary>
+    public const string ImportFunction = "import_module";
+
+    private static readonly HashSet<string> Loaders = ["compile", "exec", "eval", "__import__", "__builtins__"];
 
     private static readonly IReadOnlySet<string> Nothing = new HashSet<string>();
 
@@ -100,62 +106,50 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
     }
 
     /// <summary>
-    /// Adds the modules that the program may import by name. They are added whole, because their use cannot be traced.
+    /// Adds the modules whose names are written out in calls such as <c>import_module</c>. Computed names are imported
+    /// from the program's files at run time.
     /// </summary>
-    public void AddImportsByName(SourceModule main)
+    public void AddImportsByCall()
     {
         var done = new HashSet<SourceModule>();
-        var mentioned = new Lazy<HashSet<string>>(() =>
-            [.. main.Names.Members, .. main.Names.Reads.Select(read => read.Name)]
-        );
         while (_reached.Keys.Where(one => !one.IsLibrary && done.Add(one)).ToArray() is { Length: > 0 } users)
         {
-            foreach (SourceModule user in users)
+            foreach (string name in users.SelectMany(user => user.Names.ImportedByCall).Where(name => find(name) is not null))
             {
-                ImportsByName names = user.Names.ImportsByName;
-                foreach (string name in names.Literals)
-                    AddByName(user, name);
-                if (names.Importers.Count == 0)
-                    continue;
-                // Libraries such as six and PyYAML import computed names, but a string in the script must not pull in a
-                // file for that alone.
-                bool getsNamesFromMain = names.Importers.Any(mentioned.Value.Contains);
-                foreach (string name in names.Guesses.Union(getsNamesFromMain ? main.Names.ImportsByName.Guesses : []))
-                    AddByName(user, name, except: main);
-                foreach (SourceModule importer in new[] { user, main })
-                {
-                    importer.Errors.Source.Spend(importer.Names.Imports.Count / 16);
-                    foreach (
-                        Statement.Import import in importer
-                            .Names.Imports.Select(found => found.Statement)
-                            .OfType<Statement.Import>()
-                    )
-                    foreach (ImportedModule imported in import.Modules)
-                        AddByName(importer, imported.Module);
-                }
+                foreach (SourceModule found in PackagesAround(name).Append(name).Select(find).OfType<SourceModule>())
+                    AddAll(found);
             }
         }
     }
 
-    /// <param name="except">
-    /// A module that must not be included again. A script often has its own name as a string, such as for its logger.
-    /// </param>
-    private void AddByName(SourceModule user, string name, SourceModule? except = null)
+    /// <summary>Whether the included code can compile more code, or import a computed name.</summary>
+    public bool CanLoadCode() =>
+        _reached.Any(pair => pair.Key.IsLibrary ? LibraryCanLoadCode(pair.Key, pair.Value) : CanLoadCode(pair.Key.Names));
+
+    /// <summary>Includes all of each module, because code that arrives later can use any part of it.</summary>
+    /// <param name="modules">The modules of the image. The list grows as their imports are followed.</param>
+    public void Complete(IReadOnlyList<SourceModule> modules)
     {
-        string rest = name.TrimStart('.');
-        if (
-            user.Resolve(new Statement.ImportFrom(rest, name.Length - rest.Length, [], default)) is not { } whole
-            || find(whole) is not { } found
-            || found.Errors.Source.Text == except?.Errors.Source.Text
-        )
-            return;
-        foreach (string package in PackagesAround(whole))
-        {
-            if (find(package) is { } parent)
-                AddAll(parent);
-        }
-        AddAll(found);
+        for (int index = 0; index < modules.Count; index++)
+            AddAll(modules[index]);
     }
+
+    private static bool CanLoadCode(NameTable names) =>
+        names.Reads.Exists(read => IsLoader(read, names))
+        || names.WholeNames.Contains("builtins")
+        || names.Imports.Exists(import => import.Statement is Statement.ImportFrom { Module: "builtins" } from && from.Names.Any(part => Loaders.Contains(part.Name)))
+        || names.MembersOf("builtins")!.Overlaps(Loaders);
+
+    private static bool LibraryCanLoadCode(SourceModule module, Reached reached)
+    {
+        IEnumerable<TopLevelStatement> included = reached.IsFullyReachable ? module.Names.TopLevel : reached.Statements;
+        return module.Name == ValueMachine.ImportModule
+            ? included.Any(statement => statement.Binds.Contains(ImportFunction))
+            : included.Any(statement => Loaders.Any(name => statement.Reads.Contains(name) && !module.Names.Binding.Contains(name)));
+    }
+
+    private static bool IsLoader(NameRead read, NameTable names) =>
+        Loaders.Contains(read.Name) && read.Scope.Find(read.Name) is null && (read.Name != "compile" || !names.Binding.Contains(read.Name));
 
     /// <summary>Whether any part of a library module is included.</summary>
     public bool Has(string module) => _reached.Keys.Any(one => one.IsLibrary && one.Name == module);

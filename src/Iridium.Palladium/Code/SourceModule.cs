@@ -84,20 +84,28 @@ internal sealed class SourceModule
         return new SourceModule(name, tree, names, errors) { IsPackage = isPackage, IsLibrary = isOfLibrary };
     }
 
+    /// <summary>Reads the source of <c>compile</c>, whose variables are looked up by name.</summary>
+    public static SourceModule ReadCode(SourceText source)
+    {
+        var errors = new ErrorList(source);
+        Module tree = Parser.Parse(errors);
+        NameTable names = NameTable.Build(tree, errors.Count == 0 ? errors : new ErrorList(source), sharesGlobals: true);
+        names.PassNamespaces();
+        return new SourceModule("<code>", tree, names, errors);
+    }
+
     /// <summary>
-    /// Returns the module without the code under <c>if __name__ == "__main__":</c>, which often uses files, and with
-    /// each <see cref="LiteralExec"/> compiled in place.
+    /// Returns the module without the code under <c>if __name__ == "__main__":</c>, which often uses what the library lacks.
     /// </summary>
     public SourceModule AsImported()
     {
         if (Errors.Count > 0)
             return this;
-        var literals = new LiteralExec(Errors.Source);
-        ImmutableArray<Statement> body = literals.Inline(Tree.Body);
+        ImmutableArray<Statement> body = Tree.Body;
         bool readsZoneFiles = Errors.Source.Text.Contains("/usr/share/zoneinfo", StringComparison.Ordinal);
         if (readsZoneFiles)
             body = WithBuiltIns(new Module(body), ZoneFileModule, "open").Body;
-        else if (literals.Count == 0 && !body.Any(IsForMain))
+        else if (!body.Any(IsForMain))
             return this;
         var tree = new Module([
             .. body.Select(statement =>

@@ -71,4 +71,7 @@ internal sealed class UserDefinedNames(IReadOnlyList<SourceModule> modules, Func
                 _attributes.Add(name);
         }
     }
+
+    /// <summary>The modules that exist but are not compiled before they are imported, so that their names are unknown.</summary>
+    public IReadOnlySet<string> Deferred { get; init; } = new HashSet<string>();
 }

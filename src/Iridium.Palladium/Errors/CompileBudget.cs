@@ -30,15 +30,44 @@ internal sealed class CompileBudget(CancellationToken cancellationToken)
     private long _steps;
     private long _nextCheck;
 
+    /// <summary>The steps that have been spent.</summary>
+    public long Steps => _steps;
+
+    private long CharacterLimit { get; init; } = MaxCharacters;
+
+    private long StepLimit { get; init; } = MaxSteps;
+
+    /// <summary>Whether the outcome must be the same on every machine, so that neither time nor stack may decide it.</summary>
+    private bool IsReplayed { get; init; }
+
+    /// <summary>Creates the budget for one source that a running program compiles.</summary>
+    public static CompileBudget ForRunningProgram(long steps) =>
+        new(CancellationToken.None)
+        {
+            CharacterLimit = long.MaxValue,
+            StepLimit = steps,
+            IsReplayed = true,
+        };
+
+    /// <summary>Creates the budget for the modules of a program's files that are compiled into its image.</summary>
+    public CompileBudget ForFiles(long characters) =>
+        new(cancellationToken) { CharacterLimit = characters, StepLimit = 2 * characters };
+
+    /// <summary>Whether one more module can be admitted.</summary>
+    public bool HasRoomFor(string text) => _characters + text.Length <= CharacterLimit && _modules < MaxModules;
+
     /// <summary>Admits the source of one more module.</summary>
     /// <exception cref="ProgramTooLargeException">A limit is exceeded.</exception>
     public SourceText Admit(string text, string file)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        if ((_characters += text.Length) > MaxCharacters)
-            throw new ProgramTooLargeException(file, $"its sources have more than {MaxCharacters} characters");
+        if ((_characters += text.Length) > CharacterLimit)
+            throw new ProgramTooLargeException(file, $"its sources have more than {CharacterLimit} characters");
         if (++_modules > MaxModules)
             throw new ProgramTooLargeException(file, $"it has more than {MaxModules} modules");
+        // Reading takes time even where there is no token, as in a comment.
+        if (IsReplayed && (_steps += text.Length / 16) > StepLimit)
+            throw new ProgramTooLargeException(file, $"compiling it takes more than {StepLimit} steps");
         return new SourceText(text, file) { Budget = this };
     }
 
@@ -46,15 +75,17 @@ internal sealed class CompileBudget(CancellationToken cancellationToken)
     public void Spend(SourceText source, long steps)
     {
         // The limits on nesting suit the usual stacks of a megabyte or more. The size of a frame depends on the JIT.
-        if (!RuntimeHelpers.TryEnsureSufficientExecutionStack())
+        if (IsReplayed)
+            RuntimeHelpers.EnsureSufficientExecutionStack();
+        else if (!RuntimeHelpers.TryEnsureSufficientExecutionStack())
             throw new ProgramTooLargeException(source.Name, "it is too deeply nested");
         if ((_steps += steps) < _nextCheck)
             return;
         _nextCheck = _steps + CheckInterval;
         cancellationToken.ThrowIfCancellationRequested();
-        if (_steps > MaxSteps)
-            throw new ProgramTooLargeException(source.Name, $"compiling it takes more than {MaxSteps} steps");
-        if (ThreadBackstop.ThreadTime - _started > MaxTime)
+        if (_steps > StepLimit)
+            throw new ProgramTooLargeException(source.Name, $"compiling it takes more than {StepLimit} steps");
+        if (!IsReplayed && ThreadBackstop.ThreadTime - _started > MaxTime)
             throw new ProgramTooLargeException(source.Name, $"compiling it takes more than {MaxTime.TotalSeconds} s");
     }
 }

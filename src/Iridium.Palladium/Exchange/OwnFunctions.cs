@@ -40,7 +40,7 @@ internal static class OwnFunctions
     /// Whether a slot holds a migration, or a name that an upgrade has removed and kept only for old code.
     /// </summary>
     public static bool IsHidden(ValueMachine machine, int slot) =>
-        slot >= machine.Program.Own.Globals || Upgrades.VersionFacts.IsMigration(machine.Program, slot);
+        slot >= machine.Program.Own.Globals || Upgrades.VersionFacts.IsMigration(machine.Program.Base, slot);
 
     /// <summary>Lists the public functions, without classes. Listing costs no fuel.</summary>
     public static IEnumerable<string> List(ValueMachine machine)
@@ -80,7 +80,7 @@ internal static class OwnFunctions
             case not HeapObject:
                 return false;
         }
-        Binding binding = Bindings.GetValue(program, FindBindings)[slot];
+        Binding binding = Bindings.GetValue(program.Base, FindBindings)[slot];
         if (!binding.HasFlag(Binding.Defined))
             return false;
         // Bound both ways, as in `try: from fast import f` with a fallback: the value shows which statement ran last.

@@ -71,6 +71,10 @@ public sealed class StandardLibrary : ILibrary
 
     IReadOnlyDictionary<string, IReadOnlyDictionary<string, Value>> ILibrary.Modules => Modules;
 
+    ModuleKind ILibrary.FindSource(Vm.Image.ProgramFiles files, string name) => Code.ModuleFiles.KindOf(files, name);
+
+    byte[] ILibrary.CompileModule(ValueMachine machine, string name) => Code.RuntimeCompiler.CompileModule(machine, name);
+
     bool ILibrary.IsInternalModule(string name) => IsInternalModule(name);
 
     /// <inheritdoc cref="ILibrary.IsInternalModule"/>
@@ -227,6 +231,8 @@ public sealed class StandardLibrary : ILibrary
             ForbiddenFunctions.Table,
             PatternFunctions.Table,
             ImportMembers.Functions,
+            CodeFunctions.Table,
+            Namespaces.Functions,
         ];
         foreach (MemberTable table in tables)
         foreach ((string name, Value function) in table)

@@ -7,14 +7,12 @@ namespace Iridium.Palladium.Names;
 /// <summary>Records what a module uses from the library, and which of those uses are optional.</summary>
 internal sealed partial class NameCollector
 {
+    private const int MaxImportedLength = 100;
+
     private static readonly HashSet<string> InternalsUses =
     [
-        "f_locals",
-        "f_globals",
-        "f_builtins",
         "f_lasti",
         "tb_lasti",
-        "__globals__",
         "co_code",
         "co_consts",
         "co_names",
@@ -95,6 +93,8 @@ internal sealed partial class NameCollector
     /// <param name="owner">The object, or null for the module itself.</param>
     private void NoteAttribute(Expression? owner, string name)
     {
+        if (name == "__globals__")
+            NoteAttribute(null, "__dict__");
         if (OptionalAttributes.GetterOf(name) is not { } getter)
             return;
         bool isModule =
@@ -112,8 +112,8 @@ internal sealed partial class NameCollector
     {
         switch (LastName(call.Function), call.Arguments)
         {
-            case ("import_module" or "find_spec" or "__import__", _):
-                table.ImportsByName.NoteCall(call, _scope.Frame.Name);
+            case ("import_module" or "find_spec" or "__import__", [{ Value: Expression.Constant { Value: string { Length: < MaxImportedLength } name } }, ..]):
+                table.ImportedByCall.Add(name);
                 break;
             case ("encode" or "decode", [{ Value: not Expression.Constant }, ..])
                 when call.Function is Expression.Attribute:
@@ -124,7 +124,6 @@ internal sealed partial class NameCollector
 
     private void NoteString(string text)
     {
-        table.ImportsByName.NoteString(text);
         if (Codecs.IsInPython(text))
             Require(Codecs.PythonModule, "convert");
     }

@@ -17,7 +17,11 @@ internal sealed class NameTable
 
     public Guards Guards { get; }
 
-    public ImportsByName ImportsByName { get; } = new();
+    /// <summary>The names that are written out in calls of <c>import_module</c>, <c>find_spec</c> and <c>__import__</c>.</summary>
+    public HashSet<string> ImportedByCall { get; } = [];
+
+    /// <summary>Whether <see cref="PassNamespaces"/> has been called.</summary>
+    public bool FindsGlobalsByName { get; private set; }
 
     public bool HasYield { get; set; }
 
@@ -122,6 +126,18 @@ internal sealed class NameTable
         foreach (Scope scope in table.Scopes)
             NameResolver.Resolve(scope, errors);
         return table;
+    }
+
+    /// <summary>
+    /// Makes the global namespace a variable of the top-level code, and the first cell of every function.
+    /// </summary>
+    public void PassNamespaces()
+    {
+        FindsGlobalsByName = true;
+        var globals = new Variable(Vm.Values.ValueMachine.GlobalsVariable, Module) { IsCell = true };
+        Module.Variables.Add(globals.Name, globals);
+        foreach (Scope scope in _scopes.Values.Where(scope => scope.Kind != ScopeKind.Inline))
+            scope.CaptureFirst(globals);
     }
 
     /// <summary>Whether the module is prepared for an import to fail.</summary>

@@ -191,6 +191,8 @@ internal sealed class Scope
         return true;
     }
 
+    internal void CaptureFirst(Variable variable) => _captured.Insert(0, variable);
+
     internal void Resolve(string name, Variable? variable) => _resolved[name] = variable;
 
     /// <summary>Mangles a private name, <c>__name</c>, with the name of its class.</summary>

@@ -207,8 +207,7 @@ internal sealed class QueryCompiler
     }
 
     private ModuleContext ContextOf(SourceModule module, int number) =>
-        new(_image, number, module, name =>
-            LibrarySources.Find(name)?.PublicNames() ?? PromptCompiler.NativeNames(name)
+        new(_image, number, module, LibrarySources.PublicNames
         )
         {
             IsSubmodule = (package, name) =>

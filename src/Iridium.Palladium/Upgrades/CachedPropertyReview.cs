@@ -65,7 +65,7 @@ internal sealed class CachedPropertyReview(
         var pending = new Queue<FunctionBody>(seen);
         while (pending.TryDequeue(out FunctionBody? function))
         {
-            if (function.Program != machine.Program || machine.Program.Modules[function.Code.Module].IsLibrary)
+            if (function.Program != machine.Program.Base || machine.Program.Modules[function.Code.Module].IsLibrary)
                 continue;
             if (link.IsNewCode(function))
                 return true;

@@ -177,7 +177,7 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report, Upgrade
                     ? function is null
                         && live.Ref is not ClassObject
                         && (heaps.Link.Old.AssignedAttributes.Contains(name) || !heaps.Structure.IsImmutable(live))
-                : function is not null ? function.Body.Number != DefinitionMap.FunctionOf(before)?.Body.Number
+                : function is not null ? !IsSameCode(function.Body, DefinitionMap.FunctionOf(before)?.Body)
                 : !heaps.Baseline.IsUnchanged(live, before);
             if (isChanged || isLibrary && !fresh.IsBound)
             {
@@ -239,4 +239,8 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report, Upgrade
         private static (int, Value)[] SourcesOf(string[] names, ILookup<string, int> indexes, DictObject? defaults) =>
             Array.ConvertAll(names, name => (indexes[name].FirstOrDefault(-1), defaults?.Get(name) ?? default));
     }
+
+    /// <summary>Two machines of one image number its functions alike, but not those from <c>compile</c>.</summary>
+    private bool IsSameCode(FunctionBody live, FunctionBody? initial) =>
+        initial is not null && (live.Code.Unit is null ? live == initial : heaps.Link.FingerprintOf(live) == heaps.Link.FingerprintOf(initial));
 }

@@ -35,7 +35,7 @@ internal sealed class DefinitionMap
         // The name that defines an object decides, and only then the names that import it or are assigned it.
         foreach (bool isDefining in (bool[])[true, false])
         {
-            for (int slot = 0; slot < from.Globals.Length; slot++)
+            for (int slot = 0; slot < from.Program.Base.Globals.Length; slot++)
             {
                 if (
                     from.Globals[slot].Ref is HeapObject { Mark: not HeapObject.Shared } item
@@ -126,7 +126,8 @@ internal sealed class DefinitionMap
         };
 
     private static bool IsNamed(FunctionObject function) =>
-        function.Code.QualifiedName.Length <= MaxQualifiedName
+        !function.Code.FindsGlobalsByName
+        && function.Code.QualifiedName.Length <= MaxQualifiedName
         && !function.Code.QualifiedName.Contains('<')
         && function.Code.Kind < FunctionKind.ClassBody;
 

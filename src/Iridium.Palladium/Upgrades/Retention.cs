@@ -43,7 +43,7 @@ internal sealed class Retention
 
     public void Keep(FunctionBody function, bool canRun)
     {
-        if (function.Number < Program.Own.Functions)
+        if (function.Number < Program.Own.Functions || function.Code.Unit is not null)
             return;
         Functions.Add(function.Number);
         if (canRun && Runnable.Add(function))

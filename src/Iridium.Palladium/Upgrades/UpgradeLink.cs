@@ -129,10 +129,11 @@ internal sealed class UpgradeLink
     public string KeyOf(int slot) => $"{Working.To.Modules[Working.To.Globals[slot].Module].Name}.{NameOf(slot)}";
 
     /// <summary>
-    /// Returns the fingerprint of a function of the old image or of the new version's part of the working image.
+    /// Returns the fingerprint of a function of the old image or of the new version's part of the working image, or of
+    /// code from <c>compile</c>.
     /// </summary>
     public UInt128 FingerprintOf(FunctionBody function) =>
-        function.Program != Working.To ? _oldPrints[function.Number] : _newPrints.ElementAtOrDefault(function.Number);
+        function.Code.Unit is { } unit ? BitConverter.ToUInt128(unit.Hash) + (uint)(function.Number - unit.Place.Functions.Start) : function.Program != Working.To ? _oldPrints[function.Number] : _newPrints.ElementAtOrDefault(function.Number);
 
     /// <summary>
     /// Links the new version with a part of the old code. Without any, the result is the version's own image.

@@ -31,7 +31,7 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
     private long _fuelEnd;
     private long _checkedAt;
 
-    public long FuelUsed { get; private set; }
+    public long FuelUsed { get; set; }
 
     /// <summary>Is called while a machine reads the clock or randomness.</summary>
     public Action<ValueMachine>? EntropyObserver { get; set; }

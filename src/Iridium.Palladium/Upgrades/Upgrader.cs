@@ -42,9 +42,16 @@ internal sealed class Upgrader
         var runner = new UpgradeRunner(request);
         try
         {
-            var upgrader = new Upgrader(request, runner);
-            Machine upgraded = upgrader.Upgrade();
-            return new UpgradeResult.Upgraded(upgraded, upgrader._report.ToReport(), runner.FuelUsed);
+            request = request with { Machine = ModuleEmbedder.Move(request.Machine) };
+            var modules = new LoadedModules(request);
+            // Which modules the new top-level code loads is known only when it has run. It has no effects.
+            while (true)
+            {
+                runner = new UpgradeRunner(request) { FuelUsed = runner.FuelUsed };
+                var upgrader = new Upgrader(request with { Version = modules.Embed(runner) }, runner);
+                if (upgrader.Upgrade(modules) is { } upgraded)
+                    return new UpgradeResult.Upgraded(upgraded, upgrader._report.ToReport(), runner.FuelUsed);
+            }
         }
         catch (UpgradeRejection rejection)
         {
@@ -96,12 +103,15 @@ internal sealed class Upgrader
             ? [.. VersionFacts.Of(program).Migrations.Select(migration => migration.Name)]
             : [];
 
-    private Machine Upgrade()
+    /// <returns>Null if the new version has loaded modules, and the upgrade must start again with them.</returns>
+    private Machine? Upgrade(LoadedModules modules)
     {
         var effects = new EffectReview(_report);
         _runner.Observer = effects.Observe;
         Machine fresh = _runner.Create(_link.Working.Image);
         _runner.Initialize(fresh, UpgradeStep.TopLevel);
+        if (modules.AddThoseOf(fresh))
+            return null;
         var structure = new Structure(Live, _link, _runner);
         var heaps = new HeapMerge(
             Live,
@@ -158,6 +168,7 @@ internal sealed class Upgrader
             [.. heaps.FreshObjects.OfType<HashTable>().Select(transfer.CopyOf).OfType<HeapObject>()]
         );
         program.Migrate(pending, old);
+        LoadedModules.RejectIfLoaded(merged);
         return program.Finish(variables, heaps, effects);
     }
 

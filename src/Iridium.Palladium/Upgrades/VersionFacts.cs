@@ -96,7 +96,7 @@ internal sealed class VersionFacts
     public ILookup<string, TimerSite> TimerSites => field ??= TimerSite.FindAll(_program).ToLookup(site => site.Target);
 
     public static VersionFacts Of(ProgramCode program) =>
-        Known.GetValue(program, static program => new VersionFacts(program));
+        Known.GetValue(program.Base, static program => new VersionFacts(program));
 
     /// <summary>
     /// Whether a slot holds a migration. Every call asks, so a program that does not mention the decorator is not

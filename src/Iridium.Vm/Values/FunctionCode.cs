@@ -90,6 +90,12 @@ internal sealed record FunctionCode
     /// <summary>The function's own source if an upgrade retained it from an earlier version; otherwise null.</summary>
     public RetainedSource? Retained { get; init; }
 
+    /// <summary>The unit that holds the function if it was compiled at run time; otherwise null.</summary>
+    public CodeUnit? Unit { get; init; }
+
+    /// <summary>Whether the function comes from <c>compile</c>, and so belongs to no module.</summary>
+    public bool FindsGlobalsByName => Unit is { IsModule: false };
+
     public bool IsGenerator => (Kind & FunctionKind.Generator) != 0;
 
     public bool IsCoroutine => (Kind & FunctionKind.Coroutine) != 0;

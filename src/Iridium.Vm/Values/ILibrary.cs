@@ -39,4 +39,12 @@ public interface ILibrary
     /// otherwise null.
     /// </summary>
     internal string? NoteOnKeyword(string qualifiedName, string keyword) => null;
+
+    /// <summary>Tells whether the library or a program's files have the source of a module.</summary>
+    internal ModuleKind FindSource(Iridium.Vm.Image.ProgramFiles files, string name) => ModuleKind.Missing;
+
+    /// <summary>Compiles a module that <see cref="FindSource"/> has found, and charges the machine for that.</summary>
+    /// <returns>The image of a <see cref="CodeUnit"/>.</returns>
+    /// <exception cref="ProgramError">The source has an error, or is too large.</exception>
+    internal byte[] CompileModule(ValueMachine machine, string name) => throw new NotSupportedException();
 }

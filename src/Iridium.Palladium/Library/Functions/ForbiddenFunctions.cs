@@ -9,15 +9,10 @@ namespace Iridium.Palladium.Library;
 /// </summary>
 internal static class ForbiddenFunctions
 {
-    private const string NoCode = "programs cannot run strings as code";
-
     /// <summary>The reason that each function is forbidden, and an alternative.</summary>
     private static readonly FrozenDictionary<string, string> Reasons = new Dictionary<string, string>
     {
         ["open"] = "programs have no files; use a host function to read or write data",
-        ["eval"] = NoCode,
-        ["exec"] = NoCode,
-        ["compile"] = NoCode,
         ["help"] = "print the __doc__ of a function or class",
         ["breakpoint"] = "use the host's debugger",
     }.ToFrozenDictionary();

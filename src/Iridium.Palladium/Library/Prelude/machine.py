@@ -124,9 +124,7 @@ def import_from(call, arguments, source, name):
         return call(*arguments)
     except AttributeError:
         pass
-    module = getattr(source, "__name__", "<unknown module name>")
-    place = getattr(source, "__file__", "<")
-    raise ImportError(f"cannot import name {name!r} from {module!r} ({'unknown location' if place[0] == '<' else place})", name=module)
+    return import_submodule(source, name)
 
 
 def encode_by_lookup(*arguments):
@@ -142,8 +140,10 @@ def decode_by_lookup(*arguments):
 def import_all(source, target):
     if not hasattr(source, "__all__") and not hasattr(source, "__dict__"):
         raise ImportError("from-import-* object has no __dict__ and no __all__")
+    namespace = _caller_locals() if target is None else _module(target)
+    store = setattr if type(namespace).__name__ == "module" or target is not None else store_name
     for name in source.__all__ if hasattr(source, "__all__") else [name for name in vars(source) if name[:1] != "_"]:
-        setattr(_module(target), name, getattr(source, name))
+        store(namespace, name, getattr(source, name) if hasattr(source, name) else import_submodule(source, name))
 
 
 def attribute_or(call, arguments, default):

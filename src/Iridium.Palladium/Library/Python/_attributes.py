@@ -1,5 +1,5 @@
 # Attributes of built-in objects that are included only if the program mentions them. See OptionalAttributes.cs.
-from _sys import calls, special, variables
+from _sys import calls, globals_at, locals_at, module as _module_named, special, variables
 from copy import _recipe, _state
 from copyreg import __newobj__
 from sys import getsizeof
@@ -28,7 +28,7 @@ def _reduce_ex(self, protocol, /):
 
 
 def _reduce(self):
-    """Serializers such as PyYAML need more recipes than `copy` does. Other programs are spared them."""
+    """Serializers need more recipes than `copy` does. Other programs are spared them."""
     if hasattr(type(self), "_member_map_"):    # an enum, whichever type it mixes in
         return type(self), (self._value_,)
     for base in type(self).__mro__:
@@ -75,11 +75,26 @@ _recipes = {
 
 
 class frame:
-    """A snapshot of a frame's position. Its variables are not exposed."""
+    """A snapshot of a frame's position. Its variables can be read while it is active."""
     __module__ = "builtins"
 
     def __init__(self, places):
         (self.f_code, self.f_lineno, self._source), *self._callers = places
+
+    @property
+    def f_globals(self): return self._namespace(globals_at)
+    @property
+    def f_locals(self): return self._namespace(locals_at)
+    @property
+    def f_builtins(self): return builtin_names()
+
+    def _namespace(self, find):
+        active = calls()
+        index = len(active) - len(self._callers) - 1
+        if index < 0 or active[index][0] != self.f_code:
+            return {}
+        found = find(index)
+        return module_variables(found) if type(found).__name__ == "module" else found
 
     @property
     def f_back(self):
@@ -99,32 +114,37 @@ _views = {}
 def module_variables(module):
     if module not in _views:
         _views[module] = _Variables()
-        _views[module]._module = module
+        _views[module]._viewed_module = module
     return _views[module]._refreshed()
+
+
+def builtin_names():
+    module = _module_named("builtins")
+    return _views[module] if module in _views else module_variables(module)
 
 
 class _Variables(dict):
     """A view of a module's variable slots. It refreshes when read and forwards writes."""
 
     def _refreshed(self):
-        current = variables(self._module)
+        current = variables(self._viewed_module)
         for name in dict.keys(self) - current.keys():
             dict.__delitem__(self, name)
         dict.update(self, current)
         return self
 
-    def __getitem__(self, name): return variables(self._module)[name]
-    def __contains__(self, name): return name in variables(self._module)
-    def __iter__(self): return iter(variables(self._module))
-    def __len__(self): return len(variables(self._module))
-    def get(self, name, default=None): return variables(self._module).get(name, default)
-    def keys(self): return variables(self._module).keys()
-    def values(self): return variables(self._module).values()
-    def items(self): return variables(self._module).items()
-    def copy(self): return variables(self._module)
+    def __getitem__(self, name): return variables(self._viewed_module)[name]
+    def __contains__(self, name): return name in variables(self._viewed_module)
+    def __iter__(self): return iter(variables(self._viewed_module))
+    def __len__(self): return len(variables(self._viewed_module))
+    def get(self, name, default=None): return variables(self._viewed_module).get(name, default)
+    def keys(self): return variables(self._viewed_module).keys()
+    def values(self): return variables(self._viewed_module).values()
+    def items(self): return variables(self._viewed_module).items()
+    def copy(self): return variables(self._viewed_module)
 
     def __setitem__(self, name, value):
-        setattr(self._module, name, value)
+        setattr(self._viewed_module, name, value)
         dict.__setitem__(self, name, value)
 
     def __delitem__(self, name):
@@ -132,7 +152,7 @@ class _Variables(dict):
 
     def pop(self, name, *default):
         if name in self._refreshed():
-            delattr(self._module, name)
+            delattr(self._viewed_module, name)
         return dict.pop(self, name, *default)
 
     def setdefault(self, name, default=None):

@@ -93,8 +93,7 @@ internal sealed class ClassFactory(ValueMachine machine)
             members.RemoveAt(meter, members.Find("__qualname__"));
         }
         // A class statement sets the module itself. For type("Name", (), {}), use the caller's module.
-        ModuleCode caller = machine.Program.Modules[machine.Function.Code.Module];
-        made.Module = members.Get("__module__").String ?? (caller.IsLibrary ? machine.CallerModule : caller.Name);
+        made.Module = members.Get("__module__").String ?? machine.CallerModule;
         if (!members.Contains("__module__"))
             members.Set(meter, "__module__", made.Module);
         if (body.Get("__classcell__").Ref is CellObject cell)

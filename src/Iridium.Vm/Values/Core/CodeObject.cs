@@ -1,6 +1,6 @@
 namespace Iridium.Vm.Values;
 
-/// <summary><c>function.__code__</c>. It exposes only metadata and cannot be executed.</summary>
+/// <summary><c>function.__code__</c>, or the result of <c>compile</c>. Only the latter can be executed.</summary>
 internal sealed class CodeObject : LibraryObject
 {
     private FunctionBody _body;
@@ -28,19 +28,25 @@ internal sealed class CodeObject : LibraryObject
                 static (ref call) =>
                     call.Meter.Interpolate(
                         $"<code object {Of(ref call).Name} at 0x{call.Machine.IdentityOf(call[0]):x}, "
-                            + $"file \"{call.Machine.Program.Modules[Of(ref call).Module].File}\", line "
+                            + $"file \"{call.Machine.Program.SourceOf(Of(ref call)).File}\", line "
                             + $"{FirstLine(ref call).Bits}>"
                     )
             },
             { "co_firstlineno", FirstLine },
-            { "co_filename", static (ref call) => call.Machine.Program.Modules[Of(ref call).Module].File },
+            { "co_filename", static (ref call) => call.Machine.Program.SourceOf(Of(ref call)).File },
         };
+
+    /// <summary>Returns the function that runs the result of <c>compile</c> in two namespaces, or None.</summary>
+    public static Value ToFunction(ref NativeCall call) =>
+        call[0].Ref is CodeObject { _body: { Code: { FindsGlobalsByName: true, Kind: FunctionKind.Module, Captures.IsEmpty: true } } body }
+            ? new FunctionObject(body, [])
+            : Value.None;
 
     public override void VisitFields(IFieldVisitor fields) => ((ObjectVisitor)fields).Visit(ref _body);
 
     public override bool TryHash(Meter meter, int seed, out long hash)
     {
-        hash = _body.Number;
+        hash = _body.Number - (_body.Code.Unit?.Place.Functions.Start ?? 0);
         return true;
     }
 
@@ -100,7 +106,8 @@ internal sealed class CodeObject : LibraryObject
         return meter.TakeObject(
             new TupleObject([
                 .. code
-                    .Variables.Where(variable => isFree == (variable.Register >= first && variable.Register < end))
+                    .Variables.Where(variable => variable.Name is not (ValueMachine.GlobalsVariable or ValueMachine.LocalsVariable))
+                    .Where(variable => isFree == (variable.Register >= first && variable.Register < end))
                     .OrderBy(variable => variable.Register == rest ? behind - 0.5 : variable.Register)
                     .Select(variable => (Value)variable.Name),
             ])

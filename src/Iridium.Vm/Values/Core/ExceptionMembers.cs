@@ -158,8 +158,7 @@ internal static class ExceptionMembers
         {
             if (place.Count is not (4 or 6))
                 throw InvalidArgumentCount(place.Count < 4 ? "at least 4" : "4 or 6", place.Count);
-            for (int index = 0; index < place.Count; index++)
-                call.Machine.With(exception, LocationFields[index], place[index]);
+            SetLocation(call.Machine, exception, place);
         }
         if (!arguments.IsEmpty && type.IsBuiltIn && type.Bases[0] == Classes.Of(ErrorKind.UnicodeError))
             CheckUnicodeError(type, arguments);
@@ -280,5 +279,13 @@ internal static class ExceptionMembers
             1 => call.Call(Classes.Str, arguments[0]),
             _ => call.Call(Classes.Str, arguments),
         };
+    }
+
+    /// <summary>Sets the fields of a SyntaxError from its second argument.</summary>
+    [Bounded("There are six fields.")]
+    internal static void SetLocation(ValueMachine machine, ExceptionObject exception, TupleObject place)
+    {
+        for (int index = 0; index < place.Count; index++)
+            machine.With(exception, LocationFields[index], place[index]);
     }
 }

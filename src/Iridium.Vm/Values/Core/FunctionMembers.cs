@@ -38,18 +38,8 @@ internal static class FunctionMembers
                     return Value.None;
                 }
             },
-            // The cells of the library's functions hold objects that the VM caches and trusts.
-            {
-                "__closure__",
-                static (ref call) =>
-                    Self(ref call) is { Cells.Length: > 0, Code: var code }
-                    && (
-                        !call.Machine.Program.Modules[code.Module].IsLibrary
-                        || call.Machine.Program.Modules[code.Module].Name == "types"
-                    )
-                        ? call.Meter.TakeObject(new TupleObject([.. Self(ref call).Cells.Select(cell => (Value)cell)]))
-                        : Value.None
-            },
+            { "__closure__", Closure },
+            { "__globals__", Globals },
             { "__code__", static (ref call) => new CodeObject(Self(ref call).Body) },
             {
                 "__annotations__",
@@ -207,9 +197,32 @@ internal static class FunctionMembers
     private static Value ModuleOf(ref NativeCall call)
     {
         FunctionObject function = Self(ref call);
-        return function.Details?.Get("__module__") is { IsBound: true } set
-            ? set
+        if (function.Details?.Get("__module__") is { IsBound: true } set)
+            return set;
+        return function.Code.FindsGlobalsByName
+            ? call.Machine.ModuleNameIn(function.Cells[0].Content)
             : function.Body.Program.Modules[function.Code.Module].Name;
+    }
+
+    /// <summary>The cells of the library's functions hold objects that the VM caches and trusts.</summary>
+    private static Value Closure(ref NativeCall call)
+    {
+        FunctionObject function = Self(ref call);
+        int first = function.Code.FindsGlobalsByName ? 1 : 0;
+        bool isHidden = call.Machine.Program.Modules[function.Code.Module] is { IsLibrary: true, Name: not "types" };
+        return function.Cells.Length <= first || isHidden
+            ? Value.None
+            : call.Meter.TakeObject(new TupleObject([.. function.Cells.Skip(first).Select(cell => (Value)cell)]));
+    }
+
+    /// <summary>Like their cells, the variables of the library's functions are hidden.</summary>
+    private static Value Globals(ref NativeCall call)
+    {
+        FunctionObject function = Self(ref call);
+        if (call.Machine.Program.Modules[function.Code.Module].IsLibrary)
+            return new DictObject(call.Meter);
+        Value space = function.Code.FindsGlobalsByName ? function.Cells[0].Content : call.Machine.ModuleAt(function.Code.Module);
+        return space.Ref is ModuleObject ? call.Machine.GetAttribute(space, "__dict__") : space;
     }
 
     private static Value Documentation(ref NativeCall call)

@@ -17,11 +17,11 @@ internal static class ImportMembers
         call.Machine.HasModule(call.Name(0)) && (call.Truth(1) || !call.Machine.IsInternal(call.Name(0)));
 
     public static Value IsPackage(ref NativeCall call) =>
-        NumberOf(ref call) is { } number && call.Machine.Program.Modules[number].IsPackage;
+        call.Machine.KindOf(call.Name(0)).HasFlag(ModuleKind.Package);
 
     /// <summary>Returns the top-level code of a module, or None if there is nothing to run.</summary>
     public static Value Begin(ref NativeCall call) =>
-        NumberOf(ref call) is { } number
+        call.Machine.LoadModule(call.Name(0)) is > 1 and var number
         && call.Machine.Program.HasTopLevelCode(number)
         && (call.Truth(1) || call.Machine.Modules[number] is null)
             ? call.Machine.BeginImport(number)

@@ -41,6 +41,8 @@ internal static class SysMembers
             { "cancel_import", "name, /", ImportMembers.Cancel },
             { "variables", "module, /", Variables },
             { "calls", "source=None, /", Calls },
+            { "globals_at", "index, /", static (ref call) => NamespaceAt(ref call, isLocal: false) },
+            { "locals_at", "index, /", static (ref call) => NamespaceAt(ref call, isLocal: true) },
             { "special", "value, name, /", Special },
             {
                 "copy_iterator",
@@ -176,6 +178,23 @@ internal static class SysMembers
             calls.Add(call.Meter, new TupleObject(new CodeObject(body), line, call.NewString(module.LineOf(line))));
         }
         return calls;
+    }
+
+    /// <summary>Returns a namespace of an active frame of user code, by its index among the <see cref="Calls"/>.</summary>
+    private static Value NamespaceAt(ref NativeCall call, bool isLocal)
+    {
+        ValueMachine machine = call.Machine;
+        long left = call.Integer(0);
+        call.Meter.Loop(machine.Depth);
+        for (int depth = machine.Depth; depth > 0; depth--)
+        {
+            if (machine.Program.SourceOf(machine.FrameAt(depth).Body.Code).IsLibrary)
+                continue;
+            if (left == 0)
+                return isLocal ? Namespaces.LocalsOf(machine, depth) : machine.NamespaceOf(depth);
+            left--;
+        }
+        return Value.None;
     }
 
     private static Value Suggest(ref NativeCall call)

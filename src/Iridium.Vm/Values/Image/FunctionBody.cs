@@ -123,7 +123,7 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     public void Place(ProgramCode program)
     {
         Program = program;
-        Start = program.Ops + Code.Start;
+        Start = (Code.Unit is { } unit ? unit.Ops : program.Ops) + Code.Start;
         GeneratorType = GeneratorObject.TypeFor(Code, program.Modules[Code.Module]);
     }
 

@@ -110,6 +110,38 @@ internal sealed class FunctionBuilder
         _code = code;
     }
 
+    /// <summary>Copies a function of another image, and translates the numbers that it mentions.</summary>
+    /// <param name="function">The function.</param>
+    /// <param name="code">Its description, with the number of its module in this image.</param>
+    /// <param name="constantOf">Returns the number of a constant in this image.</param>
+    /// <param name="globalOf">Returns the number of a slot in this image.</param>
+    /// <param name="functionOf">Returns the number of a function in this image.</param>
+    public void CopyFrom(
+        FunctionBody function,
+        FunctionCode code,
+        Func<int, int> constantOf,
+        Func<int, int> globalOf,
+        Func<int, int> functionOf
+    )
+    {
+        foreach (EncodedInstruction instruction in EncodedInstruction.AllOf(function))
+        {
+            int operand = instruction.KindOfD switch
+            {
+                OperandKind.Constant => constantOf(instruction.D),
+                OperandKind.Global => globalOf(instruction.D),
+                OperandKind.Function => functionOf(instruction.D),
+                _ => instruction.D,
+            };
+            Emit(instruction.Opcode, instruction.A, instruction.B, instruction.C, operand);
+        }
+        _code = code with
+        {
+            Documentation = code.Documentation < 0 ? -1 : constantOf(code.Documentation),
+            Defaults = code.Defaults < 0 ? -1 : constantOf(code.Defaults),
+        };
+    }
+
     private int AddressOf(CodeLabel label) =>
         _labels[label.Number] is >= 0 and var place
             ? place

@@ -4,7 +4,7 @@ namespace Iridium.Vm.Values;
 
 /// <summary>
 /// Builds a version 2 image. Constants, globals, functions and modules are numbered in the order added, and an image
-/// that extends another keeps its numbers. This lets a REPL grow its program line by line.
+/// that extends another keeps its numbers.
 /// </summary>
 internal sealed class ImageBuilder
 {
@@ -16,7 +16,6 @@ internal sealed class ImageBuilder
     private readonly List<FunctionBuilder> _functions = [];
     private readonly Dictionary<string, int> _prelude = new(StringComparer.Ordinal);
 
-    private OwnCounts? _own;
 
     public ImageBuilder() { }
 
@@ -34,12 +33,15 @@ internal sealed class ImageBuilder
         _prelude = new(start._prelude, StringComparer.Ordinal);
     }
 
+    /// <summary>If the image has code that an upgrade retains, how much of it is the version's own.</summary>
+    public OwnCounts? Own { get; init; }
+
     /// <summary>Creates a builder that starts with the contents of a loaded image, and keeps their numbers.</summary>
     /// <param name="program">The image.</param>
     /// <param name="retains">Whether all that is added is code that an upgrade retains from earlier versions.</param>
     public static ImageBuilder Extending(ProgramCode program, bool retains = false)
     {
-        var image = new ImageBuilder { _own = retains ? program.Own : null };
+        var image = new ImageBuilder { Own = retains ? program.Own : null };
         image._constants.AddRange(program.Constants);
         image._modules.AddRange(program.Modules);
         foreach (GlobalCode global in program.Globals)
@@ -126,7 +128,7 @@ internal sealed class ImageBuilder
             to.Text(name);
             to.Number(_prelude[name]);
         }
-        if (_own is { } own)
+        if (Own is { } own)
             to.Retained(own, _functions.Skip(own.Functions).Select(function => function.Code.Retained!));
         var code = new List<byte>();
         foreach (FunctionBuilder function in _functions)

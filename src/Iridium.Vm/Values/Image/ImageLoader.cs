@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Iridium.Vm.Image;
 using Iridium.Vm.Isa;
 
@@ -15,6 +16,40 @@ internal static class ImageLoader
     public static ProgramCode Load(ReadOnlyMemory<byte> data, ReadOnlySpan<byte> code, ILibrary library)
     {
         var from = new ImageReader(data);
+        ImageContents image = Read(from, code);
+        var program = new ProgramCode(
+            library,
+            image.Constants,
+            image.Globals,
+            image.Modules,
+            image.Functions,
+            image.Prelude,
+            image.Code,
+            image.Caches
+        )
+        {
+            Own = image.Own,
+        };
+        return program.HasDistinctNames ? program : throw from.Invalid("two globals or modules with the same name");
+    }
+
+    /// <summary>Reads the image of a <see cref="CodeUnit"/>, including its header.</summary>
+    /// <param name="image">The untrusted bytes.</param>
+    /// <param name="intern">Chooses the object for each string.</param>
+    /// <exception cref="ImageException">The image is invalid.</exception>
+    public static ImageContents ReadUnit(byte[] image, Func<string, string> intern)
+    {
+        int rest = image.Length - ImageFormat.HeaderBytes;
+        int length = rest < 0 ? -1 : BinaryPrimitives.ReadInt32LittleEndian(image.AsSpan(ImageFormat.ReadOnlyLengthOffset));
+        if (length < 0 || length > rest)
+            throw new ImageException(ImageErrorKind.TooShort, 0, "A unit of code is truncated.");
+        var from = new ImageReader(image.AsMemory(ImageFormat.HeaderBytes, length)) { InternForUnit = intern };
+        ImageContents unit = Read(from, image.AsSpan(ImageFormat.HeaderBytes + length));
+        return unit.Modules.Length == 1 ? unit : throw from.Invalid("a unit of code with several modules");
+    }
+
+    private static ImageContents Read(ImageReader from, ReadOnlySpan<byte> code)
+    {
         var constants = new Value[from.Count()];
         var strings = new Dictionary<string, string>();
         for (int index = 0; index < constants.Length; index++)
@@ -79,11 +114,7 @@ internal static class ImageLoader
                 code.Slice(function.Code.Start * InstructionBytes, function.Code.Length * InstructionBytes)
             );
         }
-        var program = new ProgramCode(library, constants, globals, modules, functions, prelude, code.ToArray(), caches)
-        {
-            Own = own,
-        };
-        return program.HasDistinctNames ? program : throw from.Invalid("two globals or modules with the same name");
+        return new ImageContents(constants, globals, modules, functions, prelude, code.ToArray(), caches, own);
     }
 
     private static OwnCounts ReadRetained(ImageReader from, OwnCounts all, FunctionBody[] functions)
@@ -110,3 +141,15 @@ internal static class ImageLoader
         return own;
     }
 }
+
+/// <summary>The verified parts of an image.</summary>
+internal sealed record ImageContents(
+    Value[] Constants,
+    GlobalCode[] Globals,
+    ModuleCode[] Modules,
+    FunctionBody[] Functions,
+    Dictionary<string, FunctionBody> Prelude,
+    byte[] Code,
+    int Caches,
+    OwnCounts Own
+);

@@ -14,11 +14,17 @@ internal sealed class ImageReader(ReadOnlyMemory<byte> bytes) : ByteReader(bytes
 
     private int _itemsLeft = bytes.Length;
 
-    /// <summary>Reads a constant, which is shared by all machines that run the image.</summary>
+    /// <summary>For a <see cref="CodeUnit"/>, chooses the object for each string; otherwise null.</summary>
+    public Func<string, string>? InternForUnit { get; init; }
+
+    /// <summary>Reads a name or a string constant.</summary>
+    public new string Text() => InternForUnit is null ? base.Text() : InternForUnit(base.Text());
+
+    /// <summary>Reads a constant. Unless it is a unit's, it is shared by all machines that run the image.</summary>
     public Value Constant(int depth = 0)
     {
         Value constant = ReadConstant(depth);
-        if (constant.Ref is HeapObject item)
+        if (constant.Ref is HeapObject item && InternForUnit is null)
             item.Mark = HeapObject.Shared;
         return constant;
     }
@@ -69,7 +75,7 @@ internal sealed class ImageReader(ReadOnlyMemory<byte> bytes) : ByteReader(bytes
         {
             IsPackage = Number(1, "the flag") == 1,
             IsLibrary = Number(1, "the flag") == 1,
-            Source = Number(1, "the flag") == 1 ? Text() : null,
+            Source = Number(1, "the flag") == 1 ? base.Text() : null,
             Globals = [.. globals],
         };
 

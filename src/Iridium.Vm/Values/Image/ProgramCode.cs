@@ -5,7 +5,8 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// A loaded, verified and decoded version 2 image. It is immutable and shared by all machines that run it.
+/// A loaded, verified and decoded version 2 image. It is immutable and shared by all machines that run it. A
+/// machine that loads code at run time has its own copy, whose tables grow.
 /// </summary>
 internal sealed unsafe class ProgramCode
 {
@@ -28,7 +29,7 @@ internal sealed unsafe class ProgramCode
 
     private (List<HeapObject> Objects, Dictionary<HeapObject, int> Numbers)? _objects;
 
-    private readonly Dictionary<string, int>[] _slots;
+    private Dictionary<string, int>[] _slots;
 
     public ProgramCode(
         ILibrary library,
@@ -41,14 +42,11 @@ internal sealed unsafe class ProgramCode
         int caches
     )
     {
+        Base = this;
         Library = library;
         Constants = constants;
         Globals = globals;
-        BuiltIns = Array.ConvertAll(globals, global =>
-            Intrinsics.IsHidden(global.Name) && !modules[global.Module].IsLibrary
-                ? default
-                : library.BuiltIns.GetValueOrDefault(global.Name)
-        );
+        BuiltIns = Array.ConvertAll(globals, global => BuiltInFor(global.Name, modules[global.Module]));
         Modules = modules;
         _slots = Array.ConvertAll(modules, _ => new Dictionary<string, int>());
         for (int number = 0; number < modules.Length; number++)
@@ -76,6 +74,12 @@ internal sealed unsafe class ProgramCode
 
     public ILibrary Library { get; }
 
+    /// <summary>The image without any code that was loaded at run time.</summary>
+    public ProgramCode Base { get; }
+
+    /// <summary>The code that was loaded at run time, or null if these are the shared tables.</summary>
+    public LoadedCode? Loaded { get; private set; }
+
     /// <summary>The source and data files of the deployment.</summary>
     public Iridium.Vm.Image.ProgramFiles Files { get; set; } = Iridium.Vm.Image.ProgramFiles.Empty;
 
@@ -90,23 +94,23 @@ internal sealed unsafe class ProgramCode
         module < Own.Modules || Functions[Modules[module].Main].Code.Module == module;
 
     /// <summary>Returns the module that has a function's source lines.</summary>
-    public ModuleCode SourceOf(FunctionCode function) => function.Retained?.Lines ?? Modules[function.Module];
+    public ModuleCode SourceOf(FunctionCode function) => function.Retained?.Lines ?? function.Unit?.Source ?? Modules[function.Module];
 
-    public Value[] Constants { get; }
+    public Value[] Constants { get; private set; }
 
-    public GlobalCode[] Globals { get; }
+    public GlobalCode[] Globals { get; private set; }
 
     /// <summary>For each global, the built-in with the same name, or an unbound value.</summary>
-    public Value[] BuiltIns { get; }
+    public Value[] BuiltIns { get; private set; }
 
-    public ModuleCode[] Modules { get; }
+    public ModuleCode[] Modules { get; private set; }
 
     public bool HasDistinctNames =>
         ModulesByName.Count == Modules.Length && _slots.Sum(slots => slots.Count) == Globals.Length;
 
-    public Dictionary<string, int> ModulesByName { get; } = [];
+    public Dictionary<string, int> ModulesByName { get; private set; } = [];
 
-    public FunctionBody[] Functions { get; }
+    public FunctionBody[] Functions { get; private set; }
 
     public Dictionary<string, FunctionBody> Prelude { get; }
 
@@ -122,24 +126,28 @@ internal sealed unsafe class ProgramCode
     /// Returns the image's <see cref="Unnumbered"/> string with the same content, or the argument if there is none.
     /// </summary>
     public string OwnString(string text) =>
-        (_unnumbered ??= [.. UnnumberedStrings()]).TryGetValue(text, out string? own) ? own : text;
+        (Base._unnumbered ??= [.. Base.UnnumberedStrings()]).TryGetValue(text, out string? own) ? own : Loaded?.FindName(text) ?? text;
 
     private HashSet<string>? _allStrings;
 
     /// <summary>Returns a string of the image that has the same content, or null.</summary>
     public string? FindString(string text) =>
-        (_allStrings ??= [.. CollectStrings().Keys]).TryGetValue(text, out string? own) ? own : null;
+        (Base._allStrings ??= [.. Base.CollectStrings().Keys]).TryGetValue(text, out string? own) ? own : Loaded?.FindName(text);
 
     /// <summary>
     /// Returns the index of a string if that very object is a constant; otherwise <see cref="Unnumbered"/> or -1.
     /// </summary>
-    public int NumberOf(string text) => (_strings ??= new ImageStrings(CollectStrings())).NumberOf(text);
+    public int NumberOf(string text)
+    {
+        int number = (Base._strings ??= new ImageStrings(Base.CollectStrings())).NumberOf(text);
+        return number == -1 && ReferenceEquals(Loaded?.FindName(text), text) ? Unnumbered : number;
+    }
 
     /// <summary>The constants that are heap objects, such as tuples and bytes, including nested ones.</summary>
-    public IReadOnlyList<HeapObject> ConstantObjects => (_objects ??= CollectObjects()).Objects;
+    public IReadOnlyList<HeapObject> ConstantObjects => (Base._objects ??= Base.CollectObjects()).Objects;
 
     /// <summary>Returns the index of a constant object, or -1.</summary>
-    public int NumberOf(HeapObject item) => (_objects ??= CollectObjects()).Numbers.GetValueOrDefault(item, -1);
+    public int NumberOf(HeapObject item) => (Base._objects ??= Base.CollectObjects()).Numbers.GetValueOrDefault(item, -1);
 
     /// <summary>Returns the slot of a module variable, or -1 if the module's code never mentions the name.</summary>
     public int SlotOf(int module, string name) =>
@@ -155,15 +163,78 @@ internal sealed unsafe class ProgramCode
 
     /// <summary>Returns a function's code as encoded in the image.</summary>
     public ReadOnlySpan<byte> BytesOf(FunctionCode function) =>
-        _code.AsSpan(function.Start * InstructionBytes, function.Length * InstructionBytes);
+        function.Unit is { } unit ? unit.BytesOf(function) : _code.AsSpan(function.Start * InstructionBytes, function.Length * InstructionBytes);
 
     /// <summary>The function that an instruction belongs to.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public FunctionBody FunctionAt(Op* op)
     {
         nuint index = (nuint)((byte*)op - (byte*)Ops) / Op.Bytes;
-        return Functions[index < (nuint)_functionOf.Length ? _functionOf[index] : _functionOf[0]];
+        return index < (nuint)_functionOf.Length ? Functions[_functionOf[index]] : LoadedFunctionAt(op);
     }
+
+    /// <summary>Returns tables for one machine, to which it can add code.</summary>
+    public ProgramCode CopyForLoading()
+    {
+        var copy = (ProgramCode)MemberwiseClone();
+        copy._instructionsCompiled = 0;
+        copy.ModulesByName = new(ModulesByName);
+        // The functions from `compile` belong to this module, which has no variables and cannot be imported.
+        copy.Modules = [.. Modules, new ModuleCode("<code>", "<string>", 0, null)];
+        copy._slots = [.. _slots, []];
+        copy.Loaded = new LoadedCode(copy);
+        return copy;
+    }
+
+    /// <summary>Enters a unit at its place. The place is beyond the shared tables, so those are replaced first.</summary>
+    public void Add(CodeUnit unit, Value[] constants)
+    {
+        UnitPlace place = unit.Place;
+        Constants = WithRoom(Constants, place.Constants.End, default);
+        Functions = WithRoom(Functions, place.Functions.End, Functions[0]);
+        constants.CopyTo(Constants, place.Constants.Start);
+        unit.Functions.CopyTo(Functions, place.Functions.Start);
+        if (unit.IsModule)
+            AddModule(unit.Source);
+        foreach (FunctionBody function in unit.Functions)
+            function.Place(this);
+    }
+
+    /// <summary>Frees the entries of a unit that nothing refers to.</summary>
+    public void Remove(CodeUnit unit)
+    {
+        Constants.AsSpan(unit.Place.Constants.Start, unit.Place.Constants.Length).Clear();
+        Functions.AsSpan(unit.Place.Functions.Start, unit.Place.Functions.Length).Fill(Functions[0]);
+    }
+
+    private static T[] WithRoom<T>(T[] table, int length, T filler)
+    {
+        int before = table.Length;
+        if (length <= before)
+            return table;
+        Array.Resize(ref table, length + length / 2);
+        table.AsSpan(before).Fill(filler);
+        return table;
+    }
+
+    private void AddModule(ModuleCode module)
+    {
+        int number = Modules.Length;
+        var slots = new Dictionary<string, int>();
+        foreach ((string name, int slot) in module.Globals)
+            slots[name] = slot;
+        ModulesByName[module.Name] = number;
+        Modules = [.. Modules, module];
+        _slots = [.. _slots, slots];
+        GlobalCode[] globals = [.. module.Globals.Select(global => new GlobalCode(global.Name, number))];
+        Globals = [.. Globals, .. globals];
+        BuiltIns = [.. BuiltIns, .. Array.ConvertAll(globals, global => BuiltInFor(global.Name, module))];
+    }
+
+    private Value BuiltInFor(string name, ModuleCode module) =>
+        Intrinsics.IsHidden(name) && !module.IsLibrary ? default : Library.BuiltIns.GetValueOrDefault(name);
+
+    private FunctionBody LoadedFunctionAt(Op* op) => Loaded?.FunctionAt(op) ?? Functions[_functionOf[0]];
 
     public bool HasPrelude(string name) =>
         _preludeNames.TryGet(name, out _) || _preludeNames.IsIncomplete && Prelude.ContainsKey(name);

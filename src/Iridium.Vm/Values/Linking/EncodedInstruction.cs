@@ -24,9 +24,12 @@ internal readonly record struct EncodedInstruction(Opcode Opcode, byte A, byte B
     /// <summary>What operand D refers to; null if the instruction has none.</summary>
     public OperandKind? KindOfD => Opcode == Opcode.Callv && D == -1 ? null : Kinds[(byte)Opcode];
 
-    public static EncodedInstruction At(ProgramCode program, FunctionCode function, int index)
+    public static EncodedInstruction At(ProgramCode program, FunctionCode function, int index) =>
+        Of(program.BytesOf(function).Slice(index * Bytes, Bytes));
+
+    /// <summary>Reads the instruction at the start of some code.</summary>
+    public static EncodedInstruction Of(ReadOnlySpan<byte> bytes)
     {
-        ReadOnlySpan<byte> bytes = program.BytesOf(function).Slice(index * Bytes, Bytes);
         return new EncodedInstruction(
             (Opcode)bytes[0],
             bytes[1],

@@ -96,8 +96,8 @@ internal sealed class HeapTransfer(ValueMachine source, ValueMachine roots, Relo
     public int NumberOf(FunctionBody function) =>
         function.Program == relocation.To ? function.Number : relocation.Functions[function.Number];
 
-    public int NumberInTraceback(HeapObject exception, int function) =>
-        RelocatedExceptions.Contains(exception) ? function : relocation.Functions[function];
+    public FunctionBody FunctionInTraceback(HeapObject exception, int number) =>
+        (RelocatedExceptions.Contains(exception) ? roots : source).Program.Functions[number];
 
     /// <summary>A constant that the target image lacks becomes an ordinary object.</summary>
     private HeapObject? ReplaceConstant(HeapObject item)

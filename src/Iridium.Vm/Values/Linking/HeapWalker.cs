@@ -79,10 +79,9 @@ internal sealed class HeapWalker : ObjectVisitor
     }
 
     public override void Visit(ref FunctionBody field) =>
-        OnFunction?.Invoke(field, _objects[_current] is FunctionObject or GeneratorObject { IsCompleted: false });
+        Report(field, _current >= 0 && _objects[_current] is FunctionObject or GeneratorObject { IsCompleted: false });
 
-    public override void VisitTracedFunction(ref int number) =>
-        OnFunction?.Invoke(Machine.Program.Functions[number], false);
+    public override void VisitTracedFunction(ref int number) => Report(Machine.Program.Functions[number], false);
 
     public override void Visit([NotNullIfNotNull(nameof(field))] ref Value[]? field) =>
         Visit(ref field!, field?.Length ?? 0);
@@ -106,4 +105,11 @@ internal sealed class HeapWalker : ObjectVisitor
     public override void Visit([NotNullIfNotNull(nameof(field))] ref string? field) { }
 
     public override void Visit([NotNullIfNotNull(nameof(field))] ref byte[]? field) { }
+
+    /// <summary>A unit of code is in no image, and travels with the objects that refer to it.</summary>
+    private void Report(FunctionBody function, bool canRun)
+    {
+        if (function.Code.Unit is null)
+            OnFunction?.Invoke(function, canRun);
+    }
 }

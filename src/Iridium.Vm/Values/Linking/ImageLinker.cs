@@ -71,38 +71,23 @@ internal sealed class ImageLinker(Relocation start, Func<int, string> nameOfGlob
 
     private void Copy(FunctionBody old, FunctionBuilder copy)
     {
-        foreach (EncodedInstruction instruction in EncodedInstruction.AllOf(old))
-        {
-            copy.Emit(
-                instruction.Opcode,
-                instruction.A,
-                instruction.B,
-                instruction.C,
-                instruction.KindOfD switch
-                {
-                    OperandKind.Constant => KeepConstant(instruction.D),
-                    OperandKind.Global => KeepGlobal(instruction.D),
-                    OperandKind.Function => KeepFunction(instruction.D),
-                    _ => instruction.D,
-                }
-            );
-        }
         FunctionCode code = old.Code;
         RetainedSource source = code.Retained ?? RetainedSource.Of(code, From.Modules[code.Module], oldVersion);
         // Any number of functions can share one long line.
         if ((_retainedCharacters += source.Lines.Source?.Length ?? 0) > Limits.MaxImageBytes)
             throw new ImageException(ImageErrorKind.TooLong, 0, "the source of its old code is too large to keep.");
         copy.CopyFrom(
+            old,
             code with
             {
                 Module = KeepModule(code.Module),
-                Documentation = KeepConstant(code.Documentation),
-                Defaults = KeepConstant(code.Defaults),
                 Retained = source,
             },
-            []
+            KeepConstant,
+            KeepGlobal,
+            KeepFunction
         );
     }
 
-    private int KeepConstant(int number) => number < 0 ? number : _image.Constant(From.Constants[number]);
+    private int KeepConstant(int number) => _image.Constant(From.Constants[number]);
 }

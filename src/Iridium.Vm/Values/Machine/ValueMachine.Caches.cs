@@ -171,11 +171,11 @@ public sealed unsafe partial class ValueMachine
     private void InvalidateMembers()
     {
         // For the pages that have to be allocated again.
-        Meter.Work(16 + Caches.Length);
+        Meter.Work(17 + (Program.Caches >> InlineCache.PageBits));
         DropInlineCaches();
     }
 
-    [Bounded("There is one page for every 64 caches of the image.")]
+    [Bounded("There is one page for every 64 caches of the image and of the code that the memory limit allows.")]
     private void DropInlineCaches()
     {
         Array.Fill(Caches, InlineCache.EmptyPage);
@@ -203,6 +203,9 @@ public sealed unsafe partial class ValueMachine
         )
             return null;
         int slot = shape.Find(name);
+        // No count includes the names in a shape, so they must not be those of a unit that can be released.
+        if (slot < 0 && Program.Loaded is not null && !CodePoints.IsShared(name) && Program.NumberOf(name) == -1)
+            return null;
         InlineCache cache = NewCache(op, shape);
         (cache.Slot, cache.After) = slot >= 0 ? (slot, shape) : (shape.Count, shape.With(name, Meter));
         return cache;

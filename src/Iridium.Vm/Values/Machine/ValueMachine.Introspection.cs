@@ -206,8 +206,8 @@ public sealed unsafe partial class ValueMachine
         return (body, (int)(at - body.Start), Frames[depth].Generator);
     }
 
-    /// <summary>The index in the image of the next instruction.</summary>
-    internal int Instruction => (int)(Next - Program.Ops);
+    /// <summary>The index in the image of the next instruction. Code that was loaded later counts as its end.</summary>
+    internal int Instruction => (int)((Function.Code.Unit is null ? Next : Program.End) - Program.Ops);
 
     /// <summary>A copy of the registers of the current frame.</summary>
     [Bounded("A frame has at most 255 registers.")]
@@ -232,14 +232,11 @@ public sealed unsafe partial class ValueMachine
     {
         get
         {
-            for (int depth = Depth; depth > 1; depth--)
-            {
-                Meter.Work(1);
-                ModuleCode module = Program.Modules[Program.FunctionAt(Frames[depth].Call).Code.Module];
-                if (!module.IsLibrary)
-                    return module.Name;
-            }
-            return Program.Modules[0].Name;
+            int depth = UserDepth;
+            if (depth == 0)
+                return Program.Modules[0].Name;
+            FunctionCode code = FrameAt(depth).Body.Code;
+            return code.FindsGlobalsByName ? ModuleNameIn(NamespaceOf(depth)).String ?? "builtins" : Program.Modules[code.Module].Name;
         }
     }
 
@@ -249,7 +246,14 @@ public sealed unsafe partial class ValueMachine
         Op* at = depth == Depth ? Next : Frames[depth + 1].Call;
         FunctionBody body = Program.FunctionAt(at);
         if ((body.Code.Kind & FunctionKind.Module) != 0)
-            return GlobalsOf(ModuleAt(body.Code.Module), payer);
+        {
+            return Namespaces.Unwrap(TopLevelNamespaceOf(depth)).Ref switch
+            {
+                ModuleObject module => GlobalsOf(module, payer),
+                DictObject names => names,
+                _ => new DictObject(payer ?? Meter),
+            };
+        }
         if ((body.Code.Kind & FunctionKind.ClassBody) != 0 && RegisterOf(depth, 0).Ref is DictObject space)
             return space;
         (payer ?? Meter).Work(body.Code.Variables.Length / 16);
@@ -259,7 +263,7 @@ public sealed unsafe partial class ValueMachine
             Value value = Read(ref RegisterOf(depth, register), payer ?? Meter);
             if (value.Ref is CellObject cell)
                 value = cell.Content;
-            if (value.IsBound)
+            if (value.IsBound && name != GlobalsVariable)
                 locals.Set(payer ?? Meter, name, value);
         }
         return locals;

@@ -11,10 +11,10 @@ public sealed unsafe partial class ValueMachine
     /// </summary>
     internal const string ImportModule = "_imports";
 
-    private readonly Dictionary<string, ModuleObject> _libraryModules = [];
+    /// <summary>The folder in which a program sees its files.</summary>
+    private const string FilesRoot = "/app/";
 
-    /// <summary>The module that defines the current function.</summary>
-    internal ModuleObject CurrentModule => ModuleAt(Function.Code.Module);
+    private readonly Dictionary<string, ModuleObject> _libraryModules = [];
 
     /// <summary>The imported modules, excluding the library's internal ones.</summary>
     internal IEnumerable<ModuleObject> ImportedModules
@@ -31,16 +31,22 @@ public sealed unsafe partial class ValueMachine
     }
 
     internal bool IsInternal(string module) =>
-        Library.IsInternalModule(module)
-        && (!Program.ModulesByName.TryGetValue(module, out int number) || Program.Modules[number].IsLibrary);
+        Library.IsInternalModule(module) && KindOf(module).HasFlag(ModuleKind.Library);
 
-    /// <summary>Whether the image or the native library has a module, imported or not.</summary>
-    internal bool HasModule(string name) =>
-        name is "__main__" or "builtins"
-        || Program.ModulesByName.ContainsKey(name)
-        || Library.Modules.ContainsKey(name);
+    /// <summary>Whether a module can be imported, or has been.</summary>
+    internal bool HasModule(string name) => KindOf(name) != ModuleKind.Missing;
 
-    private ModuleObject ModuleAt(int number) =>
+    internal ModuleKind KindOf(string name)
+    {
+        if (Program.ModulesByName.TryGetValue(name, out int number))
+        {
+            ModuleCode module = Program.Modules[number];
+            return (module.IsPackage ? ModuleKind.Package : ModuleKind.Module) | (module.IsLibrary ? ModuleKind.Library : 0);
+        }
+        return name == "builtins" || Library.Modules.ContainsKey(name) ? ModuleKind.Module | ModuleKind.Library : KindOfSource(name);
+    }
+
+    internal ModuleObject ModuleAt(int number) =>
         Modules[number] ??= new ModuleObject(Program.Modules[number].Name, number);
 
     /// <summary>
@@ -74,7 +80,28 @@ public sealed unsafe partial class ValueMachine
             return default;
         if (module.IsLibrary)
             return OwnCopyOf(MembersOf(module).GetValueOrDefault(name));
-        return name == "__file__" ? Program.Modules[module.Number].File : default(Value);
+        return ImplicitVariable(module.Number, name);
+    }
+
+    /// <summary>Returns the value that a module's variable has before its first statement, or an unbound value.</summary>
+    [Bounded("The name of a module is short.")]
+    private Value ImplicitVariable(int number, string name)
+    {
+        ModuleCode module = Program.Modules[number];
+        return name switch
+        {
+            "__name__" => module.Name,
+            "__doc__" or "__spec__" or "__loader__" => Value.None,
+            "__package__" when number == 0 => Value.None,
+            "__package__" => module.IsPackage ? module.Name : module.Name[..Math.Max(0, module.Name.LastIndexOf('.'))],
+            "__file__" when module.IsLibrary => module.File,
+            "__file__" when number == 0 => FilesRoot + module.File[(module.File.AsSpan().LastIndexOfAny('/', '\\') + 1)..],
+            "__file__" => Folder() + (module.IsPackage ? "/__init__.py" : ".py"),
+            "__path__" when module.IsPackage => new ListObject(Meter.Unlimited(), module.IsLibrary ? [] : [Folder()]),
+            _ => default(Value),
+        };
+
+        string Folder() => FilesRoot + module.Name.Replace('.', '/');
     }
 
     private static bool IsIntrinsic(ModuleObject module, string name) =>
@@ -99,7 +126,7 @@ public sealed unsafe partial class ValueMachine
         : Library.Modules[module.Name];
 
     /// <summary>An unbound value deletes the variable.</summary>
-    private void SetInModule(ModuleObject module, string name, Value value)
+    internal void SetInModule(ModuleObject module, string name, Value value)
     {
         if (Program.SlotOf(module.Number, name) is >= 0 and var slot)
         {
@@ -215,7 +242,7 @@ public sealed unsafe partial class ValueMachine
     [Bounded("The name is that of a module of the image, and one identifier.")]
     private string DescribeMissingModule(string name) =>
         name.LastIndexOf('.') is > 0 and var dot
-        && !(Program.ModulesByName.TryGetValue(name[..dot], out int parent) && Program.Modules[parent].IsPackage)
+        && !KindOf(name[..dot]).HasFlag(ModuleKind.Package)
             ? $"No module named '{name}'; '{name[..dot]}' is not a package"
             : $"No module named '{name}'";
 
@@ -238,11 +265,10 @@ public sealed unsafe partial class ValueMachine
     private bool TryImport(string name, out bool runs)
     {
         runs = false;
-        if (!Program.ModulesByName.TryGetValue(name, out int number))
-            return ModuleOf(name) is not null;
         if (ModuleOf(name) is not null)
             return true;
-        if (!Program.HasTopLevelCode(number))
+        int number = LoadModule(name);
+        if (number < 0 || !Program.HasTopLevelCode(number))
             return false;
         runs = true;
         Invoke(ReturnKind.Module, BeginImport(number), []);
@@ -266,25 +292,14 @@ public sealed unsafe partial class ValueMachine
     [Bounded("The image names its modules.")]
     private void NameModule(int number)
     {
-        ModuleCode module = Program.Modules[number];
-        int dot = module.Name.LastIndexOf('.');
-        Give("__name__", module.Name);
-        Give("__file__", module.File);
-        Give("__doc__", Value.None);
-        Give("__spec__", Value.None);
-        Give(
-            "__package__",
-            number == 0 ? Value.None
-                : module.IsPackage ? module.Name
-                : dot < 0 ? ""
-                : module.Name[..dot]
-        );
-
-        void Give(string name, Value value)
+        foreach (string name in (ReadOnlySpan<string>)["__name__", "__file__", "__doc__", "__spec__", "__loader__", "__package__", "__path__"])
         {
             if (Program.SlotOf(number, name) is >= 0 and var slot)
-                Globals[slot] = value;
+                Globals[slot] = ImplicitVariable(number, name);
         }
+        // As in CPython, only the script gets the module itself.
+        if (Program.SlotOf(number, "__builtins__") is >= 0 and var builtIns)
+            Globals[builtIns] = number == 0 ? ModuleOf("builtins")! : GlobalsOf(ModuleOf("builtins")!);
     }
 
     /// <summary>Re-executes the IMPORT after a module is initialized, to import whatever else it needs.</summary>
@@ -304,6 +319,8 @@ public sealed unsafe partial class ValueMachine
         {
             if (SubmoduleOf(module, name) is { } within)
                 return Finish(ReturnKind.Store, within);
+            if (IsUnimportedSubmodule(module, name))
+                return Invoke(ReturnKind.Store, PreludeFunction("import_submodule"), [module, name]);
             string place = module.IsLibrary ? "unknown location" : Program.Modules[module.Number].File;
             ErrorText message = $"cannot import name '{name}' from '{module.Name}' ({place})";
             return Throw(
@@ -315,4 +332,8 @@ public sealed unsafe partial class ValueMachine
 
     [Bounded("A module's name is short, and the other is an identifier.")]
     private ModuleObject? SubmoduleOf(ModuleObject package, string name) => ModuleOf($"{package.Name}.{name}");
+
+    [Bounded("A module's name is short, and the other is an identifier.")]
+    private bool IsUnimportedSubmodule(ModuleObject package, string name) =>
+        HasPrelude("import_submodule") && (HasModule($"{package.Name}.{name}") || ModuleOf(ImportModule) is not null);
 }

@@ -88,10 +88,8 @@ public sealed unsafe partial class ValueMachine
         Value value = names.Get(name);
         if (!value.IsBound && op->B != Op.NoRegister)
             value = Register(op->B).Ref is CellObject cell ? cell.Content : default;
-        if (!value.IsBound && Program.SlotOf(Function.Code.Module, name) is >= 0 and var slot)
-            value = GrowingString.Finish(ref Globals[slot], Meter);
-        if (!value.IsBound && !Intrinsics.IsHidden(name))
-            value = Library.BuiltIns.GetValueOrDefault(name);
+        if (!value.IsBound)
+            value = FindGlobal(name);
         if (
             (FindUserMember(names.Class, "__getitem__").IsBound || FindUserMember(names.Class, "__missing__").IsBound)
             && !IsFirstReleaseImage
@@ -105,6 +103,18 @@ public sealed unsafe partial class ValueMachine
             return ThrowUndefined(name);
         Register(op->A) = value;
         return true;
+    }
+
+    /// <summary>Looks up a name that a class body does not bind.</summary>
+    private Value FindGlobal(string name)
+    {
+        if (Function.Code.FindsGlobalsByName)
+            return Namespaces.FindGlobal(this, NamespaceOf(Depth), name);
+        if (Program.SlotOf(Function.Code.Module, name) is >= 0 and var slot && Globals[slot].IsBound)
+            return GrowingString.Finish(ref Globals[slot], Meter);
+        if (Modules[Function.Code.Module]?.Attributes?.Get(name) is { IsBound: true } added)
+            return added;
+        return Intrinsics.IsHidden(name) ? default : Library.BuiltIns.GetValueOrDefault(name);
     }
 
     private bool GetAttribute(Op* op)

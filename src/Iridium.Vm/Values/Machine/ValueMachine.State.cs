@@ -56,7 +56,7 @@ public sealed unsafe partial class ValueMachine
         return _lastMark;
     }
 
-    /// <summary>The image that a snapshot was taken from, if this image extends it, as a REPL's program does.</summary>
+    /// <summary>The image that a snapshot was taken from, if this image extends it, as a query's image does.</summary>
     internal ProgramCode? Continues { get; set; }
 
     /// <summary>
@@ -65,6 +65,7 @@ public sealed unsafe partial class ValueMachine
     [Amortized("A recount or a search charges for it, and the memory limit bounds a snapshot.")]
     internal void Visit(ObjectVisitor fields)
     {
+        VisitLoadedCode(fields);
         Visit(fields, ref Next);
         fields.Visit(ref Depth);
         fields.Visit(ref Base);
@@ -87,13 +88,14 @@ public sealed unsafe partial class ValueMachine
         }
         VisitRegisters(fields);
         // Most slots belong to modules that were not imported.
-        (int globals, int modules) = ((Continues ?? Program).Globals.Length, (Continues ?? Program).Modules.Length);
+        (int globals, int modules) = (Numbering.Globals.Length, Numbering.Modules.Length);
         Func<int, bool> isBound = at => Globals[at].IsBound,
             isImported = at => Modules[at] is not null;
         for (int slot = 0; (slot = NextBound(fields, slot, globals, isBound)) < globals; slot++)
             fields.Visit(ref Globals[slot]);
         for (int number = 0; (number = NextBound(fields, number, modules, isImported)) < modules; number++)
             fields.Visit(ref Modules[number]);
+        VisitLoadedModules(fields);
         VisitLibraryModules(fields);
         VisitPending(fields);
     }
@@ -137,8 +139,18 @@ public sealed unsafe partial class ValueMachine
 
     private void Visit(ObjectVisitor fields, ref Op* place)
     {
-        int number = place is null ? -1 : (int)(place - Program.Ops);
+        const int InUnit = -2;
+        FunctionBody body = place is null || Program.Loaded is null ? Program.Functions[0] : Program.FunctionAt(place);
+        int number = place is null ? -1 : body.Code.Unit is not null ? InUnit : (int)(place - Program.Ops);
         fields.Visit(ref number);
+        if (number == InUnit)
+        {
+            int instruction = (int)(place - body.Start);
+            fields.Visit(ref body);
+            fields.Visit(ref instruction);
+            place = (uint)instruction < body.Length ? body.Start + instruction : throw Corrupt("There is no such instruction.");
+            return;
+        }
         if (!fields.IsReading)
             return;
         if (number < -1 || number > Program.End - Program.Ops)

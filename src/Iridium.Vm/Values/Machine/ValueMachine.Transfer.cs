@@ -33,6 +33,8 @@ public sealed unsafe partial class ValueMachine
     internal void TakeExecutionFrom(ValueMachine other, Relocation? relocation)
     {
         DropExecution();
+        if (other.Program.Loaded is { } loaded && other.Program != Program)
+            OwnTables().IndexUnitsOf(loaded);
         (Output, _main) = (other.Output, relocation?.Modules[other._main] ?? other._main);
         if (other.IsSuspended)
         {
@@ -66,8 +68,10 @@ public sealed unsafe partial class ValueMachine
                 return op;
             if (op == other.Program.End)
                 return Program.End;
-            FunctionBody from = other.Program.FunctionAt(op),
-                to = Program.Functions[relocation.Functions[from.Number]];
+            FunctionBody from = other.Program.FunctionAt(op);
+            if (from.Code.FindsGlobalsByName)
+                return op;
+            FunctionBody to = Program.Functions[relocation.Functions[from.Number]];
             to.Prepare();
             return to.Start + (op - from.Start);
         }

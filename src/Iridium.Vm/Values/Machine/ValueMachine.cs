@@ -116,7 +116,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>The imported modules, in image order.</summary>
-    internal ModuleObject?[] Modules { get; }
+    internal ModuleObject?[] Modules { get; private set; }
 
     /// <summary>
     /// The reason that the machine stopped, or <see cref="Execution.Stop.OutOfFuel"/> while it can run.

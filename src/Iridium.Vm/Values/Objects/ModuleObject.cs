@@ -23,7 +23,7 @@ internal sealed class ModuleObject : HeapObject
     [Bounded("It comes from the image or the library, or ModuleMembers.MaxNameLength limits it.")]
     public string Name { get; internal set; }
 
-    internal int Number { get; private set; }
+    internal int Number { get; set; }
 
     internal bool IsLibrary => Number < 0;
 

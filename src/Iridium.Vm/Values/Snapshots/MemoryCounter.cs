@@ -145,7 +145,21 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
 
     public override void Visit([NotNullIfNotNull(nameof(field))] ref byte[]? field) { }
 
-    public override void Visit(ref FunctionBody field) { }
+    public override void Visit(ref FunctionBody field) => Add(field.Code.Unit);
+
+    public override void VisitTracedFunction(ref int number) => Add(Machine.Program.Functions[number].Code.Unit);
+
+    public override void Visit([NotNullIfNotNull(nameof(unit))] ref CodeUnit? unit, bool isModule) => Add(unit);
+
+    private void Add(CodeUnit? unit)
+    {
+        if (unit is null || unit.Mark == _mark)
+            return;
+        unit.Mark = _mark;
+        _bytes += CodeUnit.BytesFor(unit.Image);
+        Visit(unit.Strings);
+        unit.VisitObjects(this);
+    }
 
     /// <summary>Single-character strings are shared by all programs, and are not counted.</summary>
     private void Add(string text)

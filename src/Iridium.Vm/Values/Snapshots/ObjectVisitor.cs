@@ -36,6 +36,11 @@ internal abstract class ObjectVisitor(ValueMachine machine) : IFieldVisitor
     /// <summary>Visits the index of a function in a traceback.</summary>
     public virtual void VisitTracedFunction(ref int number) => Visit(ref number);
 
+    /// <summary>Visits code that was compiled at run time.</summary>
+    /// <param name="unit">The unit.</param>
+    /// <param name="isModule">Whether it is a module, if this is its first occurrence.</param>
+    public virtual void Visit([NotNullIfNotNull(nameof(unit))] ref CodeUnit? unit, bool isModule) { }
+
     public void Visit<T>([NotNullIfNotNull(nameof(field))] ref T? field)
         where T : HeapObject
     {

@@ -18,6 +18,7 @@ internal sealed class SnapshotReader : ObjectVisitor
     private readonly List<HeapObject> _libraryObjects = [];
     private readonly List<string> _strings = [];
     private readonly List<Shape> _shapes = [];
+    private readonly List<CodeUnit> _units = [];
     private long _spare;
     private int _nesting;
 
@@ -104,8 +105,36 @@ internal sealed class SnapshotReader : ObjectVisitor
 
     public override void Visit(ref FunctionBody field)
     {
-        field = Machine.Program.Functions[_from.Number()];
+        field = ReadFunction(_from.Number());
         field.Prepare();
+    }
+
+    public override void VisitTracedFunction(ref int number) => number = ReadFunction(_from.Signed()).Number;
+
+    public override void Visit([NotNullIfNotNull(nameof(unit))] ref CodeUnit? unit, bool isModule)
+    {
+        int number = _from.Number(_units.Count, "a unit of code");
+        if (number == _units.Count)
+        {
+            byte[] image = _from.Bytes().ToArray();
+            Value[]? strings = null;
+            Visit(ref strings);
+            _units.Add(Machine.Load(image, isModule, strings!.Select(text => (string)text.Ref!)));
+            _units[number].VisitObjects(this);
+        }
+        unit = _units[number];
+    }
+
+    private FunctionBody ReadFunction(long number)
+    {
+        int count = Machine.Numbering.Functions.Length;
+        if (number < 0 || number > count)
+            throw _from.Invalid("a function that the program does not have");
+        if (number < count)
+            return Machine.Program.Functions[number];
+        CodeUnit? unit = null;
+        Visit(ref unit, isModule: false);
+        return unit!.Functions[_from.Number()];
     }
 
     /// <summary>Describes how an object violates what the engines assume without checking, or returns null.</summary>
@@ -119,9 +148,6 @@ internal sealed class SnapshotReader : ObjectVisitor
             ClassObject when ClassFactory.IsNestedTooDeeply(item.Class) => "metaclasses that are nested too deeply",
             ModuleObject module when !HasModule(module) => "a module that the program does not have",
             ExceptionObject { Arguments: null } => "an exception without arguments",
-            ExceptionObject exception
-                when !exception.Traceback.All(entry => (uint)entry.Function < Machine.Program.Functions.Length) =>
-                "a function that the program does not have",
             _ => null,
         };
 
@@ -137,6 +163,9 @@ internal sealed class SnapshotReader : ObjectVisitor
             HeapObject item = _objects[number];
             Visit(ref item.Identity);
             item.Visit(this);
+            // A query's image has more modules, and those that were loaded at run time follow them.
+            if (item is ModuleObject module && module.Number >= Machine.Numbering.Modules.Length)
+                module.Number += Machine.Program.Base.Modules.Length - Machine.Numbering.Modules.Length;
             if (FindProblem(item) is { } problem)
                 throw _from.Invalid(problem);
             if (item is InstanceObject)

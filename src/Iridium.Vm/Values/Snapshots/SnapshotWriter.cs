@@ -21,6 +21,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
     private readonly Dictionary<string, int> _strings;
     private readonly Dictionary<HeapObject, int> _libraryObjects = new(ReferenceEqualityComparer.Instance);
     private readonly Dictionary<Shape, int> _shapes = [];
+    private readonly Dictionary<CodeUnit, int> _units = [];
 
     /// <summary>An object with a higher mark has been written, and the difference is its number.</summary>
     private readonly int _firstMark;
@@ -161,10 +162,45 @@ internal sealed class SnapshotWriter : ObjectVisitor
             Visit(ref field[index]);
     }
 
-    public override void Visit(ref FunctionBody field) => _to.Number(_transfer?.NumberOf(field) ?? field.Number);
+    /// <summary>A function of a unit is the first number that the image does not have, its unit, and its index there.</summary>
+    public override void Visit(ref FunctionBody field)
+    {
+        _to.Number(StaysInUnit(field) ? Machine.Numbering.Functions.Length : _transfer?.NumberOf(field) ?? field.Number);
+        WriteUnitOf(field);
+    }
 
-    public override void VisitTracedFunction(ref int number) =>
-        _to.Signed(_transfer?.NumberInTraceback(_current!, number) ?? number);
+    public override void VisitTracedFunction(ref int number)
+    {
+        FunctionBody function = _transfer?.FunctionInTraceback(_current!, number) ?? Machine.Program.Functions[number];
+        _to.Signed(StaysInUnit(function) ? Machine.Numbering.Functions.Length : _transfer?.NumberOf(function) ?? number);
+        WriteUnitOf(function);
+    }
+
+    public override void Visit([NotNullIfNotNull(nameof(unit))] ref CodeUnit? unit, bool isModule)
+    {
+        bool isNew = _units.TryAdd(unit!, _units.Count);
+        _to.Number(_units[unit!]);
+        if (!isNew)
+            return;
+        _to.Bytes(unit!.Image);
+        _walk.Add(unit.Image.Length);
+        Value[]? strings = unit.Strings;
+        Visit(ref strings);
+        unit.VisitObjects(this);
+    }
+
+    /// <summary>The target of a transfer has the modules in its image.</summary>
+    private bool StaysInUnit(FunctionBody function) =>
+        function.Code.Unit is { } unit && (_transfer is null || !unit.IsModule);
+
+    private void WriteUnitOf(FunctionBody function)
+    {
+        if (!StaysInUnit(function))
+            return;
+        CodeUnit? unit = function.Code.Unit!;
+        Visit(ref unit, isModule: false);
+        _to.Number(function.Number - unit.Place.Functions.Start);
+    }
 
     private bool TryWriteObjects(Func<HeapObject, bool> isAllowed)
     {

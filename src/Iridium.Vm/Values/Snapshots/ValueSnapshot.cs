@@ -8,17 +8,17 @@ namespace Iridium.Vm.Values;
 /// <summary>
 /// Snapshots of version 2 programs:
 /// <code>
-///    0  magic "ESNP"          4  format version, 7         5  program hash, 32      37  id, 16
+///    0  magic "ESNP"          4  format version, 8         5  program hash, 32      37  id, 16
 ///   53  the state, as <see cref="SnapshotWriter"/> writes it; CRC-32C of all preceding bytes, 4
 /// </code>
 /// </summary>
 internal static class ValueSnapshot
 {
-    public const byte FormatVersion = 7;
+    public const byte FormatVersion = 8;
 
     /// <summary>
     /// This format lacks the subclasses of a class and the capacity of a deque. Format 5 lacks some state that saves
-    /// fuel, and format 6 repeats the names of the library's objects.
+    /// fuel, format 6 repeats the names of the library's objects, and format 7 has no code that was compiled at run time.
     /// </summary>
     private const byte OldestFormat = 4;
 

@@ -1,0 +1,96 @@
+# compile(), exec() and eval(). See CodeFunctions.cs and Namespaces.cs.
+
+
+def compile_code(source, filename, mode, flags):
+    if mode not in ("exec", "eval", "single"):
+        raise ValueError("compile() mode must be 'exec', 'eval' or 'single'")
+    if not isinstance(filename, str):
+        if not isinstance(filename, bytes) and not hasattr(filename, "__fspath__"):
+            raise TypeError(f"expected str, bytes or os.PathLike object, not {type(filename).__name__}")
+        filename = filename.decode() if isinstance(filename, bytes) else filename.__fspath__()
+    if isinstance(source, (bytes, bytearray, memoryview)):
+        source = bytes(source).decode()
+    elif not isinstance(source, str) and not hasattr(source, "_fields"):
+        raise TypeError("compile() arg 1 must be a string, bytes or AST object")
+    if flags & 0x400 or not isinstance(source, str):  # ast.PyCF_ONLY_AST
+        import ast
+        if flags & 0x400:
+            return ast.parse(source, filename, mode)
+        source = ast._source_of(source, mode)
+    if "\0" in source:
+        raise SyntaxError("source code string cannot contain null bytes")
+    _release_code()
+    return _compile(source, filename, mode)
+
+
+def run_code(source, mode, globals, locals):
+    if globals is None:
+        globals = _caller_globals()
+        if locals is None:
+            locals = _caller_locals()
+    elif not isinstance(globals, dict):
+        raise TypeError(f"exec() globals must be a dict, not {type(globals).__name__}" if mode == "exec" else
+                        "globals must be a real dict; try eval(expr, {}, mapping)" if hasattr(globals, "__getitem__") else
+                        "globals must be a dict")
+    elif not hasattr(globals, "_viewed_module") and not dict.__contains__(globals, "__builtins__"):
+        dict.__setitem__(globals, "__builtins__", builtin_names())
+    if locals is None:
+        locals = globals
+    elif not hasattr(locals, "__getitem__") and type(locals).__name__ != "module":
+        raise TypeError(f"locals must be a mapping or None, not {type(locals).__name__}" if mode == "exec" else
+                        "locals must be a mapping")
+    if isinstance(source, (str, bytes, bytearray, memoryview)):
+        if mode == "eval":
+            source = source.lstrip(" \t") if isinstance(source, str) else bytes(source).lstrip(b" \t")
+        source = compile_code(source, "<string>", mode, 0)
+    if (function := _top_level_function(source)) is None:
+        raise TypeError(f"{mode}() cannot run the code of a function; call the function" if hasattr(source, "co_name") else
+                        f"{mode}() arg 1 must be a string, bytes or code object")
+    result = function(globals, locals)
+    return result if mode == "eval" else None
+
+
+def builtin_names():
+    import _attributes
+    return _attributes.builtin_names()
+
+
+def run_input(text, file):
+    main = _module("__main__")
+    _top_level_function(compile_code(text, file, "single", 0))(main, main)
+
+
+def undefined_name(name):
+    if name == "ExceptionGroup" or name == "BaseExceptionGroup":
+        import _groups
+        return getattr(_groups, name)
+    if name == "__builtins__":
+        return _module("builtins")
+    raise NameError(f"name {name!r} is not defined", name=name)
+
+
+def store_name(namespace, name, value):
+    namespace[name] = value
+
+
+def delete_name(namespace, name):
+    if type(namespace).__name__ == "module" or name not in namespace:
+        raise NameError(f"name {name!r} is not defined", name=name)
+    del namespace[name]
+
+
+def import_submodule(package, name):
+    """The last resort of `from package import name`."""
+    module = getattr(package, "__name__", "<unknown module name>")
+    if hasattr(package, "__path__"):
+        import _imports
+        try:
+            return _imports.load(f"{module}.{name}")
+        except ModuleNotFoundError as error:
+            if error.name != f"{module}.{name}":
+                raise
+    elif imports := _module("_imports"):
+        if found := imports.modules.get(f"{module}.{name}"):
+            return found
+    place = getattr(package, "__file__", "<")
+    raise ImportError(f"cannot import name {name!r} from {module!r} ({'unknown location' if place[0] == '<' else place})", name=module)
