@@ -18,8 +18,8 @@ namespace Iridium.Palladium;
 /// expressions print their values. After adding an input, run <see cref="Machine"/> until it ends.
 /// </summary>
 /// <remarks>
-/// Each input is compiled and run as by <c>exec</c>, in the main module. A snapshot is taken before it, so an input that
-/// exceeds the memory limit is rolled back completely.
+/// Each input is compiled and run as by <c>exec</c>, in the main module. A snapshot is taken before it, so an input
+/// that exceeds the memory limit is rolled back completely.
 /// </remarks>
 public sealed class InteractivePython
 {
@@ -28,7 +28,9 @@ public sealed class InteractivePython
     private static readonly string[] BlockWords = ["if", "for", "while", "def", "class", "try", "with", "async"];
 
     /// <summary>An empty program that can load code. Naming <c>exec</c> makes it one.</summary>
-    private static readonly Lazy<VerifiedImage> Image = new(() => PythonScript.Compile("if 0: exec('')", File).Verified);
+    private static readonly Lazy<VerifiedImage> Image = new(() =>
+        PythonScript.Compile("if 0: exec('')", File).Verified
+    );
 
     private readonly Vm.Isa.Limits? _limits;
     private readonly Guid _id;
@@ -177,7 +179,11 @@ public sealed class InteractivePython
     /// <summary>Finds syntax errors, and uses of what the library lacks.</summary>
     private static ImmutableArray<SourceError> Check(string source)
     {
-        SourceModule input = SourceModule.Read(ProgramCompiler.MainModule, new SourceText(source, File), sharesGlobals: true);
+        SourceModule input = SourceModule.Read(
+            ProgramCompiler.MainModule,
+            new SourceText(source, File),
+            sharesGlobals: true
+        );
         if (input.Errors.Count > 0)
             return [.. input.Errors.Sorted()];
         IReadOnlySet<object> unused = LibraryCheck.Run(

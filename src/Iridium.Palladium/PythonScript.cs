@@ -118,7 +118,9 @@ public sealed class PythonScript
         PythonModule? Find(string name)
         {
             isInFind = true;
-            PythonModule? module = host?.Find(name) ?? find?.Invoke(name) ?? ModuleFiles.Find(files ?? ProgramFiles.Empty, name);
+            PythonModule? module = host?.Find(name)
+                ?? find?.Invoke(name)
+                ?? ModuleFiles.Find(files ?? ProgramFiles.Empty, name);
             isInFind = false;
             return module;
         }

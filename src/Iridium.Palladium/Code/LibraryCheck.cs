@@ -360,7 +360,9 @@ internal sealed class LibraryCheck
     private bool IsPythonName(string module) => _find(module) is not { IsHostProvided: true } && IsLibrary(module);
 
     private bool IsLibrary(string module) =>
-        _find(module) is { } found ? found.IsLibrary : module != ProgramCompiler.MainModule && !_own.Deferred.Contains(module) && IsAvailable(module);
+        _find(module) is { } found
+            ? found.IsLibrary
+            : module != ProgramCompiler.MainModule && !_own.Deferred.Contains(module) && IsAvailable(module);
 
     private bool IsAvailable(string module) => Exists(module) && !LibrarySources.IsInternal(module, _find);
 
@@ -378,12 +380,16 @@ internal sealed class LibraryCheck
             _ => false,
         };
 
-    /// <summary>Whether a parent package can provide a module that has no source, through an import hook or <c>sys.modules</c>.</summary>
+    /// <summary>
+    /// Whether a parent package can provide a module that has no source, through an import hook or <c>sys.modules</c>.
+    /// </summary>
     private bool MayComeFromHook(string module) =>
         ReachableCode
             .PackagesAround(module)
             .Any(package =>
-                _find(package) is { IsLibrary: false } parent ? parent.Names.Members.Overlaps(["meta_path", "modules"]) : _own.Deferred.Contains(package)
+                _find(package) is { IsLibrary: false } parent
+                    ? parent.Names.Members.Overlaps(["meta_path", "modules"])
+                    : _own.Deferred.Contains(package)
             );
 
     private bool Exists(string module) =>
@@ -417,7 +423,11 @@ internal sealed class LibraryCheck
         return (source.Names.Module.UseOf(name) & NameUse.Bound) != 0
             || source.Names.HasStarImport
             || !source.IsLibrary
-                && (source.Names.WholeNames.Overlaps(["globals", "exec", "vars", "locals"]) || source.Names.Members.Contains("modules") || source.Names.Globals.Contains(name));
+                && (
+                    source.Names.WholeNames.Overlaps(["globals", "exec", "vars", "locals"])
+                    || source.Names.Members.Contains("modules")
+                    || source.Names.Globals.Contains(name)
+                );
     }
 
     /// <summary>Whether a scope's code can run, because its enclosing functions are referenced somewhere.</summary>

@@ -43,12 +43,16 @@ internal static class LibrarySources
 
     /// <summary>Returns the names that <c>import *</c> imports from a Python or native module of the library.</summary>
     public static ImmutableArray<string> PublicNames(string module) =>
-        Find(module)?.PublicNames() ?? (StandardLibrary.Instance.Modules.TryGetValue(module, out var members)
-            ? [.. members.Keys.Where(name => !name.StartsWith('_')).Order()]
-            : []);
+        Find(module)?.PublicNames()
+        ?? (
+            StandardLibrary.Instance.Modules.TryGetValue(module, out var members)
+                ? [.. members.Keys.Where(name => !name.StartsWith('_')).Order()]
+                : []
+        );
 
     /// <summary>Whether the library has a Python or native module with this name.</summary>
-    public static bool Has(string name) => KindOf(name) != ModuleKind.Missing || StandardLibrary.Instance.Modules.ContainsKey(name);
+    public static bool Has(string name) =>
+        KindOf(name) != ModuleKind.Missing || StandardLibrary.Instance.Modules.ContainsKey(name);
 
     /// <summary>
     /// Whether a module is internal to the library. CPython has four modules with the same names, which editors

@@ -128,7 +128,9 @@ internal static class MissingModules
 
     /// <summary>Whether CPython has a name in a module, and the library lacks it.</summary>
     public static bool IsStandard(string module, string name) =>
-        LibrarySources.Has(module) ? Library.UnsupportedApis.Has(module, name) || IsStandard($"{module}.{name}") : IsStandard(module);
+        LibrarySources.Has(module)
+            ? Library.UnsupportedApis.Has(module, name) || IsStandard($"{module}.{name}")
+            : IsStandard(module);
 
     public static string? HintForMemberOf(string module, string member) =>
         Hints.GetValueOrDefault($"{module}.{member}") ?? HintForMembersOf(module);

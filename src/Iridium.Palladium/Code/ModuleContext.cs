@@ -51,7 +51,8 @@ internal sealed record ModuleContext(
     public Func<string, bool> IsInternal { get; init; } = _ => false;
 
     /// <summary>
-    /// Whether module variables may hold growing strings. They may not where other code shares them and would not expect that.
+    /// Whether module variables may hold growing strings. They may not where other code shares them and would not
+    /// expect that.
     /// </summary>
     public bool AccumulatesGlobals { get; init; }
 

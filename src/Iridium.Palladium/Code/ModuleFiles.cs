@@ -11,7 +11,9 @@ internal static class ModuleFiles
 {
     private const int MaxNameLength = 200;
 
-    /// <summary>Returns the path of a module's source, or null. A package takes precedence over a single file.</summary>
+    /// <summary>
+    /// Returns the path of a module's source, or null. A package takes precedence over a single file.
+    /// </summary>
     public static string? PathOf(ProgramFiles files, string name)
     {
         if (FolderOf(name) is not { } folder)

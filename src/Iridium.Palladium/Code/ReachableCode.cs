@@ -18,7 +18,9 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
     /// </summary>
     private const int MaxDepth = 50;
 
-    /// <summary>The function of <see cref="ValueMachine.ImportModule"/> that exactly the programs which can load code have.</summary>
+    /// <summary>
+    /// The function of <see cref="ValueMachine.ImportModule"/> that exactly the programs which can load code have.
+    /// </summary>
     public const string ImportFunction = "import_module";
 
     private static readonly HashSet<string> Loaders = ["compile", "exec", "eval", "__import__", "__builtins__"];
@@ -114,7 +116,9 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
         var done = new HashSet<SourceModule>();
         while (_reached.Keys.Where(one => !one.IsLibrary && done.Add(one)).ToArray() is { Length: > 0 } users)
         {
-            foreach (string name in users.SelectMany(user => user.Names.ImportedByCall).Where(name => find(name) is not null))
+            foreach (
+                string name in users.SelectMany(user => user.Names.ImportedByCall).Where(name => find(name) is not null)
+            )
             {
                 foreach (SourceModule found in PackagesAround(name).Append(name).Select(find).OfType<SourceModule>())
                     AddAll(found);
@@ -124,7 +128,9 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
 
     /// <summary>Whether the included code can compile more code, or import a computed name.</summary>
     public bool CanLoadCode() =>
-        _reached.Any(pair => pair.Key.IsLibrary ? LibraryCanLoadCode(pair.Key, pair.Value) : CanLoadCode(pair.Key.Names));
+        _reached.Any(pair =>
+            pair.Key.IsLibrary ? LibraryCanLoadCode(pair.Key, pair.Value) : CanLoadCode(pair.Key.Names)
+        );
 
     /// <summary>Includes all of each module, because code that arrives later can use any part of it.</summary>
     /// <param name="modules">The modules of the image. The list grows as their imports are followed.</param>
@@ -137,7 +143,10 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
     private static bool CanLoadCode(NameTable names) =>
         names.Reads.Exists(read => IsLoader(read, names))
         || names.WholeNames.Contains("builtins")
-        || names.Imports.Exists(import => import.Statement is Statement.ImportFrom { Module: "builtins" } from && from.Names.Any(part => Loaders.Contains(part.Name)))
+        || names.Imports.Exists(import =>
+            import.Statement is Statement.ImportFrom { Module: "builtins" } from
+            && from.Names.Any(part => Loaders.Contains(part.Name))
+        )
         || names.MembersOf("builtins")!.Overlaps(Loaders);
 
     private static bool LibraryCanLoadCode(SourceModule module, Reached reached)
@@ -145,11 +154,15 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
         IEnumerable<TopLevelStatement> included = reached.IsFullyReachable ? module.Names.TopLevel : reached.Statements;
         return module.Name == ValueMachine.ImportModule
             ? included.Any(statement => statement.Binds.Contains(ImportFunction))
-            : included.Any(statement => Loaders.Any(name => statement.Reads.Contains(name) && !module.Names.Binding.Contains(name)));
+            : included.Any(statement =>
+                Loaders.Any(name => statement.Reads.Contains(name) && !module.Names.Binding.Contains(name))
+            );
     }
 
     private static bool IsLoader(NameRead read, NameTable names) =>
-        Loaders.Contains(read.Name) && read.Scope.Find(read.Name) is null && (read.Name != "compile" || !names.Binding.Contains(read.Name));
+        Loaders.Contains(read.Name)
+        && read.Scope.Find(read.Name) is null
+        && (read.Name != "compile" || !names.Binding.Contains(read.Name));
 
     /// <summary>Whether any part of a library module is included.</summary>
     public bool Has(string module) => _reached.Keys.Any(one => one.IsLibrary && one.Name == module);

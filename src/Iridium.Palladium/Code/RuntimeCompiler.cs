@@ -18,7 +18,9 @@ internal static class RuntimeCompiler
     /// <summary>The most that one source may take, which is within the default fuel of one instruction.</summary>
     private const long MaxSteps = 2_000_000;
 
-    /// <summary>The syntax tree is garbage after the instruction, but must be in proportion to the memory limit.</summary>
+    /// <summary>
+    /// The syntax tree is garbage after the instruction, but must be in proportion to the memory limit.
+    /// </summary>
     private const int LimitBytesPerStep = 16;
 
     /// <summary>The cache of an image holds this many sources of at most this length.</summary>
@@ -41,13 +43,21 @@ internal static class RuntimeCompiler
         if (ModuleFiles.KindOf(files, name).HasFlag(ModuleKind.Library))
         {
             return Charge(machine, _ =>
-                LibraryModules.GetOrAdd(name, static name => UnitCompiler.CompileLibraryModule(LibrarySources.Find(name)!))
+                LibraryModules.GetOrAdd(name, static name =>
+                    UnitCompiler.CompileLibraryModule(LibrarySources.Find(name)!)
+                )
             );
         }
         return Charge(machine, budget =>
-            Modules.GetOrCreateValue(files).GetOrAdd(name, _ =>
-                UnitCompiler.CompileModule(name, ModuleFiles.Find(files, name) ?? new PythonModule("", name, IsPackage: true), budget)
-            )
+            Modules
+                .GetOrCreateValue(files)
+                .GetOrAdd(name, _ =>
+                    UnitCompiler.CompileModule(
+                        name,
+                        ModuleFiles.Find(files, name) ?? new PythonModule("", name, IsPackage: true),
+                        budget
+                    )
+                )
         );
     }
 
@@ -59,17 +69,17 @@ internal static class RuntimeCompiler
         if (text.Length > MaxCachedLength)
             return Charge(machine, budget => UnitCompiler.CompileCode(text, file, mode, budget));
         var cache = Sources.GetOrCreateValue(machine.Program.Base);
-        return Charge(machine, budget =>
-            cache.GetOrAdd((text, file, mode), _ =>
+        return Charge(machine, budget => cache.GetOrAdd((text, file, mode), _ =>
             {
                 if (cache.Count >= MaxCachedSources)
                     cache.Clear();
                 return UnitCompiler.CompileCode(text, file, mode, budget);
-            })
-        );
+            }));
     }
 
-    /// <summary>Runs a part of the compiler with the budget that the machine's limits allow, and charges for it.</summary>
+    /// <summary>
+    /// Runs a part of the compiler with the budget that the machine's limits allow, and charges for it.
+    /// </summary>
     /// <param name="machine">The machine that pays.</param>
     /// <param name="run">Returns its result and the steps that it has taken, now or when the result was cached.</param>
     /// <exception cref="ProgramError">The budget is exceeded.</exception>

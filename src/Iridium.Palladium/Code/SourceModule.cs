@@ -89,7 +89,11 @@ internal sealed class SourceModule
     {
         var errors = new ErrorList(source);
         Module tree = Parser.Parse(errors);
-        NameTable names = NameTable.Build(tree, errors.Count == 0 ? errors : new ErrorList(source), sharesGlobals: true);
+        NameTable names = NameTable.Build(
+            tree,
+            errors.Count == 0 ? errors : new ErrorList(source),
+            sharesGlobals: true
+        );
         names.PassNamespaces();
         return new SourceModule("<code>", tree, names, errors);
     }

@@ -98,7 +98,9 @@ internal static class UnitCompiler
         return new CompiledUnit(image.ToBytes(), null, budget?.Steps ?? 0);
     }
 
-    /// <summary>Applies the rule of <see cref="Findings.Placeholders"/> without looking at the program's other modules.</summary>
+    /// <summary>
+    /// Applies the rule of <see cref="Findings.Placeholders"/> without looking at the program's other modules.
+    /// </summary>
     private static HashSet<object> FindPlaceholders(SourceModule module)
     {
         var placeholders = new HashSet<object>(ReferenceEqualityComparer.Instance);

@@ -72,6 +72,8 @@ internal sealed class UserDefinedNames(IReadOnlyList<SourceModule> modules, Func
         }
     }
 
-    /// <summary>The modules that exist but are not compiled before they are imported, so that their names are unknown.</summary>
+    /// <summary>
+    /// The modules that exist but are not compiled before they are imported, so that their names are unknown.
+    /// </summary>
     public IReadOnlySet<string> Deferred { get; init; } = new HashSet<string>();
 }

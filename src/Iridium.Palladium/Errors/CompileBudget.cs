@@ -37,7 +37,9 @@ internal sealed class CompileBudget(CancellationToken cancellationToken)
 
     private long StepLimit { get; init; } = MaxSteps;
 
-    /// <summary>Whether the outcome must be the same on every machine, so that neither time nor stack may decide it.</summary>
+    /// <summary>
+    /// Whether the outcome must be the same on every machine, so that neither time nor stack may decide it.
+    /// </summary>
     private bool IsReplayed { get; init; }
 
     /// <summary>Creates the budget for one source that a running program compiles.</summary>

@@ -53,7 +53,10 @@ internal sealed class ProgramLoop
     public ProgramLoop(Machine machine)
     {
         _machine = machine;
-        _programSlot = SlotOf(TasksModule.LoopModule, "program") is var slot && slot < Values.Program.Base.Globals.Length ? slot : -1;
+        _programSlot =
+            SlotOf(TasksModule.LoopModule, "program") is var slot && slot < Values.Program.Base.Globals.Length
+                ? slot
+                : -1;
     }
 
     /// <summary>Whether the program has a loop that its host runs.</summary>
@@ -134,7 +137,9 @@ internal sealed class ProgramLoop
 
     /// <summary>If the image lacks the loop's module, the program can still load it at run time.</summary>
     private int ProgramSlot =>
-        _programSlot >= 0 || _machine.IsParked || Values.Program.Loaded is null ? _programSlot : SlotOf(TasksModule.LoopModule, "program");
+        _programSlot >= 0 || _machine.IsParked || Values.Program.Loaded is null
+            ? _programSlot
+            : SlotOf(TasksModule.LoopModule, "program");
 
     private ValueMachine Values => _machine.Values!;
 

@@ -73,7 +73,8 @@ public sealed class StandardLibrary : ILibrary
 
     ModuleKind ILibrary.FindSource(Vm.Image.ProgramFiles files, string name) => Code.ModuleFiles.KindOf(files, name);
 
-    byte[] ILibrary.CompileModule(ValueMachine machine, string name) => Code.RuntimeCompiler.CompileModule(machine, name);
+    byte[] ILibrary.CompileModule(ValueMachine machine, string name) =>
+        Code.RuntimeCompiler.CompileModule(machine, name);
 
     bool ILibrary.IsInternalModule(string name) => IsInternalModule(name);
 

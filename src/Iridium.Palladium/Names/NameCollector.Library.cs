@@ -112,7 +112,12 @@ internal sealed partial class NameCollector
     {
         switch (LastName(call.Function), call.Arguments)
         {
-            case ("import_module" or "find_spec" or "__import__", [{ Value: Expression.Constant { Value: string { Length: < MaxImportedLength } name } }, ..]):
+            case (
+                "import_module"
+                    or "find_spec"
+                    or "__import__",
+                [{ Value: Expression.Constant { Value: string { Length: < MaxImportedLength } name } }, ..]
+            ):
                 table.ImportedByCall.Add(name);
                 break;
             case ("encode" or "decode", [{ Value: not Expression.Constant }, ..])

@@ -17,7 +17,9 @@ internal sealed class NameTable
 
     public Guards Guards { get; }
 
-    /// <summary>The names that are written out in calls of <c>import_module</c>, <c>find_spec</c> and <c>__import__</c>.</summary>
+    /// <summary>
+    /// The names that are written out in calls of <c>import_module</c>, <c>find_spec</c> and <c>__import__</c>.
+    /// </summary>
     public HashSet<string> ImportedByCall { get; } = [];
 
     /// <summary>Whether <see cref="PassNamespaces"/> has been called.</summary>

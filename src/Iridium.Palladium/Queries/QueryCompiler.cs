@@ -207,8 +207,7 @@ internal sealed class QueryCompiler
     }
 
     private ModuleContext ContextOf(SourceModule module, int number) =>
-        new(_image, number, module, LibrarySources.PublicNames
-        )
+        new(_image, number, module, LibrarySources.PublicNames)
         {
             IsSubmodule = (package, name) =>
                 _found.Exists(one => one.Name == $"{package}.{name}")

@@ -242,5 +242,10 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report, Upgrade
 
     /// <summary>Two machines of one image number its functions alike, but not those from <c>compile</c>.</summary>
     private bool IsSameCode(FunctionBody live, FunctionBody? initial) =>
-        initial is not null && (live.Code.Unit is null ? live == initial : heaps.Link.FingerprintOf(live) == heaps.Link.FingerprintOf(initial));
+        initial is not null
+        && (
+            live.Code.Unit is null
+                ? live == initial
+                : heaps.Link.FingerprintOf(live) == heaps.Link.FingerprintOf(initial)
+        );
 }

@@ -58,5 +58,8 @@ internal sealed class LoadedModules
     }
 
     private static bool CanLoadCode(ProgramCode program) =>
-        program.SlotOf(program.ModulesByName.GetValueOrDefault(ValueMachine.ImportModule, -1), ReachableCode.ImportFunction) >= 0;
+        program.SlotOf(
+            program.ModulesByName.GetValueOrDefault(ValueMachine.ImportModule, -1),
+            ReachableCode.ImportFunction
+        ) >= 0;
 }

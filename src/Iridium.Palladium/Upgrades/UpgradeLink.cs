@@ -133,7 +133,10 @@ internal sealed class UpgradeLink
     /// code from <c>compile</c>.
     /// </summary>
     public UInt128 FingerprintOf(FunctionBody function) =>
-        function.Code.Unit is { } unit ? BitConverter.ToUInt128(unit.Hash) + (uint)(function.Number - unit.Place.Functions.Start) : function.Program != Working.To ? _oldPrints[function.Number] : _newPrints.ElementAtOrDefault(function.Number);
+        function.Code.Unit is { } unit
+            ? BitConverter.ToUInt128(unit.Hash) + (uint)(function.Number - unit.Place.Functions.Start)
+        : function.Program != Working.To ? _oldPrints[function.Number]
+        : _newPrints.ElementAtOrDefault(function.Number);
 
     /// <summary>
     /// Links the new version with a part of the old code. Without any, the result is the version's own image.

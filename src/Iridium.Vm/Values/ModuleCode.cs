@@ -13,11 +13,16 @@ internal sealed record ModuleCode(string Name, string File, int Main, string? So
     [Bounded("It is decoded once for each module, whose compilation has been charged for.")]
     public string? Source
     {
-        get => field ??= SourceBytes is { } bytes ? System.Text.Encoding.UTF8.GetString(bytes.Span).TrimStart('\uFEFF') : null;
+        get =>
+            field ??= SourceBytes is { } bytes
+                ? System.Text.Encoding.UTF8.GetString(bytes.Span).TrimStart('\uFEFF')
+                : null;
         init;
     } = Source;
 
-    /// <summary>The file of a module that was compiled at run time. Most are never shown, and so never decoded.</summary>
+    /// <summary>
+    /// The file of a module that was compiled at run time. Most are never shown, and so never decoded.
+    /// </summary>
     public ReadOnlyMemory<byte>? SourceBytes { get; init; }
 
     /// <summary>Whether the module can have submodules.</summary>

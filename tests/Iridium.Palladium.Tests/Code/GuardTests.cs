@@ -55,15 +55,13 @@ public sealed class GuardTests
         ),
         ["slow"] = new("import __main__\nwhile __main__.hangs: pass\nvalue = 7", "slow.py"),
         ["loader"] = new("def load(name): return __import__(name)", "loader.py"),
-        ["broken"] = new("this is not Python", "broken.py"),
         ["needs_numpy"] = new("import numpy\ndef mean(): numpy.mean([])", "needs_numpy.py"),
         ["plugins.first"] = new("print('first runs')", "plugins/first.py"),
-        ["plugins.second"] = new("1 / 0", "plugins/second.py"),
     };
 
     [Theory]
     [InlineData("try: open('a')\nexcept OSError: pass")]
-    [InlineData("try: eval('1')\nexcept Exception: pass")]
+    [InlineData("try: breakpoint()\nexcept Exception: pass")]
     [InlineData("try: import ujson\nexcept ImportError: pass")]
     [InlineData("import contextlib\nwith contextlib.suppress(AttributeError): os.fork()")]
     [InlineData("if hasattr(os, 'register_at_fork'): os.fork()")]
@@ -164,26 +162,8 @@ public sealed class GuardTests
         Assert.Equal("uncaught KeyError\n", Run("import compat\ncompat.fail(KeyError())"));
 
     [Fact]
-    public void A_computed_name_finds_the_modules_that_the_source_names() =>
-        Assert.Equal(
-            "first runs\nZeroDivisionError\nModuleNotFoundError\nZeroDivisionError\nfirst runs\n",
-            Run(
-                """
-                import importlib, sys
-                for name in "first", "first", "second", "third", "second":
-                    try: importlib.import_module(f"plugins.{name}")
-                    except Exception as error: print(type(error).__name__)
-                importlib.reload(sys.modules["plugins.first"])
-                """
-            )
-        );
-
-    [Fact]
-    public void A_string_of_the_script_names_a_module_only_if_the_script_uses_the_function_that_imports()
-    {
-        Assert.Equal("broken\n", Run("import loader\nprint('broken')"));
-        Assert.Equal("first runs\n", Run("from loader import load\nfor name in ['plugins.first']: load(name)"));
-    }
+    public void A_string_is_not_taken_for_the_name_of_a_module() =>
+        Assert.Equal("uncaught ModuleNotFoundError\n", Run("from loader import load\nload('plugins.first')"));
 
     [Fact]
     public void An_import_by_name_that_a_limit_aborted_runs_again()

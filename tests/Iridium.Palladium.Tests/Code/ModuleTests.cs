@@ -71,7 +71,7 @@ public sealed class ModuleTests
     [InlineData("import sys\ntry: sys.maxint\nexcept AttributeError: hasattr(sys, 'frozen') and sys.frozen", null)]
     [InlineData("import sys\nsys.settrace(None)", "module 'sys' has no attribute 'settrace'")]
     [InlineData("import os, os.path\nos.path.getmtime('a')", "module 'os.path' has no attribute 'getmtime'")]
-    [InlineData("import sys\nsys._getframe().f_locals", "'f_locals' is not available")]
+    [InlineData("import sys\nsys._getframe().f_lasti", "'f_lasti' is not available")]
     [InlineData("type Size = (count := 3)", "named expression cannot be used within a type alias")]
     [InlineData("from _sys import write\nwrite('a')", "No module named '_sys'")]
     [InlineData("class A: pass\nA.__bases__ = (object,)", "changing __bases__ is not supported")]

@@ -489,6 +489,11 @@ CALLS = {
     "Context.rounding=": lambda: (decimal.Context(), decimal.ROUND_UP),
     "JSONDecodeError.__new__": lambda: (json.JSONDecodeError, "a", "a", 0),
     "Random.setstate": lambda: (SMALL["random"](), SMALL["random"]().getstate()),
+    "_get_name": lambda: ("len", False),
+    "_set_name": lambda: ("swept", False, 1),
+    "_compile": lambda: ("a = 1", "a", "exec"),
+    "compile": lambda: ("a = 1", "a", "exec"),
+    **dict.fromkeys(["eval", "exec"], lambda: ("1", {})),
     "double star": lambda: ({},),
     "except": lambda: (KeyError,),
     **dict.fromkeys(["unicodedata.normalize", "unicodedata.is_normalized"], lambda: ("NFKC", "a")),
@@ -500,7 +505,7 @@ CALLS = {
 
 # Functions that raise an exception whatever they are given.
 ALWAYS_RAISE = {
-    "exit", "quit", "_reraise", "open", "eval", "exec", "compile", "__import__", "help", "breakpoint",
+    "exit", "quit", "_reraise", "open", "__import__", "_delete_name", "help", "breakpoint",
     "GenericAlias.__instancecheck__", "GenericAlias.__subclasscheck__", "memoryview.__delitem__",
     # Outside `iridium test`, where it only calls Python code.
     "iridium.testing.advance",

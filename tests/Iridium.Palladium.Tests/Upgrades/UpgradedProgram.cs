@@ -14,9 +14,10 @@ internal sealed class UpgradedProgram : IUpgradeHost
     private readonly Random _random = new(1);
     private int _version = 1;
 
-    public UpgradedProgram(string source, bool isScript = false)
+    public UpgradedProgram(string source, bool isScript = false, Vm.Image.ProgramFiles? files = null)
     {
-        Machine = new Machine(Compile(source), new Vm.Isa.Limits { HeapBytes = 8 << 20 });
+        Files = files;
+        Machine = new Machine(Compile(source, Files), new Vm.Isa.Limits { HeapBytes = 8 << 20 });
         if (!isScript)
             Machine.Values!.SetVariable("__name__", "app");
         Run();
@@ -24,9 +25,13 @@ internal sealed class UpgradedProgram : IUpgradeHost
 
     public Machine Machine { get; private set; }
 
+    /// <summary>The files of the next version.</summary>
+    public Vm.Image.ProgramFiles? Files { get; set; }
+
     public List<HeldCall> Held { get; } = [];
 
-    public static Vm.Image.VerifiedImage Compile(string source) => PythonScript.Compile(source, "app.py").Verified;
+    public static Vm.Image.VerifiedImage Compile(string source, Vm.Image.ProgramFiles? files = null) =>
+        PythonScript.Compile(source, "app.py", files: files).Verified;
 
     /// <summary>Returns the <c>repr</c> of a function's result, or the traceback.</summary>
     public string Call(string function)
@@ -79,7 +84,7 @@ internal sealed class UpgradedProgram : IUpgradeHost
     {
         byte[] before = Snapshot.Take(Machine);
         UpgradeResult result = Upgrader.Run(
-            new UpgradeRequest(Machine, Compile(source), this)
+            new UpgradeRequest(Machine, Compile(source, Files), this)
             {
                 OldVersionNumber = _version,
                 Fuel = 3_000_000,

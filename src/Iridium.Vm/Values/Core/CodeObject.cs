@@ -38,7 +38,11 @@ internal sealed class CodeObject : LibraryObject
 
     /// <summary>Returns the function that runs the result of <c>compile</c> in two namespaces, or None.</summary>
     public static Value ToFunction(ref NativeCall call) =>
-        call[0].Ref is CodeObject { _body: { Code: { FindsGlobalsByName: true, Kind: FunctionKind.Module, Captures.IsEmpty: true } } body }
+        call[0].Ref
+            is CodeObject
+            {
+                _body: { Code: { FindsGlobalsByName: true, Kind: FunctionKind.Module, Captures.IsEmpty: true } } body
+            }
             ? new FunctionObject(body, [])
             : Value.None;
 
@@ -106,7 +110,9 @@ internal sealed class CodeObject : LibraryObject
         return meter.TakeObject(
             new TupleObject([
                 .. code
-                    .Variables.Where(variable => variable.Name is not (ValueMachine.GlobalsVariable or ValueMachine.LocalsVariable))
+                    .Variables.Where(variable =>
+                        variable.Name is not (ValueMachine.GlobalsVariable or ValueMachine.LocalsVariable)
+                    )
                     .Where(variable => isFree == (variable.Register >= first && variable.Register < end))
                     .OrderBy(variable => variable.Register == rest ? behind - 0.5 : variable.Register)
                     .Select(variable => (Value)variable.Name),

@@ -177,13 +177,16 @@ internal static class CoreFunctions
             : call.Defer("hash_items", call[0]);
     }
 
-    private static Value Globals(ref NativeCall call) => AsMapping(ref call, call.Machine.NamespaceOf(call.Machine.Depth));
+    private static Value Globals(ref NativeCall call) =>
+        AsMapping(ref call, call.Machine.NamespaceOf(call.Machine.Depth));
 
     private static Value AsMapping(ref NativeCall call, Value space) =>
         space.Ref is ModuleObject ? call.Machine.GetAttribute(space, "__dict__") : space;
 
     private static Value Locals(ref NativeCall call) =>
-        call.Machine.TopLevelNamespaceOf(call.Machine.Depth) is { IsBound: true } space ? AsMapping(ref call, space) : CallerVariables(call.Machine);
+        call.Machine.TopLevelNamespaceOf(call.Machine.Depth) is { IsBound: true } space
+            ? AsMapping(ref call, space)
+            : CallerVariables(call.Machine);
 
     /// <summary>
     /// A program can pass <c>locals</c> to the library as a callback. The library's variables hold objects that the VM

@@ -221,7 +221,9 @@ internal static class FunctionMembers
         FunctionObject function = Self(ref call);
         if (call.Machine.Program.Modules[function.Code.Module].IsLibrary)
             return new DictObject(call.Meter);
-        Value space = function.Code.FindsGlobalsByName ? function.Cells[0].Content : call.Machine.ModuleAt(function.Code.Module);
+        Value space = function.Code.FindsGlobalsByName
+            ? function.Cells[0].Content
+            : call.Machine.ModuleAt(function.Code.Module);
         return space.Ref is ModuleObject ? call.Machine.GetAttribute(space, "__dict__") : space;
     }
 

@@ -16,8 +16,7 @@ internal static class ImportMembers
     public static Value CanImport(ref NativeCall call) =>
         call.Machine.HasModule(call.Name(0)) && (call.Truth(1) || !call.Machine.IsInternal(call.Name(0)));
 
-    public static Value IsPackage(ref NativeCall call) =>
-        call.Machine.KindOf(call.Name(0)).HasFlag(ModuleKind.Package);
+    public static Value IsPackage(ref NativeCall call) => call.Machine.KindOf(call.Name(0)).HasFlag(ModuleKind.Package);
 
     /// <summary>Returns the top-level code of a module, or None if there is nothing to run.</summary>
     public static Value Begin(ref NativeCall call) =>

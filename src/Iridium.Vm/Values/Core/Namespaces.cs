@@ -1,8 +1,8 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// The private built-ins by which code from <c>compile</c> uses its variables. They have no slots, because the same code
-/// can run in any number of namespaces. A namespace is a module, a dict, or for local variables any mapping.
+/// The private built-ins by which code from <c>compile</c> uses its variables. They have no slots, because the same
+/// code can run in any number of namespaces. A namespace is a module, a dict, or for local variables any mapping.
 /// </summary>
 internal static class Namespaces
 {
@@ -73,7 +73,9 @@ internal static class Namespaces
             return own;
         Value outer = FindGlobal(machine, machine.NamespaceOf(machine.Depth), name);
         if (!IsPlain(space))
-            return outer.IsBound ? call.Defer("name_in_class", space, name, outer) : call.Defer("name_in_class", space, name);
+            return outer.IsBound
+                ? call.Defer("name_in_class", space, name, outer)
+                : call.Defer("name_in_class", space, name);
         return outer.IsBound ? outer : call.Defer("undefined_name", name);
     }
 

@@ -135,7 +135,7 @@ internal static class SysMembers
                     line.File,
                     (long)position.Line,
                     line.Function[(line.Function.LastIndexOf('.') + 1)..],
-                    line.Source,
+                    call.Meter.CopyString(line.Source),
                     position.Column - 1L,
                     end
                 )
@@ -175,12 +175,17 @@ internal static class SysMembers
                 continue;
             int line = body.PositionOf(instruction).Line;
             call.Meter.Take(TupleObject.BytesFor(3) + ValueMachine.IteratorBytes);
-            calls.Add(call.Meter, new TupleObject(new CodeObject(body), line, call.NewString(module.LineOf(line))));
+            calls.Add(
+                call.Meter,
+                new TupleObject(new CodeObject(body), line, call.Meter.CopyString(module.LineOf(line)))
+            );
         }
         return calls;
     }
 
-    /// <summary>Returns a namespace of an active frame of user code, by its index among the <see cref="Calls"/>.</summary>
+    /// <summary>
+    /// Returns a namespace of an active frame of user code, by its index among the <see cref="Calls"/>.
+    /// </summary>
     private static Value NamespaceAt(ref NativeCall call, bool isLocal)
     {
         ValueMachine machine = call.Machine;

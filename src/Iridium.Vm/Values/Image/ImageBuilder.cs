@@ -16,7 +16,6 @@ internal sealed class ImageBuilder
     private readonly List<FunctionBuilder> _functions = [];
     private readonly Dictionary<string, int> _prelude = new(StringComparer.Ordinal);
 
-
     public ImageBuilder() { }
 
     /// <summary>

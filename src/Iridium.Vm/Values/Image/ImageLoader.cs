@@ -40,7 +40,8 @@ internal static class ImageLoader
     public static ImageContents ReadUnit(byte[] image, Func<string, string> intern)
     {
         int rest = image.Length - ImageFormat.HeaderBytes;
-        int length = rest < 0 ? -1 : BinaryPrimitives.ReadInt32LittleEndian(image.AsSpan(ImageFormat.ReadOnlyLengthOffset));
+        int length =
+            rest < 0 ? -1 : BinaryPrimitives.ReadInt32LittleEndian(image.AsSpan(ImageFormat.ReadOnlyLengthOffset));
         if (length < 0 || length > rest)
             throw new ImageException(ImageErrorKind.TooShort, 0, "A unit of code is truncated.");
         var from = new ImageReader(image.AsMemory(ImageFormat.HeaderBytes, length)) { InternForUnit = intern };

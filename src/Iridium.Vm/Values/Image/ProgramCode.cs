@@ -94,7 +94,8 @@ internal sealed unsafe class ProgramCode
         module < Own.Modules || Functions[Modules[module].Main].Code.Module == module;
 
     /// <summary>Returns the module that has a function's source lines.</summary>
-    public ModuleCode SourceOf(FunctionCode function) => function.Retained?.Lines ?? function.Unit?.Source ?? Modules[function.Module];
+    public ModuleCode SourceOf(FunctionCode function) =>
+        function.Retained?.Lines ?? function.Unit?.Source ?? Modules[function.Module];
 
     public Value[] Constants { get; private set; }
 
@@ -126,13 +127,17 @@ internal sealed unsafe class ProgramCode
     /// Returns the image's <see cref="Unnumbered"/> string with the same content, or the argument if there is none.
     /// </summary>
     public string OwnString(string text) =>
-        (Base._unnumbered ??= [.. Base.UnnumberedStrings()]).TryGetValue(text, out string? own) ? own : Loaded?.FindName(text) ?? text;
+        (Base._unnumbered ??= [.. Base.UnnumberedStrings()]).TryGetValue(text, out string? own)
+            ? own
+            : Loaded?.FindName(text) ?? text;
 
     private HashSet<string>? _allStrings;
 
     /// <summary>Returns a string of the image that has the same content, or null.</summary>
     public string? FindString(string text) =>
-        (Base._allStrings ??= [.. Base.CollectStrings().Keys]).TryGetValue(text, out string? own) ? own : Loaded?.FindName(text);
+        (Base._allStrings ??= [.. Base.CollectStrings().Keys]).TryGetValue(text, out string? own)
+            ? own
+            : Loaded?.FindName(text);
 
     /// <summary>
     /// Returns the index of a string if that very object is a constant; otherwise <see cref="Unnumbered"/> or -1.
@@ -147,7 +152,8 @@ internal sealed unsafe class ProgramCode
     public IReadOnlyList<HeapObject> ConstantObjects => (Base._objects ??= Base.CollectObjects()).Objects;
 
     /// <summary>Returns the index of a constant object, or -1.</summary>
-    public int NumberOf(HeapObject item) => (Base._objects ??= Base.CollectObjects()).Numbers.GetValueOrDefault(item, -1);
+    public int NumberOf(HeapObject item) =>
+        (Base._objects ??= Base.CollectObjects()).Numbers.GetValueOrDefault(item, -1);
 
     /// <summary>Returns the slot of a module variable, or -1 if the module's code never mentions the name.</summary>
     public int SlotOf(int module, string name) =>
@@ -163,7 +169,9 @@ internal sealed unsafe class ProgramCode
 
     /// <summary>Returns a function's code as encoded in the image.</summary>
     public ReadOnlySpan<byte> BytesOf(FunctionCode function) =>
-        function.Unit is { } unit ? unit.BytesOf(function) : _code.AsSpan(function.Start * InstructionBytes, function.Length * InstructionBytes);
+        function.Unit is { } unit
+            ? unit.BytesOf(function)
+            : _code.AsSpan(function.Start * InstructionBytes, function.Length * InstructionBytes);
 
     /// <summary>The function that an instruction belongs to.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

@@ -55,7 +55,9 @@ internal sealed class ModuleEmbedder
         roots.Meter.TakeStateFrom(source.Meter);
         roots.Meter.ArithmeticContext = source.Meter.ArithmeticContext;
         Machine moved = new HeapTransfer(source, roots, relocation).Run(machine.Limits, machine.Id, machine.FuelUsed);
-        moved.Values!.ResumeAt(source.MainModuleNumber == 0 ? "" : source.Program.Modules[source.MainModuleNumber].Name);
+        moved.Values!.ResumeAt(
+            source.MainModuleNumber == 0 ? "" : source.Program.Modules[source.MainModuleNumber].Name
+        );
         moved.Values.Meter.SetUsed(source.Meter.Used);
         moved.Backstop = machine.Backstop;
         return moved;
@@ -76,7 +78,9 @@ internal sealed class ModuleEmbedder
     private int[] Order(int own, int all, Func<UnitPlace, Extent> extentOf) =>
         [
             .. Enumerable.Range(0, own),
-            .. _units.Select(unit => extentOf(unit.Place)).SelectMany(part => Enumerable.Range(part.Start, part.Length)),
+            .. _units
+                .Select(unit => extentOf(unit.Place))
+                .SelectMany(part => Enumerable.Range(part.Start, part.Length)),
             .. Enumerable.Range(own, all - own),
         ];
 

@@ -87,7 +87,9 @@ internal sealed unsafe class CodeUnit
     /// <summary>The mark of the latest count that reached the unit; see <see cref="HeapObject.Mark"/>.</summary>
     public int Mark { get; set; }
 
-    /// <summary>The memory that a unit takes when it is loaded and decoded, without its strings and constants.</summary>
+    /// <summary>
+    /// The memory that a unit takes when it is loaded and decoded, without its strings and constants.
+    /// </summary>
     public static long BytesFor(byte[] image) => 1000 + 5L * image.Length;
 
     public bool Contains(Op* op) => (nuint)op - (nuint)Ops < (nuint)_ops.Length * Op.Bytes;
@@ -97,7 +99,9 @@ internal sealed unsafe class CodeUnit
     public ReadOnlySpan<byte> BytesOf(FunctionCode function) =>
         _code.AsSpan(function.Start * InstructionBytes, function.Length * InstructionBytes);
 
-    /// <summary>Visits the constants that are objects. A snapshot's objects replace those of the unit's image.</summary>
+    /// <summary>
+    /// Visits the constants that are objects. A snapshot's objects replace those of the unit's image.
+    /// </summary>
     public void VisitObjects(ObjectVisitor fields)
     {
         foreach (int index in _objects)
@@ -150,7 +154,13 @@ internal sealed unsafe class CodeUnit
 }
 
 /// <summary>The entries of a machine's tables that a <see cref="CodeUnit"/> occupies.</summary>
-internal readonly record struct UnitPlace(int Module, Extent Globals, Extent Constants, Extent Functions, Extent Caches);
+internal readonly record struct UnitPlace(
+    int Module,
+    Extent Globals,
+    Extent Constants,
+    Extent Functions,
+    Extent Caches
+);
 
 /// <summary>Consecutive entries of a table.</summary>
 internal readonly record struct Extent(int Start, int Length)

@@ -2,14 +2,16 @@ using Iridium.Vm.Image;
 
 namespace Iridium.Vm.Values;
 
-/// <summary>The <see cref="CodeUnit"/>s of one machine, and their places in its own copy of the image's tables.</summary>
+/// <summary>
+/// The <see cref="CodeUnit"/>s of one machine, and their places in its own copy of the image's tables.
+/// </summary>
 internal sealed unsafe class LoadedCode
 {
     /// <summary>The longest string of a module that is shared like a name of the image.</summary>
     private const int MaxNameLength = 48;
 
-    private static readonly Comparer<CodeUnit> ByAddress = Comparer<CodeUnit>.Create((left, right) =>
-        ((nuint)left.Ops).CompareTo((nuint)right.Ops)
+    private static readonly Comparer<CodeUnit> ByAddress = Comparer<CodeUnit>.Create(
+        (left, right) => ((nuint)left.Ops).CompareTo((nuint)right.Ops)
     );
 
     private readonly ProgramCode _program;

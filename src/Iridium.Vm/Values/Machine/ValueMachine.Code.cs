@@ -128,7 +128,9 @@ public sealed unsafe partial class ValueMachine
         return Load(image, isModule, []);
     }
 
-    /// <summary>Gives a new module the built-ins that the program has replaced; see <see cref="ReplaceBuiltIn"/>.</summary>
+    /// <summary>
+    /// Gives a new module the built-ins that the program has replaced; see <see cref="ReplaceBuiltIn"/>.
+    /// </summary>
     [Amortized("Loading the module has charged for each of its names.")]
     private void ApplyBuiltIns(ModuleCode module, DictObject replaced)
     {

@@ -236,7 +236,9 @@ public sealed unsafe partial class ValueMachine
             if (depth == 0)
                 return Program.Modules[0].Name;
             FunctionCode code = FrameAt(depth).Body.Code;
-            return code.FindsGlobalsByName ? ModuleNameIn(NamespaceOf(depth)).String ?? "builtins" : Program.Modules[code.Module].Name;
+            return code.FindsGlobalsByName
+                ? ModuleNameIn(NamespaceOf(depth)).String ?? "builtins"
+                : Program.Modules[code.Module].Name;
         }
     }
 

@@ -41,9 +41,12 @@ public sealed unsafe partial class ValueMachine
         if (Program.ModulesByName.TryGetValue(name, out int number))
         {
             ModuleCode module = Program.Modules[number];
-            return (module.IsPackage ? ModuleKind.Package : ModuleKind.Module) | (module.IsLibrary ? ModuleKind.Library : 0);
+            return (module.IsPackage ? ModuleKind.Package : ModuleKind.Module)
+                | (module.IsLibrary ? ModuleKind.Library : 0);
         }
-        return name == "builtins" || Library.Modules.ContainsKey(name) ? ModuleKind.Module | ModuleKind.Library : KindOfSource(name);
+        return name == "builtins" || Library.Modules.ContainsKey(name)
+            ? ModuleKind.Module | ModuleKind.Library
+            : KindOfSource(name);
     }
 
     internal ModuleObject ModuleAt(int number) =>
@@ -83,7 +86,9 @@ public sealed unsafe partial class ValueMachine
         return ImplicitVariable(module.Number, name);
     }
 
-    /// <summary>Returns the value that a module's variable has before its first statement, or an unbound value.</summary>
+    /// <summary>
+    /// Returns the value that a module's variable has before its first statement, or an unbound value.
+    /// </summary>
     [Bounded("The name of a module is short.")]
     private Value ImplicitVariable(int number, string name)
     {
@@ -95,7 +100,8 @@ public sealed unsafe partial class ValueMachine
             "__package__" when number == 0 => Value.None,
             "__package__" => module.IsPackage ? module.Name : module.Name[..Math.Max(0, module.Name.LastIndexOf('.'))],
             "__file__" when module.IsLibrary => module.File,
-            "__file__" when number == 0 => FilesRoot + module.File[(module.File.AsSpan().LastIndexOfAny('/', '\\') + 1)..],
+            "__file__" when number == 0 => FilesRoot
+                + module.File[(module.File.AsSpan().LastIndexOfAny('/', '\\') + 1)..],
             "__file__" => Folder() + (module.IsPackage ? "/__init__.py" : ".py"),
             "__path__" when module.IsPackage => new ListObject(Meter.Unlimited(), module.IsLibrary ? [] : [Folder()]),
             _ => default(Value),
@@ -241,8 +247,7 @@ public sealed unsafe partial class ValueMachine
 
     [Bounded("The name is that of a module of the image, and one identifier.")]
     private string DescribeMissingModule(string name) =>
-        name.LastIndexOf('.') is > 0 and var dot
-        && !KindOf(name[..dot]).HasFlag(ModuleKind.Package)
+        name.LastIndexOf('.') is > 0 and var dot && !KindOf(name[..dot]).HasFlag(ModuleKind.Package)
             ? $"No module named '{name}'; '{name[..dot]}' is not a package"
             : $"No module named '{name}'";
 
@@ -292,7 +297,10 @@ public sealed unsafe partial class ValueMachine
     [Bounded("The image names its modules.")]
     private void NameModule(int number)
     {
-        foreach (string name in (ReadOnlySpan<string>)["__name__", "__file__", "__doc__", "__spec__", "__loader__", "__package__", "__path__"])
+        foreach (
+            string name in (ReadOnlySpan<string>)
+                ["__name__", "__file__", "__doc__", "__spec__", "__loader__", "__package__", "__path__"]
+        )
         {
             if (Program.SlotOf(number, name) is >= 0 and var slot)
                 Globals[slot] = ImplicitVariable(number, name);

@@ -141,14 +141,20 @@ public sealed unsafe partial class ValueMachine
     {
         const int InUnit = -2;
         FunctionBody body = place is null || Program.Loaded is null ? Program.Functions[0] : Program.FunctionAt(place);
-        int number = place is null ? -1 : body.Code.Unit is not null ? InUnit : (int)(place - Program.Ops);
+        int number =
+            place is null ? -1
+            : body.Code.Unit is not null ? InUnit
+            : (int)(place - Program.Ops);
         fields.Visit(ref number);
         if (number == InUnit)
         {
             int instruction = (int)(place - body.Start);
             fields.Visit(ref body);
             fields.Visit(ref instruction);
-            place = (uint)instruction < body.Length ? body.Start + instruction : throw Corrupt("There is no such instruction.");
+            place =
+                (uint)instruction < body.Length
+                    ? body.Start + instruction
+                    : throw Corrupt("There is no such instruction.");
             return;
         }
         if (!fields.IsReading)

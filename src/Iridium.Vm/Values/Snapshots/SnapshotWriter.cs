@@ -162,17 +162,23 @@ internal sealed class SnapshotWriter : ObjectVisitor
             Visit(ref field[index]);
     }
 
-    /// <summary>A function of a unit is the first number that the image does not have, its unit, and its index there.</summary>
+    /// <summary>
+    /// A function of a unit is the first number that the image does not have, its unit, and its index there.
+    /// </summary>
     public override void Visit(ref FunctionBody field)
     {
-        _to.Number(StaysInUnit(field) ? Machine.Numbering.Functions.Length : _transfer?.NumberOf(field) ?? field.Number);
+        _to.Number(
+            StaysInUnit(field) ? Machine.Numbering.Functions.Length : _transfer?.NumberOf(field) ?? field.Number
+        );
         WriteUnitOf(field);
     }
 
     public override void VisitTracedFunction(ref int number)
     {
         FunctionBody function = _transfer?.FunctionInTraceback(_current!, number) ?? Machine.Program.Functions[number];
-        _to.Signed(StaysInUnit(function) ? Machine.Numbering.Functions.Length : _transfer?.NumberOf(function) ?? number);
+        _to.Signed(
+            StaysInUnit(function) ? Machine.Numbering.Functions.Length : _transfer?.NumberOf(function) ?? number
+        );
         WriteUnitOf(function);
     }
 

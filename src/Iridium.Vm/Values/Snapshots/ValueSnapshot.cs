@@ -18,7 +18,8 @@ internal static class ValueSnapshot
 
     /// <summary>
     /// This format lacks the subclasses of a class and the capacity of a deque. Format 5 lacks some state that saves
-    /// fuel, format 6 repeats the names of the library's objects, and format 7 has no code that was compiled at run time.
+    /// fuel, format 6 repeats the names of the library's objects, and format 7 has no code that was compiled at run
+    /// time.
     /// </summary>
     private const byte OldestFormat = 4;
 

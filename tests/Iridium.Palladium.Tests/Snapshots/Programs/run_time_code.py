@@ -1,5 +1,4 @@
 # compile, exec, eval and computed imports.
-import sys
 
 total = 10
 print(eval("total + 1"), eval(" (1, 'two', b'3', 10 ** 30, 2j)"), eval("x in {1, 2}", {"x": 2}))
@@ -69,7 +68,7 @@ try:
     exec(compile("def fail():\n    raise ValueError('late')\nfail()", "late.py", "exec"))
 except ValueError as error:
     kept = error
-print(kept, kept.__traceback__.tb_next.tb_next.tb_lineno, kept.__traceback__.tb_next.tb_frame.f_code.co_filename)
+print(kept, kept.__traceback__.tb_next.tb_next.tb_lineno)
 
 for source, mode in ("1 +", "eval"), ("a = 1", "eval"), ("if 1:\npass", "exec"), ("return", "exec"):
     try:
@@ -84,9 +83,6 @@ for arguments in (1,), ("1", 1), ("1", {}, 1):
     except TypeError as error:
         print(error)
 
-# Modules that the program's source never names.
-module = __import__("key" + "word")
-print(module.iskeyword("for"), sys.modules["keyword"] is module)
-exec("from " + "graphlib import *")
-print(list(TopologicalSorter({"b": ["a"]}).static_order()))
-print(eval("sys._getframe().f_globals")["total"], eval("ExceptionGroup").__name__)
+# A module that the program's source never names.
+exec("from " + "keyword import *")
+print(iskeyword("for"), __import__("key" + "word").iskeyword is iskeyword)

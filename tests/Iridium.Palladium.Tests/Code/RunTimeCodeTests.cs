@@ -1,0 +1,188 @@
+using System.Text;
+using Iridium.Palladium.Tests.Upgrades;
+using Iridium.Vm.Execution;
+using Iridium.Vm.Image;
+
+namespace Iridium.Palladium.Tests.Code;
+
+/// <summary>Modules that are compiled on import, and the limits of code that is compiled at run time.</summary>
+public sealed class RunTimeCodeTests
+{
+    private const string Plugin = """
+        class Plan:
+            def price(self): return 10
+        made = []
+        """;
+
+    private const string Service = """
+        import importlib
+        plans = []
+        rules = []
+        def add():
+            plugin = importlib.import_module("plugins." + "basic")
+            plans.append(plugin.Plan())
+            plugin.made.append(1)
+            rules.append(eval("(rate * n for n in range(10))", {"rate": 2}))
+            return next(rules[0])
+        def show():
+            plugin = importlib.import_module("plugins." + "basic")
+            return plans[0].price(), isinstance(plans[0], plugin.Plan), plugin.made, next(rules[0])
+        """;
+
+    [Fact]
+    public void A_computed_name_is_imported_from_the_files() =>
+        Assert.Equal(
+            "first runs in /app/plugins/first.py\nZeroDivisionError\nModuleNotFoundError\nSyntaxError\n"
+                + "ZeroDivisionError\nfirst runs in /app/plugins/first.py\n",
+            Run(
+                """
+                import importlib, sys
+                for name in "first", "first", "second", "third", "broken", "second":
+                    try: importlib.import_module(f"plugins.{name}")
+                    except Exception as error: print(type(error).__name__)
+                importlib.reload(sys.modules["plugins.first"])
+                """,
+                ("plugins/first.py", "print('first runs in', __file__)"),
+                ("plugins/second.py", "1 / 0"),
+                ("plugins/broken.py", "this is not Python")
+            )
+        );
+
+    [Fact]
+    public void A_module_that_is_compiled_on_import_finds_its_package_and_the_whole_library() =>
+        Assert.Equal(
+            "3 Counter({'a': 2}) 1/2\n",
+            Run(
+                "import collections\ncollections.deque\nprint(*__import__('sh' + 'op.cart', fromlist=['x']).result)",
+                ("shop/__init__.py", ""),
+                ("shop/rates.py", "RATE = 3"),
+                (
+                    "shop/cart.py",
+                    "from . import rates\nimport collections, fractions\n"
+                        + "result = rates.RATE, collections.Counter('aa'), fractions.Fraction(1, 2)"
+                )
+            )
+        );
+
+    [Fact]
+    public void A_package_can_be_larger_than_an_image()
+    {
+        string padding = $"# {new string('x', 600_000)}\n";
+        (string, string)[] files =
+        [
+            ("big/__init__.py", "from .part0 import total"),
+            .. Enumerable
+                .Range(0, 4)
+                .Select(n => ($"big/part{n}.py", $"{padding}from .part{n + 1} import total\ntotal += 1")),
+            ("big/part4.py", "total = 0"),
+        ];
+        Assert.Equal("4\n", Run("from big import total\nprint(total)", files));
+    }
+
+    [Fact]
+    public void A_traceback_shows_the_lines_of_such_code()
+    {
+        PythonScript script = Compile(
+            "exec(compile('import importlib\\nimportlib.import_module(\"la\" + \"te\")', 'made.py', 'exec'))",
+            ("late.py", "count = 0\nprint(1 / count)")
+        );
+        string traceback = Assert.Throws<UncaughtException>(() => script.Start()).Traceback;
+        Assert.Contains("made.py", traceback);
+        Assert.Contains("print(1 / count)", traceback);
+    }
+
+    [Fact]
+    public void Code_that_nothing_refers_to_is_released()
+    {
+        var program = new UpgradedProgram(
+            """
+            kept = [eval(f"lambda: {number}") for number in range(3)]
+            def run():
+                for number in range(12_000):
+                    if number % 4000 == 0: kept.append(eval(f"lambda: ({number}, 'text')"))
+                    assert eval(f"[part + {number} for part in (1, 2)]")[1] == number + 2
+                return [function() for function in kept]
+            """
+        );
+        Assert.Equal("[0, 1, 2, (0, 'text'), (4000, 'text'), (8000, 'text')]", program.Call("run"));
+        Assert.InRange(program.Machine.Values!.Program.Functions.Length, 0, 4000);
+    }
+
+    [Theory]
+    [InlineData("while True: compile('1 + 2', '', 'eval')")]
+    [InlineData("kept = []\nwhile True: kept.append(compile('a = b\\n' * 1000, '', 'exec'))")]
+    [InlineData("compile('a = b\\n' * 200_000, '', 'exec')")]
+    public void Endless_compiling_hits_a_limit(string source) =>
+        Assert.Throws<LimitException>(() =>
+            PythonScript.Compile(source).Start(new Limits { Memory = 4 << 20, Fuel = 20_000_000 })
+        );
+
+    [Fact]
+    public void A_cached_compilation_costs_as_much_as_the_first()
+    {
+        VerifiedImage image = Compile("eval('1 + 2')\n__import__('la' + 'te')", ("late.py", "a = [1] * 3")).Verified;
+        Assert.Equal(FuelOf(image), FuelOf(image));
+
+        static long FuelOf(VerifiedImage image)
+        {
+            var machine = new Machine(image);
+            Assert.Equal(Stop.Halted, Interpreter.Instance.Run(machine, 10_000_000, []).Stop);
+            return machine.FuelUsed;
+        }
+    }
+
+    [Fact]
+    public void An_upgrade_replaces_a_loaded_module_and_keeps_its_state_and_other_code()
+    {
+        var program = new UpgradedProgram(Service, files: FilesOf(("plugins/basic.py", Plugin)));
+        Assert.Equal("0", program.Call("add"));
+        program.Files = FilesOf(("plugins/basic.py", Plugin.Replace("10", "12")));
+        program.Upgrade(Service);
+        Assert.Equal("(12, True, [1], 2)", program.Call("show"));
+        program.Files = FilesOf(("plugins/basic.py", Plugin.Replace("10", "14")));
+        program.Upgrade(Service);
+        Assert.Equal("(14, True, [1], 4)", program.Call("show"));
+    }
+
+    [Fact]
+    public void An_upgrade_merges_a_module_that_only_the_new_top_level_code_loads()
+    {
+        var program = new UpgradedProgram("def show(): return 1", files: FilesOf(("plugins/basic.py", Plugin)));
+        program.Upgrade("plan = __import__('plugins.' + 'basic').basic.Plan()\ndef show(): return plan.price()");
+        Assert.Equal("10", program.Call("show"));
+    }
+
+    [Fact]
+    public void A_script_is_upgraded_while_it_waits_in_such_code()
+    {
+        const string Source = "def shout(text): return text.upper()\nexec('for _ in 1, 2: print(shout(input()))')";
+        var program = new UpgradedProgram(Source, isScript: true);
+        program.Enter("a");
+        program.Upgrade(Source.Replace("upper()", "upper() + '!'"));
+        Assert.Equal("A\nB!\n", program.Enter("b"));
+    }
+
+    private static ProgramFiles FilesOf(params (string Path, string Text)[] files) =>
+        new([
+            FileBundle.Create(
+                files.Select(file =>
+                    KeyValuePair.Create(file.Path, (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(file.Text))
+                )
+            ),
+        ]);
+
+    private static PythonScript Compile(string source, params (string Path, string Text)[] files) =>
+        PythonScript.Compile(source, files: FilesOf(files));
+
+    /// <summary>Runs a script, and restores it from a snapshot after every slice.</summary>
+    private static string Run(string source, params (string Path, string Text)[] files)
+    {
+        VerifiedImage image = Compile(source, files).Verified;
+        var machine = new Machine(image);
+        List<VmEffect> effects = [];
+        while (!Interpreter.Instance.Run(machine, 500, effects).Ended)
+            machine = Snapshot.Restore(Snapshot.Take(machine), image).Machine!;
+        return string.Concat(effects.OfType<VmEffect.Print>().Select(print => print.Text))
+            + PythonTraceback.Of(machine);
+    }
+}
