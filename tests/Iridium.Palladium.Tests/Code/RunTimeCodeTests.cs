@@ -44,7 +44,7 @@ public sealed class RunTimeCodeTests
                 """,
                 ("plugins/first.py", "print('first runs in', __file__)"),
                 ("plugins/second.py", "1 / 0"),
-                ("plugins/broken.py", "this is not Python")
+                ("plugins/broken.py", "not Python at all")
             )
         );
 
@@ -155,7 +155,7 @@ public sealed class RunTimeCodeTests
     [Fact]
     public void A_script_is_upgraded_while_it_waits_in_such_code()
     {
-        const string Source = "def shout(text): return text.upper()\nexec('for _ in 1, 2: print(shout(input()))')";
+        const string Source = "def shout(text): return text.upper()\nif __name__ == '__main__': exec('for _ in 1, 2: print(shout(input()))')";
         var program = new UpgradedProgram(Source, isScript: true);
         program.Enter("a");
         program.Upgrade(Source.Replace("upper()", "upper() + '!'"));

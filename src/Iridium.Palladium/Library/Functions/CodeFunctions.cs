@@ -18,7 +18,7 @@ internal static class CodeFunctions
             },
             {
                 "exec",
-                "source, /, globals=None, locals=None",
+                "source, /, globals=None, locals=None, *, closure=None",
                 static (ref call) => call.Defer("run_code", call[0], "exec", call[1], call[2])
             },
             {

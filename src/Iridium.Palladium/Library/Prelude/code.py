@@ -33,7 +33,7 @@ def run_code(source, mode, globals, locals):
                         "globals must be a real dict; try eval(expr, {}, mapping)" if hasattr(globals, "__getitem__") else
                         "globals must be a dict")
     elif not hasattr(globals, "_viewed_module") and not dict.__contains__(globals, "__builtins__"):
-        dict.__setitem__(globals, "__builtins__", builtin_names())
+        dict.__setitem__(globals, "__builtins__", _module("builtins"))
     if locals is None:
         locals = globals
     elif not hasattr(locals, "__getitem__") and type(locals).__name__ != "module":
@@ -48,11 +48,6 @@ def run_code(source, mode, globals, locals):
                         f"{mode}() arg 1 must be a string, bytes or code object")
     result = function(globals, locals)
     return result if mode == "eval" else None
-
-
-def builtin_names():
-    import _attributes
-    return _attributes.builtin_names()
 
 
 def run_input(text, file):
