@@ -77,9 +77,10 @@ internal sealed class TestStore : IDisposable
         string exclusion = IsPostgreSql
             ? $"LOCK TABLE iridium_receipt, {string.Join(", ", tables)} IN EXCLUSIVE MODE;"
             : "";
-        IEnumerable<string> copies = tables.Select(table =>
-            $"DELETE FROM {table}; INSERT INTO {table} SELECT * FROM backup_{table};"
-        );
+        // The usage comes last, because the triggers of the other tables change it.
+        IEnumerable<string> copies = tables
+            .OrderBy(table => table == "iridium_usage")
+            .Select(table => $"DELETE FROM {table}; INSERT INTO {table} SELECT * FROM backup_{table};");
         Begin(exclusion + string.Concat(copies)).Dispose();
     }
 
@@ -106,6 +107,19 @@ internal sealed class TestStore : IDisposable
         }
         return found;
     }
+
+    /// <summary>Returns the bytes of all values in a table, in which a number takes four.</summary>
+    public long Measure(string table) =>
+        Cells($"SELECT * FROM {table}")
+            .Sum(cell =>
+                cell.Value switch
+                {
+                    byte[] bytes => bytes.LongLength,
+                    string text => Encoding.UTF8.GetByteCount(text),
+                    DBNull => 0,
+                    _ => 4,
+                }
+            );
 
     /// <summary>Runs SQL in a write transaction that commits when the result is disposed.</summary>
     public IDisposable Begin(string sql)
@@ -164,7 +178,7 @@ internal sealed class TestStore : IDisposable
         _folder.Delete(recursive: true);
     }
 
-    private List<string> Tables()
+    public List<string> Tables()
     {
         using DbCommand command = _database.CreateCommand(
             IsPostgreSql

@@ -57,6 +57,7 @@ internal sealed class NodeFactory(
         );
         var catalog = new ProgramCatalog(session);
         var reader = new StoreReader(session, membership, catalog, options);
+        catalog.Tenants = new TenantRegistry(system, session, reader, options);
         var node = new NodeServices
         {
             Options = options,
@@ -67,7 +68,7 @@ internal sealed class NodeFactory(
             Host = host,
             Catalog = catalog,
             Reader = reader,
-            Tenants = new TenantRegistry(system, session, reader, options),
+            Tenants = catalog.Tenants,
             Routes = new Routes(system, membership),
             Memory = new MemoryBudget(options.Node.EffectiveMemoryBudgetBytes, options.Node.MaxActivePrograms),
             Turns = VmDispatcher.Register(system, options.Vm.Threads),

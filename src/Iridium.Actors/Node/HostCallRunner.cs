@@ -212,6 +212,10 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
             {
                 return HostResultData.Error("ValueError", invalid.Message);
             }
+            catch (QuotaExceededException exceeded)
+            {
+                return HostResultData.LimitExceeded(exceeded.Message);
+            }
             // An outage of the store is never a durable program's result.
             catch (IridiumException outage)
                 when (activation.Template.IsDurable
@@ -300,7 +304,11 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
         template.Grants = parent.Grants;
         BlobOwner owner = _hold?.Owner ?? new BlobOwner(Id.Tenant, parent.Deployment);
         var creation = new Creation(
-            (await node.Catalog.PutAsync(owner, template, bytes).ConfigureAwait(false)).Hex,
+            (
+                await node
+                    .Catalog.PutAsync(owner with { RequiresTenant = Id.Node is null }, template, bytes)
+                    .ConfigureAwait(false)
+            ).Hex,
             null,
             template.SourceHash
         )
@@ -344,7 +352,8 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
                     watch.Function,
                     watch.Arguments
                 ),
-                Id.Node is null ? activation.Record.Instance : null
+                Id.Node is null ? activation.Record.Instance : null,
+                activation.Tenant.Limits.MaxStoredBytes
             )
             .ConfigureAwait(false);
         node.Watches.Nudge(Id.Tenant);

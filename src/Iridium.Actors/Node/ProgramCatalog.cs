@@ -33,6 +33,11 @@ internal sealed class ProgramCatalog(StoreSession session)
     > _deployments = new(MaxEntries);
     private long _generation;
 
+    /// <summary>
+    /// Set before the node starts. The registry reads tenants through a reader that needs this catalog.
+    /// </summary>
+    public TenantRegistry Tenants { get; set; } = null!;
+
     /// <summary>Changes whenever a deployment or a tenant may have been changed or deleted.</summary>
     public (long Revision, long Invalidations) Generation => (session.Revision, Volatile.Read(ref _generation));
 
@@ -86,10 +91,9 @@ internal sealed class ProgramCatalog(StoreSession session)
     public async Task<BlobHash> PutAsync(BlobOwner owner, Template template, ReadOnlyMemory<byte> image)
     {
         IProgramStore store = await session.GetAsync().ConfigureAwait(false);
-        BlobHash[] hashes = await Task.WhenAll(
-                store.PutBlobAsync(image, owner),
-                store.PutBlobAsync(template.ToByteArray(), owner)
-            )
+        long? maxStoredBytes = (await Tenants.GetAsync(owner.Tenant).ConfigureAwait(false)).Limits.MaxStoredBytes;
+        BlobHash[] hashes = await store
+            .PutBlobsAsync([image, template.ToByteArray()], owner, maxStoredBytes)
             .ConfigureAwait(false);
         _templates.AddOrUpdate(hashes[1].Hex, template);
         return hashes[1];

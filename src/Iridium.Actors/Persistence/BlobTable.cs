@@ -4,33 +4,70 @@ namespace Iridium.Actors.Persistence;
 
 /// <summary>What a blob is stored for.</summary>
 /// <param name="Deployment">For a program that has none, it is empty or starts with a slash.</param>
-internal readonly record struct BlobOwner(string Tenant, string Deployment);
+internal readonly record struct BlobOwner(string Tenant, string Deployment)
+{
+    /// <summary>
+    /// Whether the tenant must exist. A program of a deleted tenant runs until its node notices the deletion, and must
+    /// not create the tenant again.
+    /// </summary>
+    public bool RequiresTenant { get; init; }
+}
 
 /// <summary>
 /// Images and templates by hash. A blob is deleted when no row refers to it and nothing holds it. Storing a blob holds
-/// it for a day, in which a version or a program can come to refer to it, unless its owner is deleted first.
+/// it for a day, in which a version or a program can come to refer to it, unless its owner is deleted first. A
+/// tenant pays for a blob for as long as one of its own rows refers to it or holds it.
 /// </summary>
 internal static class BlobTable
 {
     private const int PageSize = 256;
 
-    private const string Release = "UPDATE iridium_blob_hold SET held_at = 0, tenant = NULL, deployment = NULL";
+    private const string Release = "UPDATE iridium_blob_hold SET held_at = 0, deployment = NULL";
 
     private static readonly TimeSpan Hold = TimeSpan.FromDays(1);
 
-    public static async Task<BlobHash> PutAsync(SqlDatabase database, ReadOnlyMemory<byte> blob, BlobOwner owner)
+    public static async Task<BlobHash[]> PutAsync(
+        SqlDatabase database,
+        ReadOnlyMemory<byte>[] blobs,
+        BlobOwner owner,
+        long? maxStoredBytes
+    )
     {
-        BlobHash hash = await Task.Run(() => BlobHash.Of(blob.Span)).ConfigureAwait(false);
+        BlobHash[] hashes = await Task.Run(() => Array.ConvertAll(blobs, blob => BlobHash.Of(blob.Span)))
+            .ConfigureAwait(false);
         return await database
-            .WriteAsync("blob", transaction =>
+            .WriteAsync("blob", async transaction =>
             {
-                Put(transaction, hash, blob, owner);
-                return ValueTask.FromResult(hash);
+                if (!owner.RequiresTenant)
+                    TenantTable.Create(transaction, owner.Tenant);
+                List<long> tenants = await transaction
+                    .QueryAsync(
+                        "SELECT id FROM iridium_tenant WHERE name = $1 {share}",
+                        row => row.Long(),
+                        owner.Tenant
+                    )
+                    .ConfigureAwait(false);
+                if (tenants.Count == 0)
+                    throw new ProgramNotFoundException($"The tenant {owner.Tenant} has been deleted.");
+                SqlStatement[] uses = [.. hashes.Zip(blobs, (hash, blob) => Put(transaction, hash, blob, owner))];
+                await transaction.FlushAsync().ConfigureAwait(false);
+                if (uses.Any(use => use.Changes > 0))
+                    await TenantTable
+                        .RequireRoomAsync(transaction, owner.Tenant, maxStoredBytes, "The code")
+                        .ConfigureAwait(false);
+                return hashes;
             })
             .ConfigureAwait(false);
     }
 
-    public static void Put(SqlTransaction transaction, BlobHash hash, ReadOnlyMemory<byte> blob, BlobOwner owner)
+    /// <summary>Stores a blob for a tenant that exists.</summary>
+    /// <returns>A statement that changes a row if the blob is new to the tenant.</returns>
+    public static SqlStatement Put(
+        SqlTransaction transaction,
+        BlobHash hash,
+        ReadOnlyMemory<byte> blob,
+        BlobOwner owner
+    )
     {
         // Otherwise a sweep that cannot see the new hold yet could delete the blob that the insert has just found.
         transaction.Lock(AdvisoryLock.Blobs);
@@ -44,10 +81,22 @@ internal static class BlobTable
             blob
         );
         transaction.Add(
-            "INSERT INTO iridium_blob_hold (hash, held_at, tenant, deployment) VALUES ($1, {now}, $2, $3)",
-            hash.Hex,
+            """
+            INSERT INTO iridium_blob_hold (hash, held_at, tenant, deployment)
+            SELECT $2, {now}, id, $3 FROM iridium_tenant WHERE name = $1
+            """,
             owner.Tenant,
+            hash.Hex,
             owner.Deployment
+        );
+        return transaction.Add(
+            """
+            INSERT INTO iridium_blob_use (tenant, hash, size) SELECT id, $2, $3 FROM iridium_tenant WHERE name = $1
+            ON CONFLICT DO NOTHING
+            """,
+            owner.Tenant,
+            hash.Hex,
+            blob.Length
         );
     }
 
@@ -99,9 +148,9 @@ internal static class BlobTable
     {
         transaction.Add(
             $$"""
-            INSERT INTO iridium_blob_hold (hash, held_at)
-            SELECT template, 0 FROM {{table}} WHERE {{condition}} UNION SELECT image, 0 FROM {{table}}
-                WHERE {{condition}}
+            INSERT INTO iridium_blob_hold (hash, held_at, tenant)
+            SELECT template, 0, tenant FROM {{table}} WHERE {{condition}}
+            UNION SELECT image, 0, tenant FROM {{table}} WHERE {{condition}}
             """,
             arguments
         );
@@ -111,20 +160,26 @@ internal static class BlobTable
     public static Task ReleaseAsync(SqlDatabase database, BlobOwner owner) =>
         database.ExecuteAsync(
             "blob",
-            $"{Release} WHERE tenant = $1 AND deployment = $2",
+            $"{Release} WHERE tenant = {TenantTable.IdByName} AND deployment = $2",
             owner.Tenant,
             owner.Deployment
         );
 
-    public static void ReleaseTenant(SqlTransaction transaction, string tenant) =>
+    public static void ReleaseTenant(SqlTransaction transaction, long tenant) =>
         transaction.Add($"{Release} WHERE tenant = $1", tenant);
 
+    /// <summary>
+    /// Detaches the holds of a tenant whose row has been deleted, because a later tenant can get the same id.
+    /// </summary>
+    public static void ForgetTenant(SqlTransaction transaction, long tenant)
+    {
+        const string IsGone = "tenant = $1 AND NOT EXISTS (SELECT 1 FROM iridium_tenant WHERE id = $1)";
+        transaction.Add($"DELETE FROM iridium_blob_use WHERE {IsGone}", tenant);
+        transaction.Add($"{Release}, tenant = 0 WHERE {IsGone}", tenant);
+    }
+
     public static void ReleaseDeployment(SqlTransaction transaction, long tenant, string deployment) =>
-        transaction.Add(
-            $"{Release} WHERE tenant = (SELECT name FROM iridium_tenant WHERE id = $1) AND deployment = $2",
-            tenant,
-            deployment
-        );
+        transaction.Add($"{Release} WHERE tenant = $1 AND deployment = $2", tenant, deployment);
 
     /// <summary>Removes one page of expired or released holds, and their blobs unless those are still needed.</summary>
     /// <returns>Whether the page was full.</returns>
@@ -137,38 +192,48 @@ internal static class BlobTable
 
     private static async Task<bool> SweepUpToAsync(SqlDatabase database, DateTimeOffset cutoff)
     {
-        IReadOnlyList<string> hashes = await database
+        IReadOnlyList<(string Hash, long Tenant)> holds = await database
             .QueryAsync(
-                "SELECT hash FROM iridium_blob_hold WHERE held_at <= $1 ORDER BY held_at LIMIT $2",
-                row => row.Text(),
+                "SELECT hash, tenant FROM iridium_blob_hold WHERE held_at <= $1 ORDER BY held_at LIMIT $2",
+                row => (row.Text(), row.Long()),
                 cutoff,
                 PageSize
             )
             .ConfigureAwait(false);
-        return hashes.Count > 0
+        return holds.Count > 0
             && await database
                 .DeleteAsync(transaction =>
                 {
                     transaction.Lock(AdvisoryLock.Blobs);
-                    foreach (string hash in hashes.Distinct())
+                    foreach ((string hash, long tenant) in holds.Distinct())
                     {
                         transaction.Add(
-                            "DELETE FROM iridium_blob_hold WHERE hash = $1 AND held_at <= $2",
+                            "DELETE FROM iridium_blob_hold WHERE hash = $1 AND tenant = $2 AND held_at <= $3",
                             hash,
+                            tenant,
                             cutoff
                         );
                         transaction.Add(
-                            """
-                            DELETE FROM iridium_blob WHERE hash = $1 AND NOT EXISTS (SELECT 1 FROM iridium_blob_hold
-                                WHERE hash = $1)
-                                AND NOT EXISTS (SELECT 1 FROM iridium_deployment WHERE template = $1 OR image = $1)
-                                AND NOT EXISTS (SELECT 1 FROM iridium_origin WHERE template = $1 OR image = $1)
-                            """,
-                            hash
+                            $"DELETE FROM iridium_blob_use WHERE hash = $1 AND tenant = $2 AND "
+                                + $"{IsUnused("AND tenant = $2")}",
+                            hash,
+                            tenant
                         );
+                        transaction.Add($"DELETE FROM iridium_blob WHERE hash = $1 AND {IsUnused("")}", hash);
                     }
-                    return ValueTask.FromResult(hashes.Count == PageSize);
+                    return ValueTask.FromResult(holds.Count == PageSize);
                 })
                 .ConfigureAwait(false);
     }
+
+    /// <summary>Returns a condition: no row holds the blob <c>$1</c> or refers to it.</summary>
+    /// <param name="filter">A further condition on those rows, with its AND.</param>
+    private static string IsUnused(string filter) =>
+        $"""
+            NOT EXISTS (SELECT 1 FROM iridium_blob_hold WHERE hash = $1 {filter})
+            AND NOT EXISTS (SELECT 1 FROM iridium_deployment WHERE template = $1 {filter})
+            AND NOT EXISTS (SELECT 1 FROM iridium_deployment WHERE image = $1 {filter})
+            AND NOT EXISTS (SELECT 1 FROM iridium_origin WHERE template = $1 {filter})
+            AND NOT EXISTS (SELECT 1 FROM iridium_origin WHERE image = $1 {filter})
+            """;
 }

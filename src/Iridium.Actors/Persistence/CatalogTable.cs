@@ -54,7 +54,7 @@ internal static class CatalogTable
                 commit.Program.Id.Name,
                 commit.Program.Origin.CreatedAt,
                 commit.Program.PreferredNode,
-                commit.Entry?.Data.Length ?? 0,
+                StoredBytes.Of(commit.Entry?.Data.Length),
                 commit.Entry?.SequenceNr ?? 0,
             ]
         );

@@ -204,11 +204,15 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
             creations.Length,
             commits.Sum(commit => commit.Commit.UsedCalls),
             commits.Sum(commit => commit.Commit.UsedFuel),
-            creations.Sum(creation => (long)(creation.Entry?.Data.Length ?? 0))
+            creations.Sum(creation => (long)StoredBytes.Of(creation.Entry?.Data.Length))
         );
         long[] checkpoints = [.. commits.Where(commit => commit.IsCheckpoint).Select(commit => commit.Instance)];
+        long[] large = [.. commits.Where(commit => commit.IsLargeAppend).Select(commit => commit.Instance)];
+        long[] created = [.. creations.Select(creation => creation.Instance)];
         transaction.Subject = commits;
-        TenantTable.AddUsage(transaction, tenant, usage, checkpoints);
+        TenantTable.AddUsage(transaction, tenant, usage, [.. checkpoints, .. large], created);
+        if (large.Length > 0)
+            StoredBytes.MarkAsBilled(transaction, large);
         foreach (PendingCommit pending in commits)
         {
             transaction.Subject = pending.Alone;

@@ -130,7 +130,8 @@ internal sealed class DeletionJobs(SqlDatabase database)
         transaction.Add($"{HideOrigins} WHERE tenant = $2", job.Id, id);
         JobTable.DeleteOwned(transaction, tenant);
         TokenTable.RevokeTenant(transaction, tenant);
-        BlobTable.ReleaseTenant(transaction, tenant);
+        BlobTable.ReleaseTenant(transaction, id);
+        transaction.Add("DELETE FROM iridium_secret WHERE tenant = $1", id);
         return Start(transaction, job with { TenantId = id });
     }
 
@@ -205,6 +206,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
         {
             transaction.Add("DELETE FROM iridium_tenant WHERE id = $1", job.TenantId);
             transaction.Add("DELETE FROM iridium_usage WHERE tenant = $1", job.TenantId);
+            BlobTable.ForgetTenant(transaction, job.TenantId);
         }
 
         // Nodes look again for activations whose creation was in flight when the job was started.

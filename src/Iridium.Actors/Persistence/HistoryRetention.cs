@@ -95,8 +95,8 @@ internal static class HistoryRetention
             UPDATE iridium_program SET oldest_at = CASE WHEN oldest_at IS NULL OR $4 < oldest_at THEN $4
                 ELSE oldest_at END,
                 unbilled_bytes = unbilled_bytes
-                    - (SELECT COALESCE(SUM(length(data)), 0) {OldSnapshots})
-                    - (SELECT COALESCE(SUM(length(data)), 0) {OldEntries} AND +sequence <= billed_sequence)
+                    - (SELECT COALESCE(SUM({StoredBytes.OfRow}), 0) {OldSnapshots})
+                    - (SELECT COALESCE(SUM({StoredBytes.OfRow}), 0) {OldEntries} AND +sequence <= billed_sequence)
             WHERE instance = $1
             """,
             instance,

@@ -115,15 +115,15 @@ internal static class HistoryTables
         const string Previous =
             "FROM iridium_snapshot WHERE instance = $1 AND sequence < $2 ORDER BY sequence DESC LIMIT 1";
         transaction.Add(
-            """
+            $"""
             UPDATE iridium_program
-            SET unbilled_bytes = unbilled_bytes + $3 - COALESCE((SELECT length(data) FROM iridium_snapshot
+            SET unbilled_bytes = unbilled_bytes + $3 - COALESCE((SELECT {StoredBytes.OfRow} FROM iridium_snapshot
                 WHERE instance = $1 AND sequence = $2), 0)
             WHERE instance = $1
             """,
             instance,
             snapshot.SequenceNr,
-            snapshot.Data.Length
+            StoredBytes.Of(snapshot.Data.Length)
         );
         transaction.Add(
             "DELETE FROM iridium_snapshot WHERE instance = $1 AND sequence = $2",

@@ -104,7 +104,13 @@ internal interface IProgramStore : IAsyncDisposable
     /// <summary>
     /// Stores a blob if it is new, and protects it from the sweep for a day or until its owner is deleted.
     /// </summary>
-    Task<BlobHash> PutBlobAsync(ReadOnlyMemory<byte> blob, BlobOwner owner = default);
+    Task<BlobHash> PutBlobAsync(ReadOnlyMemory<byte> blob, BlobOwner owner);
+
+    /// <summary>Stores all blobs as <see cref="PutBlobAsync"/> does, or none.</summary>
+    /// <exception cref="QuotaExceededException">
+    /// One is new to the tenant, which would store more than it may.
+    /// </exception>
+    Task<BlobHash[]> PutBlobsAsync(ReadOnlyMemory<byte>[] blobs, BlobOwner owner, long? maxStoredBytes);
 
     /// <summary>Ends the protection of the blobs that were stored for an owner.</summary>
     Task ReleaseBlobsAsync(BlobOwner owner);
@@ -163,7 +169,8 @@ internal interface IProgramStore : IAsyncDisposable
     /// Adds a watch unless its key exists. It is due at once if the watched program has ended or does not exist.
     /// </summary>
     /// <param name="caller">The named program that asks for it. If that has been deleted, nothing is added.</param>
-    Task AddWatchAsync(WatchRecord watch, long? caller = null);
+    /// <exception cref="QuotaExceededException">The tenant would store more than it may.</exception>
+    Task AddWatchAsync(WatchRecord watch, long? caller = null, long? maxStoredBytes = null);
 
     /// <summary>Returns the tenants that have due watches, and are not suspended.</summary>
     Task<IReadOnlyList<string>> ListTenantsWithDueWatchesAsync();

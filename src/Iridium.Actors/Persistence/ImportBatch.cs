@@ -65,14 +65,14 @@ internal sealed class ImportBatch
     }
 
     public void AddEntry(StagedProgram program, PackedEntry entry) =>
-        AddData(program, entry.Data.Length, transaction =>
+        AddData(program, StoredBytes.Of(entry.Data.Length), transaction =>
             HistoryTables.Insert(transaction, program.Record.Instance, entry)
         );
 
     /// <param name="bytesBefore">The size of the history that precedes the snapshot.</param>
     public void AddSnapshot(StagedProgram program, PackedEntry snapshot, long bytesBefore)
     {
-        AddData(program, snapshot.Data.Length, transaction => transaction.Add(
+        AddData(program, StoredBytes.Of(snapshot.Data.Length), transaction => transaction.Add(
                 """
                 INSERT INTO iridium_snapshot (instance, sequence, written_at, checksum, size, bytes_before,
                     pinned_after, data)
@@ -92,14 +92,14 @@ internal sealed class ImportBatch
 
     public void AddOutput(StagedProgram program, OutputRow output)
     {
-        AddData(program, output.Text.Length, transaction =>
+        AddData(program, StoredBytes.Of(output.Text.Length), transaction =>
             OutputTable.Insert(transaction, program.Record.Instance, output)
         );
         Parts[^1].CanExpire = true;
     }
 
     public void AddResult(StagedProgram program, ResultRow result) =>
-        AddData(program, result.Data.Length, transaction =>
+        AddData(program, StoredBytes.Of(result.Data.Length, result.Key), transaction =>
             transaction.Add(
                 $"INSERT INTO iridium_call (instance, sequence, {ResultRow.Columns}) VALUES ($1, $2, $3, $4, $5, $6)",
                 program.Record.Instance,

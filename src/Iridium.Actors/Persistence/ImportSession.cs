@@ -124,9 +124,9 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
             insert(transaction);
         foreach ((WatchRecord watch, bool isDue) in batch.Watches)
             WatchTable.InsertSuspended(transaction, _tenantId, watch, isDue, Id);
-        await AddUsageAsync(transaction, batch).ConfigureAwait(false);
         foreach ((BlobHash hash, ReadOnlyMemory<byte> data) in batch.Blobs)
             BlobTable.Put(transaction, hash, data, ImportTable.OwnerOf(tenant, Id));
+        await AddUsageAsync(transaction, batch).ConfigureAwait(false);
         return versions;
     }
 
@@ -274,7 +274,8 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
             Fuel: 0,
             batch.Parts.Sum(part => part.StoredBytes)
         );
-        TenantTable.AddUsage(transaction, _tenantId, added, []);
+        long[] created = [.. batch.Parts.Where(part => part.IsFirst).Select(part => part.Program.Record.Instance)];
+        TenantTable.AddUsage(transaction, _tenantId, added, billed: [], created);
         if (quotas.MaxPrograms is { } limit)
         {
             long programs = await TenantTable.LockQuotaAsync(transaction, tenant, limit).ConfigureAwait(false);

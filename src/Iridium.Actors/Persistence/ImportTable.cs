@@ -92,6 +92,9 @@ internal static class ImportTable
     {
         while (await RemovePageAsync(database, id, TimeSpan.MinValue).ConfigureAwait(false))
             continue;
+        // Until they are swept, the archive's blobs would count against the tenant's next attempt.
+        while (await BlobTable.SweepReleasedAsync(database).ConfigureAwait(false))
+            continue;
     }
 
     /// <summary>Removes a page of the rows of an import that has expired.</summary>
@@ -140,6 +143,7 @@ internal static class ImportTable
             "DELETE FROM iridium_usage WHERE tenant = $1 AND NOT EXISTS (SELECT 1 FROM iridium_tenant WHERE id = $1)",
             tenant
         );
+        BlobTable.ForgetTenant(transaction, tenant);
     }
 
     /// <param name="silence">How long the import must have gone without a renewal.</param>

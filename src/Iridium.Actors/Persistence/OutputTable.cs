@@ -18,7 +18,7 @@ internal static class OutputTable
         foreach (OutputChunk chunk in chunks.Where(chunk => chunk.Text.Length > 0))
         {
             var row = OutputRow.Of(instance, chunk);
-            bytes += row.Text.Length;
+            bytes += StoredBytes.Of(row.Text.Length);
             Insert(transaction, instance, row);
         }
         long end = chunks[^1].End;
@@ -68,8 +68,8 @@ internal static class OutputTable
     public static void DeleteUpTo(SqlTransaction transaction, long instance, long offset)
     {
         transaction.Add(
-            $"UPDATE iridium_program SET unbilled_bytes = unbilled_bytes - (SELECT COALESCE(SUM(length(data)), "
-                + $"0) {Before}) WHERE instance = $1",
+            $"UPDATE iridium_program SET unbilled_bytes = unbilled_bytes - "
+                + $"(SELECT COALESCE(SUM({StoredBytes.OfRow}), 0) {Before}) WHERE instance = $1",
             instance,
             offset
         );

@@ -43,7 +43,14 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
 
     public bool HasAttachments => Snapshot is not null || Commit.Output.Count > 0 || Commit.Results.Count > 0;
 
-    public bool ChangesTenant => Commit.State is not null || Commit.UsedCalls != 0 || Commit.UsedFuel != 0;
+    /// <summary>
+    /// Whether it is billed without waiting for the next checkpoint, by which time such commits could have written far
+    /// more than their tenant may store.
+    /// </summary>
+    public bool IsLargeAppend => Commit.State is null && Bytes >= 64 << 10;
+
+    public bool ChangesTenant =>
+        Commit.State is not null || IsLargeAppend || Commit.UsedCalls != 0 || Commit.UsedFuel != 0;
 
     /// <summary>Whether its guard is all that it writes, so that nothing depends on the guard's success.</summary>
     public bool IsOnlyGuard => !HasAttachments && !ChangesTenant;

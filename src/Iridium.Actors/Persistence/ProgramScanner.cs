@@ -37,14 +37,14 @@ internal sealed record ProgramRows(
 internal sealed class ProgramScanner(SqlDatabase database)
 {
     /// <summary>An expression over a row of <c>iridium_program</c>: the actual size of its data.</summary>
-    public const string ActualBytes = """
-        CAST((SELECT COALESCE(SUM(length(d.data)), 0) FROM iridium_journal d
+    public const string ActualBytes = $"""
+        CAST((SELECT COALESCE(SUM({StoredBytes.OfRow}), 0) FROM iridium_journal d
                 WHERE d.instance = iridium_program.instance)
-            + (SELECT COALESCE(SUM(length(d.data)), 0) FROM iridium_snapshot d
+            + (SELECT COALESCE(SUM({StoredBytes.OfRow}), 0) FROM iridium_snapshot d
                 WHERE d.instance = iridium_program.instance)
-            + (SELECT COALESCE(SUM(length(d.data)), 0) FROM iridium_output d
+            + (SELECT COALESCE(SUM({StoredBytes.OfRow}), 0) FROM iridium_output d
                 WHERE d.instance = iridium_program.instance)
-            + (SELECT COALESCE(SUM(length(d.data)), 0) FROM iridium_call d
+            + (SELECT COALESCE(SUM({StoredBytes.OfResult}), 0) FROM iridium_call d
                 WHERE d.instance = iridium_program.instance) AS BIGINT)
         """;
 

@@ -12,8 +12,9 @@ internal static class ResultTable
     // No encoded string starts with this byte.
     private const byte HashMarker = 0xFE;
 
-    private const string SubtractStored = """
-        - COALESCE((SELECT length(data) FROM iridium_call WHERE instance = $1 AND key = $2 AND expires_at <= $3), 0)
+    private const string SubtractStored = $"""
+        - COALESCE((SELECT {StoredBytes.OfResult} FROM iridium_call
+            WHERE instance = $1 AND key = $2 AND expires_at <= $3), 0)
         WHERE instance = $1
         """;
 
@@ -28,7 +29,7 @@ internal static class ResultTable
             instance,
             key,
             long.MaxValue,
-            result.Data.Length
+            StoredBytes.Of(result.Data.Length, key)
         );
         transaction.Add(
             $"""

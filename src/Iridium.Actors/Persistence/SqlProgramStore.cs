@@ -96,8 +96,11 @@ internal sealed class SqlProgramStore : IProgramStore
 
     public Task PurgeProgramAsync(long instance) => Deletions.PurgeProgramAsync(_database, instance);
 
-    public Task<BlobHash> PutBlobAsync(ReadOnlyMemory<byte> blob, BlobOwner owner = default) =>
-        BlobTable.PutAsync(_database, blob, owner);
+    public async Task<BlobHash> PutBlobAsync(ReadOnlyMemory<byte> blob, BlobOwner owner) =>
+        (await PutBlobsAsync([blob], owner, maxStoredBytes: null).ConfigureAwait(false))[0];
+
+    public Task<BlobHash[]> PutBlobsAsync(ReadOnlyMemory<byte>[] blobs, BlobOwner owner, long? maxStoredBytes) =>
+        BlobTable.PutAsync(_database, blobs, owner, maxStoredBytes);
 
     public Task ReleaseBlobsAsync(BlobOwner owner) => BlobTable.ReleaseAsync(_database, owner);
 
@@ -151,7 +154,8 @@ internal sealed class SqlProgramStore : IProgramStore
 
     public Task RevokeTokenAsync(string id) => TokenTable.RevokeAsync(_database, id);
 
-    public Task AddWatchAsync(WatchRecord watch, long? caller = null) => WatchTable.AddAsync(_database, watch, caller);
+    public Task AddWatchAsync(WatchRecord watch, long? caller = null, long? maxStoredBytes = null) =>
+        WatchTable.AddAsync(_database, watch, caller, maxStoredBytes);
 
     public Task<IReadOnlyList<string>> ListTenantsWithDueWatchesAsync() => WatchTable.ListDueTenantsAsync(_database);
 

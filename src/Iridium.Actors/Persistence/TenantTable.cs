@@ -45,20 +45,24 @@ internal static class TenantTable
     /// </summary>
     private static readonly string Limited = $"({Programs} - CASE WHEN {Deleted} < $2 THEN {Deleted} ELSE $2 END)";
 
+    private const string StoredBytesOfTenant = $"(SELECT CAST(COALESCE(SUM(u.stored_bytes), 0) AS BIGINT) {OfTenant})";
+
     private const string Select = $"""
         SELECT name, max_programs, max_stored_bytes, max_program_memory_bytes, max_memory_bytes, max_fuel_per_call,
             max_fuel_per_second, max_calls_per_second, max_concurrent_host_calls, max_concurrent_jobs, {Programs},
             (SELECT CAST(COALESCE(SUM(u.calls), 0) AS BIGINT) {OfTenant}),
             (SELECT CAST(COALESCE(SUM(u.fuel), 0) AS BIGINT) {OfTenant}),
-            (SELECT CAST(COALESCE(SUM(u.stored_bytes), 0) AS BIGINT) {OfTenant}), is_suspended, grants, isolation
+            {StoredBytesOfTenant}, is_suspended, grants, isolation
         FROM iridium_tenant
         """;
 
     // It takes a row that no other transaction holds, or else the new slot $7, so it never waits.
-    private const string InsertUsage = $$"""
+    private static readonly string InsertUsage = $$"""
         INSERT INTO iridium_usage (tenant, slot, programs, calls, fuel, stored_bytes)
         SELECT id, COALESCE((SELECT u.slot {{OfTenant}} LIMIT 1 {skip_locked}), $7), $2, $3, $4,
             $5 + (SELECT COALESCE(SUM({{StoredBytes.Unbilled}}), 0) FROM iridium_program WHERE instance {in $6})
+            + (SELECT COALESCE(SUM({{BilledTable.Programs.SizeOf("p")}}), 0) FROM iridium_program p
+                WHERE p.instance {in $8})
         FROM iridium_tenant
         """;
 
@@ -144,16 +148,49 @@ internal static class TenantTable
         );
     }
 
+    /// <summary>Fails a transaction that has added rows, if the tenant now stores more than it may.</summary>
+    /// <param name="subject">What was added, as the start of a sentence.</param>
+    /// <exception cref="QuotaExceededException">The tenant has no room.</exception>
+    public static async ValueTask RequireRoomAsync(
+        SqlTransaction transaction,
+        string tenant,
+        long? maxBytes,
+        string subject
+    )
+    {
+        if (maxBytes is null)
+            return;
+        List<long> stored = await transaction
+            .QueryAsync($"SELECT {StoredBytesOfTenant} FROM iridium_tenant WHERE name = $1", row => row.Long(), tenant)
+            .ConfigureAwait(false);
+        if (stored.SingleOrDefault() > maxBytes)
+            throw new QuotaExceededException(
+                $"{subject} was not stored: tenant {tenant} would store {stored[0]:N0} bytes, and its limit is "
+                    + $"{maxBytes:N0} (MaxStoredBytes). Delete programs or deployments, or raise the limit."
+            );
+    }
+
     /// <summary>Adds to a tenant's usage, without waiting for any other transaction.</summary>
     /// <param name="billed">
     /// Programs whose <see cref="StoredBytes.Unbilled"/> are added too. The caller must then mark them as billed.
     /// </param>
-    public static void AddUsage(SqlTransaction transaction, long tenant, TenantUsage usage, long[] billed) =>
-        transaction.Add($"{InsertUsage} WHERE id = $1 {OrAddUsage}", UsageArguments(tenant, usage, billed));
+    /// <param name="created">Programs whose new catalog rows are added too.</param>
+    public static void AddUsage(
+        SqlTransaction transaction,
+        long tenant,
+        TenantUsage usage,
+        long[] billed,
+        long[]? created = null
+    ) => transaction.Add($"{InsertUsage} WHERE id = $1 {OrAddUsage}", UsageArguments(tenant, usage, billed, created));
 
-    /// <inheritdoc cref="AddUsage(SqlTransaction, long, TenantUsage, long[])"/>
-    public static void AddUsage(SqlTransaction transaction, string tenant, TenantUsage usage, long[] billed) =>
-        transaction.Add($"{InsertUsage} WHERE name = $1 {OrAddUsage}", UsageArguments(tenant, usage, billed));
+    /// <inheritdoc cref="AddUsage(SqlTransaction, long, TenantUsage, long[], long[])"/>
+    public static void AddUsage(
+        SqlTransaction transaction,
+        string tenant,
+        TenantUsage usage,
+        long[] billed,
+        long[]? created = null
+    ) => transaction.Add($"{InsertUsage} WHERE name = $1 {OrAddUsage}", UsageArguments(tenant, usage, billed, created));
 
     public static Task AddUsageAsync(SqlDatabase database, string tenant, long calls, long fuel) =>
         database.WriteAsync("usage", transaction =>
@@ -202,8 +239,17 @@ internal static class TenantTable
             return LeaseTable.AdvanceRevision(transaction);
         });
 
-    private static SqlValue[] UsageArguments(SqlValue tenant, TenantUsage usage, long[] billed) =>
-        [tenant, usage.Programs, usage.Calls, usage.Fuel, usage.StoredBytes, billed, Random.Shared.NextInt64()];
+    private static SqlValue[] UsageArguments(SqlValue tenant, TenantUsage usage, long[] billed, long[]? created) =>
+        [
+            tenant,
+            usage.Programs,
+            usage.Calls,
+            usage.Fuel,
+            usage.StoredBytes,
+            billed,
+            Random.Shared.NextInt64(),
+            created ?? [],
+        ];
 
     private static LockedTenant ReadLocked(SqlRow row) => new(row.Long());
 

@@ -13,8 +13,15 @@ internal static class TokenTable
     private const string Columns = "id, name, roles, tenant, created_at, expires_at, is_revoked, secret_hash";
 
     public static Task AddAsync(SqlDatabase database, TokenRecord record) =>
-        database.ExecuteAsync(
-            "token",
+        database.WriteAsync("token", async transaction =>
+        {
+            if (record.Token.Tenant is { } tenant)
+                await TenantTable.CreateAndLockAsync(transaction, tenant).ConfigureAwait(false);
+            return Insert(transaction, record);
+        });
+
+    private static SqlStatement Insert(SqlTransaction transaction, TokenRecord record) =>
+        transaction.Add(
             $"INSERT INTO iridium_token ({Columns}) VALUES ($1, $2, $3, $4, $5, $6, $7, $8) ON CONFLICT (id) "
                 + $"DO NOTHING",
             record.Token.Id,

@@ -2,7 +2,7 @@ using Iridium.Actors.Persistence.Sql;
 
 namespace Iridium.Actors.Persistence;
 
-/// <summary>What a tenant is counted with, and what its catalog rows add up to, as of one moment.</summary>
+/// <summary>What a tenant is counted with, and what its rows add up to, as of one moment.</summary>
 /// <remarks>
 /// Every commit changes both by the same amount. So their difference stays valid while nodes run, and a repair need not
 /// count again while it holds a lock.
@@ -10,9 +10,10 @@ namespace Iridium.Actors.Persistence;
 /// <param name="Repairs">How often the tenant's usage had been repaired.</param>
 internal sealed record UsageRecount(long Tenant, long Repairs, TenantUsage Counted, TenantUsage Actual)
 {
-    private const string SumPage = """
-        SELECT COUNT(*), CAST(COALESCE(SUM(billed_bytes), 0) AS BIGINT), MAX(name) FROM (
-            SELECT name, billed_bytes FROM iridium_program {index iridium_program_name}
+    private static readonly string SumPage = $$"""
+        SELECT COUNT(*), CAST(COALESCE(SUM(bytes), 0) AS BIGINT), MAX(name) FROM (
+            SELECT name, billed_bytes + {{BilledTable.Programs.SizeOf("p")}} AS bytes
+            FROM iridium_program p {index iridium_program_name}
             WHERE tenant = $1 AND name > $2 ORDER BY name LIMIT $3) page
         """;
 
@@ -49,6 +50,12 @@ internal sealed record UsageRecount(long Tenant, long Repairs, TenantUsage Count
                 programs += page[0].Programs;
                 bytes += page[0].Bytes;
                 after = page[0].Programs == pageSize ? page[0].Last : null;
+            }
+            foreach (BilledTable table in BilledTable.All.Where(table => table != BilledTable.Programs))
+            {
+                transaction.RenewDeadline();
+                string sum = $"SELECT CAST({table.Sum()} AS BIGINT) FROM iridium_tenant t WHERE t.id = $1";
+                bytes += (await transaction.QueryAsync(sum, row => row.Long(), id).ConfigureAwait(false))[0];
             }
             TenantUsage actual = counted with { Programs = programs, StoredBytes = bytes };
             return cancellationToken.IsCancellationRequested ? null : new UsageRecount(id, repairs, counted, actual);

@@ -17,8 +17,8 @@ internal static class WatchTable
         FROM iridium_watch w JOIN iridium_tenant t ON t.id = w.tenant
         """;
 
-    public static Task AddAsync(SqlDatabase database, WatchRecord watch, long? caller) =>
-        database.WriteAsync("watch", transaction =>
+    public static Task AddAsync(SqlDatabase database, WatchRecord watch, long? caller, long? maxStoredBytes) =>
+        database.WriteAsync("watch", async transaction =>
         {
             if (caller is null)
                 TenantTable.Create(transaction, watch.Watched.Tenant);
@@ -41,7 +41,12 @@ internal static class WatchTable
                 (long)ProgramStatus.Completed,
                 caller ?? 0
             );
-            return ValueTask.FromResult(insert);
+            await transaction.FlushAsync().ConfigureAwait(false);
+            if (insert.Changes > 0)
+                await TenantTable
+                    .RequireRoomAsync(transaction, watch.Watched.Tenant, maxStoredBytes, "The watch")
+                    .ConfigureAwait(false);
+            return true;
         });
 
     public static void MakeDue(SqlTransaction transaction, ProgramId watched) =>

@@ -118,7 +118,7 @@ public sealed class CatalogTests : StoreTest
     {
         DateTimeOffset today = DateTimeOffset.UtcNow;
         DeploymentRecord cart = await DeployAsync("cart");
-        BlobHash loose = await Store.PutBlobAsync(Bytes(5, 9));
+        BlobHash loose = await Store.PutBlobAsync(Bytes(5, 9), new BlobOwner(Tenant, ""));
         await SweepAsync(today.AddHours(23));
         Assert.Equal(Bytes(5, 9), await Store.GetBlobAsync(loose));
         await SweepAsync(today.AddHours(25));
@@ -163,7 +163,7 @@ public sealed class CatalogTests : StoreTest
 
         Assert.False(await DeleteDeploymentAsync("cart"));
         Assert.Equal([kept], await Store.ListProgramsAsync(Tenant, new ProgramQuery(), 10));
-        Assert.Equal(new TenantUsage(1, 0, 0, 130), await UsageAsync());
+        await AssertUsageAsync(1);
     }
 
     [Fact]

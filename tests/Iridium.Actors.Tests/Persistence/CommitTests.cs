@@ -283,8 +283,7 @@ public sealed class CommitTests : StoreTest
                     Assert.NotNull(await nodes[(i + 1) % 3].DeleteProgramAsync(program.Instance));
                 })
         );
-        Assert.All(await Store.ListTenantsAsync(null, 10), tenant =>
-            Assert.Equal(new TenantUsage(0, 0, 0, 0), tenant.Usage)
-        );
+        foreach (TenantDescription tenant in await Store.ListTenantsAsync(null, 10))
+            await AssertUsageAsync(0, tenant.Name);
     }
 }

@@ -69,7 +69,7 @@ public sealed class DeletionTests : StoreTest
         Assert.Equal((JobStatus.Completed, 300, 300), (ended.Status, ended.Succeeded, ended.Total));
         Assert.Equal(programs, await Store.ListProgramsAsync(Tenant, new ProgramQuery(), 10));
         Assert.Equal(Bytes(20, 2), await Store.GetBlobAsync(successor.Image));
-        Assert.Equal(new TenantUsage(2, 0, 0, 260), await UsageAsync());
+        await AssertUsageAsync(2);
         Assert.Single(await Store.ListWatchesAsync(programs[1].Id, 10));
         Assert.Empty(await Store.ListDueWatchesAsync(Tenant, null, 10));
         Assert.Equal(
@@ -113,7 +113,7 @@ public sealed class DeletionTests : StoreTest
             await Task.WhenAll(nodes.Select(node => node.DeletionJobs.StepAsync(job, 10, Now)));
 
         Assert.Equal(120, (await FinishAsync(await Store.Jobs.FindAsync(job.Id)))!.Succeeded);
-        Assert.Equal(new TenantUsage(0, 0, 0, 0), await UsageAsync());
+        await AssertUsageAsync(0);
     }
 
     [Fact]
@@ -128,8 +128,9 @@ public sealed class DeletionTests : StoreTest
 
         Assert.Empty(await Store.Jobs.ListAsync(Tenant));
         Assert.Equal(1, (await FinishAsync(tenant))!.Succeeded);
-        Assert.All(["program", "origin", "journal", "blob", "blob_hold", "tenant", "tombstone"], table =>
-            Assert.Equal(0, Database.Count($"iridium_{table}"))
+        Assert.All(
+            ["program", "origin", "journal", "blob", "blob_hold", "blob_use", "usage", "tenant", "tombstone"],
+            table => Assert.Equal(0, Database.Count($"iridium_{table}"))
         );
     }
 

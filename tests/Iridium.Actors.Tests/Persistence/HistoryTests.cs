@@ -159,7 +159,14 @@ public sealed class HistoryTests : StoreTest
 
         await Store.DeleteProgramAsync(program.Instance);
         await SweepAsync(Now);
-        Assert.Equal((0, 0), (DataBytes(), (await UsageAsync()).StoredBytes));
+        Assert.Equal(
+            0,
+            Database.Count("iridium_journal")
+                + Database.Count("iridium_snapshot")
+                + Database.Count("iridium_output")
+                + Database.Count("iridium_call")
+        );
+        Assert.Equal(DataBytes(), (await UsageAsync()).StoredBytes);
     }
 
     [Fact]
@@ -202,8 +209,13 @@ public sealed class HistoryTests : StoreTest
         Assert.True((await Store.FindResultAsync(program.Instance, "key", Now))!.Data.Span.SequenceEqual(payload));
     }
 
+    /// <summary>The size of the rows that are there, as opposed to the count of what has been billed.</summary>
     private long DataBytes() =>
-        ((string[])["journal", "snapshot", "output", "call"]).Sum(table =>
-            Database.Scalar($"SELECT COALESCE(SUM(length(data)), 0) FROM iridium_{table}")
+        Database.Scalar($"SELECT COALESCE(SUM({StoredBytes.OfResult}), 0) FROM iridium_call")
+        + ((string[])["journal", "snapshot", "output"]).Sum(table =>
+            Database.Scalar($"SELECT COALESCE(SUM({StoredBytes.OfRow}), 0) FROM iridium_{table}")
+        )
+        + Actors.Persistence.Sql.BilledTable.All.Sum(table =>
+            Database.Scalar($"SELECT SUM({table.Sum()}) FROM iridium_tenant t")
         );
 }

@@ -140,7 +140,7 @@ public sealed class OutageTests : StoreTest
                 .Range(0, 30)
                 .Select(async i =>
                 {
-                    await store.PutBlobAsync(Bytes(10, i));
+                    await store.PutBlobAsync(Bytes(10, i), new BlobOwner(Tenant, ""));
                     await store.RenewLeaseAsync(new NodeRecord(i, "a", "b", "c"), _ => true);
                     ProgramRecord program = NewProgram($"p{i}");
                     Assert.Equal(CommitOutcome.Committed, await store.CommitAsync(Creation(program)));

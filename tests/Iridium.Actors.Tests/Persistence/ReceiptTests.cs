@@ -9,7 +9,7 @@ public sealed class ReceiptTests : StoreTest
     {
         ProgramRecord program = await CreateAsync("p");
         IProgramStore bystander = Connect();
-        await bystander.PutBlobAsync(Bytes(1, 1));
+        await bystander.PutBlobAsync(Bytes(1, 1), new BlobOwner("bystander", ""));
         Database.Execute("CREATE TABLE backup AS SELECT * FROM iridium_receipt");
         await Store.UpdateTenantAsync(Tenant, new() { IsSuspended = false });
         Database.Execute("DELETE FROM iridium_receipt WHERE id NOT IN (SELECT id FROM backup)");

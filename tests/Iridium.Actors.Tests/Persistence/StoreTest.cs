@@ -175,6 +175,14 @@ public abstract class StoreTest : IAsyncLifetime
 
     private protected async Task<TenantUsage> UsageAsync() => (await Store.FindTenantAsync(Tenant))!.Usage;
 
+    /// <summary>Asserts a tenant's number of programs, and that its stored bytes are those of its rows.</summary>
+    private protected async Task AssertUsageAsync(long programs, string tenant = Tenant)
+    {
+        UsageRecount recount = (await UsageRecount.ReadAsync(Store.Database, tenant, 100, CancellationToken.None))!;
+        Assert.Equal(recount.Actual, recount.Counted);
+        Assert.Equal(programs, recount.Counted.Programs);
+    }
+
     private protected async Task<List<long>> JournalAsync(ProgramRecord program) =>
         [.. (await Store.LoadHistoryAsync(program.Instance)).Entries.Select(entry => entry.SequenceNr)];
 

@@ -89,7 +89,7 @@ public sealed class FullDiskTests : IDisposable
             await Assert.ThrowsAsync<StoreUnavailableException>(async () =>
             {
                 for (int i = 0; i < 100_000; i++)
-                    await store.PutBlobAsync(RandomNumberGenerator.GetBytes(bytes));
+                    await store.PutBlobAsync(RandomNumberGenerator.GetBytes(bytes), new("filler", ""));
             });
         }
     }

@@ -157,4 +157,55 @@ public sealed class HostileTenantTests : IDisposable
         if (name is not null)
             await script.OpenHistoryAsync();
     }
+
+    [Fact]
+    public async Task Watches_count_toward_stored_bytes_and_stop_at_the_limit()
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location);
+        await node.Tenants.SetLimitsAsync(Hostile, new TenantLimits { MaxStoredBytes = 2_000_000 });
+        const string Source = """
+            from iridium import me, watch
+            def gone(data): pass
+            def arm():
+                data = b"x" * 500_000
+                for _ in range(10): watch(me(), gone, data)
+            """;
+        IProgramHandle program = await node.DeployAsync("watcher", Source, tenant: Hostile);
+
+        var exceeded = await Assert.ThrowsAsync<UncaughtException>(() => program.Call("arm"));
+
+        Assert.Contains("MaxStoredBytes", exceeded.Message);
+        Assert.Equal(3, _store.Count("iridium_watch"));
+        Assert.InRange((await node.Tenants.GetAsync(Hostile))!.Usage.StoredBytes, 1_500_000, 2_000_000);
+    }
+
+    [Fact]
+    public async Task Versions_count_toward_stored_bytes_and_stop_at_the_limit()
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location);
+        await node.Tenants.SetLimitsAsync(Hostile, new TenantLimits { MaxStoredBytes = 1_000_000 });
+
+        await Assert.ThrowsAsync<QuotaExceededException>(async () =>
+        {
+            for (int version = 1; version <= 10; version++)
+                await node.DeployAsync("large", $"text = '{version}{new string('x', 200_000)}'", tenant: Hostile);
+        });
+
+        long stored = _store.Scalar("SELECT SUM(length(data)) FROM iridium_blob");
+        Assert.InRange((await node.Tenants.GetAsync(Hostile))!.Usage.StoredBytes, stored, 1_000_000);
+        await node.Client.ForTenant(Hostile).DeleteDeploymentAsync("large");
+        Assert.InRange((await node.Tenants.GetAsync(Hostile))!.Usage.StoredBytes, 0, 1000);
+    }
+
+    [Fact]
+    public async Task A_large_result_is_billed_before_the_programs_next_checkpoint()
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location);
+        IProgramHandle program = await node.DeployAsync("echo", "def make(size): return 'x' * size", tenant: Hostile);
+        await program.Call("make", 1);
+
+        await program.CallAsync<string>("make", [500_000], new CallOptions { IdempotencyKey = "large" });
+
+        Assert.InRange((await node.Tenants.GetAsync(Hostile))!.Usage.StoredBytes, 500_000, 700_000);
+    }
 }

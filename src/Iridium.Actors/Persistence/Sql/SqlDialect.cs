@@ -23,6 +23,7 @@ internal sealed class SqlDialect
             "(CAST(unixepoch('subsec') * 1000 AS INTEGER) * 10000)",
             "(CAST(extract(epoch FROM clock_timestamp()) * 1000 AS BIGINT) * 10000)"
         ),
+        ("random", "random()", "CAST(random() * 9e18 AS BIGINT)"),
         ("uuid", "lower(hex(randomblob(16)))", "replace(CAST(gen_random_uuid() AS TEXT), '-', '')"),
         (
             "tables",

@@ -46,13 +46,17 @@ internal static class StoreMigrations
 
         CREATE TABLE iridium_blob (hash {name} NOT NULL PRIMARY KEY, data {bytes} NOT NULL);
 
+        -- The tenants that pay for a blob: those that hold it or refer to it.
+        CREATE TABLE iridium_blob_use (
+            tenant BIGINT NOT NULL, hash {name} NOT NULL, size BIGINT NOT NULL, PRIMARY KEY (tenant, hash));
+
         -- A row is added when a blob is stored for a deployment, and protects it for a day or until that is deleted.
         -- A released row has held_at 0, and has the sweep check the blob at once.
         CREATE TABLE iridium_blob_hold (
-            hash {name} NOT NULL, held_at BIGINT NOT NULL, tenant {name}, deployment {name});
-        CREATE INDEX iridium_blob_hold_owner ON iridium_blob_hold (tenant, deployment) WHERE tenant IS NOT NULL;
+            hash {name} NOT NULL, held_at BIGINT NOT NULL, tenant BIGINT NOT NULL, deployment {name});
+        CREATE INDEX iridium_blob_hold_owner ON iridium_blob_hold (tenant, deployment);
         CREATE INDEX iridium_blob_hold_time ON iridium_blob_hold (held_at);
-        CREATE INDEX iridium_blob_hold_hash ON iridium_blob_hold (hash, held_at);
+        CREATE INDEX iridium_blob_hold_hash ON iridium_blob_hold (hash, tenant, held_at);
 
         -- While canary_percent is not 0, the keys outside the canary get stable_version. check_at is when the
         -- sweep next checks whether an old version can be pruned.
@@ -63,8 +67,8 @@ internal static class StoreMigrations
             suspension BIGINT, PRIMARY KEY (tenant, name, version));
         CREATE INDEX iridium_deployment_check ON iridium_deployment (check_at) WHERE check_at IS NOT NULL;
         CREATE INDEX iridium_deployment_suspension ON iridium_deployment (suspension) WHERE suspension IS NOT NULL;
-        CREATE INDEX iridium_deployment_template ON iridium_deployment (template);
-        CREATE INDEX iridium_deployment_image ON iridium_deployment (image);
+        CREATE INDEX iridium_deployment_template ON iridium_deployment (template, tenant);
+        CREATE INDEX iridium_deployment_image ON iridium_deployment (image, tenant);
 
         -- What the programs of one version have in common. A row stays as long as its version, because histories need
         -- its blobs. While deleted_by names a job, its programs are hidden and wait for that job to remove them.
@@ -73,8 +77,8 @@ internal static class StoreMigrations
             template {name} NOT NULL, image {name} NOT NULL, kind BIGINT NOT NULL, is_durable BIGINT NOT NULL,
             deleted_by BIGINT, UNIQUE (tenant, deployment, version, template, image, kind, is_durable));
         CREATE INDEX iridium_origin_deleted ON iridium_origin (deleted_by) WHERE deleted_by IS NOT NULL;
-        CREATE INDEX iridium_origin_template ON iridium_origin (template);
-        CREATE INDEX iridium_origin_image ON iridium_origin (image);
+        CREATE INDEX iridium_origin_template ON iridium_origin (template, tenant);
+        CREATE INDEX iridium_origin_image ON iridium_origin (image, tenant);
 
         -- The catalog. A program's size is billed_bytes, which its tenant's row includes, plus unbilled_bytes, plus its
         -- journal after billed_sequence. oldest_at is the time of the oldest history or output that the age limit can
@@ -154,11 +158,16 @@ internal static class StoreMigrations
         CREATE INDEX iridium_watch_due ON iridium_watch (tenant, key) WHERE is_due = 1 AND suspension IS NULL;
         CREATE INDEX iridium_watch_suspension ON iridium_watch (suspension) WHERE suspension IS NOT NULL;
 
-        -- The tenant is a name, because a token can be created before its tenant's first use.
+        -- The tenant is a name, because a revoked token outlives its tenant.
         CREATE TABLE iridium_token (
             id {name} NOT NULL PRIMARY KEY, name TEXT NOT NULL, roles BIGINT NOT NULL, tenant {name},
             created_at BIGINT NOT NULL,
             expires_at BIGINT, is_revoked BIGINT NOT NULL, secret_hash {bytes} NOT NULL);
         CREATE INDEX iridium_token_tenant ON iridium_token (tenant) WHERE tenant IS NOT NULL;
+
+        -- The ciphertext is encrypted with the key of a node's configuration that has the id key_id.
+        CREATE TABLE iridium_secret (
+            tenant BIGINT NOT NULL, name {name} NOT NULL, host TEXT NOT NULL, header TEXT NOT NULL,
+            updated_at BIGINT NOT NULL, key_id BIGINT NOT NULL, ciphertext {bytes} NOT NULL, PRIMARY KEY (tenant, name));
         """;
 }

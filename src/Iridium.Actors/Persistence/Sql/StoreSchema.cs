@@ -58,7 +58,7 @@ internal static class StoreSchema
             transaction.Add(CreateVersionTable);
         for (int version = current + 1; version <= Version; version++)
         {
-            foreach (string statement in Statements(version))
+            foreach (string statement in Statements(version, location.Dialect))
                 transaction.Add(statement);
         }
         return current < Version;
@@ -84,7 +84,7 @@ internal static class StoreSchema
                 script.Append(
                     $"DO $$ BEGIN IF NOT EXISTS (SELECT 1 FROM iridium_schema WHERE version = {version}) THEN\n"
                 );
-            foreach (string statement in Statements(version))
+            foreach (string statement in Statements(version, dialect))
                 script.Append($"{statement};\n");
             if (!isSqlite)
                 script.Append("END IF; END $$;\n");
@@ -92,11 +92,12 @@ internal static class StoreSchema
         return dialect.Translate(script.Append("\nCOMMIT;\n").ToString());
     }
 
-    private static string[] Statements(int version) =>
+    private static string[] Statements(int version, SqlDialect dialect) =>
         [
             .. StoreMigrations
                 .All[version - 1]
                 .Split(';', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries),
+            .. version == 1 ? BilledTable.All.SelectMany(table => table.CreateTriggers(dialect)) : [],
             $"INSERT INTO iridium_schema (version, applied_at) VALUES ({version}, {{now}})",
         ];
 }

@@ -1,0 +1,106 @@
+using System.Text.RegularExpressions;
+
+namespace Iridium.Actors.Persistence.Sql;
+
+/// <summary>A table whose rows count toward their tenants' stored bytes by means of triggers.</summary>
+/// <remarks>
+/// <para>
+/// A trigger adds a row's size to <c>iridium_usage</c> in the statement that inserts, resizes or deletes it. So no
+/// statement can forget to, and a row that two transactions delete is subtracted once. Like a commit, a trigger takes a
+/// usage row that nobody else holds, and so never waits.
+/// </para>
+/// <para>
+/// The four tables of programs' data have no triggers, because every commit writes to them. <c>StoredBytes</c> counts
+/// those. After a release, a change to <see cref="All"/> needs a migration that replaces the triggers.
+/// </para>
+/// </remarks>
+/// <param name="Size">
+/// An expression for a row's size, including its index entries, in which <c>@column</c> is a column's value and
+/// <c>#column</c> its length in bytes.
+/// </param>
+/// <param name="Owner">A condition on the tenant <c>t</c> that a row belongs to. An update never changes it.</param>
+internal sealed record BilledTable(string Name, string Size, string Owner = "t.id = @tenant")
+{
+    /// <summary>
+    /// The catalog. A batch of creations is billed with one statement, which a trigger would repeat for each row.
+    /// </summary>
+    public static BilledTable Programs { get; } =
+        new("iridium_program", "200 + 4 * #name + #crashes + #detail + #last_failure + #rejection")
+        {
+            BillsInserts = false,
+        };
+
+    public static IReadOnlyList<BilledTable> All { get; } =
+    [
+        Programs,
+        // Each tenant that uses a blob pays for all of it, so that its usage does not depend on other tenants.
+        new("iridium_blob_use", "400 + @size"),
+        new("iridium_blob_hold", "250 + 2 * #deployment"),
+        new("iridium_deployment", "400 + 2 * #name"),
+        new("iridium_origin", "500 + 2 * #deployment"),
+        new("iridium_watch", "100 + 3 * #key + 2 * #watched + 2 * #target + #function + #arguments"),
+        new("iridium_job", "500 + #deployment + #goal + #error + #after_name + #selected", "t.name = @owner"),
+        // A revoked token outlives its tenant, and must not count toward another one of the same name.
+        new("iridium_token", "(1 - @is_revoked) * (500 + #name)", "t.name = @tenant"),
+        new("iridium_secret", "100 + 2 * #name + #host + #header + #ciphertext"),
+    ];
+
+    private bool BillsInserts { get; init; } = true;
+
+    /// <summary>Returns an expression for the size of the rows of the tenant <c>t</c>.</summary>
+    public string Sum() => $"(SELECT COALESCE(SUM({SizeOf("b")}), 0) FROM {Name} b WHERE {Expand(Owner, "b")})";
+
+    /// <summary>Returns an expression for the size of a row.</summary>
+    /// <param name="row">The row's alias.</param>
+    public string SizeOf(string row) => $"({Expand(Size, row)})";
+
+    /// <summary>Returns the statements that create the table's triggers.</summary>
+    public IEnumerable<string> CreateTriggers(SqlDialect dialect)
+    {
+        string columns = string.Join(", ", Words(Size).Where(word => word[0] is '@' or '#').Select(word => word[1..]));
+        List<(string Name, string Event, string When, string Statement)> triggers =
+        [
+            ("delete", "DELETE", "", AddUsage("OLD", $"-{SizeOf("OLD")}")),
+            (
+                "update",
+                $"UPDATE OF {columns}",
+                $"WHEN ({SizeOf("NEW")} <> {SizeOf("OLD")})",
+                AddUsage("NEW", $"{SizeOf("NEW")} - {SizeOf("OLD")}")
+            ),
+        ];
+        if (BillsInserts)
+            triggers.Add(("insert", "INSERT", "", AddUsage("NEW", SizeOf("NEW"))));
+        foreach ((string name, string change, string when, string statement) in triggers)
+        {
+            string trigger = $"{Name}_bill_{name}";
+            string create = $"CREATE TRIGGER {trigger} AFTER {change} ON {Name} FOR EACH ROW {when}";
+            if (dialect == SqlDialect.Sqlite)
+            {
+                yield return $"{create}\nBEGIN\n{statement};\nEND";
+                continue;
+            }
+            yield return $"CREATE FUNCTION {trigger}() RETURNS trigger LANGUAGE plpgsql AS $bill$ BEGIN\n{statement};\n"
+                + "RETURN NULL; END $bill$";
+            yield return $"{create} EXECUTE FUNCTION {trigger}()";
+        }
+    }
+
+    private static IEnumerable<string> Words(string expression) =>
+        expression.Split([' ', '(', ')'], StringSplitOptions.RemoveEmptyEntries);
+
+    private static string Expand(string expression, string row) =>
+        Regex.Replace(expression, @"([@#])(\w+)", column =>
+            column.Groups[1].Value == "@"
+                ? $"{row}.{column.Groups[2]}"
+                : $"COALESCE(octet_length({row}.{column.Groups[2]}), 0)"
+        );
+
+    private string AddUsage(string row, string bytes) =>
+        $$"""
+            INSERT INTO iridium_usage (tenant, slot, programs, calls, fuel, stored_bytes)
+            SELECT t.id, COALESCE((SELECT u.slot FROM iridium_usage u WHERE u.tenant = t.id LIMIT 1 {skip_locked}),
+                {random}), 0, 0, 0, {{bytes}}
+            FROM iridium_tenant t WHERE {{Expand(Owner, row)}}
+            ON CONFLICT (tenant, slot) DO UPDATE SET stored_bytes = iridium_usage.stored_bytes + excluded.stored_bytes
+            """;
+}

@@ -1,0 +1,125 @@
+using System.Security.Cryptography;
+
+namespace Iridium.Actors.Tests.Tenants;
+
+/// <summary>Every row that a tenant causes counts toward its stored bytes.</summary>
+public sealed class StoredBytesTests : IDisposable
+{
+    private const string Tenant = "acme";
+
+    private const string Source = """
+        from iridium import me, watch
+        kept = []
+        def ping(): pass
+        def gone(data): pass
+        def arm(size): watch(me(), gone, "w" * size)
+        def say(size): print("o" * size)
+        def fail(size): raise ValueError("f" * size)
+        def keep(text):
+            kept.append(text)
+            for _ in range(200_000): pass
+        """;
+
+    /// <summary>The tables in which a tenant cannot cause more than a few small rows, with the reason.</summary>
+    private static readonly string[] Unbilled =
+    [
+        // These describe the store and its nodes.
+        "iridium_schema",
+        "iridium_store",
+        "iridium_receipt",
+        "iridium_node",
+        "iridium_member",
+        // A tenant has one row, or one for each concurrent transaction.
+        "iridium_tenant",
+        "iridium_import",
+        "iridium_usage",
+        // A row takes the place of a billed one until the program's data is purged.
+        "iridium_tombstone",
+    ];
+
+    private readonly TestStore _store = new();
+
+    public void Dispose() => _store.Dispose();
+
+    [Fact]
+    public async Task The_usage_grows_with_every_table_and_returns_to_nothing()
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
+            options.Node.PassivateAfter = TimeSpan.FromMilliseconds(100)
+        );
+        IIridiumClient client = node.Client.ForTenant(Tenant);
+        IProgramHandle app = client.GetProgram("app");
+        string longName = new('n', 250);
+        Func<int, Task>[] attacks =
+        [
+            _ => node.DeployAsync("app", Source, tenant: Tenant),
+            index => node.DeployAsync($"{index}{longName}", $"text = '{index}{new string('t', 5000)}'", tenant: Tenant),
+            index => client.GetProgram("app", $"{index}{longName}").StartAsync(),
+            index => Assert.ThrowsAnyAsync<Exception>(() => client.GetProgram("app", $"{index}").Call("fail", 9000)),
+            _ => app.Call("ping"),
+            index => app.CallAsync<object?>("ping", [], new CallOptions { IdempotencyKey = $"{index}{longName}" }),
+            _ => app.Call("arm", 3000),
+            _ => app.Call("say", 1),
+            _ => app.Call("keep", Convert.ToHexString(RandomNumberGenerator.GetBytes(10_000))),
+            _ => client.GetDeploymentHandle("app").UpgradeAsync(),
+            _ => node.Get<IIridiumTokens>().CreateAsync("token", IridiumRoles.Call, Tenant),
+        ];
+        await node.Tenants.SetLimitsAsync(Tenant, new TenantLimits());
+        string[] billed = [.. _store.Tables().Except(Unbilled)];
+
+        foreach ((int number, Func<int, Task> attack) in attacks.Index())
+        {
+            (long rowsBefore, long usageBefore) = await MeasureAsync();
+            for (int index = 0; index < 5; index++)
+                await attack(index);
+            (long rows, long usage) = await MeasureAsync();
+
+            // The usage includes index entries, which the measure of the rows does not.
+            double ratio = (double)(usage - usageBefore) / (rows - rowsBefore);
+            Assert.True(
+                ratio is >= 1 and <= 10,
+                $"Attack {number} stored {rows - rowsBefore} bytes, and paid {usage - usageBefore}."
+            );
+        }
+
+        // A new table must be listed as unbilled, or get an attack here.
+        Assert.All(billed.Except(["iridium_secret"]), table =>
+            Assert.True(_store.Count(table) > 0, $"No attack has filled {table}.")
+        );
+        Assert.Empty((await IridiumStore.VerifyAsync(_store.Location)).Findings);
+
+        foreach (Deployment deployment in await client.ListDeploymentsAsync().ToListAsync())
+            await client.DeleteDeploymentAsync(deployment.Name);
+        Assert.Empty((await IridiumStore.VerifyAsync(_store.Location)).Findings);
+        string[] remaining = ["iridium_job", "iridium_token"];
+        Assert.All(billed.Except(remaining), table => Assert.True(_store.Count(table) == 0, $"{table} has rows."));
+        Assert.InRange((await MeasureAsync()).Usage, 1, 1000 * remaining.Sum(_store.Count));
+
+        async Task<(long Rows, long Usage)> MeasureAsync()
+        {
+            // A program's last checkpoint is its passivation.
+            await TestNode.Until(() =>
+                _store.Scalar("SELECT COUNT(*) FROM iridium_program WHERE owner IS NOT NULL") == 0
+            );
+            return (billed.Sum(_store.Measure), (await node.Tenants.GetAsync(Tenant))?.Usage.StoredBytes ?? 0);
+        }
+    }
+
+    [Fact]
+    public async Task Tenants_that_share_an_image_each_pay_for_it_until_they_delete_it()
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location);
+        await node.DeployAsync("app", Source, tenant: "one");
+        IProgramHandle other = await node.DeployAsync("app", Source, tenant: "two");
+        long paid = await UsageAsync("two");
+        Assert.Equal(paid, await UsageAsync("one"));
+
+        await node.Client.ForTenant("one").DeleteDeploymentAsync("app");
+
+        Assert.InRange(await UsageAsync("one"), 0, 1000);
+        Assert.Equal(paid, await UsageAsync("two"));
+        await other.Call("ping");
+
+        async Task<long> UsageAsync(string tenant) => (await node.Tenants.GetAsync(tenant))!.Usage.StoredBytes;
+    }
+}
