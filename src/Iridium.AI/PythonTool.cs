@@ -63,7 +63,7 @@ public sealed class PythonTool : AIFunction
                 + $"import HostError",
         };
         Description = $"""
-            Runs a Python script and returns what it prints. Variables do not persist between scripts. Files, the network and third-party
+            Runs a Python script and returns what it prints. Variables and files do not persist between scripts. The network and third-party
             packages are not available; standard modules such as json, re, datetime and math are. The following functions need no import.
             Inside `async def`, await them; under asyncio.gather they run concurrently. Elsewhere, call them directly.
             A failed call raises HostError:

@@ -54,13 +54,14 @@ public static class Program
             Invocation.Debug debug when RecordedDebugCommand.CanOpen(debug.File) => RunRecordedDebug(debug),
             Invocation.Debug debug => Task.FromResult(RunDebug(debug)),
             Invocation.Check check => Task.FromResult(
-                new CheckCommand(Console.Out, Console.Error, Resolve(check.Settings).Json, check.AllWarnings).Run(
-                    check.Files
-                )
+                new CheckCommand(Console.Out, Console.Error, Resolve(check.Settings).Json, check.AllWarnings)
+                {
+                    Dependencies = check.Dependencies,
+                }.Run(check.Files)
             ),
             Invocation.Test test => Task.FromResult(RunTests(test)),
             Invocation.Build build => Task.FromResult(
-                BuildCommand.Run(build.File, build.Image, build.IsShown, Console.Out, Console.Error)
+                BuildCommand.Run(build.File, build.Image, build.IsShown, Console.Out, Console.Error, build.Dependencies)
             ),
             Invocation.Pbm pbm => RunInterruptibly(interrupted =>
                 PbmClient.RunAsync(
@@ -152,6 +153,7 @@ public static class Program
         {
             Config = options.ConfigFile is null ? null : program.Settings.File.Config,
             Fuel = program.Fuel,
+            Dependencies = program.Dependencies,
             Environment = program.Environment,
             Rearm = interruption.Rearm,
         };
@@ -171,6 +173,7 @@ public static class Program
         var run = new TestCommand(Console.Out, Console.Error, Resolve(test.Settings).Json, limits)
         {
             Filter = test.Filter,
+            Dependencies = test.Dependencies,
         };
         return interruption.CodeOf(run.Run(test.Paths, interruption.Token));
     }
@@ -186,7 +189,10 @@ public static class Program
             new Random(),
             isTerminal: !Console.IsOutputRedirected,
             prompts: !Console.IsInputRedirected
-        );
+        )
+        {
+            Dependencies = debug.Dependencies,
+        };
         Console.CancelKeyPress += (_, pressed) => pressed.Cancel = run.Interrupt();
         return run.Run(debug.File, debug.Arguments);
     }
@@ -199,7 +205,10 @@ public static class Program
             Console.Error,
             isTerminal: !Console.IsOutputRedirected,
             prompts: !Console.IsInputRedirected
-        );
+        )
+        {
+            Dependencies = debug.Dependencies,
+        };
         Console.CancelKeyPress += (_, pressed) => pressed.Cancel = run.Interrupt();
         return run.RunAsync(debug.File, debug.Arguments);
     }

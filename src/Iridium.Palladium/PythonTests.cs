@@ -35,14 +35,16 @@ public sealed class PythonTests
         string text,
         string file = "test.py",
         Func<string, PythonModule?>? find = null,
-        HostFunctions? host = null
+        HostFunctions? host = null,
+        Vm.Image.ProgramFiles? files = null
     )
     {
         (string, PythonModule) tests = (NameOf(Path.GetFileNameWithoutExtension(file)), new PythonModule(text, file));
         return Compile(
             find?.Invoke(ConftestModule) is { } shared ? [(ConftestModule, shared), tests] : [tests],
             find,
-            host
+            host,
+            files
         );
     }
 
@@ -50,7 +52,8 @@ public sealed class PythonTests
     internal static PythonTests Compile(
         (string Name, PythonModule Source)[] modules,
         Func<string, PythonModule?>? find,
-        HostFunctions? host = null
+        HostFunctions? host = null,
+        Vm.Image.ProgramFiles? files = null
     )
     {
         string[] names = [.. modules.Select(module => module.Name)];
@@ -68,7 +71,8 @@ public sealed class PythonTests
                 name => Array.Find(modules, module => module.Name == name).Source ?? find?.Invoke(name),
                 host,
                 shape: null,
-                names
+                names,
+                files
             ),
             modules[^1].Source
         );

@@ -56,7 +56,7 @@ internal static class JsonBody
         }
     }
 
-    private static async Task<ReadOnlyMemory<byte>> ReadBytesAsync(ApiRequest request, int maxBytes)
+    public static async Task<ReadOnlyMemory<byte>> ReadBytesAsync(ApiRequest request, int maxBytes)
     {
         HttpRequest http = request.Context.Request;
         if (http.ContentLength > maxBytes)

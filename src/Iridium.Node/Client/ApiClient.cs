@@ -127,6 +127,21 @@ internal sealed class ApiClient : IDisposable
         return await ReadAsync(response);
     }
 
+    public async Task<byte[]> GetBytesAsync(string path)
+    {
+        using HttpRequestMessage request = RequestOf(HttpMethod.Get, path, json: null);
+        using HttpResponseMessage response = await OpenAsync(request);
+        return await ConnectedAsync(response.Content.ReadAsByteArrayAsync(_interrupted));
+    }
+
+    public async Task PutAsync(string path, HttpContent content)
+    {
+        using HttpRequestMessage request = RequestOf(HttpMethod.Put, path, json: null);
+        request.Content = content;
+        request.Headers.ExpectContinue = true;
+        using HttpResponseMessage response = await OpenAsync(request);
+    }
+
     /// <summary>Reads a list page by page.</summary>
     public async IAsyncEnumerable<JsonElement> ListAsync(string path)
     {

@@ -116,6 +116,8 @@ internal sealed record ClientSession(
             403 => $"check --tenant, and the roles of the token in {ApiClient.TokenVariable}",
             404 when problem.TextOrNull("type") == "urn:iridium:problem:function-not-found" =>
                 "`iridium deployments show NAME` lists a deployment's functions",
+            404 when problem.TextOrNull("type") == "urn:iridium:problem:file-not-found" =>
+                "`iridium files list PROGRAM` lists a program's files",
             404 => "check the name and --tenant; `iridium deployments` and `iridium ps` list what exists",
             429 when problem.TextOrNull("type") == "urn:iridium:problem:quota-exceeded" =>
                 "try again later, or see `iridium tenants limits`",

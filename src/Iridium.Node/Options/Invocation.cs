@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Iridium.Palladium;
 
 namespace Iridium.Node.Options;
 
@@ -6,6 +7,9 @@ namespace Iridium.Node.Options;
 public abstract record Invocation
 {
     private Invocation() { }
+
+    /// <summary>The packages and data files, for a command that compiles Python.</summary>
+    public PythonDependencies Dependencies { get; init; } = PythonDependencies.None;
 
     /// <summary>Run a node, with a shell or as a daemon.</summary>
     public sealed record Node(SettingResolver Settings) : Invocation;

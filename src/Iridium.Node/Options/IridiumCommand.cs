@@ -3,6 +3,7 @@ using System.CommandLine;
 using System.CommandLine.Invocation;
 using System.Globalization;
 using Iridium.Node.Client;
+using Iridium.Palladium;
 using Iridium.Vm.Assembly;
 
 namespace Iridium.Node.Options;
@@ -103,6 +104,7 @@ public sealed class IridiumCommand
 
     private readonly Argument<string> _shell = new("shell") { Description = "bash, zsh or fish" };
 
+    private readonly DependencyOptions _dependencies = new();
     private readonly Func<string, string?> _variable;
     private readonly Func<string, FileSettings> _open;
     private readonly RootCommand _root;
@@ -188,6 +190,9 @@ public sealed class IridiumCommand
                 + "or run assembly step by step"
         );
         _debug.Arguments.Add(_file);
+        foreach (Command command in new[] { _run, _check, _test, _build, _debug })
+        foreach (Option option in _dependencies.All)
+            command.Options.Add(option);
         _dev = new Command("dev", "Start a cluster of several nodes on this machine, and open the first one's shell");
         _dev.Options.Add(_devNodes);
         _dev.Options.Add(_devDemo);
@@ -309,18 +314,26 @@ public sealed class IridiumCommand
             return new Invocation.VerifyStore(parsed.GetValue(_verifiedTenant), parsed.GetValue(_repair), settings);
         if (parsed.CommandResult.Command == _migrate)
             return new Invocation.MigrateStore(parsed.GetValue(_script), settings);
+        PythonDependencies dependencies = _dependencies.Read(parsed);
         if (parsed.CommandResult.Command == _check)
-            return new Invocation.Check([.. parsed.GetValue(_files)!], parsed.GetValue(_allWarnings), settings);
+            return new Invocation.Check([.. parsed.GetValue(_files)!], parsed.GetValue(_allWarnings), settings)
+            {
+                Dependencies = dependencies,
+            };
         if (parsed.CommandResult.Command == _test)
-            return TestOf(parsed, settings);
+            return TestOf(parsed, settings) with { Dependencies = dependencies };
         if (parsed.CommandResult.Command == _build)
-            return new Invocation.Build(parsed.GetValue(_source)!, parsed.GetValue(_image), parsed.GetValue(_show));
+            return new Invocation.Build(parsed.GetValue(_source)!, parsed.GetValue(_image), parsed.GetValue(_show))
+            {
+                Dependencies = dependencies,
+            };
         if (parsed.CommandResult.Command == _debug)
-            return new Invocation.Debug(parsed.GetValue(_file)!, arguments);
+            return new Invocation.Debug(parsed.GetValue(_file)!, arguments) { Dependencies = dependencies };
         if (parsed.CommandResult.Command == _run)
             return FuelOf(parsed, fuel => new Invocation.RunProgram(parsed.GetValue(_file)!, arguments, fuel, settings)
             {
                 Environment = [.. (parsed.GetValue(_environment) ?? []).Select(WithValue).OfType<string>()],
+                Dependencies = dependencies,
             });
         if (parsed.CommandResult.Command == _dev)
         {

@@ -11,9 +11,16 @@ internal static class BuildCommand
 
     /// <param name="image">The file to write; <see langword="null"/> to derive it from the source's name.</param>
     /// <param name="isShown">Whether to print the instructions instead.</param>
-    public static ExitCode Run(string path, string? image, bool isShown, TextWriter output, TextWriter errors)
+    public static ExitCode Run(
+        string path,
+        string? image,
+        bool isShown,
+        TextWriter output,
+        TextWriter errors,
+        PythonDependencies? dependencies = null
+    )
     {
-        if (LoadedProgram.Load(path, errors) is not { } program)
+        if (LoadedProgram.Load(path, errors, dependencies: dependencies) is not { } program)
             return ExitCode.NotAProgram;
         if (isShown)
         {

@@ -32,6 +32,9 @@ internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool js
     /// <summary>The full paths of the modules that were checked as part of a program.</summary>
     private readonly HashSet<string> _imported = [];
 
+    /// <summary>The packages and data files that the options name.</summary>
+    public PythonDependencies Dependencies { get; init; } = PythonDependencies.None;
+
     /// <param name="paths">Files, or folders to search for programs.</param>
     public ExitCode Run(ImmutableArray<string> paths)
     {
@@ -104,7 +107,7 @@ internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool js
             return CheckPython(path, named, text).Select(Of);
         SourceFile file = Directory.Exists(path)
             ? new SourceFile.Unreadable($"There is no file *.py or *.iasm in {path}.")
-            : SourceFiles.ReadProgram(path);
+            : SourceFiles.ReadProgram(path, Dependencies);
         if (file is SourceFile.Unreadable { Reason: var reason })
             return [(new ProgramError(path, 0, 0, "Unreadable", reason, null), reason)];
         var source = (SourceFile.Found)file;
@@ -117,16 +120,16 @@ internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool js
     {
         if (ProjectFile.HasTests(path) || Path.GetFileNameWithoutExtension(path) == PythonTests.ConftestModule)
         {
-            PythonTests tests = new ProjectFile(path, named, _imported).CompileTests(text);
+            PythonTests tests = new ProjectFile(path, named, _imported, Dependencies).CompileTests(text);
             return tests.Errors.Concat(tests.Warnings);
         }
         PythonScript script = ProjectFile.IsInPackage(path)
-            ? new ProjectFile(path, named, _imported).CompileModule(text)
-            : PythonScript.Compile(
-                text,
-                path,
-                new PythonFiles(path, SourceFiles.MaxProgramBytes) { Imported = _imported }.Find
-            );
+            ? new ProjectFile(path, named, _imported, Dependencies).CompileModule(text)
+            : new PythonFiles(path, SourceFiles.MaxProgramBytes)
+            {
+                Imported = _imported,
+                Dependencies = Dependencies,
+            }.Compile(text, path);
         return script.Errors.Concat(script.Warnings);
     }
 

@@ -53,9 +53,12 @@ public sealed class DebugCommand(
     private StandaloneCalls? _calls;
     private CancellationTokenSource? _running;
 
+    /// <summary>The packages and data files that the options name.</summary>
+    public PythonDependencies Dependencies { get; init; } = PythonDependencies.None;
+
     public ExitCode Run(string path, ImmutableArray<string> arguments)
     {
-        if (LoadedProgram.Load(path, errors) is not { } file)
+        if (LoadedProgram.Load(path, errors, dependencies: Dependencies) is not { } file)
             return ExitCode.NotAProgram;
         _file = file with { Lines = [.. file.Lines, .. PythonListing.Lines(file.Image)] };
         if (IsPython)

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Iridium.Node.Shell;
+using Iridium.Palladium;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Library;
 using Iridium.Vm.Assembly;
@@ -17,9 +18,14 @@ internal sealed record LoadedProgram(VerifiedImage Image, SymbolTable Symbols, I
     /// <returns>
     /// <see langword="null"/> if the program cannot run. The reason is written to <paramref name="errors"/>.
     /// </returns>
-    public static LoadedProgram? Load(string path, TextWriter errors, Limits? limits = null)
+    public static LoadedProgram? Load(
+        string path,
+        TextWriter errors,
+        Limits? limits = null,
+        PythonDependencies? dependencies = null
+    )
     {
-        SourceFile file = SourceFiles.ReadProgram(path);
+        SourceFile file = SourceFiles.ReadProgram(path, dependencies);
         if (file is not SourceFile.Found found)
             return Reject(((SourceFile.Unreadable)file).Reason, errors);
         ReadOnlyMemory<byte> bytes = found.Bytes;

@@ -1,6 +1,7 @@
 using System.IO.Enumeration;
 using Iridium.Palladium;
 using Iridium.Palladium.Code;
+using Iridium.Vm.Image;
 
 namespace Iridium.Node.Programs;
 
@@ -22,7 +23,7 @@ internal sealed class ProjectFile
     /// The path on the command line. The root is this or the current folder, whichever is outermost.
     /// </param>
     /// <param name="imported">Receives the full paths of the imported modules.</param>
-    public ProjectFile(string path, string named, HashSet<string> imported)
+    public ProjectFile(string path, string named, HashSet<string> imported, PythonDependencies dependencies)
     {
         _path = path;
         for (string? folder = FolderOf(path); folder is not null; folder = Path.GetDirectoryName(folder))
@@ -36,7 +37,12 @@ internal sealed class ProjectFile
         _beside = Within([.. _folders.Where(IsPackage)]);
 
         PythonFiles Within(string[] folders) =>
-            new(path, SourceFiles.MaxProgramBytes) { Folders = folders, Imported = imported };
+            new(path, SourceFiles.MaxProgramBytes)
+            {
+                Folders = folders,
+                Imported = imported,
+                Dependencies = dependencies,
+            };
     }
 
     public static bool HasTests(string path) =>
@@ -68,7 +74,7 @@ internal sealed class ProjectFile
 
     public PythonTests CompileTests(string text)
     {
-        List<(string Name, PythonModule)> modules = [(NameOf(_path), new PythonModule(text, _path))];
+        List<(string Name, PythonModule Source)> modules = [(NameOf(_path), new PythonModule(text, _path))];
         foreach (string folder in _folders)
         {
             if (_project.FindAt(Path.Combine(folder, PythonTests.ConftestModule)) is not { } shared)
@@ -81,14 +87,24 @@ internal sealed class ProjectFile
                 (modules.Exists(module => module.Name == name) ? $"{name}_{modules.Count}" : name, shared)
             );
         }
-        return PythonTests.Compile([.. modules], Find);
+        // Importing a module by its name also carries the package that it is in.
+        ProgramFiles files = _project.Collect(
+            modules.SelectMany(module => new[] { module.Source.Text, $"import {module.Name}" })
+        );
+        return PythonTests.Compile([.. modules], Find, files: files);
     }
 
     public PythonScript CompileModule(string text)
     {
         string own = NameOf(_path);
         var module = new PythonModule(text, _path, Path.GetFileName(_path) == PythonFiles.PackageFile);
-        return PythonScript.Compile($"import {own}", _path, name => name == own ? module : Find(name));
+        string main = $"import {own}";
+        return PythonScript.Compile(
+            main,
+            _path,
+            name => name == own ? module : Find(name),
+            files: _project.Collect([main, text])
+        );
     }
 
     // A package's types.py must not shadow the standard library's.

@@ -1,6 +1,8 @@
+using Iridium.Node.Options;
 using Iridium.Palladium;
 using Iridium.Palladium.Code;
 using Iridium.Vm.Assembly;
+using Iridium.Vm.Image;
 
 namespace Iridium.Node.Programs;
 
@@ -15,6 +17,35 @@ internal sealed class PythonFiles(string path, int maxBytes)
 
     /// <summary>The full paths of the modules that were found.</summary>
     public HashSet<string> Imported { get; init; } = [];
+
+    /// <summary>The packages and data files that the options name.</summary>
+    public PythonDependencies Dependencies { get; init; } = PythonDependencies.None;
+
+    /// <summary>Compiles the main module, with the files that it needs.</summary>
+    /// <inheritdoc cref="Collect"/>
+    public PythonScript Compile(string text, string name, HostFunctions? host = null) =>
+        PythonScript.Compile(text, name, Find, host, files: Collect([text]));
+
+    /// <summary>Reads the data files, and the modules and packages that some sources import.</summary>
+    /// <exception cref="UserErrorException">A file cannot be read, or there are too many.</exception>
+    public ProgramFiles Collect(IEnumerable<string> sources, Action<string>? onRead = null)
+    {
+        try
+        {
+            return Dependencies.Collect(sources, Folders, onRead);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or InvalidDataException)
+        {
+            throw new UserErrorException(
+                new(
+                    failure.Message,
+                    $"the files of {path}",
+                    "check --packages, --data, and the packages beside the program",
+                    ExitCode.NotAProgram
+                )
+            );
+        }
+    }
 
     /// <summary>
     /// Decides by extension, or else by the absence of the <c>.code</c> section that all assembly has.

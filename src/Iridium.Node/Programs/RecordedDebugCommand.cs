@@ -4,6 +4,7 @@ using Iridium.Actors;
 using Iridium.Node.Options;
 using Iridium.Node.Shell;
 using Iridium.Node.Terminal;
+using Iridium.Palladium;
 
 namespace Iridium.Node.Programs;
 
@@ -26,6 +27,9 @@ public sealed class RecordedDebugCommand(
     private readonly LineReader _input = new(input);
     private CancellationTokenSource? _running;
 
+    /// <summary>The packages and data files that the options name.</summary>
+    public PythonDependencies Dependencies { get; init; } = PythonDependencies.None;
+
     public static bool CanOpen(string path) =>
         path.EndsWith(".py", StringComparison.Ordinal) || IridiumArchive.IsArchive(path);
 
@@ -33,7 +37,7 @@ public sealed class RecordedDebugCommand(
     {
         if (IridiumArchive.IsArchive(path))
             return await RunArchiveAsync(path, arguments);
-        if (LoadedProgram.Load(path, errors) is not { } file)
+        if (LoadedProgram.Load(path, errors, dependencies: Dependencies) is not { } file)
             return ExitCode.NotAProgram;
         var console = new ConsoleHost(_input, output, errors, TimeProvider.System, Random.Shared, isTerminal);
         _running = new CancellationTokenSource();

@@ -60,6 +60,9 @@ public sealed class RunCommand(
     /// <summary>The user's configuration file, if there is one.</summary>
     public Config? Config { get; init; }
 
+    /// <summary>The packages and data files that the options name.</summary>
+    public PythonDependencies Dependencies { get; init; } = PythonDependencies.None;
+
     /// <summary>The instruction limit; <see langword="null"/> for none.</summary>
     public long? Fuel { get; init; }
 
@@ -77,7 +80,7 @@ public sealed class RunCommand(
     {
         VmOptions options = Config is null ? new VmOptions() : RuntimeOptions.From(Config).Vm;
         Limits limits = options.ToLimits();
-        if (LoadedProgram.Load(path, errors, limits) is not { } file)
+        if (LoadedProgram.Load(path, errors, limits, Dependencies) is not { } file)
             return ExitCode.NotAProgram;
         if (HostedScript.IsNeededFor(file.Image))
             return RunHosted(path, file.Image, arguments, interrupted);

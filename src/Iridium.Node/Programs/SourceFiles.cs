@@ -1,3 +1,4 @@
+using Iridium.Node.Options;
 using Iridium.Node.Terminal;
 using Iridium.Palladium;
 using Iridium.Vm.Assembly;
@@ -38,12 +39,11 @@ public abstract record SourceFile
         /// <summary>Returns a copy with the source compiled or assembled.</summary>
         /// <param name="read">Reads the includes of an assembly file.</param>
         /// <param name="known">Resolves the same includes from a cache.</param>
-        /// <param name="modules">Finds the modules that a Python file imports.</param>
+        /// <param name="compile">Compiles Python, given its text and name, with what it imports.</param>
         public Found Translate(
             SourceResolver? read = null,
             SourceResolver? known = null,
-            Func<string, PythonModule?>? modules = null,
-            HostFunctions? host = null
+            Func<string, string, PythonScript>? compile = null
         )
         {
             if (Bytes.Span.StartsWith(ImageFormat.Magic))
@@ -52,7 +52,7 @@ public abstract record SourceFile
                 PythonFiles.IsPython(Name, Bytes.Span)
                 && SourceEncoding.TryDecode(Bytes.Span, Name, out string? text, out _)
             )
-                return this with { Python = PythonScript.Compile(text, Name, modules, host) };
+                return this with { Python = compile?.Invoke(text, Name) ?? PythonScript.Compile(text, Name) };
             AssemblerOptions options = AssemblerOptions.Default with { Include = read };
             return this with { Include = known, Assembled = Assembler.Assemble(Bytes.Span, Name, options) };
         }
@@ -78,23 +78,37 @@ public sealed class SourceFiles(HostFunctions? host = null) : ISourceFiles
         });
 
     /// <summary>Reads a program that is named on the command line. Errors show its path as it was given.</summary>
-    public static SourceFile ReadProgram(string path)
+    public static SourceFile ReadProgram(string path, PythonDependencies? dependencies = null)
     {
         SourceFile file = path == StandardInput ? ReadInput() : ReadNow(path, MaxProgramBytes);
         if (file is not SourceFile.Found found)
             return file;
-        return Translate(path == StandardInput ? found : found with { Name = path }, path, MaxProgramBytes);
+        return Translate(
+            path == StandardInput ? found : found with { Name = path },
+            path,
+            MaxProgramBytes,
+            dependencies: dependencies
+        );
     }
 
-    private static SourceFile.Found Translate(
+    private static SourceFile Translate(
         SourceFile.Found file,
         string path,
         int maxBytes,
-        HostFunctions? host = null
+        HostFunctions? host = null,
+        PythonDependencies? dependencies = null
     )
     {
         var included = new IncludedFiles(path, file.Name, maxBytes);
-        return file.Translate(included.Read, included.Known, new PythonFiles(path, maxBytes).Find, host);
+        var modules = new PythonFiles(path, maxBytes) { Dependencies = dependencies ?? PythonDependencies.None };
+        try
+        {
+            return file.Translate(included.Read, included.Known, (text, name) => modules.Compile(text, name, host));
+        }
+        catch (UserErrorException unreadable)
+        {
+            return new SourceFile.Unreadable(unreadable.Errors[0].ToText().TrimEnd());
+        }
     }
 
     private static SourceFile ReadInput()

@@ -47,6 +47,9 @@ internal sealed class TestCommand(TextWriter output, TextWriter errors, bool jso
     private int _deselected;
     private int _notRun;
 
+    /// <summary>The packages and data files that the options name.</summary>
+    public PythonDependencies Dependencies { get; init; } = PythonDependencies.None;
+
     /// <summary>Selects tests by name; see <see cref="TestFilter"/>.</summary>
     public string Filter { get; init; } = "";
 
@@ -114,7 +117,7 @@ internal sealed class TestCommand(TextWriter output, TextWriter errors, bool jso
         var file = (SourceFile.Found)read;
         if (!SourceEncoding.TryDecode(file.Bytes.Span, path, out string? text, out Diagnostic? error))
             return error.ToText();
-        PythonTests tests = new ProjectFile(path, named, []).CompileTests(text);
+        PythonTests tests = new ProjectFile(path, named, [], Dependencies).CompileTests(text);
         if (!tests.Errors.IsEmpty)
             return string.Join('\n', tests.Errors);
         int before = Found();

@@ -6,14 +6,14 @@ namespace Iridium.Palladium.Code;
 internal static class MissingModules
 {
     private const string Network = "the network is not available to programs; use a host function to fetch data";
-    private const string Files = "files are not available to programs; use a host function to read or write them";
+    private const string Files = "it is not available; use open, pathlib, shutil or zipfile";
     private const string Processes = "processes are not available to programs; use a host function to start one";
     private const string Threads =
         "threads are not available: a program is single-threaded; use asyncio, or start another program";
     private const string Databases = "databases are not available to programs; use a host function to query one";
     private const string Native = "packages with native code are not supported; try statistics, math or lists";
     public const string Internals = "programs are not allowed to inspect the interpreter";
-    private const string FilesAndProcesses = "files and processes are not available to programs; use a host function";
+    private const string OperatingSystem = "a program has its own files, but no processes, users, links or devices";
     private const string Host = "this host provides no host functions";
     private const string Programs = "this host does not allow programs to call each other";
     private const string SearchPath =
@@ -30,18 +30,18 @@ internal static class MissingModules
             "requests httpx aiohttp urllib3 http socket ssl smtplib imaplib ftplib websocket websockets "
                 + "paramiko socketserver boto3 botocore slack_sdk openai anthropic"
         ),
-        (Files, "shutil tempfile glob fileinput mmap zipfile tarfile shelve dbm"),
+        (Files, "fileinput mmap tarfile shelve dbm"),
         (Processes, "subprocess multiprocessing pty webbrowser"),
         (Threads, "concurrent sched"),
         (Databases, "sqlite3 psycopg2 psycopg pymysql mysql pymongo redis sqlalchemy"),
         (Native, "numpy pandas scipy matplotlib sklearn torch tensorflow cv2 PIL cryptography"),
         (
             Internals,
-            "ctypes gc importlib.metadata importlib.resources pkgutil imp runpy code codeop dis marshal "
+            "ctypes gc importlib.metadata pkgutil imp runpy code codeop dis marshal "
                 + "sysconfig site resource psutil tracemalloc"
         ),
         (Network, "urllib.request urllib.error urllib.response urllib2 xmlrpc poplib select selectors grpc"),
-        (Files, "argparse.FileType codecs.open logging.handlers logging.FileHandler aiofiles openpyxl"),
+        (Files, "argparse.FileType logging.handlers aiofiles openpyxl"),
         (Instead("use zoneinfo: datetime.now(ZoneInfo('Europe/Berlin'))"), "pytz tzlocal dateutil.tz"),
         (
             Instead("use datetime.fromisoformat or strptime, timedelta, calendar.monthrange, zoneinfo"),
@@ -98,23 +98,23 @@ internal static class MissingModules
     private static readonly FrozenSet<string> Standard = (
         "atexit bdb bz2 cProfile cmd code codeop colorsys compileall concurrent configparser ctypes curses dbm "
         + "dis doctest "
-        + "encodings ensurepip faulthandler fcntl filecmp fileinput ftplib gc genericpath getopt getpass glob "
+        + "encodings ensurepip faulthandler fcntl filecmp fileinput ftplib gc genericpath getopt getpass "
         + "grp http imaplib "
         + "linecache locale lzma mailbox marshal mimetypes mmap modulefinder multiprocessing netrc opcode "
         + "optparse pdb pickle "
-        + "pickletools pkgutil plistlib poplib posix posixpath profile pstats pty pwd py_compile pyclbr pydoc "
+        + "pickletools pkgutil plistlib poplib posix profile pstats pty pwd py_compile pyclbr pydoc "
         + "pyexpat quopri "
-        + "readline resource rlcompleter runpy sched select selectors shelve shutil signal site smtplib socket "
+        + "readline resource rlcompleter runpy sched select selectors shelve signal site smtplib socket "
         + "socketserver sqlite3 "
-        + "ssl stat stringprep subprocess symtable sysconfig syslog tabnanny tarfile tempfile termios timeit "
+        + "ssl stringprep subprocess symtable sysconfig syslog tabnanny tarfile termios timeit "
         + "tkinter token tokenize "
-        + "trace tracemalloc tty turtle venv wave webbrowser wsgiref xmlrpc zipapp zipfile zipimport ntpath "
+        + "trace tracemalloc tty turtle venv wave webbrowser wsgiref xmlrpc zipapp zipimport ntpath "
         + "email.base64mime "
         + "email.charset email.contentmanager email.encoders email.errors email.feedparser email.generator "
         + "email.header "
         + "email.headerregistry email.iterators email.message email.mime email.parser email.policy "
         + "email.quoprimime importlib.abc "
-        + "importlib.metadata importlib.readers importlib.resources importlib.simple logging.config "
+        + "importlib.metadata importlib.readers importlib.simple logging.config "
         + "logging.handlers unittest.mock "
         + "urllib.error urllib.request urllib.response urllib.robotparser xml.dom xml.parsers json.scanner json.tool "
         + "xml.etree.ElementInclude xml.etree.ElementPath xml.etree.cElementTree xml.sax.expatreader xml.sax.handler "
@@ -141,7 +141,6 @@ internal static class MissingModules
         ?? (owner, member) switch
         {
             (_, ['_', ..]) => "it is private to CPython's library; use a documented API",
-            (_, "basicConfig(filename=)") => "programs have no files; write stream=sys.stdout",
             (_, "ArgumentParser(fromfile_prefix_chars=)" or "from_file") => Files,
             (_, "add_signal_handler" or "remove_signal_handler") => Hints["signal"],
             ("re.Pattern", _) => "use finditer, or match(text, pos)",
@@ -164,10 +163,10 @@ internal static class MissingModules
     private static string? HintForMembersOf(string module) =>
         module switch
         {
-            "os" or "os.path" => FilesAndProcesses,
+            "os" or "os.path" => OperatingSystem,
             "sys" => Internals,
             "threading" or "_thread" => Threads,
-            "pathlib.Path" or "pathlib.PosixPath" => Files,
+            "pathlib.Path" or "pathlib.PosixPath" => OperatingSystem,
             "ast" => Instead("only ast.literal_eval is supported"),
             "pytest" => Instead("use raises, warns, approx, fixture, mark, param, fail, skip and xfail"),
             "unittest" => Instead("write TestCase classes, and run them with unittest.main() or `iridium test`"),

@@ -11,9 +11,6 @@ internal sealed class SourceModule
 {
     private const string GroupModule = "_groups";
 
-    /// <summary>Provides time zone files to an imported module that looks for those of the system.</summary>
-    private const string ZoneFileModule = "_zone_files";
-
     private readonly Dictionary<string, string[]> _parts = [];
     private ImmutableArray<string> _publicNames;
 
@@ -106,10 +103,7 @@ internal sealed class SourceModule
         if (Errors.Count > 0)
             return this;
         ImmutableArray<Statement> body = Tree.Body;
-        bool readsZoneFiles = Errors.Source.Text.Contains("/usr/share/zoneinfo", StringComparison.Ordinal);
-        if (readsZoneFiles)
-            body = WithBuiltIns(new Module(body), ZoneFileModule, "open").Body;
-        else if (!body.Any(IsForMain))
+        if (!body.Any(IsForMain))
             return this;
         var tree = new Module([
             .. body.Select(statement =>

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Library.Modules.Collections;
+using Iridium.Palladium.Library.Modules.Files;
 using Iridium.Palladium.Tracebacks;
 using Iridium.Vm.Values;
 
@@ -68,6 +69,7 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
         if (steps.Length > 0 && !parent.IsBound)
             return null;
         IEnumerable<Child> children = steps.Length == 0 ? Roots() : ChildrenOf(parent);
+        bool isText = parent.Ref is string or FileNode { Entries: null };
         List<VariableNode> nodes =
         [
             .. children
@@ -77,9 +79,9 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
                 .Select(child => new VariableNode(
                     child.Name,
                     path + child.Step,
-                    child.Value.Ref is GrowingString ? "str" : Classes.Of(child.Value).Name,
-                    parent.String is null ? Preview(child.Value) : child.Value.String!,
-                    parent.String is null ? EstimateCount(child.Value) : 0
+                    TypeOf(child.Value),
+                    isText ? child.Value.String! : Preview(child.Value),
+                    isText ? 0 : EstimateCount(child.Value)
                 )),
         ];
         return (nodes, steps.Length == 0 ? children.Count() : CountOf(parent));
@@ -157,16 +159,26 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
     /// itself.
     /// </remarks>
     private string Preview(Value value) =>
-        ValuePreview.Of(machine, value, ref _workLeft, instance =>
-            !CanScan(instance)
-                ? null
-                : LibraryState.Of(machine, instance)
-                    ?? (
-                        instance.Shape.IsOpen && instance.Class.Module != "builtins"
-                            ? [.. AttributesOf(instance).Take(MaxPreviewedAttributes)]
-                            : null
-                    )
-        );
+        value.Ref is FileNode node
+            ? FileView.Preview(node)
+            : ValuePreview.Of(machine, value, ref _workLeft, instance =>
+                !CanScan(instance)
+                    ? null
+                    : LibraryState.Of(machine, instance)
+                        ?? (
+                            instance.Shape.IsOpen && instance.Class.Module != "builtins"
+                                ? [.. AttributesOf(instance).Take(MaxPreviewedAttributes)]
+                                : null
+                        )
+            );
+
+    private static string TypeOf(Value value) =>
+        value.Ref switch
+        {
+            GrowingString => "str",
+            FileNode node => FileView.TypeOf(node),
+            _ => Classes.Of(value).Name,
+        };
 
     private bool CanScan(InstanceObject instance) =>
         (
@@ -190,6 +202,7 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
         cost = steps.Length;
         Value value =
             TaskLocals is not null ? TaskLocals.FirstOrDefault(one => StepOf(one.Level, one.Name) == steps[0]).Value
+            : depth == 0 && steps[0] == HostFilesModule.Name ? FileView.RootOf(machine)
             : depth == 0 ? GlobalOf(machine.MainModuleNumber, steps[0])
             : machine.LocalsOf(depth, HostMeter.Create()).Get(steps[0]);
         foreach (string step in steps.AsSpan(1))
@@ -202,6 +215,8 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
 
     private Value ChildOf(Value parent, string step, ref long cost)
     {
+        if (parent.Ref is FileNode { Entries: { } entries })
+            parent = entries;
         if (step[0] == '.')
         {
             return parent.Ref switch
@@ -254,7 +269,10 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
             );
         IEnumerable<(string Name, Value Value)> variables =
             depth == 0 ? DataOf(machine.MainModuleNumber) : Named(machine.LocalsOf(depth, HostMeter.Create()));
-        return variables.Select(Child (one) => () => (one.Name, one.Name, one.Value));
+        IEnumerable<Child> roots = variables.Select(Child (one) => () => (one.Name, one.Name, one.Value));
+        return depth == 0 && FileView.RootOf(machine) is { IsBound: true } files
+            ? roots.Append(() => ("(files)", HostFilesModule.Name, files))
+            : roots;
     }
 
     /// <summary>
@@ -278,6 +296,7 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
             TupleObject tuple => tuple.Count,
             HashTable table => table.Count,
             DequeObject deque => deque.Count,
+            FileNode node => FileView.CountOf(node),
             _ => ChildrenOf(value).Count(),
         };
 
@@ -300,6 +319,8 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
                 .Select(Child (entry, place) => () => EntryOf(table, entry, place)),
             InstanceObject instance => Attributes(LibraryState.Of(machine, instance) ?? AttributesOf(instance)),
             ModuleObject { IsLibrary: false } module => Attributes(DataOf(module.Number)),
+            FileNode { Entries: { } entries } => ChildrenOf(entries),
+            FileNode file => Range(FileView.CountOf(file), index => FileView.PieceOf(file, index)),
             LibraryObject library when library.CopiedItems(Meter.Unlimited()).ToArray() is var items => Range(
                 items.Length,
                 index => ($"{index}", $"[{index}]", items[index])

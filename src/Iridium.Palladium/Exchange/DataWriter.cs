@@ -223,7 +223,7 @@ internal sealed class DataWriter : IFieldVisitor
             StartMember(item.Class, member);
         Tag(DataTag.Library);
         _to.Text(typeName);
-        (item is DateTimeObject moment ? ZoneData.WithRegion(moment) : item).VisitFields(this);
+        item.VisitFields(this);
     }
 
     private void WriteZone(ProgramZone zone)

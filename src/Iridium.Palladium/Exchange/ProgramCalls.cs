@@ -169,6 +169,8 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
         Value callee =
             function.StartsWith('_') && !isInternal ? default : OwnFunctions.Find(Values, function, isInternal);
         if (!callee.IsBound)
+            callee = Library.Modules.Files.HostFilesModule.Find(function);
+        if (!callee.IsBound)
             throw Missing(function, default);
         Undo()?.BeginCall();
         object? data = Read(arguments).Ref;

@@ -4,28 +4,13 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Exchange;
 
 /// <summary>
-/// How a time in a user-defined <c>tzinfo</c> leaves its program. The zone arrives as a <c>ZoneInfo</c> if it was read
-/// from a region's file, as an instance of its class if it is small and the receiver has that class, and otherwise as a
-/// fixed offset.
+/// How a time in a user-defined <c>tzinfo</c> leaves its program. The zone arrives as an instance of its class if it is
+/// small and the receiver has that class, and otherwise as a fixed offset.
 /// </summary>
 internal static class ZoneData
 {
-    private const string ZoneFolder = "/usr/share/zoneinfo/";
     private const int MaxValues = 16,
         MaxTextLength = 100;
-
-    /// <summary>
-    /// Replaces a zone that <c>dateutil</c> has read from a file, so that arithmetic still follows daylight saving
-    /// time.
-    /// </summary>
-    public static DateTimeObject WithRegion(DateTimeObject moment) =>
-        moment.Zone is ProgramZone { Visible.Ref: InstanceObject owner } zone
-        && owner.GetAttribute("_filename").String is { Length: <= MaxTextLength } path
-        && path.StartsWith(ZoneFolder, StringComparison.Ordinal)
-        && RegionZone.Find(path[ZoneFolder.Length..]) is { } region
-        && region.OffsetAt(moment.Microseconds, moment.IsSecond) == zone.KnownDuration(0)
-            ? new DateTimeObject(moment.Microseconds, region, moment.IsSecond)
-            : moment;
 
     /// <summary>Returns the <c>tzinfo</c> if its attributes are a few simple values; otherwise None.</summary>
     public static Value OwnerOf(ProgramZone zone)

@@ -229,6 +229,7 @@ public sealed class StandardLibrary : ILibrary
             OutputFunctions.Table,
             IterationFunctions.Table,
             NumberFunctions.Table,
+            Library.Modules.Files.FilesModule.BuiltIns,
             ForbiddenFunctions.Table,
             PatternFunctions.Table,
             ImportMembers.Functions,

@@ -63,6 +63,8 @@ internal sealed partial class NameCollector
             table.GlobalUses.Add(new GlobalUse(package.Id, attribute.Id, _scope, attribute.Span, part.Id));
         if (attribute.Value is not Expression.Name owner)
             return;
+        if (attribute.Id == "open" && owner.Id.Contains("builtin", StringComparison.Ordinal))
+            Require("io", attribute.Id);
         table.UseMember(owner.Id, attribute.Id);
         table.GlobalUses.Add(new GlobalUse(owner.Id, attribute.Id, _scope, attribute.Span));
         table.Reads.Add(new NameRead(owner.Id, _scope, owner.Span));
@@ -188,6 +190,8 @@ internal sealed partial class NameCollector
         _topLevel.Reads.Add(name);
         if (name == "__import__" && !isOfLibrary)
             Require(ValueMachine.ImportModule, name);
+        if (name == "open")
+            Require("io", name);
         // Zero-argument super() refers to the enclosing class.
         if (name == "super" && _scope.HasVariables)
             _scope.Use(NameResolver.ClassCell, NameUse.Read);

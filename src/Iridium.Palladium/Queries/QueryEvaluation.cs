@@ -1,4 +1,5 @@
 using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Library.Modules.Files;
 using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Values;
@@ -168,6 +169,8 @@ internal sealed class QueryEvaluation
         }
         if (Values.Program.SlotOf(main.Number, "info") is >= 0 and var info && !Values.Globals[info].IsBound)
             Values.Globals[info] = Values.Library.Modules[ProgramsModule.Module.Name]["info"];
+        if (Values.Program.SlotOf(main.Number, HostFilesModule.Name) is >= 0 and var files)
+            Values.Globals[files] = Values.ModuleOf(HostFilesModule.Module.Name)!;
     }
 
     /// <summary>

@@ -1,3 +1,4 @@
+using Iridium.Palladium.Library.Modules.Files;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;
@@ -70,6 +71,11 @@ internal sealed class HeapMerge
                 .Where(entry => !UpgradeRecord.Owns(entry.Name))
         )
         {
+            if (kept.Ref is FileSystem files && FileSystem.Of(Fresh) is { } freshFiles)
+            {
+                new FileMerger(this).Merge(files, freshFiles);
+                continue;
+            }
             Keep((Fresh.Singletons ??= new DictObject(meter)).Get(name), kept);
             Fresh.Singletons.Set(meter, name, kept);
         }

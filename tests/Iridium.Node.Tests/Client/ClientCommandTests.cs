@@ -241,6 +241,33 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
     }
 
     [Fact]
+    public async Task Files_are_put_listed_got_and_deleted_but_not_by_a_caller()
+    {
+        string source = node.Folder.File(
+            "copier.py",
+            "def copy(): open('/tmp/b', 'w').write(open('in/a b').read() * 2)"
+        );
+        string saved = node.Folder.File("saved");
+        (await node.RunAsync("deploy", source)).Succeeded();
+
+        (await node.RunAsync("files", "put", "copier/k", "in/a b", node.Folder.File("local", "é"))).Succeeded();
+        (await node.RunAsync("call", "copier/k", "copy")).Succeeded();
+        (await node.RunAsync("call", "copier/k", "__files__.delete", "/tmp/b")).Failed();
+        (await node.RunAsync("files", "get", "copier/k", "/tmp/b", saved)).Succeeded();
+
+        Assert.Equal("éé", await File.ReadAllTextAsync(saved));
+        Assert.Matches(
+            @"/app/in/a b +2 .*\n/tmp/b +4 ",
+            (await node.RunAsync("files", "list", "copier/k")).Succeeded()
+        );
+        (await node.RunAsync("files", "delete", "copier/k", "/tmp/b")).Succeeded();
+        Assert.Contains(
+            "no file '/tmp/b'",
+            (await node.RunAsync("files", "get", "copier/k", "/tmp/b", saved)).Failed()
+        );
+    }
+
+    [Fact]
     public async Task A_result_has_no_private_attributes()
     {
         (

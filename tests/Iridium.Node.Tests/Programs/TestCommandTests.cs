@@ -107,10 +107,10 @@ public sealed class TestCommandTests : IDisposable
     [Fact]
     public void Unsupported_code_in_an_imported_module_does_not_fail_the_check()
     {
-        _folder.File("library.py", "def load(): return open(0)");
+        _folder.File("library.py", "def load(): return help(0)");
         string script = _folder.File("main.py", "import library\nlibrary.load()");
         Assert.Equal(ExitCode.Ok, new CheckCommand(_output, _errors, json: false).Run([script]));
-        Assert.Contains("library.py:1:20: UnsupportedWarning: open()", _output.ToString());
+        Assert.Contains("library.py:1:20: UnsupportedWarning: help()", _output.ToString());
         Assert.Equal("1 program, no errors, 1 warning.\n", _errors.ToString());
     }
 

@@ -49,16 +49,6 @@ public sealed class LibraryValueExchangeTests
     [Theory]
     [InlineData("winter()", "later(got)", "Seasonal 2026-07-14 00:00:00+02:00")]
     [InlineData("winter(_hook=len)", "later(got)", "timezone 2026-07-14 00:00:00+01:00")]
-    [InlineData(
-        "winter(_filename='/usr/share/zoneinfo/Europe/Berlin')",
-        "later(got)",
-        "ZoneInfo 2026-07-14 00:00:00+02:00"
-    )]
-    [InlineData(
-        "winter(_filename='/usr/share/zoneinfo/Asia/Tokyo')",
-        "later(got)",
-        "Seasonal 2026-07-14 00:00:00+02:00"
-    )]
     [InlineData("(start := winter()), start + timedelta(days=180)", "got[1] - got[0]", "180 days, 0:00:00")]
     [InlineData("Seasonal()", "datetime(2026, 7, 1, tzinfo=got)", "2026-07-01 00:00:00+02:00")]
     [InlineData(

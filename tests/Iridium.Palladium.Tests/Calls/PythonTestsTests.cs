@@ -116,7 +116,7 @@ public sealed class PythonTestsTests
         );
 
     [Theory]
-    [InlineData("def test_a(tmp_path): pass", "fixture 'tmp_path' not found")]
+    [InlineData("def test_a(database): pass", "fixture 'database' not found")]
     [InlineData("class CartTests:\n def test_a(self): pass", "would never run")]
     [InlineData("class TestCart:\n def __init__(self): pass\n def test_a(self): pass", "cannot have __init__")]
     [InlineData("def test_a(): 1 / 0\ndef test_a(): pass", "would never run")]

@@ -11,11 +11,11 @@ public sealed class GuardTests
         ["library"] = new(
             """
             import os
-            def size(): return os.stat('a')
+            def size(): return os.statvfs('a')
             def connect():
                 import socket
                 return socket.socket()
-            def read(): return open('a')
+            def read(): return help('a')
             def convert(): return 'a'.encode('big5')
             """,
             "library.py"
@@ -60,7 +60,7 @@ public sealed class GuardTests
     };
 
     [Theory]
-    [InlineData("try: open('a')\nexcept OSError: pass")]
+    [InlineData("try: help('a')\nexcept OSError: pass")]
     [InlineData("try: breakpoint()\nexcept Exception: pass")]
     [InlineData("try: import ujson\nexcept ImportError: pass")]
     [InlineData("import contextlib\nwith contextlib.suppress(AttributeError): os.fork()")]
@@ -79,8 +79,8 @@ public sealed class GuardTests
     }
 
     [Theory]
-    [InlineData("try: open('a')\nexcept FileNotFoundError: pass")]
-    [InlineData("try: pass\nexcept Exception: open('a')")]
+    [InlineData("try: help('a')\nexcept FileNotFoundError: pass")]
+    [InlineData("try: pass\nexcept Exception: help('a')")]
     [InlineData("if hasattr(os, 'waitpid'): pass\nos.fork()")]
     [InlineData("if os.getenv('A'): os.fork()")]
     [InlineData("os.fork() or hasattr(os, 'waitpid')")]
@@ -89,7 +89,7 @@ public sealed class GuardTests
 
     [Fact]
     public void A_branch_for_another_version_is_not_reported() =>
-        Assert.Empty(PythonScript.Compile("import sys\nif sys.version_info < (3,): open(sys.maxint)").Warnings);
+        Assert.Empty(PythonScript.Compile("import sys\nif sys.version_info < (3,): help(sys.maxint)").Warnings);
 
     [Fact]
     public void In_an_imported_module_it_is_a_warning_and_a_catchable_error()
@@ -130,7 +130,7 @@ public sealed class GuardTests
     [Fact]
     public void A_library_can_read_time_zone_files_and_no_others() =>
         Assert.Equal(
-            "b'TZif' (504901800,) b'+0545\\x00'\nuncaught PermissionError\n",
+            "b'TZif' (504901800,) b'+0545\\x00'\nuncaught FileNotFoundError\n",
             Run(
                 """
                 import struct, zones

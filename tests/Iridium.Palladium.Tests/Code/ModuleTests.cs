@@ -23,10 +23,10 @@ public sealed class ModuleTests
         ["tools.parse"] = new("def parse(): return 'parsed'", "tools/parse.py"),
         ["lib.deep.util"] = new("U = 5", "lib/deep/util.py"),
         ["fails"] = new("1 / 0", "fails.py"),
-        ["ledger"] = new("class Ledger:\n    def add(self): pass\n    def save(self): open('a')", "ledger.py"),
+        ["ledger"] = new("class Ledger:\n    def add(self): pass\n    def save(self): help('a')", "ledger.py"),
         ["common"] = new("import re, string", "common.py"),
         ["report"] = new(
-            "def save(): open('a')\nif __name__ == '__main__':\n    import doctest\n    save(doctest)",
+            "def save(): help('a')\nif __name__ == '__main__':\n    import doctest\n    save(doctest)",
             "report.py"
         ),
     };
@@ -70,7 +70,7 @@ public sealed class ModuleTests
     [InlineData("import sys\nif sys.version_info < (3,):\n    import urlparse\n    urlparse, sys.maxint", null)]
     [InlineData("import sys\ntry: sys.maxint\nexcept AttributeError: hasattr(sys, 'frozen') and sys.frozen", null)]
     [InlineData("import sys\nsys.settrace(None)", "module 'sys' has no attribute 'settrace'")]
-    [InlineData("import os, os.path\nos.path.getmtime('a')", "module 'os.path' has no attribute 'getmtime'")]
+    [InlineData("import os, os.path\nos.path.sameopenfile(1, 2)", "module 'os.path' has no attribute 'sameopenfile'")]
     [InlineData("import sys\nsys._getframe().f_lasti", "'f_lasti' is not available")]
     [InlineData("type Size = (count := 3)", "named expression cannot be used within a type alias")]
     [InlineData("from _sys import write\nwrite('a')", "No module named '_sys'")]
@@ -80,7 +80,7 @@ public sealed class ModuleTests
     [InlineData("class Meta(type):\n    def mro(cls): pass", "mro() in a metaclass is not supported")]
     [InlineData("import sys\nif sys.version_info >= (3, 11): import sqlite3\nsqlite3", "No module named 'sqlite3'")]
     [InlineData("import sys, asyncio\nif sys.platform == 'win32': asyncio.ProactorEventLoop()", null)]
-    [InlineData("from os import *\nlistdir(sep)", "os.listdir is not available in Iridium")]
+    [InlineData("from os import *\nexecv(sep)", "os.execv is not available in Iridium")]
     [InlineData("import decimal\ndecimal.Context(clamp=1)", "decimal.Context(clamp=) is not available in Iridium")]
     public void A_missing_module_is_rejected_unless_its_import_is_guarded(string source, string? error) =>
         Assert.Equal(error, PythonScript.Compile(source).Errors.SingleOrDefault()?.Message);

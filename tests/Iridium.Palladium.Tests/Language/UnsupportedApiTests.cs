@@ -50,7 +50,7 @@ public sealed class UnsupportedApiTests
     [Theory]
     [InlineData("'a'.encode('big5')", "encoding 'big5'")]
     [InlineData("NAME = 'EUC-JP'\nstr(b'a', encoding=NAME)", "encoding 'EUC-JP'")]
-    [InlineData("import pathlib\npath = pathlib.Path('a')\npath.exists()", "Path.exists")]
+    [InlineData("import pathlib\npath = pathlib.Path('a')\npath.owner()", "Path.owner")]
     [InlineData(
         "import re\nclass A:\n def __init__(self):\n  self.a = re.compile('a')\n  self.a.scanner('')",
         "Pattern.scanner"
@@ -62,10 +62,9 @@ public sealed class UnsupportedApiTests
     [InlineData("from decimal import Decimal\ndef f(price: Decimal): price.shift(1)\nf(1)", "Decimal.shift")]
     [InlineData("import decimal\ndef f(price): price.compare_total(1)\nf(1)", "Decimal.compare_total")]
     [InlineData("import logging\nlogging.getLogger()._cache", "Logger._cache")]
-    [InlineData("import logging\nlogging.basicConfig(filename='a.log')", "basicConfig(filename=)")]
     [InlineData("import textwrap\nclass A(textwrap.TextWrapper):\n def _split(self, text): pass", "TextWrapper._split")]
     [InlineData("import unittest\nclass A(unittest.TestCase):\n def run(self): super().run()", "TestCase.run")]
-    [InlineData("def f():\n from os import path\n path.exists('a')\nf()", "os.path.exists")]
+    [InlineData("def f():\n from os import path\n path.sameopenfile(1, 2)\nf()", "os.path.sameopenfile")]
     [InlineData("print(str.upper.__doc__)", "str.upper.__doc__")]
     public void Common_spellings_of_an_unsupported_API_are_detected(string source, string what)
     {
@@ -87,7 +86,7 @@ public sealed class UnsupportedApiTests
     [InlineData("import io, sys\nsys.stdout = io.StringIO()\nsys.stdout.seek(0)")]
     [InlineData("import contextlib, io, sys\nwith contextlib.redirect_stdout(io.StringIO()): sys.stdout.seek(0)")]
     [InlineData("import types, zoneinfo\ntypes.SimpleNamespace(clear_cache=int).clear_cache()")]
-    [InlineData("import pathlib\npath = pathlib.Path()\nif hasattr(path, 'stat'): path.stat()")]
+    [InlineData("import pathlib\npath = pathlib.Path()\nif hasattr(path, 'owner'): path.owner()")]
     [InlineData("try: 'a'.encode('big5')\nexcept LookupError: pass")]
     [InlineData("def never(): 'a'.encode('big5')")]
     [InlineData("a = b\nb = a\na.cast()")]

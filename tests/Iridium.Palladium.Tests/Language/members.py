@@ -82,7 +82,7 @@ KEYWORDS = {
 }
 
 # Calling these would touch the machine, and Iridium will never have them.
-NEVER = re.compile(r"File|Watcher|Transport|Protocol$|Server|Stream[RW]|Policy|\w+EventLoop|^os\.[^egp]|TestProgram|^ast\.[^l]")
+NEVER = re.compile(r"File|Watcher|Transport|Protocol$|Server|Stream[RW]|Policy|\w+EventLoop|^os\.[^egp]|TestProgram|^shutil|^tempfile|^zipfile|^glob|^importlib.resources|^ast\.[^l]")
 
 
 def keywords(function):

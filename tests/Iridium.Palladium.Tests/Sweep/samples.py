@@ -311,7 +311,31 @@ SMALL = {
     "program function": lambda: construct("ProgramFunction", "a", "a"),
     "host object": lambda: construct("HostObject", "a", " a ", {"a": 1}),
     "host method": lambda: construct("HostMethod", SMALL["host object"](), "a"),
+    "open file": lambda: opened(b"a\nb"),
+    "zone file": lambda: hidden("_files.open")("/usr/share/zoneinfo/Europe/Berlin", 0, 0, 0),
+    "file": lambda: construct("FileNode"),
+    "file system": lambda: construct("FileSystem"),
 }
+
+
+def opened(content):
+    "A file that has no name any more, so that its memory is that of the sample."
+    file = hidden("_files.open")("/tmp/sample", 0o1102, 0, 0)
+    hidden("_files.remove")("/tmp/sample", False)
+    file.write(content)
+    file.seek(0, 0)
+    return file
+
+
+def existing(path):
+    hidden("_files.open")(path, 0o101, 0, 0)
+    return path
+
+
+def absent(path):
+    if mode := hidden("_files.mode_of")(path):
+        hidden("_files.remove")(path, mode >> 12 == 4)
+    return path
 
 
 def seeded(source):
@@ -408,6 +432,8 @@ LARGE = {
     "decimal": lambda n: D("7" * (n // 64)),
     "timezone": lambda n: datetime.timezone(datetime.timedelta(0), "a" * n),
     "program": lambda n: construct("ProgramObject", "a" * n),
+    "open file": lambda n: opened(b"a" * n),
+    "path": lambda n: "/tmp/.." * min(n // 8, 580),
 }
 
 # Valid arguments by position, for functions for which the search finds none, or none that does the real work.
@@ -420,6 +446,18 @@ CALLS = {
     "_add_all": lambda: (hidden("_new_total")(0), [1]),
     "_sort": lambda: ([2, 1], None, False),
     "_add": lambda: (hidden("_new_total")(0), 1),
+    "open": lambda: (open("/tmp/a", "w").name,),
+    "_files.open": lambda: ("/tmp/a", 0o101, 0, 0),
+    "_files.status": lambda: ("/tmp",),
+    "_files.list": lambda: ("/usr/share/zoneinfo",),
+    "_files.make_directory": lambda: (absent("/tmp/new"), 0, 0),
+    "_files.remove": lambda: (existing("/tmp/a"), False),
+    "_files.rename": lambda: (existing("/tmp/a"), "/tmp/b"),
+    "_files.change": lambda: ("/tmp", 0, 0),
+    "_files.change_directory": lambda: ("/tmp",),
+    "_host_files.read": lambda: (existing("/tmp/a").encode(),),
+    "_host_files.write": lambda: (b"/tmp/a", b"a", 0),
+    "_host_files.delete": lambda: (existing("/tmp/a").encode(),),
     "_heapq.heappushpop": lambda: ([1], 2),
     "_heapq.heapify": lambda: ([1],),
     "_iridium_tasks.start": lambda: ("host.charge", (), {}, True),
@@ -505,7 +543,7 @@ CALLS = {
 
 # Functions that raise an exception whatever they are given.
 ALWAYS_RAISE = {
-    "exit", "quit", "_reraise", "open", "__import__", "_delete_name", "help", "breakpoint",
+    "exit", "quit", "_reraise", "__import__", "_delete_name", "help", "breakpoint",
     "GenericAlias.__instancecheck__", "GenericAlias.__subclasscheck__", "memoryview.__delitem__",
     # Outside `iridium test`, where it only calls Python code.
     "iridium.testing.advance",

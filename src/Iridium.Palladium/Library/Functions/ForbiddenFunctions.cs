@@ -12,7 +12,6 @@ internal static class ForbiddenFunctions
     /// <summary>The reason that each function is forbidden, and an alternative.</summary>
     private static readonly FrozenDictionary<string, string> Reasons = new Dictionary<string, string>
     {
-        ["open"] = "programs have no files; use a host function to read or write data",
         ["help"] = "print the __doc__ of a function or class",
         ["breakpoint"] = "use the host's debugger",
     }.ToFrozenDictionary();

@@ -23,6 +23,8 @@ internal sealed record NativeModule(string Name, MemberTable Members)
         CacheLookup.Module,
         CollectionsModule.Module,
         CsvModule.Module,
+        Files.FilesModule.Module,
+        Files.HostFilesModule.Module,
         HeapModule.Module,
         HostCallModule.Module,
         Programs.TasksModule.Module,

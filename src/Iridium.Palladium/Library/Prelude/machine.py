@@ -114,6 +114,11 @@ def import_by_name(*arguments):
     return _imports.__import__(*arguments)
 
 
+def open_file(*arguments):
+    from io import open
+    return open(*arguments)
+
+
 def missing_import(name):
     import _missing
     return _missing.Missing(name)

@@ -228,7 +228,8 @@ class _Test:
         self.owners.append(kind)
 
     def _plan_fixtures(self):
-        built_in = {"capfd": _capture, "caplog": _logs, "capsys": _capture, "monkeypatch": _patch, "recwarn": _warnings}
+        built_in = {"capfd": _capture, "caplog": _logs, "capsys": _capture, "monkeypatch": _patch, "recwarn": _warnings,
+                    "tmp_path": _temporary_path}
         self.fixtures = {name: [(Fixture(function), None)] for name, function in built_in.items()}
         automatic = []
         for owner in modules[:-1] + self.owners:
@@ -502,3 +503,11 @@ def _patch():
     patch = MonkeyPatch()
     yield patch
     patch.undo()
+
+
+def _temporary_path():
+    """Each test has a file system of its own, so the name need not be unique."""
+    from pathlib import Path
+    path = Path("/tmp/pytest")
+    path.mkdir()
+    return path

@@ -250,3 +250,11 @@ def _converted(convert, pieces, empty):
     yield from filter(None, map(convert, pieces))
     if last := convert(empty, True):
         yield last
+
+
+def open(filename, mode="r", encoding=None, errors="strict", buffering=-1):
+    """With an encoding, line ends are not translated."""
+    from io import open
+    if encoding is None:
+        return open(filename, mode, buffering)
+    return open(filename, mode.replace("b", ""), buffering, encoding, errors, newline="")

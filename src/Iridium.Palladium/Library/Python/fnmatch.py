@@ -1,5 +1,5 @@
 from _re import escape, findall
-from os.path import fspath
+from _fspath import fspath
 
 
 def fnmatchcase(name, pat):

@@ -1,4 +1,4 @@
-# Programs have no files, so there are no catalogs: every message stays as it is written.
+# Catalogs are not read: every message stays as it is written.
 
 
 def gettext(message): return message

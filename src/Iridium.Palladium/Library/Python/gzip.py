@@ -1,8 +1,8 @@
-# The gzip format, on bytes and in-memory streams.
+# The gzip format.
 import io
 import time
 import zlib
-import builtins
+from _fspath import fspath as _fspath
 
 FTEXT, FHCRC, FEXTRA, FNAME, FCOMMENT = 1, 2, 4, 8, 16
 READ, WRITE = "rb", "wb"
@@ -92,8 +92,9 @@ class GzipFile(io.BufferedIOBase):
         mode = mode or getattr(fileobj, "mode", "rb")
         if "t" in mode or mode[0] not in "rwax":
             raise ValueError(f"Invalid mode: {mode!r}")
-        self.fileobj = builtins.open(filename) if fileobj is None else fileobj
-        self.name, self.mode = filename or "", READ if mode[0] == "r" else WRITE
+        self._own_file = io.open(filename, mode[0] + "b") if fileobj is None else None
+        self.fileobj = fileobj = self._own_file or fileobj
+        self.name, self.mode = _fspath(filename or ""), READ if mode[0] == "r" else WRITE
         self._position = 0
         if self.mode == READ:
             self._reader, self._piece = _Reader(fileobj), io.BytesIO()
@@ -172,6 +173,8 @@ class GzipFile(io.BufferedIOBase):
         if not self.closed:
             self.flush(zlib.Z_FINISH)
             self.closed, self.fileobj = True, None
+            if self._own_file:
+                self._own_file.close()
 
 
 def open(filename, mode="rb", compresslevel=9, encoding=None, errors=None, newline=None):

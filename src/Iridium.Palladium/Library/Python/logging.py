@@ -277,6 +277,30 @@ class StreamHandler(Handler):
         return f"<{type(self).__name__} {name + ' ' if name else ''}({getLevelName(self.level)})>"
 
 
+class FileHandler(StreamHandler):
+    def __init__(self, filename, mode="a", encoding=None, delay=False, errors=None):
+        from os.path import abspath
+        Handler.__init__(self)
+        self.baseFilename, self.mode, self.encoding, self.errors, self.delay = abspath(filename), mode, encoding, errors, delay
+        self._was_closed = False
+        self.stream = None if delay else self._open()
+
+    def _open(self): return open(self.baseFilename, self.mode, encoding=self.encoding, errors=self.errors)
+    def __repr__(self): return f"<{type(self).__name__} {self.baseFilename} ({getLevelName(self.level)})>"
+
+    def emit(self, record):
+        # Opening a closed handler's file again must not empty it.
+        if self.stream is None and not (self._was_closed and self.mode == "w"):
+            self.stream = self._open()
+        if self.stream is not None:
+            StreamHandler.emit(self, record)
+
+    def close(self):
+        stream, self.stream, self._was_closed = self.stream, None, True
+        if stream is not None:
+            stream.close()
+
+
 class NullHandler(Handler):
     def handle(self, record): pass
     def emit(self, record): pass
@@ -492,10 +516,12 @@ def basicConfig(*, stream=None, level=None, format=None, datefmt=None, style="%"
         root.handlers.clear()
     if root.handlers:
         return
-    if filename:
-        raise PermissionError(f"{filename!r}: a program has no files; log to a stream, such as sys.stdout")
-    if stream is not None and handlers is not None:
+    if (stream is not None or filename) and handlers is not None:
         raise ValueError("'stream' or 'filename' should not be specified together with 'handlers'")
+    if filename:
+        if stream is not None:
+            raise ValueError("'stream' and 'filename' should not be specified together")
+        stream = open(filename, filemode, encoding=encoding, errors=errors or "backslashreplace")
     if format is None:
         format = {"%": BASIC_FORMAT, "{": "{levelname}:{name}:{message}", "$": "${levelname}:${name}:${message}"}[style]
     for handler in [StreamHandler(stream)] if handlers is None else handlers:

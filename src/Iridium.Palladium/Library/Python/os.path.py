@@ -1,18 +1,36 @@
-# Paths are only strings here. Functions that need a file system are omitted.
+# Paths in the program's own file system, which has no symbolic links.
+import _files
+from _fspath import fspath, text_of as _text_of
+
 sep = "/"
 altsep = None
 extsep = curdir = "."
 pardir = ".."
 pathsep = ":"
+devnull = "/dev/null"
+defpath = "/bin:/usr/bin"
 supports_unicode_filenames = True
 
 
-def fspath(path):
-    if isinstance(path, (str, bytes)):
-        return path
-    if not hasattr(type(path), "__fspath__"):
-        raise TypeError(f"expected str, bytes or os.PathLike object, not {type(path).__name__}")
-    return path.__fspath__()
+def _kind_of(path):
+    """The type bits of the mode, or 0 if there is no such file."""
+    path = _text_of(path)
+    return 0 if "\0" in path else _files.mode_of(path) >> 12
+
+
+def exists(path): return _kind_of(path) != 0
+def isfile(path): return _kind_of(path) == 8
+def isdir(s): return _kind_of(s) == 4
+def islink(path): return _kind_of(path) == 10
+def ismount(path): return abspath(path) == "/"
+def getsize(filename): return _files.status(_text_of(filename))[2]
+def getmtime(filename): return _files.status(_text_of(filename))[3]
+def samefile(f1, f2): return _files.status(_text_of(f1))[1] == _files.status(_text_of(f2))[1]
+def samestat(s1, s2): return s1.st_ino == s2.st_ino
+
+
+lexists, isjunction, isdevdrive = exists, islink, islink
+getatime = getctime = getmtime
 
 
 def isabs(s): return fspath(s).startswith("/")
@@ -67,8 +85,30 @@ def normpath(path):
     return start + "/".join(parts) or "."
 
 
-def abspath(path): return normpath(join("/", path))
-def expanduser(path): return fspath(path)
+def abspath(path): return normpath(join(_files.working_directory(), path))
+
+
+def splitroot(p):
+    rest = fspath(p).lstrip("/")
+    root = "//" if len(fspath(p)) - len(rest) == 2 else "/" * isabs(p)
+    return "", root, fspath(p)[len(root):]
+
+
+def realpath(filename, *, strict=False):
+    if strict:
+        _files.status(abspath(filename))
+    return abspath(filename)
+
+
+def expanduser(path):
+    path = fspath(path)
+    return "/app" + path[1:] if path == "~" or path.startswith("~/") else path
+
+
+def expandvars(path):
+    from os import environ
+    from _re import sub
+    return sub(r"(?a)\$(\w+|\{[^}]*\})", lambda found: environ.get(found[1].strip("{}"), found[0]), fspath(path))
 
 
 def commonprefix(m):

@@ -1,6 +1,6 @@
-# Paths as values. Programs have no file system, so Path has only the methods of PurePath.
+# Path imports os and glob when it first needs them, so that a program that only handles paths as values does not hold them.
 from fnmatch import fnmatchcase
-from os.path import fspath
+from os.path import _kind_of, abspath, expanduser, fspath, realpath, samefile
 
 
 class UnsupportedOperation(NotImplementedError):
@@ -194,8 +194,130 @@ class PureWindowsPath(PurePath):
 
 
 class Path(PurePath):
-    pass
+    @classmethod
+    def cwd(cls): return cls(abspath(""))
+
+    @classmethod
+    def home(cls): return cls(expanduser("~"))
+
+    @classmethod
+    def from_uri(cls, uri):
+        from urllib.parse import unquote
+        if not uri.startswith("file:"):
+            raise ValueError(f"URI does not start with 'file:': {uri!r}")
+        rest = uri[5:].removeprefix("//localhost" if uri.startswith("file://localhost/") else "//" * uri.startswith("file:///"))
+        path = cls(unquote(rest))
+        if not path.is_absolute():
+            raise ValueError(f"URI is not absolute: {uri!r}")
+        return path
+
+    def absolute(self): return self.with_segments(abspath(""), self)
+    def resolve(self, strict=False): return self.with_segments(realpath(self, strict=strict))
+    def expanduser(self): return self.with_segments(expanduser(self))
+    def exists(self, *, follow_symlinks=True): return _kind_of(self) != 0
+    def is_dir(self, *, follow_symlinks=True): return _kind_of(self) == 4
+    def is_file(self, *, follow_symlinks=True): return _kind_of(self) == 8
+    def is_char_device(self): return _kind_of(self) == 2
+    def is_mount(self): return abspath(self) == "/"
+    def is_symlink(self): return False
+    def samefile(self, other_path): return samefile(self, other_path)
+    def lstat(self): return self.stat()
+    def replace(self, target): return self.rename(target)
+    def hardlink_to(self, target): self.symlink_to(target)
+
+    is_junction = is_block_device = is_fifo = is_socket = is_symlink
+
+    def open(self, mode="r", buffering=-1, encoding=None, errors=None, newline=None):
+        return open(self, mode, buffering, encoding, errors, newline)
+
+    def read_bytes(self):
+        with self.open("rb") as file:
+            return file.read()
+
+    def read_text(self, encoding=None, errors=None, newline=None):
+        with self.open("r", encoding=encoding, errors=errors, newline=newline) as file:
+            return file.read()
+
+    def write_bytes(self, data):
+        with memoryview(data) as view, self.open("wb") as file:
+            return file.write(view)
+
+    def write_text(self, data, encoding=None, errors=None, newline=None):
+        if not isinstance(data, str):
+            raise TypeError(f"data must be str, not {type(data).__name__}")
+        with self.open("w", encoding=encoding, errors=errors, newline=newline) as file:
+            return file.write(data)
+
+    def stat(self, *, follow_symlinks=True):
+        from os import stat
+        return stat(self)
+
+    def chmod(self, mode, *, follow_symlinks=True):
+        from os import chmod
+        chmod(self, mode)
+
+    def touch(self, mode=0o666, exist_ok=True):
+        from os import chmod, utime
+        if exist_ok and self.exists():
+            return utime(self)
+        self.open("xb").close()
+        chmod(self, mode & ~0o022)
+
+    def mkdir(self, mode=0o777, parents=False, exist_ok=False):
+        from os import makedirs, mkdir
+        if not (exist_ok and self.is_dir()):
+            (makedirs if parents else mkdir)(self, mode)
+
+    def unlink(self, missing_ok=False):
+        from os import remove
+        if not missing_ok or self.exists():
+            remove(self)
+
+    def rmdir(self):
+        from os import rmdir
+        rmdir(self)
+
+    def rename(self, target):
+        from os import rename
+        rename(self, target)
+        return self.with_segments(target)
+
+    def symlink_to(self, target, target_is_directory=False):
+        from os import symlink
+        symlink(target, self)
+
+    def readlink(self):
+        from os import readlink
+        return self.with_segments(readlink(self))
+
+    def iterdir(self):
+        from os import listdir
+        return (self / name for name in listdir(self))
+
+    def walk(self, top_down=True, on_error=None, follow_symlinks=False):
+        from os import walk
+        return ((self.with_segments(folder), folders, files) for folder, folders, files in walk(self, top_down, on_error))
+
+    def glob(self, pattern, *, case_sensitive=None, recurse_symlinks=False):
+        from glob import _find
+        parsed = self._coerce(pattern)
+        if parsed.anchor:
+            raise NotImplementedError("Non-relative patterns are unsupported")
+        if not parsed._names:
+            raise ValueError(f"Unacceptable pattern: {parsed!r}")
+        names = parsed._names + [""] * (isinstance(pattern, str) and pattern.endswith("/"))
+        found = _find(str(self), "", names, recursive=True, include_hidden=True, ignores_case=case_sensitive is False)
+        return (self / path for path in found)
+
+    def rglob(self, pattern, *, case_sensitive=None, recurse_symlinks=False):
+        pattern = fspath(pattern)
+        return self.glob(pattern if pattern.startswith("/") else f"**/{pattern}", case_sensitive=case_sensitive)
 
 
 class PosixPath(Path, PurePosixPath):
     pass
+
+
+class WindowsPath(Path, PureWindowsPath):
+    def __new__(cls, *args, **kwargs):
+        raise UnsupportedOperation(f"cannot instantiate {cls.__name__!r} on your system")

@@ -238,7 +238,7 @@ class iterparse:
 
 
 def _stream(file, method):
-    return file if hasattr(file, method) else open(file)
+    return file if hasattr(file, method) else open(file, "rb")
 
 
 def fromstringlist(sequence, parser=None):
@@ -283,9 +283,13 @@ class ElementTree:
 
     def write(self, file_or_filename, encoding=None, xml_declaration=None, default_namespace=None, method=None, *,
               short_empty_elements=True):
-        _stream(file_or_filename, "write").write(tostring(
-            self._root, encoding, method, xml_declaration=xml_declaration, default_namespace=default_namespace,
-            short_empty_elements=short_empty_elements))
+        text = tostring(self._root, encoding, method, xml_declaration=xml_declaration, default_namespace=default_namespace,
+                        short_empty_elements=short_empty_elements)
+        if hasattr(file_or_filename, "write"):
+            file_or_filename.write(text)
+            return
+        with open(file_or_filename, "w" if isinstance(text, str) else "wb") as file:
+            file.write(text)
 
 
 def _relative(path):

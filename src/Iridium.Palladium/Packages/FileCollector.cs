@@ -1,0 +1,202 @@
+using System.IO.Compression;
+using System.Text;
+using Iridium.Palladium.Code;
+using Iridium.Vm.Image;
+
+namespace Iridium.Palladium.Packages;
+
+/// <summary>Reads the files of one program from the disk, for <see cref="PythonDependencies"/>.</summary>
+/// <remarks>
+/// A package is always read whole, into a bundle of its own. Its bundle is then the same for every program that uses
+/// it, so a store keeps it once.
+/// </remarks>
+internal sealed class FileCollector(string[] folders, Action<string> onRead) : IDisposable
+{
+    private const string PackageFile = "__init__.py";
+
+    private readonly List<PackageSource> _sources =
+    [
+        .. folders.Select(folder => new FolderSource(folder, onRead) { IsOwn = true }),
+    ];
+    private readonly List<ZipArchive> _wheels = [];
+    private readonly List<FileBundle> _bundles = [];
+    private readonly HashSet<PackageSource> _described = [];
+    private readonly HashSet<string> _known = [];
+    private readonly Queue<string> _waiting = new();
+    private long _bytes;
+
+    public void AddPackages(string path)
+    {
+        onRead(path);
+        if (File.Exists(path))
+        {
+            AddWheel(path);
+            return;
+        }
+        if (!Directory.Exists(path))
+            throw new FileNotFoundException($"There is no wheel or folder of packages '{path}'.", path);
+        _sources.Add(new FolderSource(path, onRead));
+        foreach (string wheel in Directory.GetFiles(path, "*.whl").Order(StringComparer.Ordinal))
+            AddWheel(wheel);
+    }
+
+    public void AddData(string path)
+    {
+        if (!Path.Exists(path))
+            throw new FileNotFoundException($"There is no data file or folder '{path}'.", path);
+        string full = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
+        string[] around = [.. folders.Where(folder => IsWithin(full, folder))];
+        foreach (string folder in around.DefaultIfEmpty(Path.GetDirectoryName(full) ?? full))
+        {
+            string relative = Path.GetRelativePath(folder, full).Replace(Path.DirectorySeparatorChar, '/');
+            Add(new FolderSource(folder, onRead).FilesAt(relative == "." ? "" : relative));
+        }
+    }
+
+    public ProgramFiles Collect(IEnumerable<string> sources)
+    {
+        foreach (string source in sources)
+            Follow(Encoding.UTF8.GetBytes(source), isOwn: true);
+        while (_waiting.TryDequeue(out string? name))
+        {
+            foreach (PackageSource source in _sources)
+            {
+                bool isComplete = TryAddModule(source, name);
+                if (isComplete)
+                    break;
+            }
+        }
+        return _bundles.Count == 0 ? ProgramFiles.Empty : new ProgramFiles(_bundles);
+    }
+
+    public void Dispose() => _wheels.ForEach(wheel => wheel.Dispose());
+
+    private static bool IsWithin(string path, string folder) =>
+        Path.GetRelativePath(folder, path) is var relative
+        && !Path.IsPathRooted(relative)
+        && relative.Split(Path.DirectorySeparatorChar)[0] != "..";
+
+    private static bool IsPython(string path) => path.EndsWith(".py", StringComparison.Ordinal);
+
+    private void AddWheel(string path)
+    {
+        try
+        {
+            _wheels.Add(ZipFile.OpenRead(path));
+            _sources.Add(new WheelSource(_wheels[^1]));
+        }
+        catch (InvalidDataException corrupt)
+        {
+            throw new InvalidDataException($"'{path}' is not a wheel: {corrupt.Message}", corrupt);
+        }
+    }
+
+    /// <summary>Adds what one source has under a top-level name.</summary>
+    /// <returns>False if later sources can have it too, or more parts of a namespace package.</returns>
+    private bool TryAddModule(PackageSource source, string name)
+    {
+        bool isPackage = source.HasFile($"{name}/{PackageFile}");
+        bool isRegular = isPackage || source.HasFile($"{name}.py");
+        // As in CPython, only the program's own regular modules take precedence over the standard library.
+        if (!(source.IsOwn && isRegular) && LibrarySources.Has(name))
+            return false;
+        string[] entries = isRegular
+            ? [isPackage ? name : $"{name}.py"]
+            : [.. source.Entries.Where(entry => entry == name || IsExtensionNamed(entry, name))];
+        FoundFile[] files = [.. entries.SelectMany(source.FilesAt).Where(file => IsCarried(source, file.Path))];
+        if (Add(files.Select(WithoutNativeCode)) is not { } bundle)
+            return false;
+        AddMetadata(source);
+        // A package that was copied beside the program computes imports of its own modules, which it has anyway.
+        bool isOwn = source.IsOwn && !isPackage;
+        foreach ((string path, ReadOnlyMemory<byte> content) in bundle.Files)
+        {
+            // The tests that a package ships import much that the package does not need.
+            if (IsPython(path) && !path.Contains("/tests/", StringComparison.Ordinal))
+                Follow(content.Span, isOwn);
+        }
+        return isRegular;
+    }
+
+    private static bool IsExtensionNamed(string entry, string name) =>
+        NativeFiles.IsExtension(entry) && entry.Split('.')[0] == name;
+
+    /// <summary>
+    /// In the program's own folders, data files are carried only if they are inside a regular package.
+    /// </summary>
+    private static bool IsCarried(PackageSource source, string path)
+    {
+        if (IsPython(path) || NativeFiles.IsExtension(path))
+            return true;
+        if (NativeFiles.IsUseless(path))
+            return false;
+        for (int slash = path.IndexOf('/'); slash >= 0; slash = path.IndexOf('/', slash + 1))
+        {
+            if (!source.IsOwn || source.HasFile($"{path[..slash]}/{PackageFile}"))
+                return true;
+        }
+        return false;
+    }
+
+    private static FoundFile WithoutNativeCode(FoundFile file) =>
+        NativeFiles.IsExtension(file.Path) ? file with { Length = 0 } : file;
+
+    /// <summary>
+    /// Adds what <c>importlib.metadata</c> reads, without the file that has the installer's own paths.
+    /// </summary>
+    private void AddMetadata(PackageSource source)
+    {
+        if (!_described.Add(source))
+            return;
+        foreach (string entry in source.Entries.Where(entry => Path.GetExtension(entry) is ".dist-info" or ".egg-info"))
+            Add(source.FilesAt(entry).Where(file => Path.GetFileName(file.Path) != "direct_url.json"));
+    }
+
+    /// <param name="isOwn">Whether a computed import can name any module that the program could import.</param>
+    private void Follow(ReadOnlySpan<byte> source, bool isOwn)
+    {
+        HashSet<string> names = ImportScanner.NamesIn(source);
+        if (names.Remove(ImportScanner.Any) && isOwn && _known.Add(ImportScanner.Any))
+            names.UnionWith(_sources.SelectMany(ModulesOf));
+        foreach (string name in names.Order(StringComparer.Ordinal).Where(_known.Add))
+            _waiting.Enqueue(name);
+    }
+
+    /// <summary>A plain folder beside the program is not taken for a package, because it could be anything.</summary>
+    private static IEnumerable<string> ModulesOf(PackageSource source) =>
+        from entry in source.Entries
+        where IsPython(entry) || !entry.Contains('.') && (!source.IsOwn || source.HasFile($"{entry}/{PackageFile}"))
+        select Path.GetFileNameWithoutExtension(entry);
+
+    /// <returns>The new bundle, or null if there are no files.</returns>
+    private FileBundle? Add(IEnumerable<FoundFile> files)
+    {
+        KeyValuePair<string, ReadOnlyMemory<byte>>[] contents =
+        [
+            .. files.Select(file => KeyValuePair.Create(file.Path, Read(file))),
+        ];
+        if (contents.Length == 0)
+            return null;
+        _bundles.Add(FileBundle.Create(contents));
+        return _bundles[^1];
+    }
+
+    /// <remarks>Only the declared length is read, so neither a pipe nor a zip bomb can exceed the limit.</remarks>
+    private ReadOnlyMemory<byte> Read(FoundFile file)
+    {
+        const int BytesOfHeader = 16;
+        if (file.Path.Length > FileBundle.MaxPathLength || file.Path.Contains('\0'))
+            throw new InvalidDataException($"The path '{file.Path}' is too long, or has a null character.");
+        _bytes += Math.Clamp(file.Length, 0, int.MaxValue) + Encoding.UTF8.GetByteCount(file.Path) + BytesOfHeader;
+        if (_bytes > ProgramFiles.MaxBytes)
+            throw new InvalidDataException(
+                $"With '{file.Path}', the program's packages and data have more than {ProgramFiles.MaxBytes >> 20} MiB."
+            );
+        if (file.Length <= 0)
+            return default;
+        byte[] content = new byte[file.Length];
+        using Stream stream = file.Open();
+        stream.ReadExactly(content);
+        return content;
+    }
+}

@@ -1,0 +1,142 @@
+using System.IO.Compression;
+using Iridium.Node.Options;
+using Iridium.Node.Programs;
+using Iridium.Palladium;
+
+namespace Iridium.Node.Tests.Programs;
+
+/// <summary>The options <c>--packages</c> and <c>--data</c>.</summary>
+public sealed class DependencyTests : IDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+    private readonly StringWriter _output = new();
+    private readonly PythonDependencies _dependencies;
+
+    public DependencyTests()
+    {
+        Write("deps/money/__init__.py", "import rounding\ndef load():\n    from units import cent");
+        Write("deps/money/data/rates.txt", "19");
+        Write("deps/money/.secret");
+        Write("deps/money/_fast.cpython-313-x86_64-linux-gnu.so", "native");
+        Write("deps/money/__pycache__/a.pyc");
+        Write("deps/money-1.0.dist-info/METADATA", "Version: 1.0");
+        Write("deps/rounding.py");
+        Write("deps/unused/__init__.py");
+        Write("deps/dataclasses.py", "raise ImportError('a backport')");
+        Write("app/own/__init__.py");
+        Write("app/own/page.html", "<p>");
+        Write("app/plain/tool.py");
+        Write("app/plain/notes.txt");
+        Write("app/templates/a.txt", "hello");
+        Write("app/templates/.env");
+        Write("app/private.txt");
+        string wheel = Path.Combine(_folder.Path, "units-1.0-py3-none-any.whl");
+        using (ZipArchive archive = ZipFile.Open(wheel, ZipArchiveMode.Create))
+        {
+            foreach (
+                string name in new[] { "units/__init__.py", "units-1.0.data/purelib/units/cent.py", "units/../x.py" }
+            )
+                archive.CreateEntry(name);
+        }
+        _dependencies = new()
+        {
+            Packages = [Path.Combine(_folder.Path, "deps"), wheel],
+            Data = [Path.Combine(_folder.Path, "app/templates"), Write("elsewhere/rates.csv", "7")],
+        };
+    }
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public void Imported_packages_are_carried_with_their_data_and_nothing_private_is()
+    {
+        string main = Write("app/main.py", "import dataclasses, money as m; import own\nif m: from plain import tool");
+
+        Vm.Image.ProgramFiles files = _dependencies.Collect(main);
+
+        Assert.Equal(
+            [
+                "money-1.0.dist-info/METADATA",
+                "money/__init__.py",
+                "money/_fast.cpython-313-x86_64-linux-gnu.so",
+                "money/data/rates.txt",
+                "own/__init__.py",
+                "own/page.html",
+                "plain/tool.py",
+                "rates.csv",
+                "rounding.py",
+                "templates/a.txt",
+                "units/__init__.py",
+                "units/cent.py",
+            ],
+            files.Paths.ToArray()
+        );
+        Assert.True(files.TryRead("money/_fast.cpython-313-x86_64-linux-gnu.so", out ReadOnlyMemory<byte> native));
+        Assert.True(native.IsEmpty);
+    }
+
+    [Theory]
+    [InlineData("importlib.import_module('money.' + name)", false)]
+    [InlineData("importlib.import_module(name)", true)]
+    [InlineData("__import__(f'{name}')", true)]
+    public void A_computed_import_carries_what_it_could_name(string source, bool hasAll)
+    {
+        Vm.Image.ProgramFiles files = _dependencies.Collect(Write("app/main.py", source));
+
+        Assert.Contains("money/__init__.py", files.Paths.ToArray());
+        Assert.Equal(hasAll, files.Paths.Contains("unused/__init__.py"));
+        Assert.DoesNotContain("plain/tool.py", files.Paths.ToArray());
+    }
+
+    [Fact]
+    public void Run_check_and_test_find_packages_and_data()
+    {
+        string main = Write(
+            "app/test_main.py",
+            """
+            import money
+            from pathlib import Path
+            def test_files(tmp_path):
+                money.load()
+                assert Path("templates/a.txt").read_text() + open("money/data/rates.txt").read() == "hello19"
+            test_files(None)
+            """
+        );
+
+        ExitCode[] codes =
+        [
+            Run(main, _dependencies),
+            new CheckCommand(_output, _output, json: false) { Dependencies = _dependencies }.Run([main]),
+            new TestCommand(_output, _output, false, Limits.Default) { Dependencies = _dependencies }.Run(
+                [main],
+                default
+            ),
+        ];
+
+        Assert.True(codes.All(code => code == ExitCode.Ok), _output.ToString());
+        Assert.Equal(ExitCode.NotAProgram, Run(main, PythonDependencies.None));
+    }
+
+    [Theory]
+    [InlineData("nowhere", "There is no wheel or folder of packages")]
+    [InlineData("deps/rounding.py", "is not a wheel")]
+    public void A_wrong_path_is_explained(string path, string message)
+    {
+        var dependencies = new PythonDependencies { Packages = [Path.Combine(_folder.Path, path)] };
+
+        Assert.Equal(ExitCode.NotAProgram, Run(Write("app/main.py"), dependencies));
+        Assert.Contains(message, _output.ToString());
+    }
+
+    private ExitCode Run(string main, PythonDependencies dependencies) =>
+        new RunCommand(TextReader.Null, _output, _output, TimeProvider.System, new(1), false, false)
+        {
+            Dependencies = dependencies,
+        }.Run(main, [], default);
+
+    private string Write(string name, string text = "")
+    {
+        Directory.CreateDirectory(Path.GetDirectoryName(Path.Combine(_folder.Path, name))!);
+        return _folder.File(name, text);
+    }
+}
