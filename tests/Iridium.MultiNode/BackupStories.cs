@@ -54,7 +54,9 @@ public sealed class BackupStories(ITestOutputHelper output) : StoreStories(outpu
         {
             HttpStatusCode access = (await thief.Send(HttpMethod.Get, "programs")).Status;
             HttpStatusCode program = (await api.Send(HttpMethod.Get, "programs/ledger/forgotten")).Status;
-            JsonElement version = (await api.Get("deployments/ledger")).GetProperty("version");
+            JsonElement version = (await api.Get("deployments/ledger"))
+                .GetProperty("deployment")
+                .GetProperty("version");
             (await api.Get("tenants/default"))
                 .GetProperty("limits")
                 .TryGetProperty("maxPrograms", out JsonElement limit);

@@ -50,18 +50,32 @@ internal sealed class ArchiveReader(Stream source, Stream? copy = null)
         return hasMore ? throw Invalid("it continues after its end") : null;
     }
 
-    private async ValueTask<ArchiveRecord> ReadRecordAsync(int maxBytes, CancellationToken cancellationToken)
+    /// <summary>Returns the length of the next record, without reading it.</summary>
+    /// <exception cref="InvalidArchiveException">The archive is truncated, or the record is too long.</exception>
+    public ValueTask<int> PeekLengthAsync(CancellationToken cancellationToken) =>
+        PeekLengthAsync(MaxRecordBytes, cancellationToken);
+
+    private async ValueTask<int> PeekLengthAsync(int maxBytes, CancellationToken cancellationToken)
     {
         if (!await TryFillAsync(sizeof(int), cancellationToken).ConfigureAwait(false))
             throw Truncated();
         uint length = BinaryPrimitives.ReadUInt32LittleEndian(_buffer.AsSpan(_start));
         if (length > maxBytes)
             throw Invalid($"a record claims {length:N0} bytes, and the limit is {maxBytes:N0}");
-        int framedLength = sizeof(int) + (int)length + sizeof(long);
+        return (int)length;
+    }
+
+    private async ValueTask<ArchiveRecord> ReadRecordAsync(int maxBytes, CancellationToken cancellationToken)
+    {
+        int length = await PeekLengthAsync(maxBytes, cancellationToken).ConfigureAwait(false);
+        int framedLength = sizeof(int) + length + sizeof(long);
         if (!await TryFillAsync(framedLength, cancellationToken).ConfigureAwait(false))
             throw Truncated();
-        ArchiveRecord record = Decode(_buffer.AsSpan(_start + sizeof(int), (int)length + sizeof(long)));
+        ArchiveRecord record = Decode(_buffer.AsSpan(_start + sizeof(int), length + sizeof(long)));
         Consume(framedLength);
+        // The buffer of a large record must not stay while the client takes its time with the next.
+        if (_buffer.Length > ArchiveFormat.BufferBytes)
+            MakeRoom(_end - _start);
         return record;
     }
 

@@ -19,7 +19,7 @@ internal sealed class ArchiveRules
 
     private readonly HashSet<string> _images = [];
     private readonly Dictionary<string, ProgramOrigin> _templates = [];
-    private readonly HashSet<(string Deployment, int Version)> _versions = [];
+    private readonly Dictionary<(string Deployment, int Version), string> _versions = [];
     private readonly HashSet<string> _startedModules = [];
     private readonly HashSet<string> _deployments = [];
     private ArchiveHeader? _header;
@@ -149,22 +149,25 @@ internal sealed class ArchiveRules
             CreatedAt: default
         );
         Require(_templates.TryAdd(hash.Hex, origin), "a template is repeated");
-        if (template.Module.Length > 0)
-            _startedModules.Add(hash.Hex);
+        if (template.Module.Length == 0)
+            return;
+        Require(origin.Kind == ProgramKind.Service, "a started module is not a service");
+        _startedModules.Add(hash.Hex);
     }
 
     private void CheckVersion(ArchivedVersion version)
     {
         ProgramOrigin origin = OriginOf(version.Template);
         Require(origin.Deployment.Length > 0, "a version has no deployment");
+        Require(!_startedModules.Contains(version.Template), "a version is a started module");
         RequireTime(version.DeployedAt);
         Require(version.CanaryPercent is >= 0 and <= 99, "a canary's size is out of range");
         Require(
-            version.CanaryPercent == 0 || _versions.Contains((origin.Deployment, version.StableVersion)),
+            version.CanaryPercent == 0 || _versions.ContainsKey((origin.Deployment, version.StableVersion)),
             $"the stable version of '{origin.Deployment}' is missing"
         );
         Require(
-            _versions.Add((origin.Deployment, origin.Version)),
+            _versions.TryAdd((origin.Deployment, origin.Version), version.Template),
             $"version {origin.Version} of '{origin.Deployment}' is repeated"
         );
         _deployments.Add(origin.Deployment);
@@ -181,10 +184,14 @@ internal sealed class ArchiveRules
         bool isInScope = _header!.Program.Length == 0 || (_header.Program == program.Name && Programs == 0);
         Require(isInScope, $"'{id}' is not the one program that the header names");
         Require(id.Key.Length == 0 || id.Deployment == origin.Deployment, $"'{id}' has the code of another deployment");
+        Require(
+            id.Key.Length == 0 || !_startedModules.Contains(program.Template),
+            $"'{id}' is an instance with the code of a started module"
+        );
         // A program that a script has started outlives the script's deployment.
         bool needsVersion = origin.Deployment.Length > 0 && !_startedModules.Contains(program.Template);
         Require(
-            !needsVersion || _versions.Contains((origin.Deployment, origin.Version)),
+            !needsVersion || _versions.GetValueOrDefault((origin.Deployment, origin.Version)) == program.Template,
             $"the version of '{id}' is missing"
         );
         _program = new ProgramRules(program, origin, this);

@@ -28,12 +28,16 @@ internal sealed class Exporter(IProgramStore store, string tenant, ExportOptions
         CancellationToken cancellationToken
     )
     {
+        await store.OpenAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+        long generation = store.Generation;
         long total = await CountAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
         if (options.Move)
             await SuspendAsync(now, announce, cancellationToken).ConfigureAwait(false);
         try
         {
             await WriteAllAsync(now, total, cancellationToken).ConfigureAwait(false);
+            if (store.HasGoneBack || store.Generation != generation)
+                throw new StoreUnavailableException("The store has gone back in time during the export. Export again.");
             if (options.Move && _inMemoryPrograms > 0)
                 await DeleteInMemoryProgramsAsync(cancellationToken).ConfigureAwait(false);
             var end = new ArchiveEnd { Programs = _rules.Programs, InMemoryPrograms = _inMemoryPrograms };

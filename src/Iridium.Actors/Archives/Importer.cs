@@ -17,6 +17,12 @@ internal sealed class Importer(IProgramStore store, string tenant, TenantLimits 
     /// <summary>What a snapshot can hold beside two copies of the heap: queued calls, results and timers.</summary>
     private const long MaxRuntimeBytes = 192 << 20;
 
+    /// <summary>A record is copied about this often on its way to the store.</summary>
+    private const int CopiesPerRecord = 4;
+
+    /// <summary>What a record can hold beside a payload: names, keys and a traceback.</summary>
+    private const int MaxEnvelopeBytes = 4 << 20;
+
     private readonly ImportSession _session = new(store.Database, tenant, quotas);
     private readonly HashSet<OriginKey> _origins = [];
     private ImportBatch _batch = new();
@@ -26,29 +32,43 @@ internal sealed class Importer(IProgramStore store, string tenant, TenantLimits 
     // The ids of created programs ascend with time, and stay below this range for about a century.
     private long _nextInstance = Random.Shared.NextInt64(1L << 62, long.MaxValue - (1L << 40));
 
+    public required LargeRecordGate LargeRecords { get; init; }
+
+    /// <summary>The memory that the node has for programs.</summary>
+    public required long MemoryBytes { get; init; }
+
+    public required StoreOptions Retention { get; init; }
+
+    private long MaxSnapshotBytes => 2L * programLimits.HeapBytes + MaxRuntimeBytes;
+
     public async Task<ImportSummary> RunAsync(
         Stream source,
         IProgress<StoreProgress>? progress,
         CancellationToken cancellationToken
     )
     {
-        long maxRecordBytes = 2L * programLimits.HeapBytes + MaxRuntimeBytes;
+        long maxImageBytes = Vm.Isa.Limits.MaxImageBytes + Vm.Image.ProgramFiles.MaxBytes + MaxEnvelopeBytes;
+        long affordable = Math.Clamp(
+            MemoryBytes / CopiesPerRecord,
+            LargeRecordGate.MinBytes,
+            ArchiveFormat.MaxRecordBytes
+        );
         var reader = new ArchiveReader(source)
         {
-            MaxRecordBytes = (int)Math.Min(maxRecordBytes, ArchiveFormat.MaxRecordBytes),
+            MaxRecordBytes = (int)Math.Min(Math.Max(MaxSnapshotBytes, maxImageBytes), affordable),
         };
-        ArchiveHeader header = await reader.ReadHeaderAsync(cancellationToken).ConfigureAwait(false);
         ArchiveRules rules = reader.Rules;
-        _session.JoinsDeployment = header.Program.Length > 0;
         await using (_session.ConfigureAwait(false))
         {
-            while (await reader.ReadAsync(cancellationToken).ConfigureAwait(false) is { } record)
+            await _session.BeginAsync(cancellationToken).ConfigureAwait(false);
+            ArchiveHeader header = await reader.ReadHeaderAsync(cancellationToken).ConfigureAwait(false);
+            _session.JoinsDeployment = header.Program.Length > 0;
+            while (await TryAddNextAsync(reader, cancellationToken).ConfigureAwait(false))
             {
-                Add(record, rules);
-                if (!_batch.IsFull)
-                    continue;
-                await StageAsync(cancellationToken).ConfigureAwait(false);
-                progress?.Report(new StoreProgress(rules.Programs, Math.Max(rules.Programs, header.ExpectedPrograms)));
+                if (_batch.IsEmpty)
+                    progress?.Report(
+                        new StoreProgress(rules.Programs, Math.Max(rules.Programs, header.ExpectedPrograms))
+                    );
             }
             await StageAsync(cancellationToken).ConfigureAwait(false);
             await _session.PublishAsync().ConfigureAwait(false);
@@ -56,6 +76,64 @@ internal sealed class Importer(IProgramStore store, string tenant, TenantLimits 
         progress?.Report(new StoreProgress(rules.Programs, rules.Programs));
         return new ImportSummary(Suspensions.Format(_session.Id), tenant, rules.Summary);
     }
+
+    /// <summary>Reads a record, and stages the batch if that fills it, as a large record always does.</summary>
+    /// <returns>False at the end of the archive.</returns>
+    private async ValueTask<bool> TryAddNextAsync(ArchiveReader reader, CancellationToken cancellationToken)
+    {
+        int length = await reader.PeekLengthAsync(cancellationToken).ConfigureAwait(false);
+        using LargeRecordGate.Turn? turn =
+            length < LargeRecordGate.MinBytes
+                ? null
+                : await LargeRecords.EnterAsync(cancellationToken).ConfigureAwait(false);
+        ArchiveRecord? record = turn is null
+            ? await reader.ReadAsync(cancellationToken).ConfigureAwait(false)
+            : await ReadInTurnAsync(reader, turn, cancellationToken).ConfigureAwait(false);
+        if (record is null)
+            return false;
+        CheckSize(record, length);
+        Add(record, reader.Rules);
+        if (_batch.IsFull || turn is not null)
+            await StageAsync(cancellationToken).ConfigureAwait(false);
+        return true;
+    }
+
+    private static async Task<ArchiveRecord?> ReadInTurnAsync(
+        ArchiveReader reader,
+        LargeRecordGate.Turn turn,
+        CancellationToken cancellationToken
+    )
+    {
+        using var reading = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, turn.Revoked);
+        try
+        {
+            return await reader.ReadAsync(reading.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw new QuotaExceededException(
+                "A large record of the archive arrived too slowly while other imports were waiting. Nothing was "
+                    + "imported. Import again later, or from nearer to the node."
+            );
+        }
+    }
+
+    /// <summary>
+    /// Shared work later reads these rows by the page, so they may be no larger than a running program can make them.
+    /// </summary>
+    private void CheckSize(ArchiveRecord record, int length)
+    {
+        bool isPayload = record is { Watch: not null } or { Result: not null } or { Output: not null };
+        if (isPayload && length > (long)programLimits.PayloadBytes + MaxEnvelopeBytes)
+            throw TooLarge($"a watch, result or output of {length:N0} bytes", "iridium.limits.max-payload-bytes");
+        long maxHistoryBytes = 2 * MaxSnapshotBytes + Retention.MaxHistoryBytes + Retention.MaxPinnedHistoryBytes;
+        bool isHistory = record is { Entry: not null } or { Snapshot: not null };
+        if (isHistory && (length > MaxSnapshotBytes || _historyBytes > maxHistoryBytes))
+            throw TooLarge("too large a history", "the tenant's max-program-memory-bytes");
+    }
+
+    private QuotaExceededException TooLarge(string what, string setting) =>
+        new($"'{_program!.Record.Id}' has {what}. Nothing was imported. Raise {setting}, and import again.");
 
     private async Task StageAsync(CancellationToken cancellationToken)
     {
@@ -153,6 +231,9 @@ internal sealed class Importer(IProgramStore store, string tenant, TenantLimits 
         CheckLimit(recorded.CallFuel, programLimits.CallFuel, "the tenant's max-fuel-per-call");
         CheckLimit(recorded.StackSlots, programLimits.StackSlots, "iridium.vm.max-stack-slots");
         CheckLimit(recorded.PayloadBytes, programLimits.PayloadBytes, "iridium.limits.max-payload-bytes");
+        CheckLimit(recorded.OutputBytes, programLimits.OutputBytes, "iridium.vm.output.total");
+        // A longer wait costs the node nothing, so the source may have had another timeout.
+        CheckLimit(recorded.CallTimeout, int.MaxValue, "the longest iridium.limits.call-timeout in milliseconds");
         CheckLimit(recorded.MaxTasks, programLimits.MaxTasks, "iridium.limits.max-tasks");
         CheckLimit(recorded.MaxTimers, programLimits.MaxTimers, "iridium.limits.max-timers");
         CheckLimit(recorded.MaxHostCalls, programLimits.MaxHostCalls, "iridium.limits.max-host-calls-in-flight");

@@ -34,9 +34,13 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
     {
         (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         Tenant target = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
-        return await new Importer(store, tenant, target.Limits, target.ProgramLimits)
-            .RunAsync(source, progress, cancellationToken)
-            .ConfigureAwait(false);
+        var importer = new Importer(store, tenant, target.Limits, target.ProgramLimits)
+        {
+            LargeRecords = context.LargeRecords,
+            MemoryBytes = node.Memory.BudgetBytes,
+            Retention = context.Options.Store,
+        };
+        return await importer.RunAsync(source, progress, cancellationToken).ConfigureAwait(false);
     }
 
     public async Task<long> ResumeAsync(ResumeOptions options, CancellationToken cancellationToken)

@@ -27,6 +27,8 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
 
     public HostFunctions Host => host;
 
+    public Archives.LargeRecordGate LargeRecords { get; } = new();
+
     public CallAdmission AdmissionOf(string tenant)
     {
         if (_admissions.TryGetValue(tenant, out CallAdmission? known))

@@ -87,7 +87,7 @@ internal sealed class KvModule(NodeAccessor accessor)
         // A change that is retried after a failure must not take effect twice. Repeating a read is harmless.
         var invoke = new Invoke(function, ProgramCalls.Arguments(node.Host.Reader, arguments), CallMode.Call)
         {
-            IdempotencyKey = function is "get" or "keys" ? null : key.ToString(),
+            IdempotencyKey = function is "get" or "keys" ? null : $"{TenantKeys.Unscope(key.Id, key.Tenant):N}",
         };
         IResponse response = await SendAsync(null).ConfigureAwait(false);
         if (response is Failed { Kind: FailureKind.NotFound })

@@ -163,7 +163,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
     {
         // This part runs on the program's thread.
         Func<CancellationToken, Task<HostResultData>> call = function.Prepare(
-            new HostCallContext(new IdempotencyKey(effect.Key) { Tenant = Id.Tenant })
+            new HostCallContext(new IdempotencyKey(TenantKeys.Scope(effect.Key, Id.Tenant)) { Tenant = Id.Tenant })
             {
                 Program = Id.Name,
                 CallNumber = effect.Number,

@@ -8,7 +8,8 @@ namespace Iridium.Actors.Node;
 /// </summary>
 /// <remarks>
 /// A job has at most one step in flight. Tenants take turns, and so do the jobs of one tenant, so the number of a
-/// tenant's jobs does not affect how often another tenant is served.
+/// tenant's jobs does not affect how often another tenant is served. The limits of steps apply to deletions and
+/// to other jobs separately, because those can wait long for programs, and a deletion only waits for the store.
 /// </remarks>
 internal sealed class JobQueue
 {
@@ -25,9 +26,9 @@ internal sealed class JobQueue
     private static readonly TimeSpan MaxRetry = TimeSpan.FromSeconds(4);
 
     private readonly Dictionary<long, Entry> _jobs = [];
-    private readonly Dictionary<string, Share> _tenants = [];
+    private readonly Dictionary<(string Tenant, bool IsDeletion), Share> _tenants = [];
+    private readonly Dictionary<bool, int> _stepsByIsDeletion = new() { [false] = 0, [true] = 0 };
     private long _turns;
-    private int _steps;
 
     /// <param name="MaxPrograms">The most programs that the step may act on.</param>
     /// <param name="Failures">How many steps of the job have failed in a row.</param>
@@ -67,7 +68,9 @@ internal sealed class JobQueue
 
     private IEnumerable<Entry> Startable =>
         _jobs.Values.Where(entry =>
-            _steps < MaxSteps && entry.StartedAt is null && entry.Share.Steps < MaxStepsPerTenant
+            _stepsByIsDeletion[entry.Job.IsDeletion] < MaxSteps
+            && entry.StartedAt is null
+            && entry.Share.Steps < MaxStepsPerTenant
         );
 
     /// <summary>
@@ -82,12 +85,12 @@ internal sealed class JobQueue
             if (_jobs.TryGetValue(job.Id, out Entry? known))
                 known.Job = job;
             else
-                _jobs.Add(job.Id, new Entry(job, ShareOf(job.Description.Tenant)));
+                _jobs.Add(job.Id, new Entry(job, ShareOf(KeyOf(job))));
         }
         foreach (Entry gone in _jobs.Values.Where(entry => entry.StartedAt is null && !ids.Contains(entry.Job.Id)))
             _jobs.Remove(gone.Job.Id);
-        HashSet<string> tenants = [.. _jobs.Values.Select(entry => entry.Job.Description.Tenant)];
-        foreach (string tenant in _tenants.Keys.Where(tenant => !tenants.Contains(tenant)))
+        HashSet<(string, bool)> tenants = [.. _jobs.Values.Select(entry => KeyOf(entry.Job))];
+        foreach ((string, bool) tenant in _tenants.Keys.Where(tenant => !tenants.Contains(tenant)))
             _tenants.Remove(tenant);
     }
 
@@ -100,7 +103,7 @@ internal sealed class JobQueue
         if (next is null)
             return null;
         _turns++;
-        _steps++;
+        _stepsByIsDeletion[next.Job.IsDeletion]++;
         next.Share.Steps++;
         next.Share.Turn = _turns;
         next.Turn = _turns;
@@ -138,7 +141,9 @@ internal sealed class JobQueue
         _jobs.Remove(job);
     }
 
-    private Share ShareOf(string tenant)
+    private static (string, bool) KeyOf(JobRecord job) => (job.Description.Tenant, job.IsDeletion);
+
+    private Share ShareOf((string, bool) tenant)
     {
         if (!_tenants.TryGetValue(tenant, out Share? share))
         {
@@ -153,6 +158,6 @@ internal sealed class JobQueue
     {
         entry.StartedAt = null;
         entry.Share.Steps--;
-        _steps--;
+        _stepsByIsDeletion[entry.Job.IsDeletion]--;
     }
 }

@@ -31,6 +31,8 @@ internal sealed class Placement(NodeServices node)
     /// <remarks>The program is not active on this node.</remarks>
     public async Task<Decision> DecideAsync(Activate request)
     {
+        if (!IsValid(request.Program))
+            return Fail(FailureKind.NotFound, "There is no such program: its name is invalid.");
         StoreSession session = node.Session;
         try
         {
@@ -74,6 +76,19 @@ internal sealed class Placement(NodeServices node)
     public static bool CanHost(Peer peer, Template template) =>
         peer is { IsAvailable: true, Profile.AcceptsNamedPrograms: true }
         && template.HostFunctions.All(peer.Profile.HostFunctions.Contains);
+
+    /// <summary>The name can come from the state of an imported program, and so may never have been checked.</summary>
+    private static bool IsValid(ProgramId program)
+    {
+        try
+        {
+            return ProgramId.Parse(program.Tenant, program.Name) == program;
+        }
+        catch (ArgumentException)
+        {
+            return false;
+        }
+    }
 
     private static Decision Wait(string reason) => new(Response: new Busy(reason));
 

@@ -46,6 +46,7 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers
     private long _sweepAt = Environment.TickCount64 + SweepMilliseconds;
     private bool _isReading;
     private bool _isMaintaining;
+    private bool _isSweeping;
 
     public SchedulerActor(NodeServices node)
     {
@@ -56,6 +57,7 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers
         Receive<PageRead>(read => OnPage(read.Programs));
         Receive<Woken>(OnWoken);
         Receive<Maintained>(OnMaintained);
+        Receive<Swept>(OnSwept);
     }
 
     private sealed record Tick;
@@ -65,6 +67,8 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers
     private sealed record Woken(long Instance, bool IsActive);
 
     private sealed record Maintained(bool HasMore);
+
+    private sealed record Swept(bool HasMore);
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -79,15 +83,15 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers
 
     private void OnTick()
     {
-        if (_node.Session.Store is not { } store || _isMaintaining)
+        if (_node.Session.Store is not { } store)
             return;
+        // Timers, recovery and the sweep never wait for each other.
         if (IsResponsible)
         {
             Read(store);
-            bool sweeps = Environment.TickCount64 >= _sweepAt;
-            if (sweeps)
-                _sweepAt = Environment.TickCount64 + SweepMilliseconds;
-            Run(() => MaintainAsync(store, sweeps));
+            bool deliversWatches = Environment.TickCount64 >= _sweepAt;
+            Maintain(() => ReleaseAsync(store, deliversWatches));
+            SweepIfDue(store);
         }
         else if (
             _node.Session is { IsStandalone: true, HasLease: false, IsDemanded: false }
@@ -95,28 +99,50 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers
         )
         {
             _sweepAt = Environment.TickCount64 + SweepMilliseconds;
-            Run(() => DemandLeaseForUnfinishedWorkAsync(store));
+            Maintain(() => DemandLeaseForUnfinishedWorkAsync(store));
         }
     }
 
-    private void Run(Func<Task<bool>> work)
+    private void Maintain(Func<Task<bool>> work)
     {
+        if (_isMaintaining)
+            return;
         _isMaintaining = true;
+        Run(work, hasMore => new Maintained(hasMore));
+    }
+
+    private void SweepIfDue(IProgramStore store)
+    {
+        if (Environment.TickCount64 < _sweepAt)
+            return;
+        _sweepAt = Environment.TickCount64 + SweepMilliseconds;
+        if (_isSweeping)
+            return;
+        _isSweeping = true;
+        Run(() => store.SweepAsync(_node.Clock.Now), hasMore => new Swept(hasMore));
+    }
+
+    private void OnSwept(Swept swept)
+    {
+        _isSweeping = false;
+        if (swept.HasMore)
+            _sweepAt = 0;
+    }
+
+    /// <param name="report">Makes the message that says whether there is more to do.</param>
+    private void Run(Func<Task<bool>> work, Func<bool, object> report)
+    {
         Task.Run(work)
-            .PipeTo(
-                Self,
-                success: hasMore => new Maintained(hasMore),
-                failure: failure =>
-                {
-                    // The store's session reports outages.
-                    if (
-                        failure.GetBaseException() is not (StoreUnavailableException or ObjectDisposedException)
-                        && failure is not StoreUnavailableException
-                    )
-                        _node.Logger.OperationFailed(failure, "The scheduler's maintenance");
-                    return new Maintained(HasMore: false);
-                }
-            );
+            .PipeTo(Self, success: report, failure: failure =>
+            {
+                // The store's session reports outages.
+                if (
+                    failure.GetBaseException() is not (StoreUnavailableException or ObjectDisposedException)
+                    && failure is not StoreUnavailableException
+                )
+                    _node.Logger.OperationFailed(failure, "The scheduler's maintenance");
+                return report(false);
+            });
     }
 
     private void OnMaintained(Maintained maintained)
@@ -187,7 +213,7 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers
     }
 
     /// <returns>Whether there is more to do at once.</returns>
-    private async Task<bool> MaintainAsync(IProgramStore store, bool sweeps)
+    private async Task<bool> ReleaseAsync(IProgramStore store, bool deliversWatches)
     {
         bool hasMore = false;
         ClusterView view = _node.Membership.View;
@@ -207,10 +233,8 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers
             int released = await store.ReleaseRevokedAsync(revoked.Id, _node.Clock.Now, Page).ConfigureAwait(false);
             hasMore |= released > 0;
         }
-        if (hasMore || sweeps)
+        if (hasMore || deliversWatches)
             await _node.Watches.NudgeAllAsync().ConfigureAwait(false);
-        if (sweeps && await store.SweepAsync(_node.Clock.Now).ConfigureAwait(false))
-            Volatile.Write(ref _sweepAt, 0);
         return hasMore;
     }
 

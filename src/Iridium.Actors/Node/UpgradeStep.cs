@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
 
@@ -13,6 +14,8 @@ internal sealed class UpgradeStep(NodeServices node, IProgramStore store, JobRec
 
     private enum Outcome
     {
+        /// <summary>The step has run out of time, and leaves the instance to the next.</summary>
+        Postponed,
         Upgraded,
         Rejected,
         Skipped,
@@ -44,12 +47,19 @@ internal sealed class UpgradeStep(NodeServices node, IProgramStore store, JobRec
                 .ConfigureAwait(false);
         IReadOnlyList<ProgramRecord> selected = await store.Jobs.ReadSelectedAsync(job).ConfigureAwait(false);
         var outcomes = new Outcome[selected.Count];
+        long began = Stopwatch.GetTimestamp();
         await Parallel
             .ForAsync(
                 0,
                 selected.Count,
                 new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentUpgrades },
-                async (index, _) => outcomes[index] = await UpgradeAsync(selected[index], rollout).ConfigureAwait(false)
+                async (index, _) =>
+                {
+                    // Instances that do not answer must not keep the step's place for one timeout after another.
+                    bool isLate = Stopwatch.GetElapsedTime(began) > node.Options.Limits.CallTimeout / 2;
+                    if (index < MaxConcurrentUpgrades || !isLate)
+                        outcomes[index] = await UpgradeAsync(selected[index], rollout).ConfigureAwait(false);
+                }
             )
             .ConfigureAwait(false);
         int deleted = job.Selected.Length - selected.Count;
@@ -58,9 +68,16 @@ internal sealed class UpgradeStep(NodeServices node, IProgramStore store, JobRec
             Failed: outcomes.Count(outcome => outcome == Outcome.Rejected),
             Skipped: outcomes.Count(outcome => outcome == Outcome.Skipped) + deleted
         );
-        JobSelection? next = await SelectAsync(rollout, maxPrograms).ConfigureAwait(false);
+        List<long> postponed =
+        [
+            .. selected.Where((_, index) => outcomes[index] == Outcome.Postponed).Select(program => program.Instance),
+        ];
+        JobSelection? next =
+            postponed.Count > 0
+                ? new JobSelection(postponed, job.After!)
+                : await SelectAsync(rollout, maxPrograms).ConfigureAwait(false);
         await store.Jobs.RecordStepAsync(job, counts, next, node.Clock.Now).ConfigureAwait(false);
-        return selected.Count;
+        return selected.Count - postponed.Count;
     }
 
     private async Task<int> EndAsync(JobStatus status, string error)

@@ -167,6 +167,12 @@ internal sealed class DeletionJobs(SqlDatabase database)
     /// <returns>Whether there may be more.</returns>
     private static async ValueTask<bool> DeleteRemainsAsync(SqlTransaction transaction, JobRecord job)
     {
+        // A store that has gone back to before the deletion has the tenant again, under the same id.
+        List<long> running = await transaction
+            .QueryAsync("SELECT id FROM iridium_job WHERE id = $1 AND ended_at IS NULL", row => row.Long(), job.Id)
+            .ConfigureAwait(false);
+        if (running.Count == 0)
+            return false;
         List<long> origins = await transaction
             .QueryAsync(
                 "SELECT id FROM iridium_origin WHERE deleted_by = $1 LIMIT $2",

@@ -98,9 +98,9 @@ internal static class Deletions
         foreach (LockedProgram program in programs)
             EndWatches(transaction, program);
 
-        // A script has a deployment of its own, under its own name.
+        // A script has a deployment of its own, under its own name. An import that fails removes only its own versions.
         List<LockedProgram> scripts = programs.FindAll(program =>
-            program.Record.Origin.Kind == ProgramKind.Script
+            program.Record is { Origin.Kind: ProgramKind.Script, IsStaged: false }
             && program.Record.Origin.Deployment == program.Record.Id.Name
         );
         foreach (LockedProgram script in scripts)

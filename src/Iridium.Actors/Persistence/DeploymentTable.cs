@@ -30,7 +30,9 @@ internal static class DeploymentTable
                     INSERT INTO iridium_deployment (tenant, name, version, template, image, deployed_at, canary_percent,
                         stable_version, suspension)
                     SELECT $1, $2, $3, $4, $5, $6, $7, $8,
-                        (SELECT suspension FROM iridium_deployment WHERE tenant = $1 AND name = $2 AND version = $3 - 1)
+                        COALESCE((SELECT suspension FROM iridium_deployment
+                            WHERE tenant = $1 AND name = $2 AND version = $3 - 1),
+                            (SELECT moved_by FROM iridium_tenant WHERE id = $1))
                     WHERE $3 - 1 = COALESCE((SELECT MAX(version) FROM iridium_deployment WHERE tenant = $1
                         AND name = $2), 0)
                     """,

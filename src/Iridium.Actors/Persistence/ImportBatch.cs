@@ -33,6 +33,8 @@ internal sealed class ImportBatch
 
     public bool IsFull => _rows >= MaxRows || _bytes >= MaxBytes;
 
+    public bool IsEmpty => _rows == 0;
+
     public List<(BlobHash Hash, ReadOnlyMemory<byte> Data)> Blobs { get; } = [];
 
     public List<DeploymentRecord> Versions { get; } = [];

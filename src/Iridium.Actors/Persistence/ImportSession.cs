@@ -16,6 +16,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
     private Task? _renewing;
     private long _tenantId;
     private long _stagedVersions;
+    private long _stagedBatches;
     private DeploymentRecord? _joined;
 
     public long Id { get; } = Suspensions.NewId();
@@ -25,20 +26,24 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
     /// </summary>
     public bool JoinsDeployment { get; set; }
 
+    /// <summary>Binds the import to the tenant as it is now, so that its deletion ends the import.</summary>
+    /// <exception cref="ProgramRejectedException">Another import into the tenant is running.</exception>
+    public async Task BeginAsync(CancellationToken cancellationToken)
+    {
+        _tenantId = await ImportTable.BeginAsync(database, Id, tenant, cancellationToken).ConfigureAwait(false);
+        _renewing = ImportTable.KeepRenewingAsync(database, Id, _disposed.Token);
+    }
+
     /// <exception cref="ProgramRejectedException">A name is taken, or the import was abandoned.</exception>
     /// <exception cref="QuotaExceededException">The tenant has no room.</exception>
     public async Task StageAsync(ImportBatch batch, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        if (_renewing is null)
-        {
-            _tenantId = await ImportTable.BeginAsync(database, Id, tenant, cancellationToken).ConfigureAwait(false);
-            _renewing = ImportTable.KeepRenewingAsync(database, Id, _disposed.Token);
-        }
         (int versions, DeploymentRecord? joined) = await database
             .WriteAsync("import", transaction => WriteAsync(transaction, batch))
             .ConfigureAwait(false);
         _stagedVersions += versions;
+        _stagedBatches++;
         _joined ??= joined;
     }
 
@@ -104,13 +109,18 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
                 $"The import was abandoned, because this node did not reach the store for too long. {Unchanged} "
                     + "Import again."
             );
+        if (!await ImportTable.TryStepAsync(transaction, Id, _stagedBatches).ConfigureAwait(false))
+            throw new ProgramRejectedException(
+                $"The store has gone back in time, and has lost a part of the import. {Unchanged} Import again."
+            );
     }
 
     /// <returns>The number of versions that were inserted, and the latest version of a joined deployment.</returns>
     private async ValueTask<(int, DeploymentRecord?)> WriteAsync(SqlTransaction transaction, ImportBatch batch)
     {
         await LockAsync(transaction).ConfigureAwait(false);
-        (int, DeploymentRecord?) versions = await WriteVersionsAsync(transaction, batch).ConfigureAwait(false);
+        (int, DeploymentRecord? Joined) versions = await WriteVersionsAsync(transaction, batch).ConfigureAwait(false);
+        await CheckOriginsAsync(transaction, batch, _joined ?? versions.Joined).ConfigureAwait(false);
         Dictionary<OriginKey, long> origins = await WriteOriginsAsync(transaction, batch).ConfigureAwait(false);
         List<SqlStatement> rows = batch.Parts.ConvertAll(part =>
             part.IsFirst
@@ -140,10 +150,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
                 .ConfigureAwait(false);
             joined = existing.LastOrDefault();
             if (joined is not null && !JoinsDeployment)
-                throw new ProgramRejectedException(
-                    $"The deployment '{deployment.Key}' exists already in the tenant {tenant}. {Unchanged} "
-                        + "Delete it first, import under another tenant, or export single programs."
-                );
+                throw DeploymentExists(deployment.Key);
             foreach (DeploymentRecord version in deployment)
             {
                 DeploymentRecord? same = existing.Find(other => other.Version == version.Version);
@@ -160,6 +167,26 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         }
         return (inserted, joined);
     }
+
+    /// <summary>A started program brings no version, and must not enter an existing deployment that way.</summary>
+    private async ValueTask CheckOriginsAsync(SqlTransaction transaction, ImportBatch batch, DeploymentRecord? joined)
+    {
+        foreach (IGrouping<string, OriginKey> deployment in batch.Origins.GroupBy(origin => origin.Deployment))
+        {
+            if (deployment.Key == joined?.Name && deployment.All(origin => origin.Version <= joined.Version))
+                continue;
+            List<DeploymentRecord> existing = await ReadVersionsAsync(transaction, deployment.Key)
+                .ConfigureAwait(false);
+            if (existing.Count > 0)
+                throw DeploymentExists(deployment.Key);
+        }
+    }
+
+    private ProgramRejectedException DeploymentExists(string name) =>
+        new(
+            $"The deployment '{name}' exists already in the tenant {tenant}. {Unchanged} "
+                + "Delete it first, import under another tenant, or export single programs."
+        );
 
     private static async ValueTask<Dictionary<OriginKey, long>> WriteOriginsAsync(
         SqlTransaction transaction,

@@ -76,6 +76,18 @@ internal static class ImportTable
         return update.Changes > 0;
     }
 
+    /// <summary>Counts a transaction of the import, unless the store has lost an earlier one.</summary>
+    public static async ValueTask<bool> TryStepAsync(SqlTransaction transaction, long id, long earlierSteps)
+    {
+        SqlStatement update = transaction.Add(
+            "UPDATE iridium_import SET steps = steps + 1 WHERE id = $1 AND steps = $2",
+            id,
+            earlierSteps
+        );
+        await transaction.FlushAsync().ConfigureAwait(false);
+        return update.Changes > 0;
+    }
+
     /// <summary>Keeps an import alive while its archive arrives slowly.</summary>
     public static async Task KeepRenewingAsync(SqlDatabase database, long id, CancellationToken cancellationToken)
     {

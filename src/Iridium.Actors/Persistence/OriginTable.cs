@@ -30,6 +30,9 @@ internal sealed record OriginKey(
     /// <inheritdoc cref="ProgramCommit.IsFromDeployment"/>
     public bool IsFromDeployment { get; init; }
 
+    /// <summary>Whether a new program gets the origin, which a suspended deployment does not allow.</summary>
+    public bool IsForCreation { get; init; }
+
     /// <summary>The first seven arguments of a statement that uses <see cref="OriginTable.ByKey"/>.</summary>
     public SqlValue[] ToArguments() => [Tenant, Deployment, Version, Template.Hex, Image.Hex, (long)Kind, IsDurable];
 }
@@ -134,7 +137,8 @@ internal static class OriginTable
     private static string IsDeployed(OriginKey key) =>
         $$"""
             ($2 = '' OR EXISTS (SELECT 1 FROM iridium_deployment d WHERE d.tenant = t.id AND d.name = $2
-                AND d.version = $3 {{(key.IsFromDeployment ? "AND d.template = $4" : "")}} {share}))
+                AND d.version = $3 {{(key.IsFromDeployment ? "AND d.template = $4" : "")}}
+                {{(key.IsForCreation ? "AND d.suspension IS NULL" : "")}} {share}))
             """;
 
     private static void DeleteUnused(SqlTransaction transaction, string condition, SqlValue[] arguments)

@@ -11,7 +11,11 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
     {
         Commit = commit;
         if (commit.Kind == CommitKind.Create || commit.OriginBlobs is not null)
-            Origin = OriginKey.Of(commit.Program) with { IsFromDeployment = commit.IsFromDeployment };
+            Origin = OriginKey.Of(commit.Program) with
+            {
+                IsFromDeployment = commit.IsFromDeployment,
+                IsForCreation = commit.Kind == CommitKind.Create,
+            };
         if (commit.Entry is { } entry)
             Entry = PackedEntry.Pack(Instance, entry, compress: false);
         if (commit.Snapshot is { } snapshot)

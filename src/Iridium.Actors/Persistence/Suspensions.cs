@@ -112,9 +112,11 @@ internal static class Suspensions
         SqlValue[] arguments
     )
     {
+        // The exclusive lock waits for the creations in flight, so a later read of the catalog sees their programs.
         string sql = $$"""
             UPDATE iridium_deployment SET suspension = $3 WHERE {rows FROM iridium_deployment
-                WHERE tenant = {{TenantTable.IdByName}} AND name = COALESCE($2, name) AND {{condition}} LIMIT $4}
+                WHERE tenant = {{TenantTable.IdByName}} AND name = COALESCE($2, name) AND {{condition}}
+                LIMIT $4 {exclusive} }
             """;
         long total = 0;
         while (true)
@@ -123,6 +125,9 @@ internal static class Suspensions
                 .WriteAsync("suspend", async transaction =>
                 {
                     await TenantTable.LockAsync(transaction, tenant).ConfigureAwait(false);
+                    // Until anything is resumed, the new deployments of a tenant that has moved are suspended too.
+                    if (deployment is null || suspension is null)
+                        transaction.Add("UPDATE iridium_tenant SET moved_by = $2 WHERE name = $1", tenant, suspension);
                     SqlStatement update = transaction.Add(
                         sql,
                         [tenant, deployment, suspension, DeploymentPage, .. arguments]
@@ -134,7 +139,7 @@ internal static class Suspensions
                 })
                 .ConfigureAwait(false);
             total += changes;
-            if (changes < DeploymentPage)
+            if (changes == 0)
                 return total;
         }
     }

@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using Iridium.Actors.Persistence.Sql;
 
 namespace Iridium.Actors.Persistence;
@@ -16,17 +17,34 @@ internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
         // A program's idempotency keys are deleted with it, and a repeated call would then run again in a new instance.
         TimeSpan endedRetention =
             options.EndedRetention > options.ResultRetention ? options.EndedRetention : options.ResultRetention;
-        bool hasMore = await DeleteEndedAsync(HistoryRetention.Cutoff(now, endedRetention)).ConfigureAwait(false);
-        hasMore |= await ImportTable.SweepAsync(database).ConfigureAwait(false);
-        hasMore |= await Tombstones.PurgeAnyAsync(database).ConfigureAwait(false);
-        hasMore |= await ResultTable.SweepAsync(database, now, MaxExpiredResults).ConfigureAwait(false);
-        hasMore |= await PruneByAgeAsync(HistoryRetention.Cutoff(now, options.HistoryRetention)).ConfigureAwait(false);
-        hasMore |= await VersionPruning.SweepAsync(database, now, options.HistoryRetention).ConfigureAwait(false);
-        hasMore |= await JobTable
-            .SweepAsync(database, HistoryRetention.Cutoff(now, options.EndedRetention), PageSize)
-            .ConfigureAwait(false);
-        hasMore |= await BlobTable.SweepAsync(database, now).ConfigureAwait(false);
-        return await database.ReclaimSpaceAsync().ConfigureAwait(false) || hasMore;
+        Func<Task<bool>>[] steps =
+        [
+            () => DeleteEndedAsync(HistoryRetention.Cutoff(now, endedRetention)),
+            () => ImportTable.SweepAsync(database),
+            () => Tombstones.PurgeAnyAsync(database),
+            () => ResultTable.SweepAsync(database, now, MaxExpiredResults),
+            () => PruneByAgeAsync(HistoryRetention.Cutoff(now, options.HistoryRetention)),
+            () => VersionPruning.SweepAsync(database, now, options.HistoryRetention),
+            () => JobTable.SweepAsync(database, HistoryRetention.Cutoff(now, options.EndedRetention), PageSize),
+            () => BlobTable.SweepAsync(database, now),
+            database.ReclaimSpaceAsync,
+        ];
+        bool hasMore = false;
+        ExceptionDispatchInfo? failure = null;
+        foreach (Func<Task<bool>> step in steps)
+        {
+            try
+            {
+                hasMore |= await step().ConfigureAwait(false);
+            }
+            catch (Exception error)
+            {
+                // One damaged row can fail its step every time, and the other steps must still get their turn.
+                failure ??= ExceptionDispatchInfo.Capture(error);
+            }
+        }
+        failure?.Throw();
+        return hasMore;
     }
 
     private async Task<bool> DeleteEndedAsync(DateTimeOffset cutoff)

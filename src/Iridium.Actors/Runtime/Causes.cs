@@ -34,7 +34,7 @@ internal sealed class Causes(string name, ReadOnlyMemory<byte> secret, CauseStat
     /// <summary>Empty until the first input.</summary>
     private Guid _current = FromBytes(restored?.Current);
     private long _hostCallsBefore = restored?.HostCallsBefore ?? 0;
-    private long _salt = restored?.Salt ?? 0;
+    private readonly long _salt = restored?.Salt ?? 0;
     private long _latestDeadline = restored?.LatestDeadline ?? 0;
 
     /// <summary>The cause of the latest call or line that came from outside. Random numbers depend on it.</summary>
@@ -104,8 +104,14 @@ internal sealed class Causes(string name, ReadOnlyMemory<byte> secret, CauseStat
             Begin(machine, Hash("result"u8, FromBytes(result.Cause), 0, 0));
     }
 
-    /// <summary>Notes that a step was undone. The results that it has taken will become causes again.</summary>
-    public void Undo() => _salt++;
+    /// <summary>
+    /// Returns a result that an undone step has taken, with a cause that is new. Nothing else changes, because an undo
+    /// that the store loses must not affect the keys of timers that survive.
+    /// </summary>
+    public static HostResult OfferAgain(HostResult taken) =>
+        taken.Cause.IsEmpty
+            ? taken
+            : new HostResult(taken) { Cause = ToBytes(Hash("again"u8, FromBytes(taken.Cause), 0, 0)) };
 
     public void Save(ProgramSnapshot snapshot) =>
         snapshot.Causes = new CauseState

@@ -267,7 +267,6 @@ internal sealed class HostCallBroker(
     /// </summary>
     public void Undo(ProgramMachine machine)
     {
-        Causes.Undo();
         Operations.Undo(machine.HostCallsBefore);
         foreach (
             ScheduledCall timer in Schedule.Timers.Where(timer => timer.Number > machine.HostCallsBefore).ToArray()

@@ -279,7 +279,7 @@ internal sealed class Operations
     public void Undo(long undoneTo)
     {
         for (int index = _taken.Count - 1; index >= 0; index--)
-            AddResult(_taken[index], isFirst: true);
+            AddResult(Causes.OfferAgain(_taken[index]), isFirst: true);
         _taken.Clear();
         foreach (
             long number in _inFlight

@@ -61,7 +61,8 @@ internal sealed class ProgramMachine
         (IsRunning, Function, _callBegan) = (
             state.IsRunning,
             state.HasFunction ? state.Function : null,
-            state.CallBegan
+            // An imported state is untrusted, and a call that began in the future would never run out of fuel.
+            Math.Max(Math.Min(state.CallBegan, machine.FuelUsed), long.MinValue / 2)
         );
         if (machine.Values is null)
             return;

@@ -56,6 +56,23 @@ public sealed class ImportTests : IAsyncLifetime
             ChangeIdentity(records, identity => identity.Template = new string('0', 64)),
         ["max-program-memory-bytes"] = records =>
             ChangeIdentity(records, identity => identity.Limits.HeapBytes = int.MaxValue),
+        ["iridium.vm.output"] = records =>
+            ChangeIdentity(records, identity => identity.Limits.OutputBytes = int.MaxValue),
+        ["call-timeout"] = records => ChangeIdentity(records, identity => identity.Limits.CallTimeout = long.MaxValue),
+        ["a watch, result or output of"] = records =>
+            records.Insert(
+                records.Count - 1,
+                new()
+                {
+                    Watch = new()
+                    {
+                        Key = "k",
+                        Watched = "w",
+                        Function = "f",
+                        Arguments = ByteString.CopyFrom(new byte[21 << 20]),
+                    },
+                }
+            ),
         ["max-fuel-per-call"] = records =>
             ChangeIdentity(records, identity => identity.Limits.CallFuel = long.MaxValue),
     };
@@ -259,6 +276,134 @@ public sealed class ImportTests : IAsyncLifetime
         await AssertEmptyAsync();
         Assert.Equal(Many, (await _node.Client.ImportAsync(archive)).Archive.Programs);
         await _node.AssertIntactAsync();
+    }
+
+    [Fact]
+    public async Task An_import_of_which_the_store_has_lost_a_part_is_not_published()
+    {
+        byte[] archive = await ArchiveFiles.ForgeAsync(await ManyAsync(Many));
+        var pipe = new Pipe(new PipeOptions(pauseWriterThreshold: 1, resumeWriterThreshold: 1));
+        Task import = _node.Client.ImportAsync(pipe.Reader.AsStream());
+        int half = archive.Length / 2;
+        await FeedAsync(archive[..half]);
+        _store.BackUp();
+        await FeedAsync(archive[half..^1]);
+        Assert.True(_store.Count("iridium_program") > _store.Count("backup_iridium_program"));
+
+        _store.Restore();
+        await TestNode.Until(() => _node.Log.Any(line => line.Contains("The latest commits")));
+        await pipe.Writer.WriteAsync(archive.AsMemory(^1..));
+        await pipe.Writer.CompleteAsync();
+
+        Assert.Contains("gone back in time", (await Assert.ThrowsAnyAsync<IridiumException>(() => import)).Message);
+        await AssertEmptyAsync();
+
+        // The import asks for the last byte only when it has staged what it could.
+        async Task FeedAsync(byte[] bytes)
+        {
+            await pipe.Writer.WriteAsync(bytes.AsMemory(..^1));
+            await pipe.Writer.WriteAsync(bytes.AsMemory(^1..));
+        }
+    }
+
+    [Fact]
+    public async Task An_upload_that_began_before_its_tenant_was_deleted_does_not_bring_it_back()
+    {
+        await _node.Tenants.SetLimitsAsync("gone", new TenantLimits());
+        var pipe = new Pipe(new PipeOptions(pauseWriterThreshold: 1, resumeWriterThreshold: 1));
+        Task import = _node.Client.ForTenant("gone").ImportAsync(pipe.Reader.AsStream());
+        byte[] archive = await Sample.Value;
+        await pipe.Writer.WriteAsync(archive.AsMemory(..1));
+
+        await _node.Tenants.DeleteAsync("gone");
+        await pipe.Writer.WriteAsync(archive.AsMemory(1..));
+        await pipe.Writer.CompleteAsync();
+
+        Assert.Contains("was deleted", (await Assert.ThrowsAsync<ProgramRejectedException>(() => import)).Message);
+        Assert.Null(await _node.Tenants.GetAsync("gone"));
+    }
+
+    [Theory]
+    [InlineData(ProgramKind.Script, "counter", "is not a service")]
+    [InlineData(ProgramKind.Service, "counter/eve", "with the code of a started module")]
+    [InlineData(ProgramKind.Service, "eve", "'counter' exists already")]
+    public async Task A_started_module_is_no_way_into_an_existing_deployment(
+        ProgramKind kind,
+        string name,
+        string reason
+    )
+    {
+        await _node.DeployAsync("counter", Sources.Counter);
+        List<ArchiveRecord> sample = await ArchiveFiles.RecordsOfAsync(await Sample.Value);
+        ArchivedProgram program = LastProgram(sample);
+        Template template = Template.Parser.ParseFrom(sample.FindLast(record => record.HasTemplate)!.Template);
+        template.Module = "module";
+        template.Kind = (int)kind;
+        program.Name = name;
+        program.Template = Actors.Persistence.BlobHash.Of(template.ToByteArray()).Hex;
+        ChangeIdentity(sample, identity => identity.Template = program.Template);
+        ArchiveRecord snapshot = sample.FindLast(record => record.Snapshot is not null)!;
+        program.LastSequence = snapshot.Snapshot.Sequence;
+        ArchiveRecord[] records =
+        [
+            sample[0],
+            .. sample.Where(record => record.HasImage),
+            new() { Template = template.ToByteString() },
+            new() { Program = program },
+            snapshot,
+            sample[^1],
+        ];
+        byte[] archive = await ArchiveFiles.ForgeAsync(records);
+
+        Assert.Contains(
+            reason,
+            (await Assert.ThrowsAnyAsync<IridiumException>(() => _node.Client.ImportAsync(archive))).Message
+        );
+        Assert.Equal(1, await _node.Client.GetProgram("counter", "new").Call<int>("add", 1));
+    }
+
+    [Fact]
+    public async Task A_failed_import_of_a_script_leaves_the_deployment_that_it_had_joined()
+    {
+        IProgramHandle script = await _node.SpawnAsync("print(1)", new SpawnOptions { Name = "script" });
+        await script.WaitForExitAsync();
+        List<ArchiveRecord> records = await ArchiveFiles.RecordsOfAsync(
+            await _node.Client.ExportAsync(new ExportOptions { Program = "script" })
+        );
+        _store.Execute("UPDATE iridium_program SET name = 'other', instance = 1");
+        // The large result fills a batch, so the script is staged before the archive turns out to be truncated.
+        records[^1] = new()
+        {
+            Result = new() { Key = ByteString.CopyFrom(255), Data = ByteString.CopyFrom(new byte[3 << 20]) },
+        };
+        byte[] truncated = await ArchiveFiles.ForgeAsync(records);
+
+        await Assert.ThrowsAsync<InvalidArchiveException>(() => _node.Client.ImportAsync(truncated));
+
+        Assert.NotNull(await _node.Client.GetDeploymentAsync("script"));
+    }
+
+    [Fact]
+    public async Task A_node_reads_one_large_record_at_a_time()
+    {
+        List<ArchiveRecord> records = await ArchiveFiles.RecordsOfAsync(await Sample.Value);
+        records.Insert(1, new() { Image = ByteString.CopyFrom(new byte[8 << 20]) });
+        byte[] archive = await ArchiveFiles.ForgeAsync(records);
+        var slow = new Pipe(new PipeOptions(pauseWriterThreshold: 1, resumeWriterThreshold: 1));
+        Task first = _node.Client.ForTenant("first").ImportAsync(slow.Reader.AsStream());
+        for (int part = 0; part < 2; part++)
+            await slow.Writer.WriteAsync(archive.AsMemory(part << 20, 1 << 20));
+        var fast = new MemoryStream(archive);
+        Task second = _node.Client.ForTenant("second").ImportAsync(fast);
+        await TestNode.Until(() => fast.Position > 0);
+
+        // An archive without a large record does not wait, and gives the second import time to show that it does.
+        await _node.Client.ImportAsync(await Sample.Value);
+        Assert.InRange(fast.Position, 1, 1 << 20);
+
+        await slow.Writer.WriteAsync(archive.AsMemory(2 << 20));
+        await slow.Writer.CompleteAsync();
+        await Task.WhenAll(first, second);
     }
 
     private static async Task<List<ArchiveRecord>> ManyAsync(int count) =>

@@ -62,6 +62,25 @@ public sealed class JobQueueTests
     }
 
     [Fact]
+    public void Upgrades_that_hang_hold_back_no_deletion()
+    {
+        JobRecord[] hanging = [.. Enumerable.Range(1, 50).Select(id => Job(id, $"t{id % 8}"))];
+        _queue.Update(hanging);
+        while (_queue.Take(TimeSpan.Zero) is not null)
+            continue;
+
+        _queue.Update([
+            .. hanging,
+            JobRecord.New(JobAction.DeleteDeployment, "t0", "d", null, 0, default) with
+            {
+                Id = 51,
+            },
+        ]);
+
+        Assert.Equal(51, _queue.Take(TimeSpan.Zero)?.Job);
+    }
+
+    [Fact]
     public void Failed_steps_back_off_until_one_succeeds()
     {
         _queue.Update([Job(1, "a")]);

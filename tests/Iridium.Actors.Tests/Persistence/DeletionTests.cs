@@ -102,6 +102,46 @@ public sealed class DeletionTests : StoreTest
     }
 
     [Fact]
+    public async Task A_late_step_of_a_deletion_that_the_store_has_lost_deletes_nothing()
+    {
+        await CreateAsync("cart/a", of: await DeployAsync("cart"));
+        Database.BackUp();
+        JobRecord job = await StartAsync(isTenant: true);
+        Database.Restore();
+
+        await Connect().DeletionJobs.StepAsync(job, 256, Now);
+
+        Assert.Equal((1, 1), (Database.Count("iridium_deployment"), Database.Count("iridium_program")));
+    }
+
+    [Fact]
+    public async Task The_store_creates_nothing_in_a_tenant_that_has_moved_until_it_is_resumed()
+    {
+        DeploymentRecord cart = await DeployAsync("cart");
+        await Suspensions.SuspendDeploymentsAsync(Store.Database, Tenant, null, Suspensions.NewId());
+        DeploymentRecord later = await DeployAsync("later");
+
+        Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(Creation(NewProgram("cart/a", of: cart))));
+        Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(Creation(NewProgram("later/a", of: later))));
+
+        await Suspensions.ResumeDeploymentsAsync(Store.Database, Tenant, null, null);
+        await CreateAsync("later/a", of: later);
+        await CreateAsync("last/a", of: await DeployAsync("last"));
+    }
+
+    [Fact]
+    public async Task A_step_of_the_sweep_that_fails_does_not_stop_the_others()
+    {
+        await CreateAsync("damaged", new CatalogState { Status = ProgramStatus.Completed, EndedAt = Now });
+        Database.Execute("UPDATE iridium_program SET crashes = @bytes", [1, 2, 3]);
+        await Store.DeleteProgramAsync((await CreateAsync("deleted")).Instance);
+
+        await Assert.ThrowsAnyAsync<Exception>(() => Store.SweepAsync(Now.AddYears(1)));
+
+        Assert.Equal(0, Database.Count("iridium_tombstone"));
+    }
+
+    [Fact]
     public async Task Nodes_that_take_the_same_steps_count_each_program_once()
     {
         DeploymentRecord cart = await DeployAsync("cart");

@@ -116,6 +116,54 @@ public sealed class JobTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_step_of_an_upgrade_waits_for_one_timeout_and_leaves_the_rest_to_the_next()
+    {
+        var faults = new FaultyStore();
+        TestNode node = await StartAsync(build: iridium => faults.Install(iridium, _store.Location));
+        await PopulateAsync(node, "sleeper", 40);
+        await UntilPassivatedAsync();
+        await node.Client.DeployAsync("sleeper", node.Compile(Migrating, "sleeper.py"), new() { SkipPlan = true });
+        faults.Before = operation => operation.Commit is null ? Task.CompletedTask : new TaskCompletionSource().Task;
+        node.Services.Options.Limits.CallTimeout = TimeSpan.FromMilliseconds(300);
+        JobRecord started = JobRecord.New(
+            JobAction.Upgrade,
+            ProgramId.DefaultTenant,
+            "sleeper",
+            null,
+            40,
+            DateTimeOffset.UtcNow
+        );
+        JobDescription job = (await node.Services.Session.Store!.Jobs.StartAsync(started, "goal", 1))!.Description;
+
+        Assert.Equal("Completed 0 0 40", await OutcomeAsync(node.Client.Jobs, job));
+        // The first step only selects.
+        Assert.Equal(3, _store.Scalar("SELECT step FROM iridium_job"));
+    }
+
+    [Fact]
+    public async Task Timers_of_passivated_programs_fire_while_the_sweep_hangs()
+    {
+        var faults = new FaultyStore();
+        var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
+        TestNode node = await StartAsync(build: iridium => faults.Install(iridium, _store.Location), time: time);
+        faults.Before = operation =>
+            operation.Name == nameof(IProgramStore.SweepAsync) ? new TaskCompletionSource().Task : Task.CompletedTask;
+        IProgramHandle alarm = await node.DeployAsync(
+            "alarm",
+            "from iridium import send\ndef ring(): print('rang')\ndef arm(): send(ring, after=3600)"
+        );
+        await alarm.Call("arm");
+        await UntilPassivatedAsync();
+        await TestNode.Until(() =>
+            faults.Operations.Any(operation => operation.Name == nameof(IProgramStore.SweepAsync))
+        );
+
+        time.Advance(TimeSpan.FromHours(2));
+
+        await TestNode.Until(() => _store.Count("iridium_output") == 1);
+    }
+
+    [Fact]
     public async Task An_upgrade_can_be_cancelled_or_fail_and_a_deletion_cannot_be_cancelled()
     {
         TestNode node = await StartAsync();

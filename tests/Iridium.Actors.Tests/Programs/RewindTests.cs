@@ -34,6 +34,8 @@ public sealed class RewindTests : IDisposable
             await call(bank.charge, "after a result")
             await call(instance("shop", "ledger").charge, "by a callee")
 
+        def hog(): return "x" * 10**10
+
         def plan():
             send(charge, "by a timer", after=7200)
             send(instance("shop", "other").charge, "by another program's timer", after=7200)
@@ -110,6 +112,38 @@ public sealed class RewindTests : IDisposable
     }
 
     [Fact]
+    public async Task A_copy_under_another_tenant_shares_no_key_with_its_original()
+    {
+        await using TestNode node = await StartAsync(_time);
+        await (await node.DeployAsync("shop", Shop)).Call("plan");
+        IIridiumClient copy = node.Client.ForTenant("copy");
+        var archive = new MemoryStream();
+        await node.Client.ExportAsync(archive);
+        archive.Position = 0;
+        await copy.ImportAsync(archive);
+        await copy.ResumeAsync();
+
+        _time.Advance(TimeSpan.FromHours(3));
+        await TestNode.Until(() => _charges.Count == 4);
+
+        Assert.Distinct(_charges.Select(charge => charge.Key.ToString()));
+    }
+
+    [Fact]
+    public async Task A_request_for_an_invalid_name_creates_no_program()
+    {
+        await using TestNode node = await StartAsync(time: null);
+        await node.DeployAsync("shop", Shop);
+        var request = new PendingRequest(
+            new ProgramId(ProgramId.DefaultTenant, "shop/\n"),
+            new Invoke("", [], CallMode.Call)
+        );
+
+        Assert.IsType<Failed>(await node.Services.Outbox.Submit(request).Response.WaitAsync(TestNode.Patience));
+        Assert.Equal(0, _store.Count("iridium_program"));
+    }
+
+    [Fact]
     public async Task A_program_that_goes_back_alone_is_not_taken_for_a_sender_of_duplicates()
     {
         const string Teller = "(SELECT instance FROM backup_iridium_program WHERE name = 'shop/teller')";
@@ -145,7 +179,11 @@ public sealed class RewindTests : IDisposable
         string id = await shop.Call<string>("new_id");
         await shop.Call("charge", "by a new call");
         for (int i = 0; i < otherCalls; i++)
+        {
             await shop.Call("forward", 1);
+            // A call that is undone must not change the keys either.
+            await Assert.ThrowsAnyAsync<LimitException>(() => shop.Call("hog"));
+        }
         time.Advance(TimeSpan.FromMinutes(90));
         await TestNode.Until(() => _charges.Count == 4);
         time.Advance(TimeSpan.FromMinutes(90));

@@ -31,9 +31,10 @@ internal static class StoreMigrations
             is_admitted BIGINT NOT NULL, problem TEXT);
 
         -- A tenant is provisional while only an unpublished import has asked for it. recounts fences repairs of usage.
+        -- moved_by is the suspension that its new deployments get.
         CREATE TABLE iridium_tenant (
             id {identity}, name {name} NOT NULL UNIQUE, is_suspended BIGINT NOT NULL DEFAULT 0,
-            is_provisional BIGINT NOT NULL DEFAULT 0, recounts BIGINT NOT NULL DEFAULT 0,
+            is_provisional BIGINT NOT NULL DEFAULT 0, recounts BIGINT NOT NULL DEFAULT 0, moved_by BIGINT,
             max_programs BIGINT, max_stored_bytes BIGINT, max_program_memory_bytes BIGINT, max_memory_bytes BIGINT,
             max_fuel_per_call BIGINT, max_fuel_per_second BIGINT, max_calls_per_second BIGINT,
             max_concurrent_host_calls BIGINT, max_concurrent_jobs BIGINT, isolation TEXT,
@@ -110,7 +111,8 @@ internal static class StoreMigrations
 
         -- The imports that have not been published. The suspension of a program, version or watch is the id of a move
         -- or an import, and the row is invisible while that id is in this table. renewed_at is 0 once it is abandoned.
-        CREATE TABLE iridium_import (id {key}, tenant BIGINT NOT NULL UNIQUE, renewed_at BIGINT NOT NULL);
+        CREATE TABLE iridium_import (
+            id {key}, tenant BIGINT NOT NULL UNIQUE, renewed_at BIGINT NOT NULL, steps BIGINT NOT NULL DEFAULT 0);
 
         -- Deleted programs whose data has not been purged yet.
         CREATE TABLE iridium_tombstone (instance {key}, tenant BIGINT NOT NULL DEFAULT 0);
