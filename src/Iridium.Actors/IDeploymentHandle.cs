@@ -93,7 +93,7 @@ public interface IDeploymentHandle
 
     /// <summary>
     /// Starts a job that upgrades the instances that are behind. If one is already running for the same version, that
-    /// job gets the new rate instead.
+    /// job is returned instead, and keeps its rate.
     /// </summary>
     /// <param name="instancesPerSecond">The most instances to activate in a second.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>

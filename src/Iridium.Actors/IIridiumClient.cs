@@ -104,8 +104,8 @@ public interface IIridiumClient
     /// </param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>
-    /// The job, for <see cref="Jobs"/>. If the deployment is already being removed, that job gets the new rate. It is
-    /// <see langword="null"/> if there is no such deployment.
+    /// The job, for <see cref="Jobs"/>. If the deployment is already being removed, that job is returned as it is. It
+    /// is <see langword="null"/> if there is no such deployment.
     /// </returns>
     Task<JobDescription?> StartDeleteDeploymentAsync(
         string name,
@@ -240,6 +240,7 @@ public interface IIridiumClient
     /// <param name="options">Which to resume; <see langword="null"/> for all of the tenant's.</param>
     /// <param name="cancellationToken">Stops resuming. Calling the method again resumes the rest.</param>
     /// <returns>The number of programs that were resumed.</returns>
+    /// <exception cref="ProgramNotFoundException">There is no such tenant, or nothing matches a filter.</exception>
     Task<long> ResumeAsync(ResumeOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Lists the unnamed scripts of all nodes, including those that ended recently.</summary>

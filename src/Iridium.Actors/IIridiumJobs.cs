@@ -30,6 +30,16 @@ public interface IIridiumJobs
         CancellationToken cancellationToken = default
     );
 
+    /// <summary>Changes the rate of a job, from its next step on. A job that has ended is left as it is.</summary>
+    /// <param name="id">The job's id.</param>
+    /// <param name="programsPerSecond">
+    /// The most programs to act on in a second; <see langword="null"/> for no limit.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The job.</returns>
+    /// <exception cref="JobNotFoundException">There is no such job.</exception>
+    Task<JobDescription> SetRateAsync(string id, int? programsPerSecond, CancellationToken cancellationToken = default);
+
     /// <summary>
     /// Cancels a job. What it has done stays done, and the few programs that it is acting on are still finished.
     /// </summary>

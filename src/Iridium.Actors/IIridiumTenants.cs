@@ -74,7 +74,7 @@ public interface IIridiumTenants
     /// </param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>
-    /// The job, for <see cref="Jobs"/>. If the tenant is already being removed, that job gets the new rate. It is
+    /// The job, for <see cref="Jobs"/>. If the tenant is already being removed, that job is returned as it is. It is
     /// <see langword="null"/> if there is no such tenant.
     /// </returns>
     Task<JobDescription?> StartDeleteAsync(

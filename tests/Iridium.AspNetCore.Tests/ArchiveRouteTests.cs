@@ -50,10 +50,7 @@ public sealed class ArchiveRouteTests(SecuredApplication app) : IClassFixture<Se
         Assert.Equal("acme", imported["tenant"]);
         Reply suspended = await app.SendAsync("POST /call/cart/ada/add", """["tea"]""", bound);
         Assert.EndsWith("program-suspended", suspended.Is(409)["type"]);
-        Assert.Equal(
-            "0",
-            (await app.SendAsync($"POST /resume?import={imported["id"]}", null, app.Admin)).Is(200)["programs"]
-        );
+        (await app.SendAsync($"POST /resume?import={imported["id"]}", null, app.Admin)).Is(404);
         Assert.Equal(
             "1",
             (await app.SendAsync($"POST /resume?import={imported["id"]}", null, bound)).Is(200)["programs"]

@@ -22,7 +22,10 @@ public sealed class JobRouteTests(SecuredApplication app) : IClassFixture<Secure
         (await app.SendAsync($"DELETE {job}", null, stranger)).Is(404);
         Assert.Equal("[]", (await app.SendAsync("GET /jobs", null, stranger))["items"]);
 
-        (await app.SendAsync("DELETE /deployments/cart", null, owner)).Is(204);
+        (await app.SendAsync($"PUT {job}/rate?rate=30", null, stranger)).Is(404);
+        Assert.Equal("30", (await app.SendAsync($"PUT {job}/rate?rate=30", null, owner)).Is(200)["rate"]);
+        await app.Client.ForTenant("shop").Jobs.WaitAsync(started["id"]).WaitAsync(TestApplication.Patience);
+        (await app.SendAsync($"PUT {job}/rate", null, owner)).Is(409);
         Reply ended = (await app.SendAsync($"GET {job}", null, owner)).Is(200);
         Assert.Equal(("completed", "60", "0"), (ended["status"], ended["succeeded"], ended["failed"]));
         (await app.SendAsync("DELETE /deployments/cart", null, owner)).Is(404);

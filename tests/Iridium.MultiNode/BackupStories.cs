@@ -78,8 +78,13 @@ public sealed class BackupStories(ITestOutputHelper output) : StoreStories(outpu
         string archive = PathOf("ada.archive");
         await scratch.RestoreAsync(PathOf("iridium.dump"));
         await Run(null, "export --tenant acme --program ledger/ada", archive, $"--store={scratch.Restricted}");
+        await Run(api, "tenants suspend acme");
+        await Run(api, "export --tenant acme --program ledger/ada", PathOf("current.archive"));
         await Run(api, "delete ledger/ada --tenant acme");
+        // A caller must not create an empty instance while the name is free.
+        Assert.False((await api.Send(HttpMethod.Post, "call/ledger/ada/read")).IsSuccess);
         await Run(api, "import", archive);
+        await Run(api, "tenants resume acme");
         await Run(api, "resume ledger/ada --tenant acme");
 
         await Append("afterwards");

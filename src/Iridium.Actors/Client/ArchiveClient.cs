@@ -49,7 +49,7 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
         if (options.Deployment is not null)
             Names.ValidateDeployment(options.Deployment, nameof(options));
         (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        await ResumeDeploymentsAsync(store, options.Deployment, import).ConfigureAwait(false);
+        bool hasDeployments = await ResumeDeploymentsAsync(store, options.Deployment, import).ConfigureAwait(false);
         IAsyncEnumerable<ProgramRecord> programs = store
             .ReadProgramsAsync(tenant, new ProgramQuery { Status = ProgramStatus.Suspended }, cancellationToken)
             .Where(program => import is null || program.Suspension == import)
@@ -57,7 +57,15 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
         long resumed = 0;
         await foreach (ProgramRecord[] page in programs.Chunk(Page).ConfigureAwait(false))
             resumed += await Suspensions.ResumeAsync(store.Database, page).ConfigureAwait(false);
-        return resumed;
+        if (resumed > 0 || hasDeployments)
+            return resumed;
+        // A script that moves a tenant must not go on to delete the source after a misspelled name.
+        bool isFiltered = options != new ResumeOptions();
+        return isFiltered || await store.FindTenantAsync(tenant).ConfigureAwait(false) is null
+            ? throw new ProgramNotFoundException(
+                $"The tenant {tenant} has no suspended deployment or program that matches."
+            )
+            : 0;
     }
 
     /// <summary>Resumes one program, and lets its deployment create the instances that it may call.</summary>
@@ -67,13 +75,15 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
         await Suspensions.ResumeAsync(store.Database, [program]).ConfigureAwait(false);
     }
 
-    private async Task ResumeDeploymentsAsync(IProgramStore store, string? deployment, long? import)
+    /// <returns>Whether any was suspended.</returns>
+    private async Task<bool> ResumeDeploymentsAsync(IProgramStore store, string? deployment, long? import)
     {
-        if (
-            await Suspensions.ResumeDeploymentsAsync(store.Database, tenant, deployment, import).ConfigureAwait(false)
-            > 0
-        )
+        long versions = await Suspensions
+            .ResumeDeploymentsAsync(store.Database, tenant, deployment, import)
+            .ConfigureAwait(false);
+        if (versions > 0)
             await RefreshAsync().ConfigureAwait(false);
+        return versions > 0;
     }
 
     /// <remarks>

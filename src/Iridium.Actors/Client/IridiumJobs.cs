@@ -48,6 +48,19 @@ internal sealed class IridiumJobs(string? owner, ClientContext context) : IIridi
         }
     }
 
+    public async Task<JobDescription> SetRateAsync(
+        string id,
+        int? programsPerSecond,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ValidateRate(programsPerSecond, nameof(programsPerSecond));
+        JobRecord job = await FindAsync(id, cancellationToken).ConfigureAwait(false) ?? throw NotFound(id);
+        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        await store.Jobs.SetRateAsync(job, programsPerSecond).WaitAsync(cancellationToken).ConfigureAwait(false);
+        return await GetAsync(id, cancellationToken).ConfigureAwait(false) ?? throw NotFound(id);
+    }
+
     public async Task<bool> CancelAsync(string id, CancellationToken cancellationToken = default)
     {
         JobRecord job = await FindAsync(id, cancellationToken).ConfigureAwait(false) ?? throw NotFound(id);

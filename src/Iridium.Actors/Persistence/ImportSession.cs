@@ -156,7 +156,8 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
                 DeploymentRecord? same = existing.Find(other => other.Version == version.Version);
                 if (version.Version > joined?.Version || (same is not null && same.Template != version.Template))
                     throw new ProgramRejectedException(
-                        $"The deployment '{version.Name}' of the tenant {tenant} does not have the archive's version "
+                        $"The deployment '{version.Name}' of the tenant {tenant} has other code than the "
+                            + $"archive, or none, in version "
                             + $"{version.Version}. {Unchanged} Import under another tenant, or delete the deployment."
                     );
                 if (same is not null)

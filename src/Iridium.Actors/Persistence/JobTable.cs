@@ -26,7 +26,7 @@ internal sealed class JobTable(SqlDatabase database)
     public Task<IReadOnlyList<JobRecord>> ListRunningAsync() =>
         database.QueryAsync($$"""{{Select}} {index iridium_job_running} WHERE {{IsRunning}} ORDER BY id""", Read);
 
-    /// <summary>Adds a job, unless one with the same goal is running. That one then gets the new rate.</summary>
+    /// <summary>Adds a job, unless one with the same goal is running.</summary>
     /// <param name="goal">What distinguishes the job from others of its action and deployment.</param>
     /// <returns>The job that is running.</returns>
     /// <exception cref="QuotaExceededException">The tenant has <paramref name="maxRunning"/> jobs.</exception>
@@ -84,6 +84,14 @@ internal sealed class JobTable(SqlDatabase database)
             return true;
         });
 
+    public Task SetRateAsync(JobRecord job, int? rate) =>
+        database.ExecuteAsync(
+            "job",
+            $"UPDATE iridium_job SET rate = $2 WHERE id = $1 AND {IsRunning}",
+            job.Id,
+            (long?)rate
+        );
+
     /// <summary>Ends a job early, if it is still running.</summary>
     public Task EndAsync(JobRecord job, JobStatus status, string? error, DateTimeOffset now) =>
         database.WriteAsync("job", transaction => ValueTask.FromResult(End(transaction, job, status, error, now)));
@@ -140,9 +148,7 @@ internal sealed class JobTable(SqlDatabase database)
             job.Description.CreatedAt
         );
 
-    /// <summary>
-    /// Finds the latest running job that does the same as a new one, and gives it the new one's rate.
-    /// </summary>
+    /// <summary>Finds the latest running job that does the same as a new one.</summary>
     public static async ValueTask<JobRecord?> JoinAsync(SqlTransaction transaction, JobRecord job, string goal = "")
     {
         JobDescription wanted = job.Description;
@@ -160,10 +166,7 @@ internal sealed class JobTable(SqlDatabase database)
                 goal
             )
             .ConfigureAwait(false);
-        if (found is not [var running])
-            return null;
-        transaction.Add("UPDATE iridium_job SET rate = $2 WHERE id = $1", running.Id, (long?)wanted.Rate);
-        return running with { Description = running.Description with { Rate = wanted.Rate } };
+        return found.SingleOrDefault();
     }
 
     public static void Count(SqlTransaction transaction, JobRecord job, JobCounts outcomes) =>

@@ -257,7 +257,9 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
                     await database.ExecuteAsync("repair", Bury, instance).ConfigureAwait(false);
                 }
                 string problem = $"{table} has rows of the program instance {instance}, which is not in the catalog.";
-                string advice = "If a program is missing, import it from a backup. A repair deletes these rows.";
+                string advice =
+                    $"A repair deletes these rows. To keep the program, first copy the row of iridium_program "
+                    + $"with instance = {instance} from a backup; it has the tenant and the name.";
                 Add(new(StoreFindingKind.Reference, Tenant: null, "", problem, advice) { IsRepairable = true });
             }
             ReportProgress();

@@ -23,6 +23,11 @@ internal sealed class JobRoutes(IServiceProvider services)
         "The most programs to act on in a second. The default is 100 for an upgrade, and no limit for a deletion."
     );
 
+    private static readonly ApiParameter NewRate = Rate with
+    {
+        Description = "The most programs to act on in a second. Without it, the job has no limit.",
+    };
+
     public ApiRoute[] All =>
         [
             new(
@@ -44,6 +49,17 @@ internal sealed class JobRoutes(IServiceProvider services)
                 "Returns a job's status and progress.",
                 ApiHandler.Json(async request => (await FindAsync(request)).Job)
             ),
+            new(
+                "setJobRate",
+                "PUT",
+                $"{Job}/rate",
+                IridiumRoles.Deploy,
+                "Changes the rate of a running job.",
+                ApiHandler.Json(SetRateAsync)
+            )
+            {
+                Parameters = [NewRate],
+            },
             new(
                 "cancelJob",
                 "DELETE",
@@ -119,6 +135,14 @@ internal sealed class JobRoutes(IServiceProvider services)
                 return (jobs, job);
         }
         throw ApiProblem.NotFound($"The tenant '{request.Client.Tenant}' has no job '{ApiRequest.Shorten(id)}'.");
+    }
+
+    private async Task<JobDescription> SetRateAsync(ApiRequest request)
+    {
+        (IIridiumJobs jobs, JobDescription job) = await FindAsync(request);
+        return job.Status == JobStatus.Running
+            ? await jobs.SetRateAsync(job.Id, (int?)request.Number(NewRate, 1, MaxRate), request.Cancellation)
+            : throw ApiProblem.Conflict($"Job {job.Id} has already ended, so it has no rate to change.");
     }
 
     private async Task CancelAsync(ApiRequest request)

@@ -127,10 +127,15 @@ internal static class ArchiveCommands
             when (failure is IridiumException or ArgumentException or IOException or UnauthorizedAccessException)
         {
             string next = options.Move
-                ? "correct this and export again; what the move has suspended stays so until `iridium resume`"
+                ? "correct this and export again; if the move has suspended anything, that stays so until "
+                    + "`iridium resume`"
                 : "correct this and export again";
-            string message = failure.Message.Split(" (Parameter '")[0];
-            throw new UserErrorException(new(message, path, next, ExitCode.Stopped), failure);
+            string message =
+                failure is HttpIOException
+                    ? "the connection to the node broke, so the archive is incomplete"
+                    : failure.Message.Split(" (Parameter '")[0];
+            string where = failure is StoreUnavailableException ? "option --store" : path;
+            throw new UserErrorException(new(message, where, next, ExitCode.Stopped), failure);
         }
         ClientSession report = path == StandardStream ? session with { Output = session.Errors } : session;
         report.Print(
@@ -168,6 +173,8 @@ internal static class ArchiveCommands
             string action = archive.IsMove ? "Deleted" : "Left out";
             lines.Add($"{action} {Count(archive.InMemoryPrograms, "in-memory program")}, whose state is not stored.");
         }
+        if (archive is { IsMove: true } and not { Deployment: null, Program: null })
+            lines.Add("Messages between these programs and those that stay behind will no longer arrive.");
         string scope = archive.Program ?? (archive.Deployment is { } name ? $"--deployment {name}" : "--all");
         if (archive.IsMove)
             lines.Add(
@@ -195,6 +202,15 @@ internal static class ArchiveCommands
                 new(failure.Message, path, "nothing was imported; correct this and import again", ExitCode.Stopped),
                 failure
             );
+        }
+        catch (UserErrorException lost) when (lost.Code == ExitCode.NotReached)
+        {
+            if (!session.Json)
+                session.Errors.WriteLine(
+                    "The import has happened either entirely or not at all. "
+                        + "`iridium ps --status suspended` shows which."
+                );
+            throw;
         }
         JsonElement archive = import.Field("archive");
         string caution = archive.Flag("isMove")
@@ -230,12 +246,7 @@ internal static class ArchiveCommands
             ApiClient.WithQuery("/resume", ("import", options.Import), ("deployment", options.Deployment))
         );
         long programs = result.Number("programs");
-        session.Print(
-            result,
-            programs > 0
-                ? $"Resumed {Count(programs, "program")}."
-                : "No suspended program matches. Check --tenant; `iridium ps --status suspended` lists them."
-        );
+        session.Print(result, $"Resumed {Count(programs, "program")}.");
     }
 
     private static string Count(long count, string noun) => $"{count:N0} {noun}{(count == 1 ? "" : "s")}";

@@ -118,13 +118,15 @@ internal sealed record ClientSession(
                 "`iridium deployments show NAME` lists a deployment's functions",
             404 when problem.TextOrNull("type") == "urn:iridium:problem:file-not-found" =>
                 "`iridium files list PROGRAM` lists a program's files",
+            404 when rejected.Message.Contains("no job '") =>
+                "check the id and --tenant; `iridium jobs` lists the jobs",
             404 => "check the name and --tenant; `iridium deployments` and `iridium ps` list what exists",
             429 when problem.TextOrNull("type") == "urn:iridium:problem:quota-exceeded" =>
                 "try again later, or see `iridium tenants limits`",
             429 or 503 => "try again later",
             504 when problem.TextOrNull("callId") is { } id => $"`iridium result {id}` waits for the result",
             >= 500 => "see the node's log",
-            _ => "nothing was changed; correct the cause and run the command again",
+            _ => "correct the cause and run the command again",
         };
         return string.Concat(problem.Items("errors").Select(error => $"{Sanitize(error.Text("text"))}\n"))
             + new UserError(rejected.Message, Api.Address, next).ToText();

@@ -35,9 +35,28 @@ internal static class JobCommands
                 ThrowIfAnyFailed(session, job);
             }
         );
+        var count = new Argument<int?>("count")
+        {
+            Description = "The most programs to act on in a second; without it, there is no limit",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        Command rate = commands.Define(
+            "rate",
+            "Change the rate of a running job",
+            [id, count],
+            async (words, session) =>
+            {
+                string path = ApiClient.WithQuery(
+                    $"{PathOf(words.GetRequiredValue(id))}/rate",
+                    ("rate", words.GetValue(count) is { } given ? $"{given}" : null)
+                );
+                JsonElement job = (await session.Api.SendAsync(HttpMethod.Put, path)).Body;
+                session.Print(job, $"The rate of job {job.Text("id")} is now: {RateOf(job)}.");
+            }
+        );
         Command cancel = commands.Define(
             "cancel",
-            "Cancel a job; what it has done stays done",
+            "Cancel an upgrade; what it has done stays done, and a deletion cannot be cancelled",
             [id],
             async (words, session) =>
             {
@@ -48,7 +67,7 @@ internal static class JobCommands
         return commands.Define(
             "jobs",
             "List upgrades and deletions that are running or have ended recently",
-            [show, wait, cancel],
+            [show, wait, rate, cancel],
             (_, session) => ListAsync(session)
         );
     }
@@ -85,9 +104,16 @@ internal static class JobCommands
                 ("rate", words.GetValue(rate) is { } given ? $"{given}" : null)
             );
             JsonElement job = await StartAsync(session, method, path);
+            if (words.GetValue(rate) is { } wanted && wanted != job.Number("rate"))
+                Note(
+                    session,
+                    $"Job {job.Text("id")} was already running, and keeps its rate: {RateOf(job)}. "
+                        + $"`iridium jobs rate` changes it."
+                );
             if (words.GetValue(noWait))
             {
-                session.Print(job, $"Started job {job.Text("id")}. {HowToFollow(session, job)}");
+                session.Print(job, job.Text("id"));
+                Note(session, HowToFollow(session, job));
                 return;
             }
             job = await WaitAsync(session, job);
@@ -97,13 +123,21 @@ internal static class JobCommands
         });
     }
 
+    /// <summary>Standard output has only the job's id, so that a script can take it.</summary>
+    private static void Note(ClientSession session, string text)
+    {
+        if (!session.Json)
+            session.Errors.WriteLine(ClientSession.Sanitize(text));
+    }
+
     private static string PathOf(string job) => $"/jobs/{ApiClient.Segment(job)}";
 
     private static string TenantOption(ClientSession session) =>
         session.Tenant is { } tenant ? $" --tenant {tenant}" : "";
 
     private static string HowToFollow(ClientSession session, JsonElement job) =>
-        $"`iridium jobs wait {job.Text("id")}{TenantOption(session)}` follows it.";
+        $"`iridium jobs wait "
+        + $"{job.Text("id")}{(job.Text("action") == "deleteTenant" ? "" : TenantOption(session))}` follows it.";
 
     private static string TitleOf(JsonElement job) =>
         job.Text("action") switch
@@ -113,6 +147,9 @@ internal static class JobCommands
             "deleteTenant" => $"delete tenant {job.Text("tenant")}",
             var other => $"{other} {job.Text("deployment")}",
         };
+
+    private static string RateOf(JsonElement job) =>
+        job.Number("rate") is > 0 and var rate ? $"{rate:N0} a second" : "no limit";
 
     private static string ProgressOf(JsonElement job) => $"{job.Number("processed"):N0} of {job.Number("total"):N0}";
 
@@ -142,7 +179,7 @@ internal static class JobCommands
                 $"{job.Number("succeeded"):N0} succeeded, {job.Number("failed"):N0} failed, "
                     + $"{job.Number("skipped"):N0} skipped"
             ),
-            ("Rate", job.Number("rate") is > 0 and var rate ? $"{rate:N0} a second" : "no limit"),
+            ("Rate", RateOf(job)),
             ("Started", ClientSession.Format(job.Time("createdAt"))),
             ("Ended", job.Time("endedAt") is { } end ? ClientSession.Format(end) : null),
         ];

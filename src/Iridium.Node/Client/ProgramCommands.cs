@@ -155,6 +155,8 @@ internal static class ProgramCommands
                 failure.Time("time") is not { } time ? null
                 : program.Number("failures") is > 0 and var count
                     ? $"{count:N0}, the last at {ClientSession.Format(time)}"
+                : failure.Text("type") == "Undelivered"
+                    ? $"messages that were not delivered, the last at {ClientSession.Format(time)}"
                 : $"only exceptions that callers received, the last at {ClientSession.Format(time)}"
             ),
         ];

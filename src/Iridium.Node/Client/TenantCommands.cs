@@ -47,7 +47,7 @@ internal static partial class TenantCommands
 
         return commands.Define(
             "tenants",
-            "List tenants with their usage",
+            "List tenants with their usage, or only the one of --tenant or IRIDIUM_TENANT",
             [
                 commands.Define("limits", "Show or change a tenant's limits", [name, changes], (words, session) =>
                     ChangeLimitsAsync(session, PathOf(words), words.GetValue(changes) ?? [])

@@ -434,6 +434,8 @@ public sealed class IridiumCommand
                 argument.Arity.MinimumNumberOfValues > 0 && parsed.GetResult(argument) is null or { Tokens.Count: 0 }
             )
             ?.Name;
+        if (NotAnInteger(parsed.Errors[0].Message) is { } fraction)
+            return new(fraction, "command line", help);
         return missing is not null
             ? new($"<{missing}> is missing", FullName(command), help)
             : new(
@@ -443,10 +445,19 @@ public sealed class IridiumCommand
             );
     }
 
+    /// <summary>Rewords the parser's message, which names a type of .NET.</summary>
+    private static string? NotAnInteger(string message) =>
+        message.Split('\'') is [_, var value, _, var name, _, var type, ..]
+        && type.Contains("System.Int", StringComparison.Ordinal)
+            ? $"`{name}` takes a whole number, not `{value}`"
+            : null;
+
     private UserError Unknown(string word, Command command)
     {
         string name = word.Split('=')[0];
         string called = FullName(command);
+        if (name == "--server" && called.StartsWith("iridium store", StringComparison.Ordinal))
+            return new($"`{called}` uses the store itself, and asks no node", "option --server", "give --store");
         if (
             !_clients.Contains(command)
             && _root

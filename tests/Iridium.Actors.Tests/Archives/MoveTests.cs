@@ -170,7 +170,7 @@ public sealed class MoveTests : IDisposable
         await node.Client.DeleteDeploymentAsync("shop");
         await node.DeployAsync("shop", Sources.Counter);
         var other = await Assert.ThrowsAsync<ProgramRejectedException>(() => node.Client.ImportAsync(backup.ToArray()));
-        Assert.Contains("does not have the archive's version 1", other.Message);
+        Assert.Contains("or none, in version 1", other.Message);
     }
 
     [Fact]

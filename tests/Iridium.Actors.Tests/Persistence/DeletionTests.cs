@@ -162,7 +162,7 @@ public sealed class DeletionTests : StoreTest
         await CreateAsync("cart/a", of: await DeployAsync("cart"));
         JobRecord first = await StartAsync(isTenant: false);
         JobRecord again = (await Store.DeletionJobs.DeleteDeploymentAsync(Tenant, "cart", 7, Now))!;
-        Assert.Equal((first.Id, 7), (again.Id, (await Store.Jobs.FindAsync(first.Id))!.Description.Rate));
+        Assert.Equal((first.Id, null), (again.Id, (await Store.Jobs.FindAsync(first.Id))!.Description.Rate));
 
         JobRecord tenant = await StartAsync(isTenant: true);
 

@@ -174,7 +174,8 @@ public sealed class JobTests : IAsyncLifetime
         IDeploymentHandle deployment = node.Client.GetDeploymentHandle("counter");
 
         JobDescription job = await deployment.StartUpgradeAsync(1);
-        Assert.Equal(job.Id, (await deployment.StartUpgradeAsync(1)).Id);
+        JobDescription again = await deployment.StartUpgradeAsync();
+        Assert.Equal((job.Id, 1), (again.Id, again.Rate));
         Assert.Null(await node.Client.ForTenant("other").Jobs.GetAsync(job.Id));
         Assert.True(await jobs.CancelAsync(job.Id));
         job = await jobs.WaitAsync(job.Id);
@@ -190,7 +191,8 @@ public sealed class JobTests : IAsyncLifetime
         JobDescription deletion = (await node.Client.StartDeleteDeploymentAsync("counter", 1))!;
         Assert.Equal("The deployment was deleted.", (await jobs.GetAsync(job.Id))!.Error);
         await Assert.ThrowsAsync<JobException>(() => jobs.CancelAsync(deletion.Id));
-        Assert.True(await node.Client.DeleteDeploymentAsync("counter"));
+        await jobs.SetRateAsync(deletion.Id, null);
+        await OutcomeAsync(jobs, deletion);
         Assert.Equal(
             [JobStatus.Completed, JobStatus.Cancelled, JobStatus.Failed, JobStatus.Cancelled],
             (await jobs.ListAsync()).Select(one => one.Status)

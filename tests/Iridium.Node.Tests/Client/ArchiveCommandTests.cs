@@ -32,6 +32,11 @@ public sealed class ArchiveCommandTests(Daemon node) : IClassFixture<Daemon>
             .ToString();
         Assert.Matches("counter/a +suspended", await RunAsync("ps", "--tenant", "new", "--status", "suspended"));
         Assert.Contains("unclear", (await node.RunAsync("resume", "--tenant", "new")).Failed(ExitCode.Usage));
+        Assert.Contains("no suspended", (await node.RunAsync("resume", "--all", "--tenant", "nwe")).Failed());
+        Assert.Contains(
+            "give --store",
+            (await node.RunProcessAsync("store", "verify", "--server", "node")).Failed(ExitCode.Usage)
+        );
         Assert.Equal("Resumed 1 program.", await RunAsync("resume", "--import", id, "--tenant", "new"));
         Assert.Equal("6", await RunAsync("call", "counter/a", "add", "1", "--tenant", "new"));
 

@@ -21,14 +21,20 @@ public sealed class JobCommandTests(Daemon node) : IClassFixture<Daemon>
     {
         await PopulateAsync("doomed");
 
-        string id = IdOf(await RunAsync("deployments", "delete", "doomed", "--no-wait", "--rate=1", "--output=json"));
+        string id = (await node.RunAsync("deployments", "delete", "doomed", "--no-wait", "--rate=1")).Output.TrimEnd();
 
         Assert.Matches($@"{id} +delete deployment doomed +running +\d+ of 61 ", await RunAsync("jobs"));
         Assert.Contains("Rate:       1 a second", await RunAsync("jobs", "show", id));
         Assert.Contains("cannot be cancelled", (await node.RunAsync("jobs", "cancel", id)).Failed());
-        Assert.Equal("Deleted the deployment doomed.", await RunAsync("deployments", "delete", "doomed"));
+        await RunAsync("deploy", node.Folder.File("doomed.py", Source));
+        Assert.Contains(
+            "takes a whole number, not `0.5`",
+            (await node.RunAsync("upgrade", "doomed", "--rate", "0.5")).Failed(ExitCode.Usage)
+        );
+        Assert.Equal($"The rate of job {id} is now: 1,000 a second.", await RunAsync("jobs", "rate", id, "1000"));
         Assert.Contains("61 succeeded, 0 failed, 0 skipped", await RunAsync("jobs", "wait", id));
-        Assert.Contains("has no job 'nope'", (await node.RunAsync("jobs", "wait", "nope")).Failed());
+        Assert.Equal("Deleted the deployment doomed.", await RunAsync("deployments", "delete", "doomed"));
+        Assert.Matches("(?s)has no job 'nope'.*`iridium jobs`", (await node.RunAsync("jobs", "wait", "nope")).Failed());
     }
 
     [Fact]
