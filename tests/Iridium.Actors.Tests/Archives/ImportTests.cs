@@ -212,6 +212,37 @@ public sealed class ImportTests : IAsyncLifetime
         await AssertEmptyAsync();
     }
 
+    [Theory, InlineData("image"), InlineData("watch"), InlineData("row")]
+    public async Task Every_kind_of_record_counts_toward_the_stored_bytes(string kind)
+    {
+        await _node.Tenants.SetLimitsAsync("default", new TenantLimits { MaxStoredBytes = 1_000_000 });
+        List<ArchiveRecord> records = await ManyAsync(1);
+        ByteString large = ByteString.CopyFrom(new byte[1_500_000]);
+        if (kind == "image")
+            records.Insert(records.Count - 1, new() { Image = large });
+        else if (kind == "watch")
+            records.Insert(
+                records.Count - 1,
+                new()
+                {
+                    Watch = new()
+                    {
+                        Key = "k",
+                        Watched = "w",
+                        Function = "f",
+                        Arguments = large,
+                    },
+                }
+            );
+        else
+            LastProgram(records).Rejection = new string('x', large.Length);
+        byte[] archive = await ArchiveFiles.ForgeAsync(records);
+
+        var error = await Assert.ThrowsAsync<QuotaExceededException>(() => _node.Client.ImportAsync(archive));
+
+        Assert.Contains("max-stored-bytes", error.Message);
+    }
+
     [Fact]
     public async Task An_existing_deployment_is_left_alone()
     {
