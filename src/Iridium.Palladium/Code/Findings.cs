@@ -8,6 +8,9 @@ namespace Iridium.Palladium.Code;
 /// </summary>
 internal sealed class Findings(SourceModule module, bool isImported)
 {
+    /// <summary>The program's files, which show whether a missing module is native code.</summary>
+    public Vm.Image.ProgramFiles Files { get; init; } = Vm.Image.ProgramFiles.Empty;
+
     /// <summary>The library module that defines the placeholder.</summary>
     public const string PlaceholderModule = "_missing";
 

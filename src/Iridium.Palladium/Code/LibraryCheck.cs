@@ -317,7 +317,10 @@ internal sealed class LibraryCheck
             );
     }
 
-    private string HintFor(string module) => MissingModules.HintFor(module, _usesPath);
+    private string HintFor(string module) =>
+        Packages.NativeFiles.HasExtension(_findings.Files, module)
+            ? Packages.NativeFiles.Explanation
+            : MissingModules.HintFor(module, _usesPath);
 
     private string? HintForMember(string module, string member)
     {

@@ -104,7 +104,10 @@ internal sealed class ProgramCompiler
                 continue;
             bool hasTests = compiler._tests.Contains(module.Name);
             bool isImported = module != main && !hasTests && module.Name != ShapedModule.Prelude;
-            Findings findings = compiler._findings[module] = new Findings(module, isImported);
+            Findings findings = compiler._findings[module] = new Findings(module, isImported)
+            {
+                Files = compiler._files,
+            };
             compiler._unused.UnionWith(
                 LibraryCheck.Run(module, findings, compiler.Find, own, allowsPrograms, hasTests)
             );

@@ -347,7 +347,7 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
         (
             instance.Attributes is { } open
                 ? Named(open)
-                : instance.Shape.Names.Select((name, slot) => (Name: name, Value: instance.Slots[slot]))
+                : instance.Shape.Names.Select((name, slot) => (Name: name, Value: instance.SlotAt(slot)))
         ).Where(one => one.Value.IsBound && one.Name != ZoneMarker);
 
     private static IEnumerable<Child> Attributes(IEnumerable<(string Name, Value Value)> attributes) =>

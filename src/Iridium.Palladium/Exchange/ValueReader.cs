@@ -230,6 +230,8 @@ internal sealed class ValueReader
             else
                 record.AddFrom(meter, before, record.Count, item);
         }
+        if (before is not null)
+            record.ShareRecentKeys(meter);
         return record;
     }
 

@@ -91,6 +91,11 @@ public sealed class StandardLibrary : ILibrary
     string? ILibrary.NoteOnAttribute(Value target, string name) =>
         name.Length < MaxNameLength && UnsupportedApis.HasAttribute(target, name) ? UnsupportedApis.Note : null;
 
+    string? ILibrary.NoteOnModule(Vm.Image.ProgramFiles files, string name) =>
+        name.Length < MaxNameLength && Packages.NativeFiles.HasExtension(files, name)
+            ? Packages.NativeFiles.Note
+            : null;
+
     string? ILibrary.NoteOnKeyword(string qualifiedName, string keyword) =>
         qualifiedName.Length + keyword.Length < MaxNameLength && UnsupportedApis.HasKeyword(qualifiedName, keyword)
             ? UnsupportedApis.Note

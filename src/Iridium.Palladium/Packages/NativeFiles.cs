@@ -10,6 +10,8 @@ internal static class NativeFiles
 {
     public const string Explanation = "it is native code, which cannot run in Iridium; use a pure-Python build";
 
+    public const string Note = "; " + Explanation;
+
     public static bool IsExtension(string path) => Path.GetExtension(path) is ".so" or ".pyd";
 
     /// <summary>Whether a file is a shared library or compiled Python, of which nothing is carried.</summary>

@@ -170,7 +170,7 @@ internal sealed class ValuePreview(ValueMachine machine, Func<InstanceObject, (s
                 text.Append(Clipped(instance.Class.Name));
                 string[] names = shape.Names;
                 AppendItems(text, "()", depth, names.Length, index =>
-                    (new Value(new Name(names[index]), 0), instance.Slots[index])
+                    (new Value(new Name(names[index]), 0), instance.SlotAt(index))
                 );
                 break;
             case FunctionObject function:

@@ -74,7 +74,7 @@ internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeR
 
     public static IEnumerable<(string Name, Value Value)> AttributesOf(HeapObject item) =>
         item is InstanceObject { Shape.IsOpen: false } instance
-            ? instance.Shape.Names.Select((name, slot) => (name, instance.Slots[slot]))
+            ? instance.Shape.Names.Select((name, slot) => (name, instance.SlotAt(slot)))
             : Named(item.Attributes)
                 .Concat(
                     item is InstanceObject

@@ -122,7 +122,7 @@ internal sealed class HostCopyPrice : IFieldVisitor
         {
             string[] names = instance.Shape.Names;
             for (int slot = 0; slot < names.Length && !_isTooDeep; slot++)
-                ChargeAttribute(names[slot], instance.Slots[slot]);
+                ChargeAttribute(names[slot], instance.SlotAt(slot));
         }
         // A fraction or a UUID is converted to a string, without its other attributes.
         if (_isConversion && (instance.GetAttribute("_numerator").IsBound || instance.GetAttribute("int").IsBound))

@@ -35,6 +35,12 @@ public interface ILibrary
     internal string? NoteOnAttribute(Value target, string name) => null;
 
     /// <summary>
+    /// Returns a note to append to a ModuleNotFoundError if the program's files have the module in a form that cannot
+    /// run; otherwise null.
+    /// </summary>
+    internal string? NoteOnModule(Image.ProgramFiles files, string name) => null;
+
+    /// <summary>
     /// Returns a note to append to a TypeError if CPython's function accepts the keyword but the library's does not;
     /// otherwise null.
     /// </summary>

@@ -73,7 +73,15 @@ public sealed class Meter
     internal ContentCache? Contents { get; set; }
 
     /// <summary>Drops the caches that can keep uncounted memory alive.</summary>
-    internal void DropCaches() => (_arrayPool, _codePoints) = (null, null);
+    internal void DropCaches()
+    {
+        _arrayPool = null;
+        _codePoints = null;
+        RecentLayouts = null;
+    }
+
+    /// <summary>The cache of <see cref="HashTable.ShareRecentKeys"/>. No charge depends on it.</summary>
+    internal HashTable.Layout?[]? RecentLayouts { get; set; }
 
     /// <summary>The bytes that were live at the last recount, plus the bytes charged since then.</summary>
     public long Used { get; private set; }

@@ -247,7 +247,7 @@ internal static unsafe partial class ValueInterpreter
                     InlineCache cache = CacheOf(machine, op->E);
                     result =
                         At(ref r, op->B).Ref is InstanceObject instance && cache.SlotShape == instance.Shape
-                            ? instance.Slots[cache.Slot]
+                            ? instance.SlotAt(cache.Slot)
                             : ReadCached(machine, cache, At(ref r, op->B));
                     goto Result;
                 }

@@ -118,6 +118,17 @@ public sealed class DependencyTests : IDisposable
     }
 
     [Theory]
+    [InlineData("import money._fast\nmoney._fast.round()")]
+    [InlineData("try: import money._fast\nexcept ImportError as error: print(error)")]
+    [InlineData("import importlib\nimportlib.import_module('money._fast')")]
+    public void Importing_native_code_says_why_it_fails(string source)
+    {
+        Run(Write("app/main.py", source), _dependencies);
+
+        Assert.Contains("it is native code", _output.ToString());
+    }
+
+    [Theory]
     [InlineData("nowhere", "There is no wheel or folder of packages")]
     [InlineData("deps/rounding.py", "is not a wheel")]
     public void A_wrong_path_is_explained(string path, string message)

@@ -6,12 +6,8 @@ namespace Iridium.Palladium.Tests.Engines;
 
 public sealed class StringCounterTests
 {
-    /// <summary>With many collections, the counter gives up its bitmap of addresses.</summary>
-    [Theory]
-    [InlineData(0)]
-    [InlineData(2)]
-    [InlineData(8)]
-    public void Each_string_counts_once_although_the_garbage_collector_moves_it(int collections)
+    [Fact]
+    public void Each_string_counts_once_although_the_garbage_collector_moves_it()
     {
         ProgramCode program = Verifier
             .Verify(PythonScript.Compile("print('a constant')").Image!, Vm.Isa.Limits.Default, StandardLibrary.Instance)
@@ -26,10 +22,8 @@ public sealed class StringCounterTests
             // The garbage between the strings makes the collector compact them.
             strings.AddRange(Enumerable.Range(0, 600).Select(_ => new string('a', 300)[..10]));
             strings.ForEach(counter.Add);
-            if (round < collections)
-                GC.Collect(1, GCCollectionMode.Forced, blocking: true, compacting: true);
+            GC.Collect(1, GCCollectionMode.Forced, blocking: true, compacting: true);
         }
-        counter.Flush();
         Assert.Equal((6000, 6000 * ValueMachine.StringBytes(10)), (counter.Count, counter.Bytes));
     }
 }

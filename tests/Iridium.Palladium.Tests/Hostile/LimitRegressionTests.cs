@@ -109,8 +109,12 @@ public sealed class LimitRegressionTests
     public void The_names_of_library_types_are_restored_as_the_same_objects()
     {
         string name = Classes.Of(ErrorKind.TypeError).Name;
-        Assert.True(LibraryStrings.Contains(name));
-        Assert.False(LibraryStrings.Contains(new string(name)));
+        LibraryStrings strings = LibraryStrings.Of(Palladium.Library.StandardLibrary.Instance);
+        string literal = "No such file or directory";
+        Assert.True(strings.Contains(name));
+        Assert.False(strings.Contains(new string(name)));
+        Assert.True(strings.Contains(literal));
+        Assert.False(strings.Contains(new string(literal)));
         Assert.Same(name, LibraryStrings.Share(new string(name)));
     }
 }

@@ -84,7 +84,7 @@ public sealed class SnapshotTests
     public void A_snapshot_in_which_the_attributes_of_an_object_are_not_a_dict_is_rejected()
     {
         Machine machine = Run("class A: pass\nitem = A()\nitem.__dict__");
-        ((InstanceObject)machine.Values!.FindVariable("item").Ref!).Slots[0] = 1L;
+        ((InstanceObject)machine.Values!.FindVariable("item").Ref!).SlotAt(0) = 1L;
         Assert.Equal(SnapshotError.State, Snapshot.Restore(Snapshot.Take(machine), machine.Image).Error);
     }
 

@@ -53,7 +53,7 @@ def load(name):
     if not _run(name, again=was_removed):
         if not (spec := find_with_hooks(name, parent)):
             detail = f"; {package!r} is not a package" if package and not _sys.is_package(package) and not hasattr(parent, "__path__") else ""
-            raise ModuleNotFoundError(f"No module named {name!r}{detail}", name=name)
+            raise ModuleNotFoundError(f"No module named {name!r}{detail or _sys.note_on_module(name)}", name=name)
         _load_with_hook(spec)
         if package:
             setattr(parent, child, modules[name])

@@ -3,6 +3,9 @@ from math import gcd
 from numbers import Rational
 
 
+_new = object.__new__
+
+
 def _made(numerator, denominator):
     """Creates a fraction in lowest terms with a positive denominator."""
     if denominator == 0:
@@ -10,7 +13,7 @@ def _made(numerator, denominator):
     shared = gcd(numerator, denominator)
     if denominator < 0:
         shared = -shared
-    result = object.__new__(Fraction)
+    result = _new(Fraction)
     result._numerator = numerator // shared
     result._denominator = denominator // shared
     return result
@@ -18,7 +21,7 @@ def _made(numerator, denominator):
 
 def _reduced(numerator, denominator):
     """Creates a fraction from terms that are known to be lowest, with a positive denominator."""
-    result = object.__new__(Fraction)
+    result = _new(Fraction)
     result._numerator = numerator
     result._denominator = denominator
     return result
@@ -75,6 +78,8 @@ def _exactly(name, exact, rough, others=(float,)):
     def forward(a, b):
         if type(b) is Fraction:
             return exact(a._numerator, a._denominator, b._numerator, b._denominator)
+        if type(b) is int:
+            return exact(a._numerator, a._denominator, b, 1)
         if isinstance(b, (int, Fraction)):
             return exact(a.numerator, a.denominator, b.numerator, b.denominator)
         return rough(float(a), b) if isinstance(b, others) else NotImplemented
@@ -91,6 +96,10 @@ def _exactly(name, exact, rough, others=(float,)):
 
 def _compare(compare):
     def method(a, b):
+        if type(b) is Fraction:
+            return compare(a._numerator * b._denominator, b._numerator * a._denominator)
+        if type(b) is int:
+            return compare(a._numerator, b * a._denominator)
         if isinstance(b, (int, Fraction)):
             return compare(a._numerator * b.denominator, b.numerator * a._denominator)
         if isinstance(b, Decimal):
@@ -274,6 +283,8 @@ class Fraction(Rational):
 
     def __hash__(self):
         """Matches the hash of an equal int or float. Numbers are hashed modulo this prime."""
+        if self._denominator == 1:
+            return hash(self._numerator)
         prime = (1 << 61) - 1
         if self._denominator % prime == 0:
             result = 314159
@@ -283,6 +294,8 @@ class Fraction(Rational):
         return -2 if result == -1 else result
 
     def __eq__(self, other):
+        if type(other) is Fraction:
+            return self._numerator == other._numerator and self._denominator == other._denominator
         if isinstance(other, (int, Fraction)):
             return self._numerator == other.numerator and self._denominator == other.denominator
         if isinstance(other, float):

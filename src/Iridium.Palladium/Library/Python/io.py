@@ -143,11 +143,6 @@ class _InMemory(IOBase):
     """Most streams are only appended to or only read. Their `_content` is a str or bytes, and `_parts` holds what was appended since it
     was last joined. Where that would copy the content again and again, it becomes an `_Editable`."""
 
-    def __new__(cls, *args, **kwargs):
-        stream = super().__new__(cls)
-        stream._open(cls._empty)
-        return stream
-
     def _open(self, content):
         self._content = content
         self._parts = []
@@ -173,7 +168,8 @@ class _InMemory(IOBase):
         return content
 
     def getvalue(self):
-        self._check_open()
+        if self.closed:
+            self._check_open()
         if type(self._content) is _Editable:
             whole = self._current()[0:self._size]
             if self._content.is_exported:
@@ -249,8 +245,12 @@ class StringIO(_InMemory, TextIOBase):
     _closed_text = "I/O operation on closed file"
     _empty = ""
     _newline = "\n"
+    _universal = _splits_at_return = False
 
     def __init__(self, initial_value="", newline="\n"):
+        if type(initial_value) is str and newline == self._newline == "\n" and not self._universal and not self._splits_at_return:
+            self._open(initial_value)
+            return
         if initial_value is not None and not isinstance(initial_value, str):
             raise TypeError(f"initial_value must be str or None, not {type(initial_value).__name__}")
         if newline is not None and not isinstance(newline, str):
@@ -324,6 +324,11 @@ class BytesIO(_InMemory, BufferedIOBase):
     __module__ = "_io"
     _empty = b""
     _newline = b"\n"
+
+    def __new__(cls, *args, **kwargs):
+        stream = super().__new__(cls)
+        stream._open(b"")
+        return stream
 
     def __init__(self, initial_bytes=b""):
         self._open(self._checked(b"" if initial_bytes is None else initial_bytes))

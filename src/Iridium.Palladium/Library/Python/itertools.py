@@ -49,7 +49,11 @@ def _chained(iterable, /):
     return lasting_items()
 
 
-chain.from_iterable = _chained
+def _chained_parts(iterable, /):
+    return type(iterable) is tuple and chain_containers(iterable) or _chained(iterable)
+
+
+chain.from_iterable = _chained_parts
 
 
 def accumulate(iterable, func=None, *, initial=None):

@@ -16,8 +16,10 @@ internal sealed unsafe partial class BodyCompiler
             Load(_object, ShapeOfObject);
             Load(_other, Field<InlineCache>(nameof(InlineCache.SlotShape)));
             Emit(OpCodes.Bne_Un, otherwise);
-            Load(_object, Field<InstanceObject>(nameof(InstanceObject.Slots)));
-            Locate(() => Load(_other, Field<InlineCache>(nameof(InlineCache.Slot))));
+            Load(_object);
+            Load(_other, Field<InlineCache>(nameof(InlineCache.Slot)));
+            Call(typeof(InstanceObject), nameof(InstanceObject.SlotAt));
+            Store(_place);
             SetFromPlace(op->A);
             Go(Entry(index + 1));
         });

@@ -36,6 +36,11 @@ internal static class SysMembers
             },
             { "modules", "", Modules },
             { "can_import", "name, even_internal=False, /", ImportMembers.CanImport },
+            {
+                "note_on_module",
+                "name, /",
+                static (ref call) => call.Machine.Library.NoteOnModule(call.Machine.Program.Files, call.Name(0)) ?? ""
+            },
             { "is_package", "name, /", ImportMembers.IsPackage },
             { "begin_import", "name, again, /", ImportMembers.Begin },
             { "cancel_import", "name, /", ImportMembers.Cancel },

@@ -18,12 +18,12 @@ internal static unsafe partial class FastPaths
         if (
             target is not InstanceObject instance
             || caches.For(instance.Shape) is not { } found
-            || (uint)found.Slot >= (uint)instance.Slots.Length
+            || (uint)found.Slot >= (uint)instance.Capacity
         )
             return false;
         if (found.After != instance.Shape)
             instance.Shape = found.After!;
-        ref Value slot = ref instance.Slots[found.Slot];
+        ref Value slot = ref instance.SlotAt(found.Slot);
         if (slot.Ref == value.Ref)
             Put(ref slot, value);
         else

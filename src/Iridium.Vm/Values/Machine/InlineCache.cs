@@ -138,7 +138,7 @@ internal sealed class InlineCache
         switch (Place)
         {
             case MemberPlace.Slot:
-                return ((InstanceObject)target).Slots[Slot];
+                return ((InstanceObject)target).SlotAt(Slot);
             case MemberPlace.ClassEntry:
                 return Owner!.Attributes!.ItemAt(Slot);
             case MemberPlace.Constant:

@@ -48,17 +48,17 @@ public sealed unsafe partial class ValueMachine
     private bool MakeDict(Op* op)
     {
         var dict = new DictObject(Meter);
-        dict.Reserve(Meter, op->D);
         ReadOnlySpan<Value> pairs = Registers(op->B, 2 * op->D);
-        if (pairs.IsEmpty || FastPaths.CacheOf(this, op->E).Layout?.TryFill(dict, pairs) == true)
+        if (pairs.IsEmpty || FastPaths.CacheOf(this, op->E).Layout?.TryFill(Meter, dict, pairs) == true)
             return Finish(ReturnKind.Store, dict);
+        dict.Reserve(Meter, op->D);
         for (int index = 0; index < pairs.Length; index += 2)
         {
             if (!dict.TrySet(Meter, pairs[index], pairs[index + 1]))
                 return Invoke(ReturnKind.Store, PreludeFunction("make_dict"), pairs.ToArray());
         }
         if (FastPaths.CacheOf(this, op->E) == InlineCache.Empty)
-            NewCache(op, null).Layout = HashTable.Layout.Of(dict);
+            NewCache(op, null).Layout = HashTable.Layout.OfDisplay(dict);
         return Finish(ReturnKind.Store, dict);
     }
 

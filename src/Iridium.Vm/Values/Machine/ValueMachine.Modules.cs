@@ -249,7 +249,7 @@ public sealed unsafe partial class ValueMachine
     private string DescribeMissingModule(string name) =>
         name.LastIndexOf('.') is > 0 and var dot && !KindOf(name[..dot]).HasFlag(ModuleKind.Package)
             ? $"No module named '{name}'; '{name[..dot]}' is not a package"
-            : $"No module named '{name}'";
+            : $"No module named '{name}'{Library.NoteOnModule(Program.Files, name)}";
 
     /// <summary>Returns a module that is already imported or is native.</summary>
     internal ModuleObject? ModuleOf(string name)

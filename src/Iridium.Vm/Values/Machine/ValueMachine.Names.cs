@@ -137,10 +137,10 @@ public sealed unsafe partial class ValueMachine
         if (
             target.Ref is InstanceObject instance
             && CacheAssignment(op, instance.Shape, name) is { } cache
-            && cache.Slot < instance.Slots.Length
+            && cache.Slot < instance.Capacity
         )
         {
-            (instance.Shape, instance.Slots[cache.Slot]) = (cache.After!, Register(op->B));
+            (instance.Shape, instance.SlotAt(cache.Slot)) = (cache.After!, Register(op->B));
             return Complete(ReturnKind.Discard, Value.None);
         }
         // For the lookups in the class, which no instruction's cache saves.

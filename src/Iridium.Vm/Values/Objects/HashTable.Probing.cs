@@ -51,8 +51,8 @@ internal abstract partial class HashTable
     internal bool TryPutFast(Meter meter, ref Value key, Value item)
     {
         int index = Probe(key, meter: null, needsHash: true, out int hash);
-        if (index >= 0)
-            FastPaths.Put(ref _entries[index].Item, item);
+        if ((uint)index < (uint)_items.Length)
+            FastPaths.Put(ref _items[index], item);
         if (index != -1)
             return index >= 0;
         if (

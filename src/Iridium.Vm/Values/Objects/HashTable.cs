@@ -34,6 +34,9 @@ internal abstract partial class HashTable : HeapObject
     private const int MaxStringsInBucket = 16;
 
     private Entry[] _entries = [];
+
+    /// <summary>The values of a dict, in the places of their entries. A set has none.</summary>
+    private Value[] _items = [];
     private bool _hasLinkedStrings;
     private int[]? _buckets;
     private int _used;
@@ -49,8 +52,11 @@ internal abstract partial class HashTable : HeapObject
     /// <summary>The bytes charged for an empty table.</summary>
     public const long EmptyBytes = 96;
 
-    /// <summary>The bytes charged for each entry.</summary>
-    public const long EntryBytes = 48;
+    /// <summary>The bytes charged for each entry of a dict.</summary>
+    public const long EntryBytes = KeyBytes + 16;
+
+    /// <summary>The bytes charged for a key with its hash, link and bucket, which is all that a set needs.</summary>
+    private const long KeyBytes = 32;
 
     /// <summary>
     /// The fuel for each key that an operation on a whole collection looks up. A lookup can miss the processor's caches
@@ -64,6 +70,8 @@ internal abstract partial class HashTable : HeapObject
     internal int Seed => _seed;
 
     internal override DictObject? Attributes { get; set; }
+
+    private long BytesPerEntry => this is DictObject ? EntryBytes : KeyBytes;
 
     private int FreeChain => _used > FreeSteps ? FreeStepsInLarge : FreeSteps;
 
@@ -188,10 +196,12 @@ internal abstract partial class HashTable : HeapObject
     [Amortized("Each deleted entry is trimmed once, and a long run of them is charged afterwards.")]
     public void RemoveAt(Meter meter, int index)
     {
+        OwnKeys(meter);
         ref Entry entry = ref _entries[index];
         if (_buckets is not null)
             Unlink(meter, index, entry.Hash);
         entry = default;
+        SetItemIfAny(index, default);
         Count--;
         if (Count == 0)
             Start = _used = 0;
@@ -208,8 +218,9 @@ internal abstract partial class HashTable : HeapObject
         if (index == _used - 1)
             return;
         Entry entry = _entries[index];
+        Value item = ItemOrNothing(index);
         RemoveAt(meter, index);
-        AddFolded(meter, entry.Key, entry.Hash, entry.Item);
+        AddFolded(meter, entry.Key, entry.Hash, item);
     }
 
     /// <summary>Makes the last entry the first one. The table must not be empty.</summary>
@@ -220,6 +231,7 @@ internal abstract partial class HashTable : HeapObject
         if (Start == 0)
             MakeRoomInFront(meter);
         Entry entry = _entries[_used - 1];
+        Value item = ItemOrNothing(_used - 1);
         RemoveAt(meter, _used - 1);
         entry.Next = 0;
         if (_buckets is not null)
@@ -232,6 +244,7 @@ internal abstract partial class HashTable : HeapObject
             (entry.Next, link) = (link, Start);
         }
         _entries[--Start] = entry;
+        SetItemIfAny(Start, item);
         Count++;
     }
 
@@ -240,22 +253,48 @@ internal abstract partial class HashTable : HeapObject
     private void MakeRoomInFront(Meter meter)
     {
         int capacity = Math.Max(_entries.Length, (int)System.Numerics.BitOperations.RoundUpToPowerOf2(2 * (uint)Count));
-        meter.Take(EntryBytes * (capacity - _entries.Length));
+        meter.Take(BytesPerEntry * (capacity - _entries.Length));
         meter.Work(capacity / 2);
+        Reallocate(meter, capacity, start: (capacity - Count) / 2);
+    }
+
+    /// <summary>Moves the entries that are in use to new arrays, without gaps.</summary>
+    [ChargedByCaller("The capacity.")]
+    private void Reallocate(Meter meter, int capacity, int start)
+    {
+        StopSharing(meter);
         var entries = new Entry[capacity];
-        int start = (capacity - Count) / 2,
-            used = start;
-        for (int index = 0; index < _used; index++)
-            if (_entries[index].Key.IsBound)
-                entries[used++] = _entries[index];
-        (_entries, Start, _used) = (entries, start, used);
+        Value[] items = this is DictObject ? new Value[capacity] : [];
+        int used = start;
+        if (Count == _used && _used > 0)
+        {
+            _entries.AsSpan(0, _used).CopyTo(entries.AsSpan(start));
+            if (items.Length > 0)
+                _items.AsSpan(0, _used).CopyTo(items.AsSpan(start));
+            used += _used;
+        }
+        for (int index = used - start; index < _used; index++)
+        {
+            if (!_entries[index].Key.IsBound)
+                continue;
+            if (items.Length > 0)
+                items[used] = _items[index];
+            entries[used++] = _entries[index];
+        }
+        _entries = entries;
+        _items = items;
+        _buckets = null;
+        Start = start;
+        _used = used;
         if (capacity > WithoutBuckets)
             Index();
     }
 
     public void Clear()
     {
+        StopSharing(meter: null);
         _entries = [];
+        _items = [];
         _buckets = null;
         Start = _used = Count = 0;
     }
@@ -265,6 +304,9 @@ internal abstract partial class HashTable : HeapObject
     {
         (_entries, _buckets, _used, Count) = (other._entries, other._buckets, other._used, other.Count);
         (Start, _hasLinkedStrings) = (other.Start, other._hasLinkedStrings);
+        _items = other._items;
+        _sharesKeys = other._sharesKeys;
+        _hasUncountedKeys = other._hasUncountedKeys;
     }
 
     /// <summary>
@@ -280,6 +322,7 @@ internal abstract partial class HashTable : HeapObject
         {
             if (!IsAt(index) || hashOf(index) is not { } hash || !IsAt(index) || _entries[index].Hash == Fold(hash))
                 continue;
+            OwnKeys(meter: null);
             _entries[index].Hash = Fold(hash);
             hasChanged = true;
         }
@@ -291,7 +334,7 @@ internal abstract partial class HashTable : HeapObject
     /// <summary>Returns the hash that is stored with the entry at an index, in its folded form.</summary>
     internal int StoredHashAt(int index) => _entries[index].Hash;
 
-    internal override long Size => EmptyBytes + EntryBytes * _entries.Length;
+    internal override long Size => EmptyBytes + BytesPerEntry * _entries.Length;
 
     internal override int PlainLength => Count;
 
@@ -300,40 +343,79 @@ internal abstract partial class HashTable : HeapObject
     {
         if (fields is MemoryCounter counter)
         {
-            foreach (ref Entry entry in _entries.AsSpan(0, _used))
-            {
-                counter.Visit(ref entry.Key);
-                counter.Visit(ref entry.Item);
-            }
+            VisitToCount(counter);
             return;
         }
-        int capacity = _entries?.Length ?? 0;
-        int count = Count;
+        // A snapshot has a negative number in place of the capacity if an earlier dict has the keys.
+        int? known = (fields as SnapshotWriter)?.FindKeys(this);
+        int capacity = ~known ?? _entries?.Length ?? 0;
+        int count = _hasUncountedKeys && fields.SnapshotFormat > 0 ? ~Count : Count;
         fields.Visit(ref _seed);
         fields.Visit(ref capacity);
-        fields.Visit(ref _used);
+        if (capacity >= 0)
+            fields.Visit(ref _used);
         fields.Visit(ref count);
-        Count = count;
         if (fields.IsReading)
-            _entries = new Entry[fields.ValidateLength(capacity, _used)];
-        foreach (ref Entry entry in _entries.AsSpan(0, _used))
+            PrepareToRead(fields, capacity, count);
+        for (int index = 0; index < _used; index++)
         {
-            fields.Visit(ref entry.Key);
+            ref Entry entry = ref _entries![index];
+            if (capacity >= 0)
+                fields.Visit(ref entry.Key);
             if (!entry.Key.IsBound)
                 continue;
-            fields.Visit(ref entry.Hash);
+            if (capacity >= 0)
+                fields.Visit(ref entry.Hash);
             if (this is DictObject)
-                fields.Visit(ref entry.Item);
+                fields.Visit(ref _items[index]);
         }
-        if (!fields.IsReading)
+        if (!fields.IsReading || capacity < 0)
             return;
         SkipDeletedEntries();
         if (capacity > WithoutBuckets)
             Index();
+        (fields as SnapshotReader)?.NoteKeys(this);
+    }
+
+    [Bounded("It runs only for a snapshot, whose lengths are validated.")]
+    private void PrepareToRead(IFieldVisitor fields, int capacity, int count)
+    {
+        _hasUncountedKeys = count < 0;
+        Count = count < 0 ? ~count : count;
+        if (capacity >= 0)
+            _entries = new Entry[fields.ValidateLength(capacity, _used)];
+        else
+        {
+            HashTable first = ((SnapshotReader)fields).KeysAt(~capacity);
+            TakeKeysOf(first);
+            _used = first._used;
+            if (Count != _used || this is not DictObject)
+                throw new InvalidCastException("A table does not fit the keys that it shares.");
+        }
+        _items = this is DictObject && _entries.Length > 0 ? new Value[_entries.Length] : [];
+    }
+
+    [Amortized("A recount charges for it.")]
+    private void VisitToCount(MemoryCounter counter)
+    {
+        bool areKeysCounted = CanShareKeys && counter.TryShareKeys(this);
+        foreach (ref Entry entry in _entries.AsSpan(0, areKeysCounted ? 0 : _used))
+            counter.Visit(ref entry.Key);
+        counter.Visit(_items.AsSpan(0, Math.Min(_used, _items.Length)));
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private protected ref Value Item(int index) => ref _entries[index].Item;
+    private protected ref Value Item(int index) => ref _items[index];
+
+    private Value ItemOrNothing(int index) => (uint)index < (uint)_items.Length ? _items[index] : default;
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private void SetItemIfAny(int index, Value item)
+    {
+        Value[] items = _items;
+        if ((uint)index < (uint)items.Length)
+            FastPaths.Initialize(ref items[index], item);
+    }
 
     /// <summary>Adds a key that is known to be absent.</summary>
     internal void Add(Meter meter, Value key, long hash, Value item) => AddFolded(meter, key, Fold(hash), item);
@@ -355,7 +437,7 @@ internal abstract partial class HashTable : HeapObject
         if (index < 0)
             AddFolded(meter, key, hash, item);
         else if (replace)
-            FastPaths.Put(ref _entries[index].Item, item);
+            FastPaths.Put(ref _items[index], item);
         return true;
     }
 
@@ -365,10 +447,8 @@ internal abstract partial class HashTable : HeapObject
     {
         if (_used > 0 || capacity <= _entries.Length)
             return;
-        meter.Take(EntryBytes * (capacity - _entries.Length));
-        _entries = new Entry[capacity];
-        if (capacity > WithoutBuckets)
-            Index();
+        meter.Take(BytesPerEntry * (capacity - _entries.Length));
+        Reallocate(meter, capacity, start: 0);
     }
 
     /// <summary>
@@ -388,10 +468,20 @@ internal abstract partial class HashTable : HeapObject
         )
             return false;
         int capacity = Math.Max(other._entries.Length, other.Count + room);
-        meter.Take(EntryBytes * capacity);
+        meter.Take(BytesPerEntry * capacity);
+        (_used, Count, _hasLinkedStrings) = (other._used, other.Count, other._hasLinkedStrings);
+        if (this is DictObject && capacity > 0)
+        {
+            _items = new Value[capacity];
+            other._items.AsSpan(0, _used).CopyTo(_items);
+        }
+        if (capacity == other._entries.Length && other._sharesKeys)
+        {
+            TakeKeysOf(other);
+            return true;
+        }
         _entries = new Entry[capacity];
         other._entries.AsSpan(0, other._used).CopyTo(_entries);
-        (_used, Count, _hasLinkedStrings) = (other._used, other.Count, other._hasLinkedStrings);
         if (capacity <= other._buckets?.Length)
             _buckets = [.. other._buckets];
         else if (capacity > WithoutBuckets)
@@ -445,6 +535,7 @@ internal abstract partial class HashTable : HeapObject
     {
         if (_used == _entries.Length)
             MakeRoom(meter);
+        OwnKeys(meter);
         if (_buckets is not null && key.Ref is string)
         {
             LinkAfterStrings(hash, out int strings);
@@ -454,7 +545,7 @@ internal abstract partial class HashTable : HeapObject
         int index = _used++;
         ref Entry entry = ref _entries[index];
         FastPaths.Initialize(ref entry.Key, key);
-        FastPaths.Initialize(ref entry.Item, item);
+        SetItemIfAny(index, item);
         entry.Hash = hash;
         Count++;
         if (_buckets is not null)
@@ -471,19 +562,9 @@ internal abstract partial class HashTable : HeapObject
             ? 12
             : (int)System.Numerics.BitOperations.RoundUpToPowerOf2((uint)_used + 1);
         int capacity = Math.Max(4, Count <= _used / 2 ? _used : larger);
-        meter.Take(EntryBytes * (capacity - _entries.Length));
+        meter.Take(BytesPerEntry * (capacity - _entries.Length));
         meter.Work(_used / 16 * 8);
-        var entries = new Entry[capacity];
-        int used = Count == _used ? _used : 0;
-        if (used > 0)
-            _entries.AsSpan(0, used).CopyTo(entries);
-        for (int index = used; index < _used; index++)
-            if (_entries[index].Key.IsBound)
-                entries[used++] = _entries[index];
-        _entries = entries;
-        (Start, _used) = (0, used);
-        if (capacity > WithoutBuckets)
-            Index();
+        Reallocate(meter, capacity, start: 0);
     }
 
     [ChargedByCaller("The capacity.")]
@@ -536,7 +617,6 @@ internal abstract partial class HashTable : HeapObject
     private struct Entry
     {
         public Value Key;
-        public Value Item;
         public int Hash;
 
         /// <summary>The index of the next entry in the chain, plus one.</summary>

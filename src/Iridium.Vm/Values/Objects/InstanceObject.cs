@@ -8,12 +8,21 @@ namespace Iridium.Vm.Values;
 /// </summary>
 internal sealed class InstanceObject : HeapObject
 {
-    /// <summary>
-    /// It includes part of a <see cref="Shape"/>, because no charge may depend on whether an instance shares its shape.
-    /// </summary>
-    private const long EmptyBytes = 80;
+    /// <summary>Most instances have no more attributes than this, and so are a single .NET object.</summary>
+    private const int InlineCount = 4;
 
-    internal Value[] Slots;
+    /// <summary>
+    /// The size without slots. It includes part of a <see cref="Shape"/>, because no charge may depend on whether an
+    /// instance shares its shape.
+    /// </summary>
+    private const long EmptyBytes = 56;
+
+    private const long ArrayBytes = 24;
+
+    private InlineSlots _first;
+
+    /// <summary>The slots after the first ones; null if there are none.</summary>
+    private Value[]? _more;
 
     private StrongBox<Value>? _payload;
 
@@ -21,7 +30,8 @@ internal sealed class InstanceObject : HeapObject
     public InstanceObject(ClassObject @class, Value payload = default)
         : base(@class)
     {
-        Slots = @class.SlotCount == 0 ? [] : new Value[@class.SlotCount];
+        if (@class.SlotCount > InlineCount)
+            _more = new Value[@class.SlotCount - InlineCount];
         if (payload.IsBound)
             _payload = new StrongBox<Value>(payload);
     }
@@ -38,7 +48,21 @@ internal sealed class InstanceObject : HeapObject
     /// <summary>
     /// Returns the size of a new instance, which has room for as many attributes as earlier instances of its class.
     /// </summary>
-    internal static long BytesFor(ClassObject type) => EmptyBytes + 16 * type.SlotCount;
+    internal static long BytesFor(ClassObject type) => BytesFor(type.SlotCount);
+
+    private static long BytesFor(int slots) =>
+        slots <= InlineCount ? EmptyBytes + 16 * InlineCount : EmptyBytes + ArrayBytes + 16 * slots;
+
+    /// <summary>The number of slots.</summary>
+    internal int Capacity
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => InlineCount + (_more?.Length ?? 0);
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal ref Value SlotAt(int slot) =>
+        ref (uint)slot < InlineCount ? ref _first[slot] : ref _more![slot - InlineCount];
 
     /// <summary>
     /// The attributes as a dict. An instance switches to this representation permanently when the program accesses
@@ -46,11 +70,13 @@ internal sealed class InstanceObject : HeapObject
     /// </summary>
     internal override DictObject? Attributes
     {
-        get => Shape.IsOpen ? (DictObject)Slots[0].Ref! : null;
+        get => Shape.IsOpen ? (DictObject)_first[0].Ref! : null;
         set
         {
             Shape = Class.OpenShape;
-            Slots = [value!];
+            _first = default;
+            _first[0] = value!;
+            _more = null;
         }
     }
 
@@ -60,7 +86,7 @@ internal sealed class InstanceObject : HeapObject
         if (Shape.IsOpen)
             return TableFor(Attributes!, ref name).Get(name);
         int slot = Shape.Find(name);
-        return slot >= 0 ? Slots[slot] : default;
+        return slot >= 0 ? SlotAt(slot) : default;
     }
 
     /// <summary>
@@ -94,16 +120,16 @@ internal sealed class InstanceObject : HeapObject
         if (slot < 0)
         {
             slot = Shape.Count;
-            if (slot == Slots.Length)
+            if (slot == Capacity)
             {
-                int capacity = slot < 4 ? slot + 1 : 2 * slot;
-                meter.Take(16 * capacity);
+                int capacity = slot < 16 ? slot + 1 : 2 * slot;
+                meter.Take(ArrayBytes + 16 * (capacity - InlineCount));
                 Class.SlotCount = Math.Max(Class.SlotCount, capacity);
-                Array.Resize(ref Slots, capacity);
+                Array.Resize(ref _more, capacity - InlineCount);
             }
             Shape = Shape.With(name, meter);
         }
-        Slots[slot] = value;
+        SlotAt(slot) = value;
     }
 
     /// <returns>False if the attribute does not exist.</returns>
@@ -123,7 +149,7 @@ internal sealed class InstanceObject : HeapObject
         var attributes = new DictObject(meter);
         string[] names = Shape.Names;
         for (int slot = 0; slot < names.Length; slot++)
-            attributes.Set(meter, names[slot], Slots[slot]);
+            attributes.Set(meter, names[slot], SlotAt(slot));
         Attributes = attributes;
         return attributes;
     }
@@ -163,20 +189,44 @@ internal sealed class InstanceObject : HeapObject
     private bool IsSlot(string name) =>
         name.Length <= MemberObject.MaxNameLength && Class.FindUserMember(name).Ref is MemberObject;
 
-    internal override long Size => EmptyBytes + 16 * Slots.Length;
+    internal override long Size => BytesFor(Capacity);
 
+    /// <remarks>The visitor has already handled the shape.</remarks>
+    [Bounded("Shape.MaxAttributes limits the number of slots, and a snapshot's length is validated.")]
     internal override void Visit(IFieldVisitor fields)
     {
+        const int FirstFormatWithInlineSlots = 8;
+        int used = Shape.IsOpen ? 1 : Shape.Count;
         if (fields is MemoryCounter counter && _payload is null)
         {
-            counter.Visit(Slots.AsSpan(0, Shape.IsOpen ? 1 : Shape.Count));
+            counter.Visit(_first[..Math.Min(used, InlineCount)]);
+            if (used > InlineCount)
+                counter.Visit(_more.AsSpan(0, used - InlineCount));
             return;
         }
         Value payload = Payload;
         fields.Visit(ref payload);
         if (payload.IsBound)
             (_payload ??= new StrongBox<Value>()).Value = payload;
-        // The visitor has already handled the shape.
-        fields.Visit(ref Slots, Shape.IsOpen ? 1 : Shape.Count);
+        if (fields.SnapshotFormat is > 0 and < FirstFormatWithInlineSlots)
+        {
+            Value[] all = [];
+            fields.Visit(ref all, used);
+            all.AsSpan(0, Math.Min(all.Length, InlineCount)).CopyTo(_first);
+            _more = all.Length > InlineCount ? all[InlineCount..] : null;
+            return;
+        }
+        foreach (ref Value slot in _first[..Math.Min(used, InlineCount)])
+            fields.Visit(ref slot);
+        Value[] more = _more ?? [];
+        fields.Visit(ref more, Math.Max(0, used - InlineCount));
+        if (fields.IsReading && more.Length > 0)
+            _more = more;
+    }
+
+    [InlineArray(InlineCount)]
+    private struct InlineSlots
+    {
+        private Value _slot;
     }
 }

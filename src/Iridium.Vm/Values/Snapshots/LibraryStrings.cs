@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using System.Reflection.Metadata;
+using System.Reflection.Metadata.Ecma335;
 
 namespace Iridium.Vm.Values;
 
@@ -8,11 +10,27 @@ namespace Iridium.Vm.Values;
 /// original did, and a replay could reach a limit at another instruction.
 /// </summary>
 /// <remarks>
-/// Literals need no registration. Pass any other string that the library keeps and returns through <see cref="Share"/>.
+/// The literals of the VM and of the library need no registration: their metadata lists them, and ECMA-335 requires a
+/// literal to be the interned string. Pass any other string that the library keeps and returns through
+/// <see cref="Share"/>.
 /// </remarks>
-internal static class LibraryStrings
+internal sealed class LibraryStrings
 {
     private static readonly ConcurrentDictionary<string, bool> Registered = new(ReferenceEqualityComparer.Instance);
+    private static readonly ConcurrentDictionary<System.Reflection.Assembly, LibraryStrings> ByAssembly = new();
+
+    /// <summary>The contents of the literals. An entry gets the interned object when it is first asked for.</summary>
+    private readonly Dictionary<string, string?[]> _literals = [];
+    private int _maxLength;
+
+    private LibraryStrings(System.Reflection.Assembly library)
+    {
+        AddLiteralsOf(typeof(LibraryStrings).Assembly);
+        AddLiteralsOf(library);
+    }
+
+    public static LibraryStrings Of(ILibrary library) =>
+        ByAssembly.GetOrAdd(library.GetType().Assembly, static assembly => new LibraryStrings(assembly));
 
     /// <summary>
     /// Returns the process's one object with this content. It is never collected, so do not pass a program's data.
@@ -20,16 +38,34 @@ internal static class LibraryStrings
     public static string Share(string text)
     {
         string shared = string.Intern(text);
-        if (!IsLiteral(shared))
-            Registered.TryAdd(shared, true);
+        Registered.TryAdd(shared, true);
         return shared;
     }
 
     /// <remarks><see cref="string.IsInterned"/> would take a process-wide lock for each string in a snapshot.</remarks>
-    public static bool Contains(string text) => IsLiteral(text) || Registered.ContainsKey(text);
+    public bool Contains(string text)
+    {
+        if (Registered.ContainsKey(text))
+            return true;
+        if (text.Length > _maxLength || !_literals.TryGetValue(text, out string?[]? literal))
+            return false;
+        // A program's own string must not become the interned one, so a copy is offered.
+        literal[0] ??= string.Intern(new string(text));
+        return ReferenceEquals(literal[0], text);
+    }
 
-    /// <summary>
-    /// .NET allocates literals outside the garbage-collected heap, and reports this generation for them.
-    /// </summary>
-    private static bool IsLiteral(string text) => GC.GetGeneration(text) == int.MaxValue;
+    private unsafe void AddLiteralsOf(System.Reflection.Assembly assembly)
+    {
+        if (!assembly.TryGetRawMetadata(out byte* blob, out int length))
+            throw new PlatformNotSupportedException($"Iridium needs the metadata of {assembly.GetName().Name}.");
+        var metadata = new MetadataReader(blob, length);
+        UserStringHandle handle = metadata.GetNextHandle(MetadataTokens.UserStringHandle(0));
+        for (; !handle.IsNil; handle = metadata.GetNextHandle(handle))
+        {
+            string text = metadata.GetUserString(handle);
+            _literals[text] = [null];
+            _maxLength = Math.Max(_maxLength, text.Length);
+        }
+        _literals[""] = [null];
+    }
 }

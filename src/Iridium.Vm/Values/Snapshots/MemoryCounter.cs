@@ -24,17 +24,26 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
     /// <summary>The objects are wrapped because storing into an array of a base class checks the type.</summary>
     private readonly Stack<ValueTuple<HeapObject>> _waiting = new();
     private readonly StringCounter _strings = new(machine.Program);
+    private readonly KeyPool _keys = new();
     private long _bytes;
     private long _stringReferences;
     private int _mark;
     private bool _isReadOnly;
+
+    /// <summary>Whether this count happens at the same instruction in every run, and so may change the state.</summary>
+    private bool _isReplayed;
     private Action<HeapObject>? _met;
 
     public override bool IsReading => false;
 
     public static long Count(ValueMachine machine, Action<HeapObject>? met = null)
     {
-        var counter = new MemoryCounter(machine) { _mark = machine.BeginMarks() + 1, _met = met };
+        var counter = new MemoryCounter(machine)
+        {
+            _mark = machine.BeginMarks() + 1,
+            _met = met,
+            _isReplayed = true,
+        };
         machine.NewMark();
         machine.Meter.Work((counter.Walk() / ObjectsStep + 1) * ObjectsStep * FuelPerObject);
         long step = Math.Max(1, machine.Meter.Limit / StepsInLimit);
@@ -94,10 +103,23 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
             }
             Machine.Meter.SharedShapes = classes.Sum(type => type.EmptyShape.SharedCount);
         }
-        _strings.Flush();
         _bytes += _strings.Bytes;
         // Every reference to a string is looked up by its identity.
         return objects + _strings.Count + _stringReferences / 2;
+    }
+
+    /// <summary>Takes back the size of a dict's keys if an earlier dict has equal ones.</summary>
+    /// <returns>False if the keys have to be visited.</returns>
+    public bool TryShareKeys(HashTable table)
+    {
+        HashTable first = _keys.FirstLike(table);
+        // The host's measurement is of the memory that is really in use.
+        bool isShared = first != table && (_isReplayed || table.SharesKeysWith(first));
+        if (isShared)
+            _bytes -= table.BytesOfKeys;
+        if (_isReplayed)
+            table.CountKeysWith(first);
+        return isShared;
     }
 
     public override int ValidateLength(int length, int used) => length;

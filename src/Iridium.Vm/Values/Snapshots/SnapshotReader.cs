@@ -19,6 +19,7 @@ internal sealed class SnapshotReader : ObjectVisitor
     private readonly List<string> _strings = [];
     private readonly List<Shape> _shapes = [];
     private readonly List<CodeUnit> _units = [];
+    private readonly List<HashTable> _keys = [];
     private long _spare;
     private int _nesting;
 
@@ -137,11 +138,20 @@ internal sealed class SnapshotReader : ObjectVisitor
         return unit!.Functions[_from.Number()];
     }
 
+    /// <summary>Numbers the keys of a table that has been read, as <see cref="SnapshotWriter.FindKeys"/> did.</summary>
+    public void NoteKeys(HashTable table)
+    {
+        if (table.CanShareKeys)
+            _keys.Add(table);
+    }
+
+    public HashTable KeysAt(int number) => _keys[number];
+
     /// <summary>Describes how an object violates what the engines assume without checking, or returns null.</summary>
     private string? FindProblem(HeapObject item) =>
         item switch
         {
-            InstanceObject instance => instance.Shape.IsOpen && instance.Slots[0].Ref is not DictObject
+            InstanceObject instance => instance.Shape.IsOpen && instance.SlotAt(0).Ref is not DictObject
                 ? "an object whose attributes are not a dict"
                 : null,
             { Shape.Count: > 0 } => "attribute slots in an object that has none",

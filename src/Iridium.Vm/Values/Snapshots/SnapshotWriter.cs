@@ -17,6 +17,12 @@ internal sealed class SnapshotWriter : ObjectVisitor
 
     private readonly Dictionary<string, (string, int)> _resolved = new(ReferenceEqualityComparer.Instance);
     private readonly ByteWriter _to;
+    private readonly LibraryStrings _libraryStrings;
+    private readonly KeyPool _keyPool = new();
+
+    /// <summary>For the first dict with some keys, the latest one whose keys were written, and their number.</summary>
+    private readonly Dictionary<HashTable, (HashTable Table, int Number)> _writtenKeys = [];
+    private int _keyCount;
     private readonly List<HeapObject> _objects = [];
     private readonly Dictionary<string, int> _strings;
     private readonly Dictionary<HeapObject, int> _libraryObjects = new(ReferenceEqualityComparer.Instance);
@@ -35,6 +41,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
         : base(machine)
     {
         _to = to;
+        _libraryStrings = LibraryStrings.Of(machine.Library);
         _strings = new(comparer);
         SnapshotFormat = ValueSnapshot.FormatVersion;
         _firstMark = machine.BeginMarks();
@@ -208,6 +215,41 @@ internal sealed class SnapshotWriter : ObjectVisitor
         _to.Number(function.Number - unit.Place.Functions.Start);
     }
 
+    /// <summary>
+    /// Returns the number of a dict's keys if they have been written; otherwise they must be written now.
+    /// </summary>
+    /// <remarks>They must be the very same strings, because memory is counted by their identity.</remarks>
+    public int? FindKeys(HashTable table)
+    {
+        if (!table.CanShareKeys)
+            return null;
+        HashTable first = _keyPool.FirstLike(table);
+        if (
+            _writtenKeys.TryGetValue(first, out (HashTable Table, int Number) known)
+            && HaveSameStrings(table, known.Table)
+        )
+            return known.Number;
+        _writtenKeys[first] = (table, _keyCount++);
+        return null;
+    }
+
+    /// <summary>Strings that are written by their content are the same if they are equal, as these keys are.</summary>
+    private bool HaveSameStrings(HashTable table, HashTable other)
+    {
+        for (int index = table.SharesKeysWith(other) ? table.End : 0; index < table.End; index++)
+        {
+            string key = table.KeyAt(index).String!;
+            string otherKey = other.KeyAt(index).String!;
+            if (
+                !ReferenceEquals(key, otherKey)
+                && !CodePoints.IsShared(key)
+                && !ReferenceEquals(Resolve(key).Text, Resolve(otherKey).Text)
+            )
+                return false;
+        }
+        return true;
+    }
+
     private bool TryWriteObjects(Func<HeapObject, bool> isAllowed)
     {
         for (int number = 0; number < _objects.Count; number++)
@@ -245,7 +287,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
         {
             Tag(
                 number == ProgramCode.Unnumbered ? ObjectTag.ImageString
-                : LibraryStrings.Contains(text) ? ObjectTag.LibraryString
+                : _libraryStrings.Contains(text) ? ObjectTag.LibraryString
                 : ObjectTag.NewString
             );
             _walk.Add(text.Length);

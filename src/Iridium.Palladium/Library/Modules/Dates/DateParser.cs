@@ -44,6 +44,9 @@ internal sealed class DateParser
 
     private readonly Dictionary<char, string> _found = [];
 
+    /// <summary>It is not thrown, because programs try several formats in turn and a .NET exception is slow.</summary>
+    private readonly ProgramError? _mismatch;
+
     private DateParser(ValueMachine machine, string text, string format)
     {
         Meter meter = machine.Meter;
@@ -64,11 +67,18 @@ internal sealed class DateParser
         );
         meter.Work(20 + Steps - steps);
         if (outcome != MatchOutcome.Matched)
-            throw ProgramErrors.Value($"time data {Literals.Of(text)} does not match format {Literals.Of(format)}");
-        if (state.Registers[1] != subject.Length(meter))
-            throw ProgramErrors.Value(
+            _mismatch = ProgramErrors.Value(
+                $"time data {Literals.Of(text)} does not match format {Literals.Of(format)}"
+            );
+        else if (state.Registers[1] != subject.Length(meter))
+            _mismatch = ProgramErrors.Value(
                 $"unconverted data remains: {subject.Slice(meter, state.Registers[1], subject.Length(meter)).String}"
             );
+        if (_mismatch is not null)
+        {
+            MatchState.Return(state);
+            return;
+        }
         foreach ((string name, int group) in program.Names)
         {
             // Among equivalent directives, the last one wins.
@@ -86,10 +96,17 @@ internal sealed class DateParser
 
     public string? ZoneName { get; private set; }
 
-    /// <exception cref="ProgramError">The input does not match the format or is not a valid time.</exception>
-    public static DateTimeObject Parse(ref NativeCall call, int first, out string? zoneName)
+    /// <returns>Null if the input does not match the format. The call has then raised a ValueError.</returns>
+    /// <exception cref="ProgramError">The input is not a valid time.</exception>
+    public static DateTimeObject? Parse(ref NativeCall call, int first, out string? zoneName)
     {
         var parser = new DateParser(call.Machine, call.String(first), call.String(first + 1));
+        if (parser._mismatch is { } mismatch)
+        {
+            zoneName = null;
+            call.Raise(mismatch.Raised);
+            return null;
+        }
         int day = parser.ReadDay();
         long clock = parser.ReadClock();
         parser.ReadZone();

@@ -81,7 +81,9 @@ internal static class DateTimeMembers
         table.AddClassMethod("combine", "cls, date, time, tzinfo=", Combine);
         table.AddClassMethod("fromisoformat", "cls, date_string, /", FromIso);
         table.AddClassMethod("strptime", "cls, date_string, format, /", (ref NativeCall call) =>
-            DateClasses.CompleteAsSubclass(ref call, DateParser.Parse(ref call, 1, out _))
+            DateParser.Parse(ref call, 1, out _) is { } parsed
+                ? DateClasses.CompleteAsSubclass(ref call, parsed)
+                : default
         );
         return table;
     }

@@ -91,7 +91,8 @@ internal static class TimeModule
 
     private static Value Parse(ref NativeCall call)
     {
-        DateTimeObject moment = DateParser.Parse(ref call, 0, out string? zone);
+        if (DateParser.Parse(ref call, 0, out string? zone) is not { } moment)
+            return default;
         return InZone(
             call.Meter,
             FieldTuple.Of(call.Meter, moment, zone is null ? -1 : 0),

@@ -3,7 +3,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Functions;
 
-/// <summary>The shortcut of <c>partial.__call__</c>, for calls with a few positional arguments.</summary>
+/// <summary>The shortcut of <c>partial.__call__</c>, for calls with a few arguments.</summary>
 internal sealed class PartialCall() : CallShortcut(Type)
 {
     public static ClassObject Type { get; } =
@@ -24,15 +24,22 @@ internal sealed class PartialCall() : CallShortcut(Type)
     {
         // A subclass might compute these attributes.
         if (
-            !keywords.IsEmpty
-            || arguments is not [{ Ref: InstanceObject { Class.Mro.Length: 2 } partial }, .. var given]
+            arguments[..^keywords.Length] is not [{ Ref: InstanceObject { Class.Mro.Length: 2 } partial }, .. var given]
             || partial.GetAttribute("func") is not { IsBound: true } function
             || partial.GetAttribute("args").Ref is not TupleObject stored
             || partial.GetAttribute("keywords").Ref is not DictObject named
-            || stored.Count + given.Length > FieldSlots.MaxFields
+            || stored.Count + arguments.Length > FieldSlots.MaxFields
+            || !keywords.IsEmpty && named.Count > 0
         )
             return default;
         machine.Meter.Work(2);
+        if (!keywords.IsEmpty)
+        {
+            machine.Meter.Work(keywords.Length);
+            named = new DictObject(machine.Meter);
+            for (int index = 0; index < keywords.Length; index++)
+                named.Set(machine.Meter, keywords[index].String!, arguments[^(keywords.Length - index)]);
+        }
         FieldValues all = default;
         stored.Items.CopyTo(all);
         given.CopyTo(all[stored.Count..]);

@@ -168,8 +168,12 @@ internal static class JsonModule
 
     private static Value Read(ref NativeCall call) => Read(ref call, call.Object<JsonReader>(0));
 
-    private static Value Read(ref NativeCall call, JsonReader reader) =>
-        reader.Step(call.Meter, out _) ? reader.Value : call.Call(ContinueReading, reader);
+    private static Value Read(ref NativeCall call, JsonReader reader)
+    {
+        if (!reader.Step(call.Meter, out _))
+            return call.Call(ContinueReading, reader);
+        return reader.Failure is { } failure ? call.Raise(failure) : reader.Value;
+    }
 
     /// <summary>Reads one value starting at an index, and returns where it ends.</summary>
     private static Value ReadAt(ref NativeCall call)
@@ -182,11 +186,18 @@ internal static class JsonModule
         var reader = new JsonReader(text, start, JsonHooks.None, call.Truth(2), isWhole: false);
         while (!reader.Step(call.Meter, out _))
             call.Work(1);
+        if (reader.Failure is { } failure)
+            return call.Raise(failure);
         return new TupleObject(reader.Value, call.Meter.CodePoints.IndexOf(text, reader.Position));
     }
 
-    private static Value RunReader(ref NativeCall call) =>
-        call.Object<JsonReader>(0).Step(call.Meter, out JsonHooks hook) ? (int)hook : call.Call(RunningReader, call[0]);
+    private static Value RunReader(ref NativeCall call)
+    {
+        var reader = call.Object<JsonReader>(0);
+        if (!reader.Step(call.Meter, out JsonHooks hook))
+            return call.Call(RunningReader, reader);
+        return reader.Failure is { } failure ? call.Raise(failure) : (int)hook;
+    }
 
     private static Value ResumeReader(ref NativeCall call)
     {

@@ -96,16 +96,26 @@ internal sealed partial class JsonReader : LibraryObject
         fields.Visit(ref _hasValue);
     }
 
+    /// <summary>
+    /// Why the last step has ended, if the document's structure is invalid. Programs try to parse any text, and a .NET
+    /// exception takes far longer than reading it.
+    /// </summary>
+    public ExceptionObject? Failure { get; private set; }
+
     /// <summary>Continues reading.</summary>
     /// <param name="meter">The meter to charge.</param>
     /// <param name="hook">The hook to call with <see cref="Value"/>, if any.</param>
-    /// <returns>False if reading only paused. True if the value is complete or a hook must be called.</returns>
-    /// <exception cref="ProgramError">The document is invalid.</exception>
+    /// <returns>
+    /// False if reading only paused. True if the value is complete, a hook must be called, or there is a
+    /// <see cref="Failure"/>.
+    /// </returns>
+    /// <exception cref="ProgramError">A string or a number is invalid.</exception>
     public bool Step(Meter meter, out JsonHooks hook)
     {
         hook = JsonHooks.None;
         // A restored reader has no such table, and must be charged the same.
         _keysSeen = null;
+        Failure = null;
         int before = _position;
         for (int count = 0; count < ValuesPerStep; count++)
         {
@@ -116,7 +126,7 @@ internal sealed partial class JsonReader : LibraryObject
             {
                 SkipBlank(meter);
                 hook = ReadValue(meter);
-                if (hook != JsonHooks.None)
+                if (hook != JsonHooks.None || Failure is not null)
                     break;
                 if (!_hasValue)
                     continue;
@@ -127,15 +137,17 @@ internal sealed partial class JsonReader : LibraryObject
                 if (!_isWhole)
                     return true;
                 SkipBlank(meter);
-                return _position == _text!.Length ? true : throw Error(meter, "Extra data", _position);
+                if (_position != _text!.Length)
+                    Fail(meter, "Extra data");
+                return true;
             }
             _hasValue = false;
             hook = AddToOpen(meter);
-            if (hook != JsonHooks.None)
+            if (hook != JsonHooks.None || Failure is not null)
                 break;
         }
         Charge(meter, before);
-        return hook != JsonHooks.None;
+        return hook != JsonHooks.None || Failure is not null;
     }
 
     private void Charge(Meter meter, int before) => meter.Work(1 + (_position - before) / 8);
@@ -153,6 +165,12 @@ internal sealed partial class JsonReader : LibraryObject
         if (position - _position >= 64)
             meter.Scan<char>(position - _position);
         _position = position;
+    }
+
+    private JsonHooks Fail(Meter meter, string message)
+    {
+        Failure = Error(meter, message, _position).Raised;
+        return JsonHooks.None;
     }
 
     private ProgramError Error(Meter meter, string message, int offset)
@@ -179,9 +197,8 @@ internal sealed partial class JsonReader : LibraryObject
                 SkipBlank(meter);
                 Open(meter, (_hooks & (int)JsonHooks.Pairs) != 0 ? new ListObject(meter) : NewDict(meter), "object");
                 if (Next == '}')
-                    return CloseObject();
-                ReadKey(meter);
-                return JsonHooks.None;
+                    return CloseObject(meter);
+                return ReadKey(meter);
             case '[':
                 _position++;
                 SkipBlank(meter);
@@ -229,9 +246,10 @@ internal sealed partial class JsonReader : LibraryObject
         _open[2 * _depth] = default;
     }
 
-    private JsonHooks CloseObject()
+    private JsonHooks CloseObject(Meter meter)
     {
         Close();
+        (_value.Ref as DictObject)?.ShareRecentKeys(meter);
         JsonHooks hook = (JsonHooks)_hooks & (JsonHooks.Pairs | JsonHooks.Object);
         if (hook == JsonHooks.None)
             return hook;
@@ -241,15 +259,16 @@ internal sealed partial class JsonReader : LibraryObject
 
     /// <summary>Reads a member's name and its colon.</summary>
     [ChargedByCaller("The distance that it advances.")]
-    private void ReadKey(Meter meter)
+    private JsonHooks ReadKey(Meter meter)
     {
         if (Next != '"')
-            throw Error(meter, "Expecting property name enclosed in double quotes", _position);
+            return Fail(meter, "Expecting property name enclosed in double quotes");
         _open![2 * _depth - 1] = ReadString(meter, isKey: true);
         SkipBlank(meter);
         if (Next != ':')
-            throw Error(meter, "Expecting ':' delimiter", _position);
+            return Fail(meter, "Expecting ':' delimiter");
         _position++;
+        return JsonHooks.None;
     }
 
     /// <summary>Adds the value to the enclosing array or object and reads the next delimiter.</summary>
@@ -281,14 +300,12 @@ internal sealed partial class JsonReader : LibraryObject
                         : "Illegal trailing comma before end of array",
                     comma
                 );
-            if (key.IsBound)
-                ReadKey(meter);
-            return JsonHooks.None;
+            return key.IsBound ? ReadKey(meter) : JsonHooks.None;
         }
         if (Next != end)
-            throw Error(meter, "Expecting ',' delimiter", _position);
+            return Fail(meter, "Expecting ',' delimiter");
         if (key.IsBound)
-            return CloseObject();
+            return CloseObject(meter);
         Close();
         return JsonHooks.None;
     }
@@ -306,7 +323,7 @@ internal sealed partial class JsonReader : LibraryObject
             return Constant("NaN", double.NaN);
         if (rest.StartsWith("Infinity"))
             return Constant("Infinity", double.PositiveInfinity);
-        throw Error(meter, "Expecting value", _position);
+        return Fail(meter, "Expecting value");
     }
 
     private JsonHooks Word(int length, Value value)

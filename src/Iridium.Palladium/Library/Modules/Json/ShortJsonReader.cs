@@ -79,6 +79,8 @@ internal ref struct ShortJsonReader(Meter meter, ReadOnlySpan<char> text)
                 dict.Set(meter, key!, item);
             previous = item.Ref;
         } while (TrySkip(','));
+        if (model is not null)
+            dict.ShareRecentKeys(meter);
         return TrySkip('}') ? dict : default(Value);
     }
 

@@ -96,7 +96,7 @@ internal sealed class FieldSlots
             return instance.GetAttribute(name);
         ref int slot = ref _slots[field];
         return instance.Shape.HasAt(slot, name) || (slot = instance.Shape.Find(name)) >= 0
-            ? instance.Slots[slot]
+            ? instance.SlotAt(slot)
             : default;
     }
 
@@ -107,10 +107,10 @@ internal sealed class FieldSlots
     public void Set(ValueMachine machine, InstanceObject instance, ReadOnlySpan<Value> values)
     {
         bool isNew = instance.Shape == instance.Class.EmptyShape;
-        if (isNew && _newShape is not null && instance.Slots.Length >= values.Length)
+        if (isNew && _newShape is not null && instance.Capacity >= values.Length)
         {
             for (int index = 0; index < values.Length; index++)
-                FastPaths.Initialize(ref instance.Slots[index], values[index]);
+                FastPaths.Initialize(ref instance.SlotAt(index), values[index]);
             instance.Shape = _newShape;
             return;
         }

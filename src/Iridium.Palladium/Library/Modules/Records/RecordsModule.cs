@@ -69,7 +69,7 @@ internal static class RecordsModule
         call.Meter.Take(TupleObject.BytesFor(2) + 2 * TupleObject.BytesFor(instance.Shape.Count));
         return new TupleObject(
             new TupleObject(Array.ConvertAll(instance.Shape.Names, name => (Value)name)),
-            new TupleObject(instance.Slots.AsSpan(0, instance.Shape.Count))
+            new TupleObject(Array.ConvertAll(instance.Shape.Names, instance.GetAttribute))
         );
     }
 

@@ -103,6 +103,7 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
         for (int index = 0; index < keys.Length; index++)
             if (!dict.TrySet(meter, keys[index], items[index]))
                 return false;
+        dict.ShareRecentKeys(meter);
         left.Position = right.Position = keys.Length;
         return true;
 
