@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization;
+using Iridium.Palladium.Errors;
 
 namespace Iridium.Actors;
 
@@ -27,6 +29,10 @@ public sealed record Deployment(
     /// The plan that the operation ran before it created the version; otherwise <see langword="null"/>.
     /// </summary>
     public DeploymentPlan? Plan { get; init; }
+
+    /// <summary>The compiler's warnings, in the result of a deploy.</summary>
+    [JsonIgnore]
+    public ImmutableArray<SourceError> Warnings { get; init; } = [];
 
     /// <summary>
     /// The share of keys that the version is limited to; <see langword="null"/> if it was given to all.

@@ -209,16 +209,6 @@ public enum PlanItemKind
     Warning = 6,
 }
 
-/// <summary>A recent call that would have gone differently on the new version.</summary>
-/// <param name="Program">The instance's name.</param>
-/// <param name="Call">The call with its arguments, such as <c>add(5)</c>.</param>
-/// <param name="Description">The first difference, such as <c>5 -> 10</c>.</param>
-public sealed record ReplayDifference(string Program, string Call, string Description)
-{
-    /// <summary>Whether the call failed on the current version, and succeeds on the new one.</summary>
-    public bool IsFixed { get; init; }
-}
-
 /// <summary>Recent calls that would newly fail on the new version, with one exception type at one line.</summary>
 /// <param name="Location">The file and line, such as <c>shop.py:12</c>; empty if the failure has none.</param>
 /// <param name="Error">The error of the first such call, such as <c>KeyError: 'tea'</c>.</param>

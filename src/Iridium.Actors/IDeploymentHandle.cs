@@ -21,11 +21,22 @@ public interface IDeploymentHandle
     Task<IReadOnlyList<Deployment>> ListVersionsAsync(CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Returns the compiled code of a version. <see cref="PythonInterface.Read"/> finds its source and functions.
+    /// Returns the compiled code of a version.
     /// </summary>
     /// <param name="version">The version number; <see langword="null"/> for the latest.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task<ProgramImage> GetImageAsync(int? version = null, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Returns the functions and modules of a version, which a worker of the tenant reads from its code.
+    /// </summary>
+    /// <inheritdoc cref="GetImageAsync"/>
+    Task<PythonInterface> GetInterfaceAsync(int? version = null, CancellationToken cancellationToken = default);
+
+    /// <summary>Returns what a version was compiled from, so that it can be changed and deployed again.</summary>
+    /// <returns><see langword="null"/> for assembly.</returns>
+    /// <inheritdoc cref="GetImageAsync"/>
+    Task<ProgramSource?> GetSourceAsync(int? version = null, CancellationToken cancellationToken = default);
 
     /// <summary>
     /// Counts the instances on each version, and lists those that rejected the latest. It activates nothing, but reads
@@ -38,7 +49,7 @@ public interface IDeploymentHandle
     /// Tries a new version on copies of instances, and replays their recent calls on it. It changes nothing, and calls
     /// nothing outside.
     /// </summary>
-    /// <param name="script">The compiled module.</param>
+    /// <param name="source">The next version.</param>
     /// <param name="options">The options that the version would be deployed with.</param>
     /// <param name="cancellationToken">Cancels the plan.</param>
     /// <exception cref="InvalidScriptException">The source has errors.</exception>
@@ -47,7 +58,7 @@ public interface IDeploymentHandle
     /// </exception>
     /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
     Task<DeploymentPlan> PlanAsync(
-        PythonScript script,
+        ProgramSource source,
         DeployOptions? options = null,
         CancellationToken cancellationToken = default
     );

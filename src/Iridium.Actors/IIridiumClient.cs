@@ -27,21 +27,13 @@ public interface IIridiumClient
     IIridiumClient ForTenant(string tenant);
 
     /// <summary>
-    /// Compiles Python source against this node's host functions. Check <see cref="PythonScript.Errors"/>, or let
-    /// <see cref="DeployAsync"/> do so.
+    /// Compiles Python against this node's host functions, in a worker of the tenant. <see cref="DeployAsync"/> does
+    /// this too.
     /// </summary>
-    /// <param name="source">The main module.</param>
-    /// <param name="file">The file name that errors and tracebacks show.</param>
-    /// <param name="findModule">
-    /// Returns an imported module by its dotted name, or <see langword="null"/> if there is none.
-    /// </param>
+    /// <param name="source">The program.</param>
     /// <param name="cancellationToken">Cancels the compilation.</param>
-    PythonScript Compile(
-        string source,
-        string file,
-        Func<string, PythonModule?>? findModule = null,
-        CancellationToken cancellationToken = default
-    );
+    /// <returns>The image or the errors. Invalid source causes no exception.</returns>
+    Task<CompilationResult> CompileAsync(ProgramSource source, CancellationToken cancellationToken = default);
 
     /// <summary>
     /// Deploys a module, or its next version. Instances are created by their first calls; existing ones are upgraded
@@ -53,7 +45,7 @@ public interface IIridiumClient
     /// rejects it. Deploying the current source again creates no version, but promotes or resizes a canary.
     /// </remarks>
     /// <param name="name">The deployment's name; see <see cref="ProgramId.Create"/>.</param>
-    /// <param name="script">The compiled module.</param>
+    /// <param name="source">The program.</param>
     /// <param name="options">Durability, arguments, the plan and the rollout.</param>
     /// <param name="cancellationToken">
     /// Cancels the plan or the wait. A version that is already stored stays deployed.
@@ -66,7 +58,7 @@ public interface IIridiumClient
     /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
     Task<Deployment> DeployAsync(
         string name,
-        PythonScript script,
+        ProgramSource source,
         DeployOptions? options = null,
         CancellationToken cancellationToken = default
     );
@@ -152,6 +144,18 @@ public interface IIridiumClient
     /// <exception cref="QuotaExceededException">The tenant has reached its limit of programs.</exception>
     Task<IProgramHandle> SpawnAsync(
         ProgramImage image,
+        SpawnOptions? options = null,
+        CancellationToken cancellationToken = default
+    );
+
+    /// <summary>Compiles Python, and starts it as a script.</summary>
+    /// <param name="source">The program.</param>
+    /// <param name="options">Name, node, arguments and restart policy.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="InvalidScriptException">The source has errors.</exception>
+    /// <seealso cref="SpawnAsync(ProgramImage, SpawnOptions, CancellationToken)"/>
+    Task<IProgramHandle> SpawnAsync(
+        ProgramSource source,
         SpawnOptions? options = null,
         CancellationToken cancellationToken = default
     );

@@ -75,7 +75,17 @@ public interface IIridiumCluster
 /// <param name="ActivePrograms">The number of programs in this node's memory.</param>
 /// <param name="ReservedBytes">The memory that they have reserved.</param>
 /// <param name="BudgetBytes">The node's memory budget.</param>
-public sealed record NodeStatus(bool IsReady, string? Reason, int ActivePrograms, long ReservedBytes, long BudgetBytes);
+public sealed record NodeStatus(bool IsReady, string? Reason, int ActivePrograms, long ReservedBytes, long BudgetBytes)
+{
+    /// <summary>The node's worker processes, the oldest first.</summary>
+    public ImmutableArray<WorkerDescription> Workers { get; init; } = [];
+
+    /// <summary>
+    /// Why the operating system does not confine the node's workers; <see langword="null"/> if it does, or none has
+    /// started yet.
+    /// </summary>
+    public string? Unconfined { get; init; }
+}
 
 /// <summary>The outcome of forming or joining a cluster.</summary>
 /// <param name="Address">

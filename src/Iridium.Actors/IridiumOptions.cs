@@ -15,6 +15,9 @@ public sealed class IridiumOptions
     /// <summary>How programs are executed.</summary>
     public VmOptions Vm { get; set; } = new();
 
+    /// <summary>The worker processes in which programs run.</summary>
+    public IsolationOptions Isolation { get; set; } = new();
+
     /// <summary>Limits on calls and tenants.</summary>
     public LimitOptions Limits { get; set; } = new();
 
@@ -23,6 +26,23 @@ public sealed class IridiumOptions
 
     /// <summary>The built-in host modules, which are off by default.</summary>
     public ModuleOptions Modules { get; set; } = new();
+
+    /// <summary>Returns the settings that a worker may know.</summary>
+    internal RuntimeOptions ForRuntime() =>
+        new()
+        {
+            SliceFuel = Vm.SliceFuel,
+            MaxQueuedCalls = Limits.MaxQueuedCalls,
+            MaxUnclaimedResultBytes = Limits.MaxUnclaimedResultBytes,
+            ResultRetention = Store.ResultRetention,
+            SnapshotInterval = Store.SnapshotInterval,
+            Restarts = new RestartLimits(
+                Vm.Restart.MaxRestarts,
+                Vm.Restart.Within,
+                Vm.Restart.MinBackoff,
+                Vm.Restart.MaxBackoff
+            ),
+        };
 }
 
 /// <summary>A node's identity, capacity and joining.</summary>
@@ -93,15 +113,15 @@ public sealed class LimitOptions
 {
     /// <summary>The size of a call's arguments or result, or of a line, in bytes.</summary>
     [Range(1, 256 << 20)]
-    public int MaxPayloadBytes { get; set; } = 16 << 20;
+    public int MaxPayloadBytes { get; set; } = RuntimeOptions.DefaultPayloadBytes;
 
     /// <summary>How long a caller waits by default, whether it is a client or a program.</summary>
     [PositiveDuration]
-    public TimeSpan CallTimeout { get; set; } = TimeSpan.FromSeconds(30);
+    public TimeSpan CallTimeout { get; set; } = RuntimeOptions.DefaultCallTimeout;
 
     /// <summary>The calls or lines that one program queues. Further ones wait at their senders.</summary>
     [Range(1, int.MaxValue)]
-    public int MaxQueuedCalls { get; set; } = 1000;
+    public int MaxQueuedCalls { get; set; } = RuntimeOptions.Default.MaxQueuedCalls;
 
     /// <summary>
     /// The calls that one tenant's clients may have in flight on this node; a large call counts once per 8 KB. Further
@@ -167,7 +187,7 @@ public sealed class LimitOptions
     /// is dropped, and its task gets <c>iridium.LimitExceeded</c>.
     /// </summary>
     [Range(1, int.MaxValue)]
-    public int MaxUnclaimedResultBytes { get; set; } = 64 << 20;
+    public int MaxUnclaimedResultBytes { get; set; } = RuntimeOptions.Default.MaxUnclaimedResultBytes;
 
     /// <summary>How long a program waits for a host function before it gets an error.</summary>
     [PositiveDuration]
@@ -187,7 +207,7 @@ public sealed class StoreOptions
     /// How much computation a program may have to repeat after a failure. Large programs take snapshots less often.
     /// </summary>
     [PositiveDuration]
-    public TimeSpan SnapshotInterval { get; set; } = TimeSpan.FromSeconds(1);
+    public TimeSpan SnapshotInterval { get; set; } = RuntimeOptions.Default.SnapshotInterval;
 
     /// <summary>How long history and output are kept. Enough to recover is always kept.</summary>
     [PositiveDuration]
@@ -212,7 +232,7 @@ public sealed class StoreOptions
 
     /// <summary>How long idempotency keys and the results of sent calls are kept.</summary>
     [PositiveDuration]
-    public TimeSpan ResultRetention { get; set; } = TimeSpan.FromDays(1);
+    public TimeSpan ResultRetention { get; set; } = RuntimeOptions.Default.ResultRetention;
 
     /// <summary>
     /// How long a program that has ended keeps its name and data. It keeps them for <see cref="ResultRetention"/> at
@@ -229,6 +249,61 @@ public sealed class StoreOptions
     public int KeptVersions { get; set; } = 10;
 }
 
+/// <summary>The worker processes in which programs run. See <see cref="TenantIsolation"/>.</summary>
+public sealed class IsolationOptions
+{
+    /// <summary>
+    /// The isolation of a tenant that has none of its own: <c>dedicated</c>, <c>shared:NAME</c> or <c>in-process</c>.
+    /// </summary>
+    [RegularExpression(
+        "dedicated|in-process|shared:[A-Za-z0-9._-]{1,64}",
+        ErrorMessage = "dedicated, in-process or shared:NAME"
+    )]
+    public string Default { get; set; } = "dedicated";
+
+    /// <summary>Whether the node starts on a system that cannot confine its workers.</summary>
+    public Confinement Confinement { get; set; }
+
+    /// <summary>
+    /// The CPU time that a worker may spend on one step of a program before it is ended. A plan, a restore or a search
+    /// of the debugger may take ten times as long.
+    /// </summary>
+    [PositiveDuration]
+    public TimeSpan Deadline { get; set; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>
+    /// The number of workers above which the least recently used are stopped, unless they have in-memory programs.
+    /// </summary>
+    [Range(1, int.MaxValue)]
+    public int MaxWorkers { get; set; } = 256;
+
+    /// <summary>How long a worker without programs is kept.</summary>
+    [PositiveDuration]
+    public TimeSpan IdleTimeout { get; set; } = TimeSpan.FromMinutes(10);
+
+    /// <summary>
+    /// Whether the node keeps one more worker ready, so that a tenant's first call does not wait for a process to
+    /// start.
+    /// </summary>
+    public bool KeepsSpare { get; set; } = true;
+
+    /// <summary>
+    /// The executable to start as a worker: any .NET application that contains this build of Iridium and supports
+    /// startup hooks. Set it only if the node says that it cannot start a worker by itself.
+    /// </summary>
+    public string WorkerPath { get; set; } = "";
+}
+
+/// <summary>What a node does if the operating system cannot confine its workers.</summary>
+public enum Confinement
+{
+    /// <summary>It logs a warning. Workers still have their limits of memory and time.</summary>
+    Preferred,
+
+    /// <summary>It refuses to start.</summary>
+    Required,
+}
+
 /// <summary>How programs are executed.</summary>
 public sealed class VmOptions
 {
@@ -236,19 +311,18 @@ public sealed class VmOptions
     public bool Jit { get; set; } = true;
 
     /// <summary>
-    /// The number of busy programs that run at the same time. One fewer than the machine has cores keeps the cluster's
-    /// heartbeats on time.
+    /// The number of busy programs that one worker runs at the same time. It has one more thread, for short calls.
     /// </summary>
     [Range(1, 1024)]
     public int Threads { get; set; } = Math.Max(1, Environment.ProcessorCount - 1);
 
     /// <summary>The fuel of one turn. More makes switching cheaper; less lets other programs run sooner.</summary>
     [Range(1, int.MaxValue)]
-    public int SliceFuel { get; set; } = 50_000;
+    public int SliceFuel { get; set; } = RuntimeOptions.Default.SliceFuel;
 
     /// <summary>The bytes that one program's heap may hold, unless its tenant has another limit.</summary>
     [Range(Limits.InitialHeapBytes, int.MaxValue)]
-    public int MaxHeapBytes { get; set; } = 64 << 20;
+    public int MaxHeapBytes { get; set; } = RuntimeOptions.DefaultHeapBytes;
 
     /// <summary>The 4-byte slots that an assembly program's stack may hold.</summary>
     [Range(1, int.MaxValue)]
@@ -292,19 +366,19 @@ public sealed class RestartOptions
 {
     /// <summary>The number of restarts within <see cref="Within"/> after which the script stays down.</summary>
     [Range(0, int.MaxValue)]
-    public int MaxRestarts { get; set; } = 3;
+    public int MaxRestarts { get; set; } = RuntimeOptions.Default.Restarts.MaxRestarts;
 
     /// <summary>The window in which restarts are counted.</summary>
     [PositiveDuration]
-    public TimeSpan Within { get; set; } = TimeSpan.FromSeconds(5);
+    public TimeSpan Within { get; set; } = RuntimeOptions.Default.Restarts.Within;
 
     /// <summary>The delay before the first restart. It doubles with each further one.</summary>
     [PositiveDuration]
-    public TimeSpan MinBackoff { get; set; } = TimeSpan.FromMilliseconds(200);
+    public TimeSpan MinBackoff { get; set; } = RuntimeOptions.Default.Restarts.MinBackoff;
 
     /// <summary>The longest delay before a restart.</summary>
     [PositiveDuration]
-    public TimeSpan MaxBackoff { get; set; } = TimeSpan.FromSeconds(10);
+    public TimeSpan MaxBackoff { get; set; } = RuntimeOptions.Default.Restarts.MaxBackoff;
 }
 
 /// <summary>The built-in host modules.</summary>

@@ -3,63 +3,6 @@ using Iridium.Vm.Execution;
 
 namespace Iridium.Actors;
 
-/// <summary>How a program is used.</summary>
-public enum ProgramKind
-{
-    /// <summary>It runs to its end.</summary>
-    Script = 0,
-
-    /// <summary>It runs its top-level code once, then serves calls of its functions.</summary>
-    Service = 1,
-
-    /// <summary>It runs what is typed at a prompt; see <see cref="IInteractiveSession"/>.</summary>
-    Interactive = 2,
-}
-
-/// <summary>What a program is doing.</summary>
-public enum ProgramStatus
-{
-    /// <summary>It is computing, or waiting for a host function or another program.</summary>
-    Running = 1,
-
-    /// <summary>It is in memory, and waits for a call, a line or a timer.</summary>
-    Waiting = 2,
-
-    /// <summary>It is paused because it prints faster than its limit or its readers allow.</summary>
-    Throttled = 3,
-
-    /// <summary>It has exited, and is about to be started again.</summary>
-    Restarting = 4,
-
-    /// <summary>
-    /// It waits for the store, for memory, for its tenant to be resumed, or for a node that has its host functions.
-    /// </summary>
-    Stalled = 5,
-
-    /// <summary>It is not in memory. Its next call, line or timer activates it.</summary>
-    Passivated = 6,
-
-    /// <summary>
-    /// It is quarantined because it crashed its node or its replay diverged, and does not run until it is resumed.
-    /// </summary>
-    Faulted = 7,
-
-    /// <summary>It ran to its end.</summary>
-    Completed = 8,
-
-    /// <summary>It crashed or raised an exception: a script anywhere, or a service in its top-level code.</summary>
-    Failed = 9,
-
-    /// <summary>It was stopped.</summary>
-    Terminated = 10,
-
-    /// <summary>It was in memory only, and its node failed.</summary>
-    Lost = 11,
-
-    /// <summary>It was imported or moved elsewhere, and does not run until it is resumed. It has not ended.</summary>
-    Suspended = 12,
-}
-
 /// <summary>A program's identity and status.</summary>
 public sealed record ProgramDescription
 {
@@ -140,57 +83,6 @@ public sealed record ProgramDescription
     public bool HasEnded => Status is >= ProgramStatus.Completed and not ProgramStatus.Suspended;
 }
 
-/// <summary>An asyncio task that waits.</summary>
-/// <param name="Name">The task's name.</param>
-/// <param name="Call">
-/// The id of the async call whose task it is, by which that can be cancelled; <see langword="null"/> for any other
-/// task.
-/// </param>
-/// <param name="Function">The innermost function that it is in, preferring the program's own code.</param>
-/// <param name="File">The file of that function; empty if the task runs only library code.</param>
-/// <param name="Line">The line that waits, from 1; 0 without a file.</param>
-/// <param name="Source">The text of that line.</param>
-/// <param name="WaitsFor">
-/// What it waits for, such as <c>Event approved</c> or <c>host function host.charge()</c>.
-/// </param>
-/// <param name="Until">
-/// When its <c>sleep</c>, <c>wait</c>, <c>wait_for</c> or <c>timeout</c> ends at the latest; <see langword="null"/> if
-/// none has a deadline.
-/// </param>
-public sealed record ProgramTask(
-    string Name,
-    string? Call,
-    string Function,
-    string File,
-    int Line,
-    string Source,
-    string WaitsFor,
-    DateTimeOffset? Until
-)
-{
-    /// <summary>
-    /// Identifies it among the program's waiting tasks, whose names need not be unique; see
-    /// <see cref="VariableQuery.TaskId"/>.
-    /// </summary>
-    public string Id { get; init; } = "";
-}
-
-/// <summary>A failure that is kept with a program.</summary>
-/// <param name="Time">When it happened.</param>
-/// <param name="Function">The function that failed; empty for top-level code and faults.</param>
-/// <param name="Type">
-/// The Python exception's class, the limit's name, <c>Crash</c>, <c>Skipped</c>, <c>Undelivered</c> or <c>Fault</c>.
-/// </param>
-/// <param name="Message">What happened.</param>
-/// <param name="Traceback">Where it happened; may be empty.</param>
-public sealed record ProgramFailure(
-    DateTimeOffset Time,
-    string Function,
-    string Type,
-    string Message,
-    string Traceback
-);
-
 /// <summary>Filters for <see cref="IIridiumClient.ListProgramsAsync"/>. All that are set must match.</summary>
 public sealed record ProgramQuery
 {
@@ -238,47 +130,3 @@ public sealed record ProgramInspection(
     ImmutableArray<string> Trace,
     CrashReport Machine
 );
-
-/// <summary>A call that a program has scheduled.</summary>
-/// <param name="Due">When it fires.</param>
-/// <param name="Program">The name of the program to call.</param>
-/// <param name="Function">The function to call.</param>
-public sealed record ProgramTimer(DateTimeOffset Due, string Program, string Function);
-
-/// <summary>A variable of a Python program.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="Value">Its value as Python would print it, shortened to one line.</param>
-public sealed record ProgramVariable(string Name, string Value)
-{
-    /// <summary>
-    /// Its path from the variable that contains it, such as <c>orders['a7'].lines[0]</c>; for a variable, its name.
-    /// </summary>
-    public string Path { get; init; } = Name;
-
-    /// <summary>The name of its Python type.</summary>
-    public string Type { get; init; } = "";
-
-    /// <summary>The number of its items or attributes, or of the pieces of a long string.</summary>
-    public int Count { get; init; }
-}
-
-/// <summary>Selects variables, or the items or attributes of one.</summary>
-/// <param name="Path">A <see cref="ProgramVariable.Path"/>; empty for the variables themselves.</param>
-/// <param name="Offset">The index of the first to return.</param>
-/// <param name="Count">How many to return, up to <see cref="MaxCount"/>.</param>
-public sealed record VariableQuery(string Path = "", int Offset = 0, int Count = 100)
-{
-    /// <summary>The largest page.</summary>
-    public const int MaxCount = 10_000;
-
-    /// <summary>
-    /// A <see cref="ProgramTask.Id"/>, to select the local variables of that task's calls, innermost first, in place of
-    /// a module's or a frame's.
-    /// </summary>
-    public string? TaskId { get; init; }
-}
-
-/// <summary>The result of a <see cref="VariableQuery"/>. It is empty if the path leads nowhere.</summary>
-/// <param name="Variables">The requested range.</param>
-/// <param name="Total">How many there are in all.</param>
-public sealed record VariablePage(ImmutableArray<ProgramVariable> Variables, int Total);

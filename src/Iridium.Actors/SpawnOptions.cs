@@ -1,21 +1,9 @@
-using Iridium.Palladium;
-
 namespace Iridium.Actors;
 
-/// <summary>Compiled Python or assembly. The node that runs an image verifies it first.</summary>
+/// <summary>Compiled Python or assembly. The worker that runs an image verifies it first.</summary>
 /// <param name="File">The file name that lists and tracebacks show.</param>
 /// <param name="Bytes">The image.</param>
-public sealed record ProgramImage(string File, ReadOnlyMemory<byte> Bytes)
-{
-    /// <summary>Returns the image of a compiled Python script.</summary>
-    /// <param name="script">The script.</param>
-    /// <exception cref="InvalidScriptException">The source has errors.</exception>
-    public static ProgramImage FromScript(PythonScript script)
-    {
-        ArgumentNullException.ThrowIfNull(script);
-        return new ProgramImage(script.File, script.Image ?? throw new InvalidScriptException(script.Errors));
-    }
-}
+public sealed record ProgramImage(string File, ReadOnlyMemory<byte> Bytes);
 
 /// <summary>Options for a script.</summary>
 public sealed record SpawnOptions
@@ -42,17 +30,4 @@ public sealed record SpawnOptions
 
     /// <summary>Whether the script's input is at its end from the start, so that it never waits for a line.</summary>
     public bool IsInputClosed { get; init; }
-}
-
-/// <summary>When a script that has ended is started again, within the limits of <see cref="RestartOptions"/>.</summary>
-public enum RestartPolicy
-{
-    /// <summary>The script runs once.</summary>
-    Never = 0,
-
-    /// <summary>After a crash or an uncaught exception.</summary>
-    OnCrash = 1,
-
-    /// <summary>After every exit.</summary>
-    Always = 2,
 }

@@ -21,6 +21,12 @@ public sealed record HostCallContext(IdempotencyKey IdempotencyKey)
     /// </summary>
     public long CallNumber { get; init; }
 
+    /// <summary>
+    /// The key as the program derived it, before the node added the tenant. It stays the same if the tenant moves to
+    /// another name.
+    /// </summary>
+    internal Guid ProgramKey { get; init; }
+
     /// <summary>What the node knows about the program, for its own modules.</summary>
     internal object? Caller { get; init; }
 }

@@ -294,7 +294,7 @@ public sealed class HostFunctions
         && text.All(letter => char.IsAsciiLetterOrDigit(letter) || letter == '_');
 
     /// <summary>Returns the modules that have functions, and their parent packages.</summary>
-    private SortedSet<string> Modules()
+    internal SortedSet<string> Modules()
     {
         var modules = new SortedSet<string>(StringComparer.Ordinal);
         if (_classes.Count > 0)

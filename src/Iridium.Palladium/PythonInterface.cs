@@ -21,19 +21,25 @@ public sealed class PythonInterface
     private readonly Dictionary<string, PythonFunction> _byName;
     private readonly SchemaWriter _schemas;
 
-    private PythonInterface(ImmutableArray<ModuleCode> modules)
+    private readonly ImmutableArray<ClassHint> _classes;
+
+    private PythonInterface(
+        string? documentation,
+        ImmutableArray<PythonModule> modules,
+        ImmutableArray<FunctionSignature> functions,
+        ImmutableArray<ClassHint> classes
+    )
     {
-        var reader = new SignatureReader(modules);
-        ImmutableArray<FunctionSignature> functions = reader.ReadFunctions();
-        _schemas = new SchemaWriter(reader.Classes);
-        Documentation = reader.Documentation;
-        Modules = [.. modules.Select(module => new PythonModule(module.Source!, module.File, module.IsPackage))];
+        _classes = classes;
+        _schemas = new SchemaWriter(classes);
+        Documentation = documentation;
+        Modules = modules;
         Functions = [.. functions.Select(function => new PythonFunction(function, _schemas))];
         _byName = Functions.ToDictionary(function => function.Name);
     }
 
     /// <summary>An interface without functions, whose <see cref="Bind"/> passes JSON on unchecked.</summary>
-    public static PythonInterface Empty { get; } = new([]);
+    public static PythonInterface Empty { get; } = new(null, [], [], []);
 
     /// <summary>The main module's docstring, if it has one.</summary>
     public string? Documentation { get; }
@@ -54,12 +60,40 @@ public sealed class PythonInterface
         VerificationResult result = Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance);
         if (result.Image is null)
             throw new ArgumentException($"The image is invalid: {result.Error?.Message}", nameof(image));
-        return result.Image.Values is { } program
-            ? new PythonInterface([
-                .. program.Modules.Where(module => module is { IsLibrary: false, Source: not null }),
-            ])
-            : Empty;
+        return Of(result.Image);
     }
+
+    internal static PythonInterface Of(VerifiedImage image)
+    {
+        var reader = new SignatureReader(OwnModulesOf(image));
+        ImmutableArray<FunctionSignature> functions = reader.ReadFunctions();
+        return new PythonInterface(
+            reader.Documentation,
+            [.. SourcesOf(image).Select(one => one.Module)],
+            functions,
+            [.. reader.Classes]
+        );
+    }
+
+    /// <exception cref="InvalidDataException">The data is inconsistent.</exception>
+    internal static PythonInterface Of(InterfaceData data)
+    {
+        (ImmutableArray<FunctionSignature> functions, ImmutableArray<ClassHint> classes) = data.Link();
+        return new PythonInterface(data.Documentation, data.Modules, functions, classes);
+    }
+
+    /// <summary>Returns the program's own modules with their names, the main module first.</summary>
+    internal static IEnumerable<(string Name, PythonModule Module)> SourcesOf(VerifiedImage image) =>
+        OwnModulesOf(image)
+            .Select(module => (module.Name, new PythonModule(module.Source!, module.File, module.IsPackage)));
+
+    internal InterfaceData ToData() =>
+        InterfaceData.Of(Documentation, Modules, Functions.Select(function => function.Definition), _classes);
+
+    private static ImmutableArray<ModuleCode> OwnModulesOf(VerifiedImage image) =>
+        image.Values is { } program
+            ? [.. program.Modules.Where(module => module is { IsLibrary: false, Source: not null })]
+            : [];
 
     /// <summary>
     /// Checks JSON arguments against a function's signature, and converts them to the types that its hints name.

@@ -70,6 +70,27 @@ public sealed class PythonScript
         CancellationToken cancellationToken = default
     ) => Compile(text, file, find, host, shape, tests: null, files, cancellationToken);
 
+    /// <summary>Compiles a script for a host that is in another process. The result cannot be started here.</summary>
+    internal static PythonScript Compile(
+        PythonModule main,
+        Func<string, PythonModule?> find,
+        HostInterface host,
+        ProgramFiles files,
+        CancellationToken cancellationToken
+    )
+    {
+        var stubsOnly = new HostFunctions { AllowsPrograms = host.AllowsPrograms };
+        return Compile(
+            main.Text,
+            main.File,
+            name => host.Find(name) ?? find(name),
+            stubsOnly,
+            shape: null,
+            files,
+            cancellationToken
+        );
+    }
+
     /// <param name="tests">The test modules, if the source is only a test driver.</param>
     /// <inheritdoc cref="Compile(string, string, Func{string, PythonModule}, HostFunctions, ProgramShape, ProgramFiles, CancellationToken)"/>
     internal static PythonScript Compile(

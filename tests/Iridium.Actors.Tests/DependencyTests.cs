@@ -16,12 +16,11 @@ public sealed class DependencyTests
         "HostModules",
         "Sharding",
         "Node",
+        "Workers",
         "Delivery",
         "Archives",
         "Persistence",
         "Cluster",
-        "Testing",
-        "Runtime",
         "Protocol",
         "Diagnostics",
     ];
@@ -33,7 +32,8 @@ public sealed class DependencyTests
         ["Iridium.Vm"] = ["Iridium.Analyzers"],
         ["Iridium.Palladium"] = ["Iridium.Vm", "Iridium.Analyzers"],
         ["Iridium.AI"] = ["Iridium.Palladium", "Iridium.Vm"],
-        ["Iridium.Actors"] = ["Iridium.Palladium", "Iridium.Vm"],
+        ["Iridium.Runtime"] = ["Iridium.Palladium", "Iridium.Vm"],
+        ["Iridium.Actors"] = ["Iridium.Runtime", "Iridium.Palladium", "Iridium.Vm"],
         ["Iridium.AspNetCore"] = ["Iridium.Actors", "Iridium.Palladium", "Iridium.Vm"],
         ["Iridium.Dashboard"] = ["Iridium.AspNetCore", "Iridium.Actors", "Iridium.Palladium", "Iridium.Vm"],
         ["Iridium.Node"] =
@@ -87,7 +87,7 @@ public sealed class DependencyTests
     public void The_runtime_uses_no_actors_clocks_threads_randomness_or_io() =>
         Assert.Empty(
             Uses(
-                "Runtime",
+                "../Iridium.Runtime/Programs",
                 string.Join(
                     '|',
                     @"\bAkka\b",

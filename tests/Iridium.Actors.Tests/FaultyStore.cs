@@ -39,11 +39,14 @@ internal sealed class FaultyStore
     /// <summary>Makes a node use this connection.</summary>
     public void Install(IIridiumBuilder iridium, string location)
     {
-        IProgramStore store = DispatchProxy.Create<IProgramStore, Proxy>();
+        IProgramStore store = DispatchProxy.Create<IProxiedStore, Proxy>();
         ((Proxy)store).Faults = this;
         ((Proxy)store).Store = new SqlProgramStore(new StoreOptions { Location = location }, NullLogger.Instance);
         iridium.Services.AddSingleton(new ConfiguredStore(store));
     }
+
+    /// <summary>A proxy can use the internal types of the assemblies whose interfaces it implements.</summary>
+    internal interface IProxiedStore : IProgramStore, ILocalMessage;
 
     internal class Proxy : DispatchProxy
     {

@@ -60,6 +60,8 @@ internal sealed class TestNode : IAsyncDisposable, ILoggerProvider, ILogger
                 Patience
             );
             options.Node.ListTimeout = Patience;
+            options.Isolation.Default = TestIsolation.Default;
+options.Isolation.KeepsSpare = false;
             configure?.Invoke(options);
         });
         build?.Invoke(iridium);
@@ -140,7 +142,7 @@ internal sealed class TestNode : IAsyncDisposable, ILoggerProvider, ILogger
         IIridiumClient client = Client.ForTenant(tenant);
         await client.DeployAsync(
             name,
-            Compile(source, $"{name}.py", modules),
+            Source(source, $"{name}.py", modules),
             new DeployOptions { IsDurable = isDurable }
         );
         return client.GetProgram(name);
@@ -150,15 +152,16 @@ internal sealed class TestNode : IAsyncDisposable, ILoggerProvider, ILogger
         string source,
         SpawnOptions? options = null,
         params (string Name, string Source)[] modules
-    ) => Client.SpawnAsync(ProgramImage.FromScript(Compile(source, "script.py", modules)), options);
+    ) => Client.SpawnAsync(Source(source, "script.py", modules), options);
 
-    public Palladium.PythonScript Compile(string source, string file, params (string Name, string Source)[] modules) =>
-        Client.Compile(source, file, name =>
-            modules
-                .Where(module => module.Name == name)
-                .Select(module => new Palladium.PythonModule(module.Source, $"{name}.py"))
-                .FirstOrDefault()
-        );
+    public static ProgramSource Source(string source, string file, params (string Name, string Source)[] modules) =>
+        new(source, file)
+        {
+            Modules = modules.ToDictionary(
+                module => module.Name,
+                module => new Palladium.PythonModule(module.Source, $"{module.Name}.py")
+            ),
+        };
 
     /// <summary>Ends the node as a crash would, as far as its store can tell: nothing more is committed.</summary>
     public async Task CrashAsync()

@@ -7,7 +7,7 @@ public sealed class ArchiveRouteTests(SecuredApplication app) : IClassFixture<Se
     {
         const string Events = "Accept: text/event-stream";
         IIridiumClient source = app.Client.ForTenant("source");
-        await source.DeployAsync("empty", source.Compile("", "empty.py"));
+        await source.DeployAsync("empty", new ProgramSource("", "empty.py"));
         await source.GetProgram("empty").StartAsync();
         var archive = new MemoryStream();
         await source.ExportAsync(archive);

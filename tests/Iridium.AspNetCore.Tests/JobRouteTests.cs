@@ -59,7 +59,7 @@ public sealed class JobRouteTests(SecuredApplication app) : IClassFixture<Secure
         const string Migration = "\nfrom iridium import migration\n@migration\ndef reject(old): assert False";
         await client.DeployAsync(
             "cart",
-            client.Compile(TestApplication.Cart + Migration, "cart.py"),
+            new ProgramSource(TestApplication.Cart + Migration, "cart.py"),
             new() { SkipPlan = true }
         );
 
@@ -82,7 +82,7 @@ public sealed class JobRouteTests(SecuredApplication app) : IClassFixture<Secure
     private async Task<IIridiumClient> PopulateAsync(string tenant, int count)
     {
         IIridiumClient client = app.Client.ForTenant(tenant);
-        await client.DeployAsync("cart", client.Compile(TestApplication.Cart, "cart.py"));
+        await client.DeployAsync("cart", new ProgramSource(TestApplication.Cart, "cart.py"));
         await Task.WhenAll(Enumerable.Range(0, count).Select(key => client.GetProgram("cart", $"{key}").StartAsync()));
         return client;
     }

@@ -118,7 +118,7 @@ public class TestApplication : IAsyncLifetime, ILoggerProvider
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Logging.ClearProviders().AddProvider(this);
         builder
-            .Services.AddIridium(_ => { })
+            .Services.AddIridium(iridium => iridium.Isolation.Default = TestIsolation.Default)
             .UseInMemoryStore()
             .AddHostFunctions(host => host.Add("wait", (string gate) =>
                 {
@@ -136,7 +136,7 @@ public class TestApplication : IAsyncLifetime, ILoggerProvider
         Application.MapGet("/metrics", () => "up 1").RequireIridiumRole(IridiumRoles.Read);
         await Application.StartAsync();
         await Application.Services.GetRequiredService<IIridiumCluster>().WaitUntilReadyAsync().WaitAsync(Patience);
-        await Client.DeployAsync("cart", Client.Compile(Cart, "cart.py"));
+        await Client.DeployAsync("cart", new ProgramSource(Cart, "cart.py"));
     }
 
     public async Task DisposeAsync()

@@ -69,11 +69,15 @@ async Task<object?> ExecuteAsync(string[] words)
         case ["deploy", var name, var file]:
             return await client.DeployAsync(
                 name,
-                client.Compile(File.ReadAllText(file), Path.GetFileName(file), module =>
-                    Path.Combine(Path.GetDirectoryName(file)!, $"{module}.py") is var path && File.Exists(path)
-                        ? new PythonModule(File.ReadAllText(path), $"{module}.py")
-                        : null
-                )
+                new ProgramSource(File.ReadAllText(file), Path.GetFileName(file))
+                {
+                    Modules = Directory
+                        .GetFiles(Path.GetDirectoryName(file)!, "*.py")
+                        .ToDictionary(
+                            path => Path.GetFileNameWithoutExtension(path),
+                            path => new PythonModule(File.ReadAllText(path), Path.GetFileName(path))
+                        ),
+                }
             );
         case ["start", var program, var node]:
             await HandleOf(program).StartAsync(node);

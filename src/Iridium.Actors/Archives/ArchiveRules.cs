@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Iridium.Actors.Persistence;
-using Iridium.Actors.Runtime;
 
 namespace Iridium.Actors.Archives;
 

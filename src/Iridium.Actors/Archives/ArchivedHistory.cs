@@ -1,9 +1,5 @@
 using Google.Protobuf;
 using Iridium.Actors.Persistence;
-using Iridium.Actors.Runtime;
-using Iridium.Palladium.Library;
-using Iridium.Vm.Execution;
-using Iridium.Vm.Image;
 
 namespace Iridium.Actors.Archives;
 
@@ -16,8 +12,8 @@ internal sealed class ArchivedHistory
 {
     private const int SuggestedNames = 5;
 
-    private readonly List<HistoryItem> _snapshots = [];
-    private readonly List<HistoryItem> _entries = [];
+    private readonly List<StoredEntry> _snapshots = [];
+    private readonly List<StoredEntry> _entries = [];
     private readonly HashSet<string> _templates = [];
     private readonly HashSet<string> _images = [];
     private ArchivedProgram? _program;
@@ -31,18 +27,20 @@ internal sealed class ArchivedHistory
         archive.Position = start;
         try
         {
-            Dictionary<string, ProgramVersion> versions = await ReadCodeAsync(
+            Dictionary<string, StoredVersion> versions = await ReadCodeAsync(
                     new ArchiveReader(archive),
                     cancellationToken
                 )
                 .ConfigureAwait(false);
-            ProgramVersion current = versions[_program!.Template];
-            var context = new ProgramContext(id, current.Template, current.Image, Host: null, new IridiumOptions())
-            {
-                OtherVersions = versions,
-            };
-            List<HistorySegment> segments = HistorySegment.Split(context, _snapshots, _entries);
-            return new ProgramHistory(segments, Interpreter.Instance, _program.Fuel, new TimelineCache(), instance: 0);
+            StoredVersion current = versions[_program!.Template];
+            versions.Remove(_program.Template);
+            var history = new RecordedHistory(
+                id,
+                [current, .. versions.Values],
+                new StoredHistory(_snapshots, _entries),
+                RuntimeOptions.Default
+            );
+            return HistorySessions.OpenHere(history, _program.Fuel);
         }
         catch (Exception unreadable)
             when (unreadable is InvalidDataException or InvalidProtocolBufferException or ReplayDivergenceException)
@@ -96,37 +94,30 @@ internal sealed class ArchivedHistory
         _images.Add(rules.OriginOf(template).Image.Hex);
     }
 
-    private async Task<Dictionary<string, ProgramVersion>> ReadCodeAsync(
+    private async Task<Dictionary<string, StoredVersion>> ReadCodeAsync(
         ArchiveReader reader,
         CancellationToken cancellationToken
     )
     {
         await reader.ReadHeaderAsync(cancellationToken).ConfigureAwait(false);
-        Dictionary<string, VerifiedImage> images = [];
-        Dictionary<string, ProgramVersion> versions = [];
+        Dictionary<string, Blob> images = [];
+        Dictionary<string, StoredVersion> versions = [];
         while (versions.Count < _templates.Count)
         {
             ArchiveRecord record = await reader.ReadAsync(cancellationToken).ConfigureAwait(false)
                 ?? throw new InvalidDataException("The archive changed while it was being read.");
             if (record.HasImage && BlobHash.Of(record.Image.Span).Hex is var image && _images.Contains(image))
-                images[image] = Verify(record.Image.Memory);
+                images[image] = new Blob(image, record.Image.Memory);
             if (record.HasTemplate && BlobHash.Of(record.Template.Span).Hex is var hash && _templates.Contains(hash))
             {
                 Template template = Template.Parser.ParseFrom(record.Template);
                 template.Hash = hash;
-                versions[hash] = new ProgramVersion(template, images[template.Image]);
+                versions[hash] = new StoredVersion(template, images[template.Image]);
             }
         }
         return versions;
     }
 
-    private static VerifiedImage Verify(ReadOnlyMemory<byte> image)
-    {
-        VerificationResult verification = Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance);
-        return verification.Image
-            ?? throw new InvalidDataException($"Its image is invalid: {verification.Error!.Message}");
-    }
-
-    private static HistoryItem ItemOf(ArchivedEvent archived) =>
+    private static StoredEntry ItemOf(ArchivedEvent archived) =>
         new(archived.Sequence, ArchiveFormat.ToTime(archived.At), archived.Data.Memory);
 }

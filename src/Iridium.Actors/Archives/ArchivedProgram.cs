@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using Iridium.Actors.Persistence;
-using Iridium.Actors.Runtime;
 
 namespace Iridium.Actors.Archives;
 

@@ -1,5 +1,4 @@
 using Iridium.Actors.Persistence;
-using Iridium.Actors.Runtime;
 
 namespace Iridium.Actors.Archives;
 

@@ -3,42 +3,19 @@ using Google.Protobuf;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
-using Iridium.Actors.Runtime;
-using Iridium.Palladium.Upgrades;
-using Iridium.Vm.Image;
-using Iridium.Vm.Isa;
 
 namespace Iridium.Actors.Client;
 
 /// <summary>A version that has been compiled and checked, but not stored.</summary>
 /// <param name="Current">The deployment as it was read; null if it is new.</param>
 /// <param name="Previous">The code of its latest version.</param>
-internal sealed record Candidate(
-    ProgramVersion Code,
-    ReadOnlyMemory<byte> Image,
-    Rollout? Current,
-    ProgramVersion? Previous
-)
+internal sealed record Candidate(StoredVersion Code, Rollout? Current, StoredVersion? Previous)
 {
     public Template Template => Code.Template;
 
     public bool IsUnchanged => Template.RolledBackTo == 0 && Previous?.Template.IsEquivalentTo(Template) == true;
 
-    /// <inheritdoc cref="DeploymentPlan.UndefinedNames"/>
-    /// <remarks>The first version of a script is run as any script is, and fails when it reaches such a name.</remarks>
-    public ImmutableArray<string> FindUndefinedNames() =>
-        Previous is null && Template.ProgramKind != ProgramKind.Service
-            ? []
-            :
-            [
-                .. UndefinedNames
-                    .Find(Code.Image, Previous?.Image)
-                    .Take(100)
-                    .Select(error =>
-                        $"{error.File}:{error.Line}  {error.Kind}: {error.Message}"
-                        + (error.Hint is null ? "" : $"; {error.Hint}")
-                    ),
-            ];
+    public Blob Image => Code.Image!;
 }
 
 /// <summary>
@@ -91,7 +68,9 @@ internal sealed class Deployer(
                 image,
                 options,
                 script,
-                await Rollout.ReadAsync(store, tenant, name).WaitAsync(cancellationToken).ConfigureAwait(false)
+                await Rollout.ReadAsync(store, tenant, name).WaitAsync(cancellationToken).ConfigureAwait(false),
+                rolledBackTo: 0,
+                cancellationToken
             )
             .ConfigureAwait(false);
 
@@ -108,7 +87,8 @@ internal sealed class Deployer(
             );
         Template template = await node.Catalog.GetTemplateAsync(earlier.Template.Hex).ConfigureAwait(false);
         var image = new ProgramImage(template.File, await store.GetBlobAsync(earlier.Image).ConfigureAwait(false));
-        return await PrepareAsync(image, options, template, current, earlier.Version).ConfigureAwait(false);
+        return await PrepareAsync(image, options, template, current, earlier.Version, cancellationToken)
+            .ConfigureAwait(false);
     }
 
     public async Task<DeploymentPlan> PlanAsync(
@@ -124,7 +104,10 @@ internal sealed class Deployer(
         DeploymentPlan plan = await new Planner(tenant, context, node, store, candidate, options)
             .RunAsync(cancellationToken)
             .ConfigureAwait(false);
-        return plan with { UndefinedNames = candidate.FindUndefinedNames() };
+        return plan with
+        {
+            UndefinedNames = await FindUndefinedNamesAsync(candidate, cancellationToken).ConfigureAwait(false),
+        };
     }
 
     public async Task<Deployment> DeployAsync(
@@ -141,13 +124,18 @@ internal sealed class Deployer(
             await CheckMigrationsAsync(candidate, cancellationToken).ConfigureAwait(false);
         else
             plan = await PlanAsync(candidate, options, cancellationToken).ConfigureAwait(false);
-        PlanGate.Check(plan ?? PlanWithoutCopies(candidate), options);
+        PlanGate.Check(
+            plan ?? await PlanWithoutCopiesAsync(candidate, cancellationToken).ConfigureAwait(false),
+            options
+        );
         Template template = candidate.Template;
         var record = new DeploymentRecord(
             tenant,
             name,
             template.Version,
-            await node.Catalog.PutAsync(new BlobOwner(tenant, name), template, candidate.Image).ConfigureAwait(false),
+            await node
+                .Catalog.PutAsync(new BlobOwner(tenant, name), template, candidate.Image.Bytes)
+                .ConfigureAwait(false),
             new BlobHash(template.Image),
             node.Clock.Now
         )
@@ -253,11 +241,41 @@ internal sealed class Deployer(
     }
 
     /// <summary>Undefined names are found without trying anything, so they count even if the plan is skipped.</summary>
-    private DeploymentPlan PlanWithoutCopies(Candidate candidate) =>
+    private async Task<DeploymentPlan> PlanWithoutCopiesAsync(
+        Candidate candidate,
+        CancellationToken cancellationToken
+    ) =>
         new(name, candidate.Template.Version - 1, candidate.Template.Version)
         {
-            UndefinedNames = candidate.FindUndefinedNames(),
+            UndefinedNames = await FindUndefinedNamesAsync(candidate, cancellationToken).ConfigureAwait(false),
         };
+
+    /// <inheritdoc cref="DeploymentPlan.UndefinedNames"/>
+    /// <remarks>The first version of a script is run as any script is, and fails when it reaches such a name.</remarks>
+    private async Task<ImmutableArray<string>> FindUndefinedNamesAsync(
+        Candidate candidate,
+        CancellationToken cancellationToken
+    )
+    {
+        if (candidate.Previous is null && candidate.Template.ProgramKind != ProgramKind.Service)
+            return [];
+        TenantTools tools = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
+        var request = new FindUndefinedNames(candidate.Image, candidate.Previous?.Image);
+        NamesFound found = await tools.AskAsync<NamesFound>(request, cancellationToken).ConfigureAwait(false);
+        return
+        [
+            .. found.Errors.Select(error =>
+                $"{error.File}:{error.Line}  {error.Kind}: {error.Message}"
+                + (error.Hint is null ? "" : $"; {error.Hint}")
+            ),
+        ];
+    }
+
+    private async Task<ImageSummary> ExamineAsync(Blob image, CancellationToken cancellationToken)
+    {
+        TenantTools tools = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
+        return (await tools.AskAsync<Examined>(new Examine(image), cancellationToken).ConfigureAwait(false)).Summary;
+    }
 
     /// <param name="settings">
     /// A template whose settings the version takes; null for those of the current version.
@@ -267,7 +285,8 @@ internal sealed class Deployer(
         DeployOptions options,
         Template? settings,
         Rollout? current,
-        int rolledBackTo = 0
+        int rolledBackTo,
+        CancellationToken cancellationToken
     )
     {
         Validate(options);
@@ -277,12 +296,13 @@ internal sealed class Deployer(
         int version = current?.Latest.Version ?? 0;
         if (options.ExpectedVersion is { } expected && expected != version)
             throw Overtaken();
-        (VerifiedImage verified, string hash) = node.Catalog.Verify(image.Bytes);
-        ProgramVersion? previous = current is null
+        Blob blob = node.Catalog.Intern(image.Bytes);
+        ImageSummary summary = await ExamineAsync(blob, cancellationToken).ConfigureAwait(false);
+        StoredVersion? previous = current is null
             ? null
-            : await LoadPreviousAsync(current.Latest, image, verified, options).ConfigureAwait(false);
+            : await LoadPreviousAsync(current.Latest, image, summary, options).ConfigureAwait(false);
         settings ??= previous?.Template ?? new Template { Kind = (int)ProgramKind.Service, IsDurable = true };
-        var template = Template.For(verified, hash, image.File, settings.ProgramKind);
+        var template = Template.For(summary, blob.Hash, image.File, settings.ProgramKind);
         (template.IsDurable, template.Restart, template.IsInputClosed) = (
             options.IsDurable ?? settings.IsDurable,
             settings.Restart,
@@ -300,18 +320,22 @@ internal sealed class Deployer(
         template.Environment.AddRange(settings.Environment);
         // A rollback keeps the current grants, so that it never brings back one that was taken away.
         template.Grants = options.Grants?.ToStored() ?? previous?.Template.Grants ?? "";
-        var candidate = new Candidate(new ProgramVersion(template, verified), image.Bytes, current, previous);
-        if (!candidate.IsUnchanged && await FindObstacleAsync(candidate, options).ConfigureAwait(false) is { } obstacle)
+        var candidate = new Candidate(new StoredVersion(template, blob), current, previous);
+        if (
+            !candidate.IsUnchanged
+            && await FindObstacleAsync(candidate, summary, options, cancellationToken).ConfigureAwait(false)
+                is { } obstacle
+        )
             throw new DeploymentRejectedException(obstacle);
         return candidate;
     }
 
     /// <summary>Returns the code of the latest version, after replacing what is damaged with the new source.</summary>
     /// <remarks>Blobs are stored by their hashes, so only the very bytes that were lost can replace them.</remarks>
-    private async Task<ProgramVersion> LoadPreviousAsync(
+    private async Task<StoredVersion> LoadPreviousAsync(
         DeploymentRecord latest,
         ProgramImage image,
-        VerifiedImage verified,
+        ImageSummary summary,
         DeployOptions options
     )
     {
@@ -323,7 +347,7 @@ internal sealed class Deployer(
             && await BlobTable.FindDamageAsync(store.Database, latest.Template).ConfigureAwait(false) is not null
         )
         {
-            var original = Template.For(verified, hash.Hex, image.File, ProgramKind.Service);
+            var original = Template.For(summary, hash.Hex, image.File, ProgramKind.Service);
             original.IsDurable = options.IsDurable ?? true;
             original.Deployment = name;
             original.Version = latest.Version;
@@ -334,7 +358,7 @@ internal sealed class Deployer(
         Template template = await node.Catalog.GetTemplateAsync(latest.Template.Hex).ConfigureAwait(false);
         try
         {
-            return new ProgramVersion(template, await node.Catalog.GetImageAsync(template.Image).ConfigureAwait(false));
+            return new StoredVersion(template, await node.Catalog.GetImageAsync(template.Image).ConfigureAwait(false));
         }
         catch (StoreDamagedException damage) when (!options.Force)
         {
@@ -347,11 +371,16 @@ internal sealed class Deployer(
         catch (StoreDamagedException)
         {
             // The previous image is needed only to check that it is Python, so the new one stands in for it.
-            return new ProgramVersion(template, verified);
+            return new StoredVersion(template, node.Catalog.Intern(image.Bytes));
         }
     }
 
-    private async Task<string?> FindObstacleAsync(Candidate candidate, DeployOptions options)
+    private async Task<string?> FindObstacleAsync(
+        Candidate candidate,
+        ImageSummary summary,
+        DeployOptions options,
+        CancellationToken cancellationToken
+    )
     {
         const string Advice = "Choose another name, or delete it first.";
         if (candidate.Previous is not (var previous, var image))
@@ -364,13 +393,14 @@ internal sealed class Deployer(
                     ? $"The name '{name}' is taken by a program that another one started. {Advice}"
                 : null;
         }
+        bool arePython =
+            summary.IsPython && (await ExamineAsync(image!, cancellationToken).ConfigureAwait(false)).IsPython;
         return previous.ProgramKind != candidate.Template.ProgramKind
                 ? $"The name '{name}' is taken by a service, which cannot become a script. {Advice}"
             : previous.IsDurable != candidate.Template.IsDurable
                 ? $"The instances of '{name}' are {(previous.IsDurable ? "durable" : "in memory only")}, which "
                     + $"an upgrade cannot change. {Advice}"
-            : image.Version != InstructionSet.ValueVersion
-            || candidate.Code.Image.Version != InstructionSet.ValueVersion
+            : !arePython
                 ? $"The name '{name}' is taken by a program with other source or options, and only Python can be "
                     + $"upgraded. {Advice}"
             : null;

@@ -3,6 +3,7 @@ using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
 using Iridium.Palladium;
+using Iridium.Vm.Image;
 
 namespace Iridium.Actors.Client;
 
@@ -33,6 +34,34 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         var find = new FindDeployment(name, version, IncludesImage: true);
         var found = (DeploymentFound)await node.Reader.ReadAsync(tenant, find, cancellationToken).ConfigureAwait(false);
         return new ProgramImage((found.Deployment ?? throw NotFound(version)).File, found.Image);
+    }
+
+    /// <remarks>A call over HTTP needs the interface, so it is read in the worker that the call needs anyway.</remarks>
+    public async Task<PythonInterface> GetInterfaceAsync(
+        int? version = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        (TenantTools tools, Blob image) = await LoadImageAsync(version, cancellationToken).ConfigureAwait(false);
+        InterfaceRead read = await tools
+            .AskBesideProgramsAsync<InterfaceRead>(new ReadInterface(image), cancellationToken)
+            .ConfigureAwait(false);
+        return PythonInterface.Of(read.Interface);
+    }
+
+    public async Task<ProgramSource?> GetSourceAsync(int? version = null, CancellationToken cancellationToken = default)
+    {
+        (TenantTools tools, Blob image) = await LoadImageAsync(version, cancellationToken).ConfigureAwait(false);
+        SourceRead read = await tools
+            .AskAsync<SourceRead>(new ReadSource(image), cancellationToken)
+            .ConfigureAwait(false);
+        if (read.Modules is not [(_, var main), ..])
+            return null;
+        return new ProgramSource(main.Text, main.File)
+        {
+            Modules = read.Modules.Skip(1).DistinctBy(module => module.Name).ToDictionary(),
+            Files = new ProgramFiles(read.Bundles.Select(FileBundle.FromBytes)),
+        };
     }
 
     public async Task<RolloutStatus> GetStatusAsync(CancellationToken cancellationToken = default)
@@ -68,12 +97,14 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
     }
 
     public async Task<DeploymentPlan> PlanAsync(
-        PythonScript script,
+        ProgramSource source,
         DeployOptions? options = null,
         CancellationToken cancellationToken = default
     )
     {
-        var image = ProgramImage.FromScript(script);
+        ProgramImage image = (
+            await new IridiumClient(tenant, context).CompileAsync(source, cancellationToken).ConfigureAwait(false)
+        ).GetImage();
         options ??= new DeployOptions();
         Deployer deployer = await OpenAsync(cancellationToken).ConfigureAwait(false);
         return await deployer
@@ -170,6 +201,16 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
     }
 
     public override string ToString() => name;
+
+    private async Task<(TenantTools Tools, Blob Image)> LoadImageAsync(
+        int? version,
+        CancellationToken cancellationToken
+    )
+    {
+        ProgramImage image = await GetImageAsync(version, cancellationToken).ConfigureAwait(false);
+        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+        return (await node.ToolsOfAsync(tenant).ConfigureAwait(false), node.Catalog.Intern(image.Bytes));
+    }
 
     private Task<Deployer> OpenAsync(CancellationToken cancellationToken) =>
         Deployer.OpenAsync(tenant, name, context, cancellationToken);

@@ -1,7 +1,5 @@
+using System.Collections.Immutable;
 using Akka.Actor;
-using Iridium.Actors.Node;
-using Iridium.Actors.Runtime;
-using Iridium.Vm.Execution;
 
 namespace Iridium.Actors.Client;
 
@@ -12,41 +10,62 @@ internal sealed class InteractiveSession(IActorRef vm, IProgramHandle program) :
 
     public IProgramHandle Program => program;
 
-    public Task<int?> EvaluateAsync(
-        Func<Machine?> prepare,
-        IReadOnlyList<string> arguments,
+    public async Task<ImmutableArray<string>> FindUnknownNamesAsync(
+        PromptSource source,
         CancellationToken cancellationToken = default
     )
     {
-        ArgumentNullException.ThrowIfNull(prepare);
-        ArgumentNullException.ThrowIfNull(arguments);
-        return RunAsync<int?>(
-            runtime =>
-                IsEvaluating(runtime)
-                    ? throw new InvalidOperationException(
-                        "An evaluation is running. Wait for its exit, or interrupt it."
-                    )
-                : prepare() is { } machine ? runtime.Evaluate(machine, [.. arguments])
-                : null,
-            cancellationToken
+        ArgumentNullException.ThrowIfNull(source);
+        return (
+            (PromptNames)
+                await AskAsync(new PromptRequest.FindUnknownNames(source), cancellationToken).ConfigureAwait(false)
+        ).Names;
+    }
+
+    public async Task<PromptOutcome> EvaluateAsync(
+        PromptSource source,
+        IEnumerable<string>? programs = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(source);
+        return OutcomeOf(
+            await AskAsync(new PromptRequest.Evaluate(source, [.. programs ?? []]), cancellationToken)
+                .ConfigureAwait(false)
         );
     }
 
-    public Task<T> InvokeAsync<T>(Func<bool, T> callback, CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(callback);
-        return RunAsync(runtime => callback(IsEvaluating(runtime)), cancellationToken);
-    }
+    public async Task<PromptOutcome.Ended> GetOutcomeAsync(CancellationToken cancellationToken = default) =>
+        (PromptOutcome.Ended)OutcomeOf(
+            await AskAsync(new PromptRequest.ReadOutcome(), cancellationToken).ConfigureAwait(false)
+        );
 
     public Task InterruptAsync(CancellationToken cancellationToken = default) =>
-        RunAsync(
-            runtime =>
-            {
-                runtime.Interrupt();
-                return true;
-            },
-            cancellationToken
-        );
+        AskAsync(new PromptRequest.Interrupt(), cancellationToken);
+
+    public async Task<VmView> ViewAsync(VmPart part, CancellationToken cancellationToken = default)
+    {
+        if (!Enum.IsDefined(part) || part == VmPart.All)
+            throw new ArgumentOutOfRangeException(nameof(part), part, "This part cannot be shown.");
+        return (
+            (PromptViewed)await AskAsync(new PromptRequest.View(part), cancellationToken).ConfigureAwait(false)
+        ).View;
+    }
+
+    public async Task<bool> ClearAsync(VmPart part, CancellationToken cancellationToken = default)
+    {
+        if (!Enum.IsDefined(part))
+            throw new ArgumentOutOfRangeException(nameof(part), part, "The part is not defined.");
+        return await AskAsync(new PromptRequest.Clear(part), cancellationToken).ConfigureAwait(false) is Done;
+    }
+
+    public async Task<ImmutableArray<string>> CompleteAsync(string typed, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(typed);
+        return (
+            (PromptNames)await AskAsync(new PromptRequest.Complete(typed), cancellationToken).ConfigureAwait(false)
+        ).Names;
+    }
 
     public async ValueTask DisposeAsync()
     {
@@ -60,31 +79,19 @@ internal sealed class InteractiveSession(IActorRef vm, IProgramHandle program) :
         }
     }
 
-    private static bool IsEvaluating(ProgramRuntime runtime) =>
-        runtime.Execution is { Current: not null, RunExit: null };
+    private static PromptOutcome OutcomeOf(IResponse response) =>
+        (response as PromptEvaluated)?.Outcome
+        ?? throw new InvalidOperationException("An evaluation is running. Wait for its exit, or interrupt it.");
 
-    private Task<T> RunAsync<T>(Func<ProgramRuntime, T> callback, CancellationToken cancellationToken)
+    /// <summary>Sends a request directly to the VM, which is on this node, so that it is never repeated.</summary>
+    private async Task<IResponse> AskAsync(PromptRequest body, CancellationToken cancellationToken)
     {
-        var result = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var interact = new VmActor.Interact(runtime =>
-        {
-            try
-            {
-                result.SetResult(
-                    runtime is null or { Execution.HasEnded: true }
-                        ? throw new ProgramEndedException("The session has ended.")
-                        : callback(runtime)
-                );
-            }
-            catch (Exception failure)
-            {
-                result.SetException(failure);
-            }
-        });
-        if (_stopped.IsCompleted)
-            interact.Callback(null);
-        else
-            vm.Tell(interact, ActorRefs.NoSender);
-        return result.Task.WaitAsync(cancellationToken);
+        var request = new Request(program.Id, body) { Attempt = 1 };
+        Task<object> asked = vm.Ask<object>(request, Timeout.InfiniteTimeSpan, cancellationToken);
+        await Task.WhenAny(asked, _stopped).ConfigureAwait(false);
+        object? answer = asked.IsCompleted ? await asked.ConfigureAwait(false) : null;
+        return answer is Reply { Body: not Resend } reply
+            ? reply.Body.ThrowIfFailed()
+            : throw new ProgramEndedException("The session has ended.");
     }
 }

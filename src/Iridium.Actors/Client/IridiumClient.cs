@@ -5,7 +5,6 @@ using Iridium.Actors.Cluster;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
-using Iridium.Actors.Runtime;
 using Iridium.Palladium;
 
 namespace Iridium.Actors.Client;
@@ -27,34 +26,53 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         return new IridiumClient(tenant, context);
     }
 
-    public PythonScript Compile(
-        string source,
-        string file,
-        Func<string, PythonModule?>? findModule = null,
+    public async Task<CompilationResult> CompileAsync(
+        ProgramSource source,
         CancellationToken cancellationToken = default
     )
     {
         ArgumentNullException.ThrowIfNull(source);
-        ArgumentNullException.ThrowIfNull(file);
-        return PythonScript.Compile(source, file, findModule, context.Host, cancellationToken: cancellationToken);
+        bool isComplete =
+            source is { Text: not null, File: not null, Files: not null, Modules: not null }
+            && source.Modules.Values.All(module => module is { Text: not null, File: not null });
+        if (!isComplete)
+            throw new ArgumentException(
+                "The source's texts, file names and collections must not be null.",
+                nameof(source)
+            );
+        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+        TenantTools tools = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
+        return await tools.CompileAsync(source, context.Host, cancellationToken).ConfigureAwait(false);
     }
 
     public async Task<Deployment> DeployAsync(
         string name,
-        PythonScript script,
+        ProgramSource source,
         DeployOptions? options = null,
         CancellationToken cancellationToken = default
     )
     {
         Names.ValidateDeployment(name, nameof(name));
-        return await DeployAsync(
+        CompilationResult compiled = await CompileAsync(source, cancellationToken).ConfigureAwait(false);
+        Deployment deployed = await DeployAsync(
                 name,
-                ProgramImage.FromScript(script),
+                compiled.GetImage(),
                 options ?? new DeployOptions(),
                 null,
                 cancellationToken
             )
             .ConfigureAwait(false);
+        return deployed with { Warnings = compiled.Warnings };
+    }
+
+    public async Task<IProgramHandle> SpawnAsync(
+        ProgramSource source,
+        SpawnOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        CompilationResult compiled = await CompileAsync(source, cancellationToken).ConfigureAwait(false);
+        return await SpawnAsync(compiled.GetImage(), options, cancellationToken).ConfigureAwait(false);
     }
 
     public async Task<Deployment?> GetDeploymentAsync(string name, CancellationToken cancellationToken = default)

@@ -41,7 +41,11 @@ internal sealed class IridiumCluster : IIridiumCluster
                 node.Memory.Programs,
                 node.Memory.UsedBytes,
                 node.Memory.BudgetBytes
-            );
+            )
+            {
+                Workers = node.Workers.Describe(),
+                Unconfined = node.Workers.LatestReport?.Unconfined,
+            };
         }
     }
 

@@ -1,6 +1,6 @@
 using System.Globalization;
+using Iridium.Actors.Node;
 using Iridium.Actors.Protocol;
-using Iridium.Actors.Runtime;
 using Iridium.Palladium;
 
 namespace Iridium.Actors.Client;
@@ -29,68 +29,56 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
 
     public long Instances => instances;
 
-    public long Fuel { get; set; }
+    public long Fuel { get; private set; }
 
     public long Rejected => _rejected;
 
     public long FuelOfRejections { get; private set; }
 
     /// <inheritdoc cref="DeploymentPlan.StartFailure"/>
-    public string? StartFailure { get; set; }
+    public string? StartFailure { get; private set; }
 
     /// <summary>The picked instances that were left out because the plan's time had run out.</summary>
     public long Unreached { get; set; }
 
-    /// <summary>Tries the upgrade on a copy of one instance, and replays this many of its calls.</summary>
-    public void Try(UpgradeTrial trial, InstanceHistory history, int calls)
+    public void Add(StartTried tried)
     {
-        if (history.Latest is not { } latest)
-            return;
-        UpgradeOutcome? outcome = trial.Upgrade(latest.Snapshot, latest.Entries);
-        if (outcome is null)
-            Skip(history.Context.Id, "It is not waiting at a point where it can be upgraded.");
+        Fuel += Bounded(tried.Fuel);
+        StartFailure = tried.Failure;
+    }
+
+    /// <summary>Adds the trial of one instance.</summary>
+    public void Add(ProgramId program, bool isDurable, UpgradeTried tried)
+    {
+        Fuel += Bounded(tried.Fuel);
+        if (tried.Rejection is { } reason)
+            Reject(program, reason, Bounded(tried.UpgradeFuel));
+        else if (tried.Report is { } report)
+            Add(report);
         else
-            Add(history.Context.Id, outcome);
-        if (
-            outcome is not { Rejection: null }
-            || calls == 0
-            || history.Context.Template.ProgramKind != ProgramKind.Service
-        )
+            Skip(program, "It is not waiting at a point where it can be upgraded.");
+        if (tried.Replay is not { } replay)
             return;
-        _hasTriedReplay |= history.Context.Template.IsDurable;
-        InstanceHistory.Span recent = history.Recent(calls)!;
-        ReplayResult replay = trial.ReplayCalls(recent.Snapshot, recent.Entries, calls);
-        // Otherwise a deploy that closely follows another would not be checked at all.
-        if (replay.Calls == 0 && history.BeforeUpgrade(calls) is { } earlier)
-            replay = ReplayEarlierCalls(trial, earlier, calls);
+        _hasTriedReplay |= isDurable;
         Add(replay);
-        Add(PlanItemKind.Warning, trial.Warnings);
+        Add(PlanItemKind.Warning, tried.Warnings);
     }
 
-    private static ReplayResult ReplayEarlierCalls(UpgradeTrial trial, InstanceHistory.Span earlier, int calls)
-    {
-        try
-        {
-            return trial.ReplayEarlierCalls(earlier.Snapshot, earlier.Entries, calls);
-        }
-        catch (Exception unreadable) when (unreadable is InvalidDataException or ReplayDivergenceException)
-        {
-            // Another release may have written that history. The instance itself has been tried.
-            return ReplayResult.None;
-        }
-    }
+    /// <summary>A worker can report any number, and this one is added to its tenant's usage.</summary>
+    private static long Bounded(long fuel) => Math.Clamp(fuel, 0, StepCheck.MaxIncrease);
 
-    private void Add(ProgramId program, UpgradeOutcome outcome)
+    private void Reject(ProgramId program, string reason, long fuel)
     {
         _tried++;
-        if (outcome.Rejection is { } reason)
-        {
-            FuelOfRejections += outcome.Fuel;
-            if (_rejected++ < MaxListed)
-                _rejections.Add(new UpgradeRejection(program.Name, outcome.Version, reason));
-            return;
-        }
-        UpgradeReport report = outcome.Report;
+        _rejected++;
+        FuelOfRejections += fuel;
+        if (_rejections.Count < MaxListed)
+            _rejections.Add(new UpgradeRejection(program.Name, candidate.Template.Version, reason));
+    }
+
+    private void Add(UpgradeReport report)
+    {
+        _tried++;
         Add(PlanItemKind.Changed, report.Changed);
         Add(PlanItemKind.New, report.Added.Except(report.Migrations.Select(name => $"{name}()")));
         Add(PlanItemKind.Removed, report.Removed);

@@ -3,7 +3,6 @@ using System.Numerics;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
-using Iridium.Actors.Runtime;
 
 namespace Iridium.Actors.Client;
 
@@ -29,14 +28,8 @@ internal sealed class Planner(
     private const int CopiesPerTrial = 4;
 
     /// <summary>
-    /// A copy takes as much memory as its program, and a core. All plans of a process take turns, one instance at a
-    /// time.
-    /// </summary>
-    private static readonly SemaphoreSlim Turn = new(1);
-
-    /// <summary>
     /// A plan begins no further instance after this time, so that it replies before its request times out. The work for
-    /// one instance is bounded by <see cref="UpgradeTrial"/>, so a busy node tries fewer instances, but never none.
+    /// one instance is bounded by its worker, so a busy node tries fewer instances, but never none.
     /// </summary>
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(20);
 
@@ -111,8 +104,8 @@ internal sealed class Planner(
 
     /// <summary>Runs a trial when the tenant has the fuel and the memory for it, as an instance would.</summary>
     /// <param name="bytes">
-    /// Null for a new instance, so that a deploy does not wait for the memory that programs hold. Only one runs at a
-    /// time.
+    /// Null for a new instance, so that a deploy does not wait for the memory that programs hold. A tenant's requests
+    /// for tools take turns.
     /// </param>
     private async Task WithinLimitsAsync(
         PlanBuilder plan,
@@ -123,24 +116,25 @@ internal sealed class Planner(
     {
         Tenant owner = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
         CallAdmission.Check(owner);
-        if (owner.FuelRate?.Delay is { Ticks: > 0 } delay)
+        if (owner.FuelDelay is { Ticks: > 0 } delay)
             await Task.Delay(delay, cancellationToken).ConfigureAwait(false);
         var granted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var memory = new MemoryBudget.Reservation(owner.Memory, isDurable: true, _ => granted.TrySetResult())
         {
             IsCopy = true,
         };
-        (long before, bool hasTurn) = (plan.Fuel, false);
+        long before = plan.Fuel;
+        bool isAdmitted = false;
         try
         {
             if (bytes is { } wanted && !node.Memory.TryAdmit(memory, wanted))
                 await granted
                     .Task.WaitAsync(context.Options.Limits.CallTimeout, cancellationToken)
                     .ConfigureAwait(false);
-            hasTurn = await Turn.WaitAsync(Timeout.Infinite, cancellationToken).ConfigureAwait(false);
+            isAdmitted = true;
             await trial().ConfigureAwait(false);
         }
-        catch (TimeoutException) when (!hasTurn)
+        catch (TimeoutException) when (!isAdmitted)
         {
             throw new DeploymentRejectedException(
                 $"The plan for '{Name}' got no memory for its copies, so nothing was deployed. "
@@ -149,8 +143,6 @@ internal sealed class Planner(
         }
         finally
         {
-            if (hasTurn)
-                Turn.Release();
             node.Memory.Release(memory);
             owner.FuelRate?.Spend(plan.Fuel - before);
         }
@@ -158,28 +150,15 @@ internal sealed class Planner(
 
     private async Task TryNewInstanceAsync(PlanBuilder plan, RecordedLimits limits, CancellationToken cancellationToken)
     {
-        var program = new ProgramContext(
+        TenantTools tools = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
+        var request = new TryStart(
             new ProgramId(tenant, Name),
-            candidate.Template,
-            candidate.Code.Image,
-            node.Host,
-            node.Options
+            candidate.Code,
+            limits,
+            node.RuntimeOptions,
+            node.Clock.Now
         );
-        var trial = new UpgradeTrial(
-            program,
-            new UpgradeOffer(candidate.Code, []),
-            node.Engine,
-            node.Clock.Now,
-            cancellationToken
-        );
-        try
-        {
-            plan.StartFailure = await Task.Run(() => trial.Initialize(limits), cancellationToken).ConfigureAwait(false);
-        }
-        finally
-        {
-            plan.Fuel += trial.Fuel;
-        }
+        plan.Add(await tools.AskAsync<StartTried>(request, cancellationToken).ConfigureAwait(false));
     }
 
     /// <summary>A canary is planned for all keys, because its promotion has no plan of its own.</summary>
@@ -217,33 +196,34 @@ internal sealed class Planner(
 
     private async Task TryAsync(ProgramRecord program, PlanBuilder plan, CancellationToken cancellationToken)
     {
-        InstanceHistory history;
-        if (program.Origin.IsDurable)
-            history = await InstanceHistory
-                .LoadAsync(node, store, program)
-                .WaitAsync(cancellationToken)
-                .ConfigureAwait(false);
-        else if (
-            await node
+        StoredHistory? copy = null;
+        if (!program.Origin.IsDurable)
+        {
+            IResponse response = await node
                 .Outbox.SendAsync(program.Id, new CopyState(), context.Options.Limits.CallTimeout, cancellationToken)
-                .ConfigureAwait(false)
-            is StateCopied copied
-        )
-            history = await InstanceHistory
-                .OfAsync(node, program, new StoredHistory([new StoredEntry(0, default, copied.Snapshot)], []))
                 .ConfigureAwait(false);
-        else
-            return;
-        UpgradeOffer offer = await UpgradeSource.OfferAsync(node, program.Id, candidate.Code).ConfigureAwait(false);
-        var trial = new UpgradeTrial(history.Context, offer, node.Engine, node.Clock.Now, cancellationToken);
-        try
-        {
-            await Task.Run(() => plan.Try(trial, history, options.ReplayCalls), cancellationToken)
-                .ConfigureAwait(false);
+            if (response is not StateCopied copied)
+                return;
+            copy = new StoredHistory([new StoredEntry(0, default, copied.Snapshot)], []);
         }
-        finally
+        bool hasHistory = false;
+        TenantTools tools = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
+        UpgradeTried tried = await tools.AskAsync<UpgradeTried>(PrepareAsync, cancellationToken).ConfigureAwait(false);
+        // A program that has been deleted meanwhile is not worth a warning.
+        if (hasHistory)
+            plan.Add(program.Id, program.Origin.IsDurable, tried);
+
+        async Task<WorkerRequest> PrepareAsync()
         {
-            plan.Fuel += trial.Fuel;
+            Task<RecordedHistory> loading = copy is null
+                ? HistoryLoader.LoadAsync(node, store, program)
+                : HistoryLoader.AddCodeAsync(node, program, copy);
+            RecordedHistory history = await loading.WaitAsync(cancellationToken).ConfigureAwait(false);
+            hasHistory = history.Stored.Entries.Count + history.Stored.Snapshots.Count > 0;
+            OfferedVersion offer = await UpgradeSource
+                .OfferAsync(node, program.Id, candidate.Code)
+                .ConfigureAwait(false);
+            return new TryUpgrade(history, offer, options.ReplayCalls, node.Clock.Now);
         }
     }
 }

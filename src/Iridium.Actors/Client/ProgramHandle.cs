@@ -6,7 +6,6 @@ using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
-using Iridium.Actors.Runtime;
 using Iridium.Palladium.Queries;
 
 namespace Iridium.Actors.Client;
@@ -139,7 +138,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
     )
     {
         ArgumentOutOfRangeException.ThrowIfNegative(traceInstructions);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(traceInstructions, ProgramInspector.MaxTrace);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(traceInstructions, Inspect.MaxTrace);
         return (
             (Inspected)
                 await context.RequestAsync(id, new Inspect(traceInstructions), cancellationToken).ConfigureAwait(false)
@@ -168,17 +167,14 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         long reached = (await DescribeAsync(cancellationToken).ConfigureAwait(false)).Fuel;
         try
         {
-            InstanceHistory history = await InstanceHistory
-                .LoadAsync(node, store, record)
-                .WaitAsync(cancellationToken)
-                .ConfigureAwait(false);
-            List<HistorySegment> segments = HistorySegment.Split(
-                history.Context,
-                [.. history.Stored.Snapshots.Select(ItemOf)],
-                [.. history.Stored.Entries.Select(ItemOf)]
-            );
-            return await Task.Run(
-                    () => new ProgramHistory(segments, node.Engine, reached, node.Timelines, record.Instance),
+            Tenant tenant = await node.Tenants.GetAsync(id.Tenant).ConfigureAwait(false);
+            return await RemoteHistory
+                .OpenAsync(
+                    node.Workers,
+                    tenant,
+                    () => HistoryLoader.LoadAsync(node, store, record),
+                    reached,
+                    record.Instance,
                     cancellationToken
                 )
                 .ConfigureAwait(false);
@@ -187,8 +183,6 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         {
             throw new ProgramRejectedException($"The history of '{id}' cannot be replayed. {unreadable.Message}");
         }
-
-        static HistoryItem ItemOf(StoredEntry stored) => new(stored.SequenceNr, stored.Timestamp, stored.Data);
     }
 
     public async Task MoveAsync(string node, CancellationToken cancellationToken = default)
@@ -196,7 +190,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         Cluster.Peer target = await RequireNodeAsync(node, cancellationToken).ConfigureAwait(false);
         ProgramRecord record = await FindDurableAsync("can move", cancellationToken).ConfigureAwait(false);
         if (record.State.Status >= ProgramStatus.Completed)
-            throw new ProgramEndedException(Executor.EndedMessage(id, record.State.Status));
+            throw Failed.Ended(id, record.State.Status).ToException();
         (NodeServices self, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         if (
             !self.Session.IsStandalone

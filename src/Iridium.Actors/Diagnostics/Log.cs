@@ -148,4 +148,18 @@ internal static partial class Log
 
     [LoggerMessage(10, LogLevel.Information, "Recovering {Count} programs of node {Node}, which has failed")]
     public static partial void Recovering(this ILogger logger, int count, string node);
+
+    [LoggerMessage(
+        80,
+        LogLevel.Warning,
+        "The worker {Process} of {Owner} has ended, because {Reason}. Its durable programs continue in another"
+    )]
+    public static partial void WorkerFailed(this ILogger logger, int process, string owner, string reason);
+
+    [LoggerMessage(
+        81,
+        LogLevel.Warning,
+        "Workers are not confined, because {Reason}. A program that escapes its VM has the rights of this node's user"
+    )]
+    public static partial void WorkersUnconfined(this ILogger logger, string reason);
 }

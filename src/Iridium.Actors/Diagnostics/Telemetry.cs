@@ -101,6 +101,34 @@ internal static class Telemetry
             "Programs that were created or brought into memory."
         );
 
+    public static Counter<long> WorkerFailures { get; } =
+        Meter.CreateCounter<long>(
+            "iridium.worker.failures",
+            "{worker}",
+            "Workers that died, or were ended for a fault."
+        );
+
+    public static UpDownCounter<long> ActiveWorkers { get; } =
+        Meter.CreateUpDownCounter<long>(
+            "iridium.worker.active",
+            "{worker}",
+            "The worker processes that are ready, by their confinement."
+        );
+
+    public static UpDownCounter<long> WorkerMemory { get; } =
+        Meter.CreateUpDownCounter<long>(
+            "iridium.worker.memory",
+            "By",
+            "The memory that worker processes share with no other."
+        );
+
+    public static Counter<double> WorkerCpuTime { get; } =
+        Meter.CreateCounter<double>(
+            "iridium.worker.cpu.time",
+            "s",
+            "The CPU time that workers have used after their start."
+        );
+
     public static UpDownCounter<long> ActivePrograms { get; } =
         Meter.CreateUpDownCounter<long>("iridium.program.active", "{program}", "The programs in memory.");
 
@@ -137,7 +165,7 @@ internal static class Telemetry
     public static Activity? StartRun(ProgramId program, string node, string function, string cause, bool isLinked)
     {
         bool hasCause = ActivityContext.TryParse(cause, null, isRemote: true, out ActivityContext context);
-        // The VM's threads serve many programs, so they must have no current span.
+        // The actors' threads serve many programs, so they must have no current span.
         Activity.Current = null;
         Activity? span =
             isLinked
@@ -162,7 +190,7 @@ internal static class Telemetry
     /// <param name="traceParent">Empty if that call is not traced.</param>
     public static Activity? StartHostCall(ProgramId program, string function, string traceParent)
     {
-        // The VM's threads serve many programs, so whatever span is current belongs to another one.
+        // The actors' threads serve many programs, so whatever span is current belongs to another one.
         Activity.Current = null;
         return ActivityContext.TryParse(traceParent, null, isRemote: true, out ActivityContext parent)
             ? Describe(Source.StartActivity(function, ActivityKind.Internal, parent), program)
@@ -203,8 +231,7 @@ internal static class Telemetry
         HostCallDuration.Record(Stopwatch.GetElapsedTime(began).TotalSeconds, tags);
     }
 
-    /// <param name="began">A <see cref="Stopwatch"/> timestamp.</param>
-    public static void RecordUpgrade(string tenant, string deployment, bool isUpgraded, long began)
+    public static void RecordUpgrade(string tenant, string deployment, bool isUpgraded, TimeSpan duration)
     {
         var tags = new TagList
         {
@@ -213,7 +240,7 @@ internal static class Telemetry
             { "iridium.upgrade.outcome", isUpgraded ? "upgraded" : "rejected" },
         };
         Upgrades.Add(1, tags);
-        UpgradeDuration.Record(Stopwatch.GetElapsedTime(began).TotalSeconds, tags);
+        UpgradeDuration.Record(duration.TotalSeconds, tags);
     }
 
     public static void RecordFuel(string tenant, long fuel)

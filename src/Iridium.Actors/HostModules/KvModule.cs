@@ -2,10 +2,8 @@ using Iridium.Actors.Delivery;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
-using Iridium.Actors.Runtime;
 using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
-using Iridium.Vm.Image;
 
 namespace Iridium.Actors.HostModules;
 
@@ -31,8 +29,6 @@ internal sealed class KvModule(NodeAccessor accessor)
         def keys(): return list(values)
         """;
 
-    private static readonly Lazy<byte[]> Image = new(() => PythonScript.Compile(Source, "kv.py").Image!);
-
     public static void AddTo(HostFunctions host, NodeAccessor accessor)
     {
         var kv = new KvModule(accessor);
@@ -41,22 +37,22 @@ internal sealed class KvModule(NodeAccessor accessor)
                 (
                     string key,
                     object? @default = null,
-                    IdempotencyKey call = default,
+                    HostCallContext call = null!,
                     CancellationToken stop = default
                 ) => kv.CallAsync(call, "get", [key, @default], stop)
             )
-            .Add("kv.set", (string key, object? value, IdempotencyKey call, CancellationToken stop) =>
+            .Add("kv.set", (string key, object? value, HostCallContext call, CancellationToken stop) =>
                 kv.CallAsync(call, "put", [key, value], stop)
             )
             .Add(
                 "kv.add",
-                (string key, object? number = null, IdempotencyKey call = default, CancellationToken stop = default) =>
+                (string key, object? number = null, HostCallContext call = null!, CancellationToken stop = default) =>
                     kv.CallAsync(call, "add", [key, number], stop)
             )
-            .Add("kv.remove", (string key, IdempotencyKey call, CancellationToken stop) =>
+            .Add("kv.remove", (string key, HostCallContext call, CancellationToken stop) =>
                 kv.CallAsync(call, "remove", [key], stop)
             )
-            .Add("kv.keys", (IdempotencyKey call, CancellationToken stop) => kv.CallAsync(call, "keys", [], stop));
+            .Add("kv.keys", (HostCallContext call, CancellationToken stop) => kv.CallAsync(call, "keys", [], stop));
     }
 
     /// <summary>
@@ -76,31 +72,39 @@ internal sealed class KvModule(NodeAccessor accessor)
     }
 
     private async Task<object?> CallAsync(
-        IdempotencyKey key,
+        HostCallContext call,
         string function,
         object?[] arguments,
         CancellationToken cancellationToken
     )
     {
         NodeServices node = await accessor.GetAsync(cancellationToken).ConfigureAwait(false);
-        var id = new ProgramId(key.Tenant, Names.KvProgram);
+        var id = new ProgramId(call.Tenant, Names.KvProgram);
         // A change that is retried after a failure must not take effect twice. Repeating a read is harmless.
         var invoke = new Invoke(function, ProgramCalls.Arguments(node.Host.Reader, arguments), CallMode.Call)
         {
-            IdempotencyKey = function is "get" or "keys" ? null : $"{TenantKeys.Unscope(key.Id, key.Tenant):N}",
+            IdempotencyKey = function is "get" or "keys" ? null : $"{call.ProgramKey:N}",
         };
         IResponse response = await SendAsync(null).ConfigureAwait(false);
         if (response is Failed { Kind: FailureKind.NotFound })
         {
-            await RequireCallerAsync(node, key.Tenant, cancellationToken).ConfigureAwait(false);
-            (VerifiedImage image, string hash) = node.Catalog.Verify(Image.Value);
-            var template = Template.For(image, hash, "kv.py", ProgramKind.Service);
+            await RequireCallerAsync(node, call.Tenant, cancellationToken).ConfigureAwait(false);
+            TenantTools tools = await node.ToolsOfAsync(call.Tenant).ConfigureAwait(false);
+            Compile compile = TenantTools.CompilationOf(new ProgramSource(Source, "kv.py"), host: null);
+            Compiled compiled = await tools
+                .AskBesideProgramsAsync<Compiled>(compile, cancellationToken)
+                .ConfigureAwait(false);
+            Blob image = node.Catalog.Intern(compiled.Image);
+            Examined examined = await tools
+                .AskBesideProgramsAsync<Examined>(new Examine(image), cancellationToken)
+                .ConfigureAwait(false);
+            var template = Template.For(examined.Summary, image.Hash, "kv.py", ProgramKind.Service);
             template.IsDurable = true;
             response = await SendAsync(
                     new Creation(
                         (
                             await node
-                                .Catalog.PutAsync(new BlobOwner(key.Tenant, ""), template, Image.Value)
+                                .Catalog.PutAsync(new BlobOwner(call.Tenant, ""), template, image.Bytes)
                                 .ConfigureAwait(false)
                         ).Hex,
                         null

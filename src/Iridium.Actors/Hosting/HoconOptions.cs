@@ -44,6 +44,12 @@ public static class HoconOptions
         {
             if (type == typeof(string))
                 return config.GetString(key) ?? "";
+            if (type.IsEnum)
+                return Enum.GetValues(type)
+                    .Cast<Enum>()
+                    .FirstOrDefault(value =>
+                        $"{value}".Equals(config.GetString(key), StringComparison.OrdinalIgnoreCase)
+                    );
             if (type == typeof(bool))
                 return config.GetBoolean(key);
             if (type == typeof(TimeSpan))

@@ -2,13 +2,11 @@ using System.Globalization;
 using Akka.Actor;
 using Iridium.Actors.Cluster;
 using Iridium.Actors.Delivery;
-using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
+using Iridium.Actors.Workers;
 using Iridium.Palladium;
-using Iridium.Vm.Execution;
-using Iridium.Vm.Jit;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -71,14 +69,26 @@ internal sealed class NodeFactory(
             Tenants = catalog.Tenants,
             Routes = new Routes(system, membership),
             Memory = new MemoryBudget(options.Node.EffectiveMemoryBudgetBytes, options.Node.MaxActivePrograms),
-            Turns = VmDispatcher.Register(system, options.Vm.Threads),
-            Engine = options.Vm.Jit ? new JitEngine(compile => CompileInBackground(compile)) : Interpreter.Instance,
+            Workers = new WorkerPool(options.Isolation, options.Vm, options.Node.EffectiveMemoryBudgetBytes, logger),
             ProgramLogger = services.GetService<ILoggerFactory>()?.CreateLogger(ProgramLog.Category) ?? logger,
             OutputSinks = [.. services.GetServices<IProgramOutputSink>()],
         };
         system.ActorOf(Props.Create(() => new GuardianActor(node, accessor)), Membership.GuardianName);
+        system.RegisterOnTermination(node.Workers.Dispose);
         AddShutdownTasks(system, node, registration);
+        if (options.Isolation.Confinement == Confinement.Required)
+            RequireConfinement(node);
         registration?.Start();
+    }
+
+    /// <summary>Starts a worker, which is the only way to learn whether this system confines one.</summary>
+    private static void RequireConfinement(NodeServices node)
+    {
+        WorkerKey key = node.Tenants[ProgramId.DefaultTenant].WorkerFor(TenantIsolation.Dedicated, WorkerRole.Programs);
+        if (node.Workers.ProbeAsync(key).GetAwaiter().GetResult() is { } lost)
+            throw new NodeUnavailableException(
+                $"The node does not start, because its first worker has ended: {lost.Reason}."
+            );
     }
 
     private static bool HasSeedNodes(ActorSystem system) =>
@@ -145,20 +155,6 @@ internal sealed class NodeFactory(
         );
         system.WhenTerminated.ContinueWith(_ => closed.Value, TaskScheduler.Default);
     }
-
-    /// <summary>The program that was found hot continues in the interpreter meanwhile.</summary>
-    private void CompileInBackground(Action compile) =>
-        Task.Run(() =>
-        {
-            try
-            {
-                compile();
-            }
-            catch (Exception failure)
-            {
-                logger.OperationFailed(failure, "Compiling a program's hot code, which stays in the interpreter,");
-            }
-        });
 
     private static string NameOf<T>() => $"{typeof(T).FullName}, {typeof(T).Assembly.GetName().Name}";
 }

@@ -30,7 +30,9 @@ internal sealed record Setting(string Path, object Owner, PropertyInfo Property)
             RangeAttribute range =>
                 $"a {(IsSize ? "number of bytes" : "whole number")} from {range.Minimum} to {range.Maximum}",
             { ErrorMessage: { } message } => message,
-            _ => Property.PropertyType == typeof(bool) ? "on or off"
+            _ => Property.PropertyType.IsEnum
+                ? string.Join(" or ", Enum.GetNames(Property.PropertyType)).ToLowerInvariant()
+            : Property.PropertyType == typeof(bool) ? "on or off"
             : Property.PropertyType == typeof(string) ? "a string"
             : "set",
         };

@@ -1,7 +1,6 @@
 using System.Diagnostics;
+using System.Security.Cryptography;
 using Iridium.Actors.Persistence;
-using Iridium.Actors.Runtime;
-using Iridium.Vm.Image;
 
 namespace Iridium.Actors.Node;
 
@@ -10,13 +9,7 @@ namespace Iridium.Actors.Node;
 /// The catalog row as it was read, or as it will be created. An unnamed script has one too, which is never stored.
 /// </param>
 /// <param name="Image">Null for an interactive session.</param>
-internal sealed record Activation(
-    ProgramRecord Record,
-    bool IsNew,
-    Template Template,
-    VerifiedImage? Image,
-    Tenant Tenant
-)
+internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Template, Blob? Image, Tenant Tenant)
 {
     private static readonly TimeSpan SlowCommit = TimeSpan.FromSeconds(2);
 
@@ -28,11 +21,19 @@ internal sealed record Activation(
     private long _calls = Record.State.Calls;
     private volatile int _pending;
     private long _commitStarted;
-    private UpgradeOffer? _upgrade;
+    private OfferedVersion? _upgrade;
 
     private (string Stored, GrantCheck Check)? _grants;
 
     public ProgramId Id => Record.Id;
+
+    /// <summary>
+    /// Identifies it among the activations of its node. The NodeActor sets it before the VmActor starts.
+    /// </summary>
+    public long Number { get; set; }
+
+    /// <summary>For a new program, the key of its random numbers.</summary>
+    public byte[] Secret { get; init; } = IsNew ? RandomNumberGenerator.GetBytes(16) : [];
 
     /// <summary>What the program may use now. Only its VmActor reads this.</summary>
     public GrantCheck Grants
@@ -52,10 +53,10 @@ internal sealed record Activation(
     public Template Template { get; set; } = Template;
 
     /// <inheritdoc cref="Template"/>
-    public VerifiedImage? Image { get; set; } = Image;
+    public Blob? Image { get; set; } = Image;
 
     /// <summary>The latest version that the program has been offered.</summary>
-    public UpgradeOffer? Upgrade => Volatile.Read(ref _upgrade);
+    public OfferedVersion? Upgrade => Volatile.Read(ref _upgrade);
 
     /// <summary>
     /// What to commit before the program runs, because its previous activation did not close gracefully.
@@ -111,7 +112,7 @@ internal sealed record Activation(
     }
 
     /// <summary>It is thread-safe, and ignores an offer that a later version has overtaken.</summary>
-    public void Offer(UpgradeOffer? offer)
+    public void Offer(OfferedVersion? offer)
     {
         while (
             Upgrade is var known

@@ -1,5 +1,5 @@
 using Iridium.Actors.Persistence;
-using Iridium.Actors.Runtime;
+using Iridium.Actors.Workers;
 
 namespace Iridium.Actors.Node;
 
@@ -16,6 +16,15 @@ internal sealed record ActivationFailure(
     long MemoryBytes = 0
 )
 {
+    /// <summary>The end of the program's worker, if that is the failure.</summary>
+    public WorkerLost? Lost { get; init; }
+
+    public static ActivationFailure Of(WorkerLost lost) =>
+        new(lost.HadStarted ? $"its worker has ended, because {lost.Reason}" : $"no worker is available: {lost.Reason}")
+        {
+            Lost = lost,
+        };
+
     public static ActivationFailure Of(Exception cause, long liveBytes, long budgetBytes) =>
         cause switch
         {
@@ -45,6 +54,8 @@ internal sealed record ActivationFailure(
     {
         if (IsPermanent)
             return Quarantine.Fault(state, Reason, now);
+        if (Lost is { WasRunning: true } lost)
+            return Quarantine.OnWorkerDeath(state, lost.WasAlone, lost.Reason, now);
         if (!IsBug)
             return state with { MemoryBytes = Math.Max(state.MemoryBytes, MemoryBytes) };
         CrashRecord crashes = Quarantine.OnException(state.Crashes, now);

@@ -1,15 +1,14 @@
 using System.Diagnostics;
-using System.Runtime.CompilerServices;
+using System.Security.Cryptography;
+using System.Text;
 using System.Threading.RateLimiting;
 using Akka.Actor;
 using Iridium.Actors.Delivery;
 using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
-using Iridium.Actors.Runtime;
 using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
-using Iridium.Vm.Image;
 
 namespace Iridium.Actors.Node;
 
@@ -22,11 +21,14 @@ namespace Iridium.Actors.Node;
 /// </remarks>
 internal sealed class HostCallRunner(Activation activation, NodeServices node, IActorRef actor) : IDisposable
 {
-    /// <summary>
-    /// The templates of started modules. Each is stored again after an hour, which keeps it from being swept.
-    /// </summary>
-    private static readonly ConditionalWeakTable<VerifiedImage, Dictionary<ModuleKey, StoredModule>> Modules = [];
+    /// <summary>Beside the host calls that tasks await, an upgrade can defer some, and one call can block.</summary>
+    private const int MaxUnawaitedCalls = 2000;
 
+    /// <summary>About what a call in flight takes apart from its arguments.</summary>
+    private const int CallBytes = 1000;
+
+    private readonly Dictionary<long, int> _callBytes = [];
+    private readonly int _heapBytes = activation.Tenant.ProgramLimits.HeapBytes;
     private readonly long? _generation = activation.Template.IsDurable ? node.Session.Generation : null;
     private readonly CancellationTokenSource _stopped = new();
     private readonly Dictionary<long, PendingRequest> _messages = [];
@@ -35,13 +37,10 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
     private readonly Dictionary<ModuleKey, StoredModule> _heldModules = [];
     private SourceHold? _hold;
 
-    public sealed record HostCallCompleted(long Number, HostResultData Result);
-
-    public sealed record MessageCompleted(long Number, IResponse Response);
-
     /// <param name="Generation">A store that has gone back in time may have lost the template.</param>
-    private sealed record ModuleKey(
-        ProgramCatalog Catalog,
+    public sealed record ModuleKey(
+        string Image,
+        string Grants,
         long Generation,
         string Tenant,
         string Module,
@@ -51,39 +50,70 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
     );
 
     /// <param name="Generation">The catalog's at the time. A deletion since then may have removed the blobs.</param>
-    private sealed record StoredModule(Creation Creation, long StoredAt, (long, long) Generation);
+    public sealed record StoredModule(Creation Creation, long StoredAt, (long, long) Generation);
+
+    /// <summary>The memory that the calls in flight hold in the node.</summary>
+    public long Bytes { get; private set; }
 
     private ProgramId Id => activation.Id;
 
-    public void Start(ProgramEffect.CallHost call)
+    /// <exception cref="InvalidOperationException">The program exceeds a limit that its runtime enforces.</exception>
+    public void Start(StepEffect.CallHost call)
     {
+        if (
+            _callBytes.Count > node.Options.Limits.MaxHostCallsInFlight + MaxUnawaitedCalls
+            || !_callBytes.TryAdd(call.Number, SizeOf(call))
+        )
+            throw new InvalidOperationException("Its worker makes too many host calls, or one twice.");
+        Bytes += _callBytes[call.Number];
         if (activation.Grants.Deny(call.Request, Id.Name) is { } denial)
         {
-            actor.Tell(new HostCallCompleted(call.Number, HostResultData.Error(GrantCheck.ErrorType, denial)));
+            actor.Tell(
+                new StepInput.HostCallCompleted(call.Number, HostResultData.Error(GrantCheck.ErrorType, denial))
+            );
             return;
         }
         CancellationToken stopped = _stopped.Token;
+        var code = new StoredVersion(activation.Template, activation.Image);
         if (call.Request is HostCallRequest.Start && activation.Template.Deployment.Length == 0)
             _hold ??= new SourceHold(Id.Tenant, node.Session);
         Task<HostResultData> outcome = call.Request is HostCallRequest.HostFunction function
             ? CallFunctionAsync(function, call, (_functions[call.Number] = new CancellationTokenSource()).Token)
-            : Task.Run(() => PerformAsync(call, stopped), CancellationToken.None);
-        outcome.PipeTo(actor, success: result => new HostCallCompleted(call.Number, result));
+            : Task.Run(() => PerformAsync(call, code, stopped), CancellationToken.None);
+        outcome.PipeTo(actor, success: result => new StepInput.HostCallCompleted(call.Number, result));
     }
 
     /// <summary>Signals a host function that the program no longer waits for it.</summary>
     public void Cancel(long number)
     {
-        // Callbacks that host functions have registered must not run on the VM's thread.
+        // Callbacks that host functions have registered must not run on the actor's thread.
         if (_functions.Remove(number, out CancellationTokenSource? call))
             _ = call.CancelAsync();
     }
 
-    public void Complete(HostCallCompleted completed) => _functions.Remove(completed.Number);
-
-    public void Send(ProgramEffect.Send send)
+    /// <summary>Notes that an outcome has reached the actor.</summary>
+    /// <returns>The failure of a send that could not be delivered; otherwise null.</returns>
+    public ProgramFailure? Complete(StepInput input)
     {
-        Invoke invoke = send.Invoke with { IsFromNamedProgram = Id.Node is null };
+        if (input is StepInput.HostCallCompleted call && _callBytes.Remove(call.Number, out int bytes))
+        {
+            Bytes -= bytes;
+            _functions.Remove(call.Number);
+        }
+        return input is StepInput.MessageCompleted message ? Complete(message) : null;
+    }
+
+    /// <param name="traceParent">Empty if the call that sends is not traced.</param>
+    public void Send(StepEffect.Send send, string traceParent)
+    {
+        Invoke invoke = send.Invoke with
+        {
+            IsFromNamedProgram = Id.Node is null,
+            TraceParent = traceParent.Length > 0 ? traceParent : null,
+        };
+        if (_messages.ContainsKey(send.Number))
+            throw new InvalidOperationException("Its worker sends a message twice.");
+        Bytes += CallBytes + invoke.Arguments.Length;
         var request = new PendingRequest(new ProgramId(Id.Tenant, send.Program), invoke)
         {
             Owner = this,
@@ -95,14 +125,19 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
         if (activation.Grants.DenyCall(send.Program, Id.Name) is { } denial)
         {
             _denied.Add(send.Number, request);
-            actor.Tell(new MessageCompleted(send.Number, new Failed(FailureKind.Raised, denial, GrantCheck.ErrorType)));
+            actor.Tell(
+                new StepInput.MessageCompleted(
+                    send.Number,
+                    new Failed(FailureKind.Raised, denial, GrantCheck.ErrorType)
+                )
+            );
             return;
         }
         _messages.Add(send.Number, node.Outbox.Submit(request));
         request.Response.PipeTo(actor, success: response =>
             response is Failed failed && IsHostFailure(failed)
                 ? new Status.Failure(new NodeUnavailableException(failed.Message))
-                : new MessageCompleted(send.Number, response)
+                : new StepInput.MessageCompleted(send.Number, response)
         );
     }
 
@@ -116,10 +151,12 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
     /// The failure of a send whose recipient does not exist, or that is not granted; otherwise null. A send to a
     /// program that has ended is dropped.
     /// </returns>
-    public ProgramFailure? Complete(MessageCompleted completed)
+    private ProgramFailure? Complete(StepInput.MessageCompleted completed)
     {
         if (!_messages.Remove(completed.Number, out PendingRequest? request))
             _denied.Remove(completed.Number, out request);
+        if (request?.Body is Invoke sent)
+            Bytes -= CallBytes + sent.Arguments.Length;
         if (
             request?.Body is not Invoke { Mode: CallMode.OneWay } send
             || completed.Response is not Failed { Kind: not FailureKind.Ended } failure
@@ -137,6 +174,8 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
 
     public void Dispose()
     {
+        if (_stopped.IsCancellationRequested)
+            return;
         _ = _stopped.CancelAsync();
         _ = _hold?.ReleaseAsync();
         foreach (long number in _functions.Keys.ToArray())
@@ -155,21 +194,40 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
         failed.Kind == FailureKind.NodeUnavailable
         || (failed.Kind == FailureKind.StoreUnavailable && activation.Template.IsDurable);
 
+    private static int SizeOf(StepEffect.CallHost call) =>
+        CallBytes
+        + (call.Image?.Length ?? 0)
+        + call.Request switch
+        {
+            HostCallRequest.HostFunction function => function.Arguments.Length + (function.Target?.Length ?? 0),
+            HostCallRequest.Watch watch => watch.Arguments.Length,
+            _ => 0,
+        };
+
+    /// <summary>Derives a host call's idempotency key.</summary>
+    /// <remarks>
+    /// A worker or a forged archive can choose the cause. The key is a hash of the cause and the tenant, so no choice
+    /// leads to another tenant's key.
+    /// </remarks>
+    private IdempotencyKey KeyOf(Guid cause)
+    {
+        byte[] hash = SHA256.HashData([.. cause.ToByteArray(), .. Encoding.UTF8.GetBytes(Id.Tenant)]);
+        return new IdempotencyKey(new Guid(hash.AsSpan(0, 16))) { Tenant = Id.Tenant };
+    }
+
     private async Task<HostResultData> CallFunctionAsync(
         HostCallRequest.HostFunction function,
-        ProgramEffect.CallHost effect,
+        StepEffect.CallHost effect,
         CancellationToken cancelled
     )
     {
-        // This part runs on the program's thread.
-        Func<CancellationToken, Task<HostResultData>> call = function.Prepare(
-            new HostCallContext(new IdempotencyKey(TenantKeys.Scope(effect.Key, Id.Tenant)) { Tenant = Id.Tenant })
-            {
-                Program = Id.Name,
-                CallNumber = effect.Number,
-                Caller = activation.Grants,
-            }
-        );
+        var context = new HostCallContext(KeyOf(effect.Cause))
+        {
+            Program = Id.Name,
+            CallNumber = effect.Number,
+            ProgramKey = effect.Cause,
+            Caller = activation.Grants,
+        };
         long began = Stopwatch.GetTimestamp();
         using Activity? span = Telemetry.StartHostCall(Id, function.Name, effect.TraceParent);
         HostResultData result;
@@ -178,7 +236,9 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
             using RateLimitLease permit = await activation
                 .Tenant.HostCalls.AcquireAsync(1, cancelled)
                 .ConfigureAwait(false);
-            result = await call(cancelled).ConfigureAwait(false);
+            result = await HostCalls
+                .CallAsync(node.Host, function, context, _heapBytes, cancelled)
+                .ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (cancelled.IsCancellationRequested)
         {
@@ -189,7 +249,11 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
         return result;
     }
 
-    private async Task<HostResultData> PerformAsync(ProgramEffect.CallHost call, CancellationToken stopped)
+    private async Task<HostResultData> PerformAsync(
+        StepEffect.CallHost call,
+        StoredVersion code,
+        CancellationToken stopped
+    )
     {
         while (true)
         {
@@ -198,7 +262,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
                 return await (
                     call.Request switch
                     {
-                        HostCallRequest.Start start => StartAsync(start, call, stopped),
+                        HostCallRequest.Start start => StartAsync(start, call, code, stopped),
                         HostCallRequest.Find find => FindAsync(find.Program),
                         HostCallRequest.Watch watch => WatchAsync(watch, call),
                         HostCallRequest.End end => EndAsync(end.Program, stopped),
@@ -239,16 +303,17 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
 
     private async Task<HostResultData> StartAsync(
         HostCallRequest.Start start,
-        ProgramEffect.CallHost call,
+        StepEffect.CallHost call,
+        StoredVersion code,
         CancellationToken stopped
     )
     {
-        string name = start.Name.Length > 0 ? start.Name : $"{start.Module}-{call.Key.ToString("N")[..20]}";
+        string name = start.Name.Length > 0 ? start.Name : $"{start.Module}-{call.Cause.ToString("N")[..20]}";
         Names.ValidateDeployment(name, null!);
         if (start.Node.Length > 0 && node.Membership.View.Find(start.Node) is null)
             return HostResultData.Error("RuntimeError", $"{name} was not started: there is no node {start.Node}");
         _hold?.BeginStart();
-        Creation creation = await StoreModuleAsync(start, call.Image).ConfigureAwait(false);
+        Creation creation = await StoreModuleAsync(start, call, code).ConfigureAwait(false);
         var request = new PendingRequest(new ProgramId(Id.Tenant, name), new Invoke("", [], CallMode.Call))
         {
             Generation = _generation,
@@ -265,12 +330,23 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
             : HostResultData.OfProgram(name);
     }
 
-    private async Task<Creation> StoreModuleAsync(HostCallRequest.Start start, VerifiedImage image)
+    /// <summary>
+    /// Stores the template of a started module. It is stored again after an hour, which keeps it from being swept.
+    /// </summary>
+    private async Task<Creation> StoreModuleAsync(
+        HostCallRequest.Start start,
+        StepEffect.CallHost call,
+        StoredVersion code
+    )
     {
-        Template parent = activation.Template;
-        Dictionary<ModuleKey, StoredModule> known = _hold is null ? Modules.GetOrCreateValue(image) : _heldModules;
+        Template parent = code.Template;
+        Blob image = code.Image ?? Blob.Of(call.Image);
+        Dictionary<ModuleKey, StoredModule> known = _hold is null
+            ? node.StartedModules.GetOrCreateValue(image)
+            : _heldModules;
         var key = new ModuleKey(
-            node.Catalog,
+            image.Hash,
+            parent.Grants,
             node.Session.Generation,
             Id.Tenant,
             start.Module,
@@ -288,14 +364,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
             )
                 return stored.Creation;
         }
-        byte[] bytes = image.ToBytes();
-        var template = Template.For(
-            image,
-            BlobHash.Of(bytes).Hex,
-            $"{start.Module}.py",
-            ProgramKind.Service,
-            start.Module
-        );
+        var template = Template.For(call.Module!, image.Hash, $"{start.Module}.py", ProgramKind.Service, start.Module);
         (template.IsDurable, template.Deployment, template.Version) = (
             start.IsDurable,
             parent.Deployment,
@@ -306,7 +375,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
         var creation = new Creation(
             (
                 await node
-                    .Catalog.PutAsync(owner with { RequiresTenant = Id.Node is null }, template, bytes)
+                    .Catalog.PutAsync(owner with { RequiresTenant = Id.Node is null }, template, image.Bytes)
                     .ConfigureAwait(false)
             ).Hex,
             null,
@@ -338,7 +407,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
             : HostResultData.None;
     }
 
-    private async Task<HostResultData> WatchAsync(HostCallRequest.Watch watch, ProgramEffect.CallHost call)
+    private async Task<HostResultData> WatchAsync(HostCallRequest.Watch watch, StepEffect.CallHost call)
     {
         Names.ValidateNonEmpty(watch.Function, null!, "function's name");
         ProgramId target = ProgramId.Parse(Id.Tenant, watch.Program ?? Id.Name);
@@ -346,7 +415,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
         await store
             .AddWatchAsync(
                 new WatchRecord(
-                    WatchRecord.KeyOf(Id.Tenant, $"watch-{activation.Record.Sender:x}-{call.Number:x8}-{call.Key:N}"),
+                    WatchRecord.KeyOf(Id.Tenant, $"watch-{activation.Record.Sender:x}-{call.Number:x8}-{call.Cause:N}"),
                     ProgramId.Parse(Id.Tenant, watch.Watched),
                     target.Name,
                     watch.Function,

@@ -5,14 +5,14 @@ using Iridium.Actors.Delivery;
 using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
-using Iridium.Actors.Runtime;
-using Iridium.Vm.Image;
+using Iridium.Actors.Workers;
 
 namespace Iridium.Actors.Node;
 
 /// <summary>
-/// The parent and supervisor of every <see cref="VmActor"/> on a node. It activates named programs, spawns unnamed
-/// scripts, describes both, and drains the node. Once a program has replied, its requests no longer pass through here.
+/// The parent and supervisor of every <see cref="VmActor"/> and <see cref="WorkerActor"/> on a node. It activates named
+/// programs, spawns unnamed scripts, describes both, and drains the node. Once a program has replied, its requests no
+/// longer pass through here.
 /// </summary>
 internal sealed class NodeActor : ReceiveActor, IWithTimers
 {
@@ -26,6 +26,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     private readonly Queue<Child> _retired = [];
     private readonly List<(HashSet<IActorRef> Actors, Action Done)> _awaited = [];
     private long _children;
+    private long _workers;
     private long _announcements;
     private long _offeredRevision;
     private long? _evictedRevision;
@@ -50,6 +51,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         Receive<StoreSession.LeaseChanged>(OnLeaseChanged);
         Receive<DeletedFound>(OnDeletedFound);
         Receive<Rebalance>(_ => OnRebalance());
+        Receive<WorkerActor.Start>(OnStartWorker);
     }
 
     /// <summary>Starts the VM of a prompt. The reply is its <see cref="Child"/>, or a <see cref="Failed"/>.</summary>
@@ -80,7 +82,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
 
     private sealed record Placed(ProgramId Program, Placement.Decision Decision, long Announcements = 0);
 
-    private sealed record Verified(Request Request, Template Template, VerifiedImage Image, Tenant Tenant);
+    private sealed record Verified(Request Request, Template Template, Blob Image, Tenant Tenant);
 
     private sealed record ChildFailed(ProgramId Id, IActorRef Actor);
 
@@ -118,12 +120,24 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     {
         Context.System.EventStream.Subscribe<TenantRegistry.Changed>(Self);
         Context.System.EventStream.Subscribe<StoreSession.LeaseChanged>(Self);
+        IActorRef self = Self;
+        _node.Workers.SetSupervisor(start => self.Tell(start, ActorRefs.NoSender));
         Timers.StartPeriodicTimer(nameof(Rebalance), new Rebalance(), TimeSpan.FromMilliseconds(200));
+    }
+
+    private void OnStartWorker(WorkerActor.Start start)
+    {
+        WorkerPool pool = _node.Workers;
+        _workers++;
+        Context.ActorOf(Props.Create(() => new WorkerActor(start, pool)), $"worker-{_workers}");
     }
 
     private void OnRebalance()
     {
         _node.Memory.Rebalance();
+        _node.Workers.Maintain();
+        foreach ((string tenant, TimeSpan used) in _node.Workers.TakeCpuTime())
+            _node.Tenants[tenant].CpuRate?.Spend(used.TotalSeconds);
         _node.Tenants.RefreshActive();
         // This node may have missed an announcement, and the node that deployed may have failed before it made one.
         if (Interlocked.Exchange(ref _offeredRevision, _node.Session.Revision) != _node.Session.Revision)
@@ -266,13 +280,15 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     private Child Start(Activation activation, (long, long)? spawnedBy = null)
     {
         activation.Tenant.HasHosted = true;
+        _children++;
+        activation.Number = _children;
         // Keys can contain anything, so the actor's name shows only a readable part of the program's.
         string label = string.Concat(
             activation.Id.Name.Take(40).Select(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' ? c : '.')
         );
         return _programs[activation.Id] = new Child(
             activation,
-            Context.ActorOf(VmActor.Props(activation, _node), $"vm-{++_children}-{label}"),
+            Context.ActorOf(VmActor.Props(activation, _node), $"vm-{_children}-{label}"),
             spawnedBy
         )
         {
@@ -451,21 +467,25 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         try
         {
-            (VerifiedImage image, string hash) = _node.Catalog.Verify(spawn.Image);
+            Tenant tenant = await _node.Tenants.GetAsync(request.Program.Tenant).ConfigureAwait(false);
+            Blob image = _node.Catalog.Intern(spawn.Image);
+            Examined examined = await new TenantTools(_node.Workers, tenant)
+                .AskBesideProgramsAsync<Examined>(new Examine(image), CancellationToken.None)
+                .ConfigureAwait(false);
             Template given = Template.Parser.ParseFrom(spawn.Template);
-            var template = Template.For(image, hash, given.File, ProgramKind.Script);
+            var template = Template.For(examined.Summary, image.Hash, given.File, ProgramKind.Script);
             (template.Restart, template.IsInputClosed) = (given.Restart, given.IsInputClosed);
             template.Arguments.AddRange(given.Arguments);
             template.Environment.AddRange(given.Environment);
-            return new Verified(
-                request,
-                template,
-                image,
-                await _node.Tenants.GetAsync(request.Program.Tenant).ConfigureAwait(false)
-            );
+            return new Verified(request, template, image, tenant);
         }
         catch (Exception invalid)
-            when (invalid is ProgramRejectedException or InvalidProtocolBufferException or OutOfMemoryException)
+            when (invalid
+                    is IridiumException
+                        or InvalidOperationException
+                        or InvalidProtocolBufferException
+                        or OutOfMemoryException
+            )
         {
             sender.Tell(request.ReplyWith(new Failed(FailureKind.Rejected, invalid.Message)), ActorRefs.NoSender);
             return null;

@@ -1,10 +1,10 @@
+using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Iridium.Actors.Cluster;
 using Iridium.Actors.Delivery;
 using Iridium.Actors.Persistence;
-using Iridium.Actors.Runtime;
+using Iridium.Actors.Workers;
 using Iridium.Palladium;
-using Iridium.Vm.Execution;
 using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.Node;
@@ -12,12 +12,6 @@ namespace Iridium.Actors.Node;
 /// <summary>What the actors and clients of one node share. Every member is thread-safe.</summary>
 internal sealed class NodeServices
 {
-    /// <summary>
-    /// Programs run on their own threads, so that an endless loop never delays the application's actors or the
-    /// cluster's heartbeats.
-    /// </summary>
-    public const string Dispatcher = "iridium.vm-dispatcher";
-
     public required IridiumOptions Options { get; init; }
 
     public required ILogger Logger { get; init; }
@@ -39,13 +33,14 @@ internal sealed class NodeServices
 
     public required MemoryBudget Memory { get; init; }
 
-    public required TurnScheduler Turns { get; init; }
+    public required WorkerPool Workers { get; init; }
 
     public required HostFunctions Host { get; init; }
 
-    public required IEngine Engine { get; init; }
+    public RuntimeOptions RuntimeOptions => field ??= Options.ForRuntime();
 
-    public TimelineCache Timelines { get; } = new();
+    public ActivationSettings ActivationSettings =>
+        new(Id, Alias, Environment.ProcessId, Options, RuntimeOptions, Memory.BudgetBytes, Logger);
 
     public required IReadOnlyList<IProgramOutputSink> OutputSinks { get; init; }
 
@@ -63,9 +58,21 @@ internal sealed class NodeServices
     /// <summary>Held by the one suspect that is on probation; see <see cref="Quarantine"/>.</summary>
     public SemaphoreSlim Probation { get; } = new(1);
 
+    /// <summary>
+    /// The templates of the modules that programs have started, for as long as their image is in use.
+    /// </summary>
+    public ConditionalWeakTable<
+        Blob,
+        Dictionary<HostCallRunner.ModuleKey, HostCallRunner.StoredModule>
+    > StartedModules { get; } = [];
+
     public bool HasStopped { get; set; }
 
     public long Id => Membership.View.Self.Profile.Id;
 
     public string Alias => Membership.Alias;
+
+    /// <summary>Returns the workers of a tenant, by its current settings.</summary>
+    public async ValueTask<TenantTools> ToolsOfAsync(string tenant) =>
+        new(Workers, await Tenants.GetAsync(tenant).ConfigureAwait(false));
 }

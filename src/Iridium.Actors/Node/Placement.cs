@@ -4,7 +4,6 @@ using Iridium.Actors.Cluster;
 using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
-using Iridium.Actors.Runtime;
 
 namespace Iridium.Actors.Node;
 
@@ -20,6 +19,11 @@ internal sealed class Placement(NodeServices node)
     public const string RestoringDetail = "it is being restored";
 
     private const int MaxHops = 4;
+
+    /// <summary>
+    /// The number of a tenant's active programs on its home node beyond which they spread over the cluster.
+    /// </summary>
+    private const int SpreadPrograms = 200;
 
     /// <summary>Exactly one member is set.</summary>
     public sealed record Decision(
@@ -231,7 +235,7 @@ internal sealed class Placement(NodeServices node)
         if (state.Status == ProgramStatus.Faulted)
             return new Decision(Response: Faulted(record));
         if (!record.Origin.IsDurable || (state.Status >= ProgramStatus.Completed && state.Detail is not null))
-            return Fail(FailureKind.Ended, Executor.EndedMessage(record.Id, state.Status));
+            return new Decision(Response: Failed.Ended(record.Id, state.Status));
         try
         {
             return await RecoverAsync(request, record, tenant, store).ConfigureAwait(false);
@@ -251,7 +255,7 @@ internal sealed class Placement(NodeServices node)
     {
         CatalogState state = record.State;
         Template template = await node.Catalog.GetTemplateAsync(record.Origin.Template.Hex).ConfigureAwait(false);
-        UpgradeOffer? offer = await UpgradeSource
+        OfferedVersion? offer = await UpgradeSource
             .FindAsync(node, record.Id, template.Deployment, template.Version)
             .ConfigureAwait(false);
         if (Elsewhere(request, record, template, offer?.Target.Template) is { } decision)
@@ -331,6 +335,7 @@ internal sealed class Placement(NodeServices node)
         Peer? target =
             record.PreferredNode is { } alias && view.Find(alias) is { } preferred && CanHost(preferred, template)
                 ? preferred
+            : Gather(request, template) is { } home ? home
             : CanHost(view.Self, template) ? view.Self
             : Pick(view.Nodes.Where(peer => CanHost(peer, template)), record.Id);
         if (target is not null)
@@ -340,6 +345,27 @@ internal sealed class Placement(NodeServices node)
                 ? $"no node has the host functions that it needs: {string.Join(", ", missing)}"
                 : "no node accepts named programs at the moment"
         );
+    }
+
+    /// <summary>
+    /// Keeps a small tenant with a dedicated worker on one node, so that it does not cost a process on each. All nodes
+    /// derive that home from the tenant's name, and the home passes programs on when it has enough.
+    /// </summary>
+    /// <returns>
+    /// Null if the tenant has no preference, or the request has come from a node that has decided already.
+    /// </returns>
+    private Peer? Gather(Activate request, Template template)
+    {
+        Tenant tenant = node.Tenants[request.Program.Tenant];
+        if (tenant.Name == ProgramId.DefaultTenant || tenant.ProgramsWorker.Kind != IsolationKind.Dedicated)
+            return null;
+        Peer[] hosts = [.. node.Membership.View.Nodes.Where(peer => CanHost(peer, template))];
+        Peer? home = hosts.MaxBy(peer =>
+            XxHash32.HashToUInt32(Encoding.UTF8.GetBytes($"{tenant.Name}/{peer.Profile.Alias}"))
+        );
+        if (home?.Profile.Id != node.Id)
+            return request.Hops == 0 && tenant.Memory.Programs == 0 ? home : null;
+        return tenant.Memory.Programs >= SpreadPrograms && request.Hops <= 1 ? Pick(hosts, request.Program) : null;
     }
 
     /// <summary>Returns what the best-equipped member lacks.</summary>

@@ -2,25 +2,22 @@ using BitFaster.Caching;
 using BitFaster.Caching.Lru;
 using Google.Protobuf;
 using Iridium.Actors.Persistence;
-using Iridium.Actors.Runtime;
-using Iridium.Palladium.Library;
-using Iridium.Vm.Image;
 
 namespace Iridium.Actors.Node;
 
 /// <summary>
-/// Caches what programs are made from: deployments, templates and verified images. It is thread-safe.
+/// Caches what programs are made from: deployments, templates and images. It never decodes an image. It is thread-safe.
 /// </summary>
 internal sealed class ProgramCatalog(StoreSession session)
 {
     /// <summary>
-    /// A decoded image of Python takes a few hundred kilobytes. Active programs keep theirs regardless.
+    /// An image of Python takes tens of kilobytes. Active programs keep theirs regardless.
     /// </summary>
     private const int MaxImages = 128;
 
     private const int MaxEntries = 4096;
 
-    private readonly IAsyncCache<string, VerifiedImage> _images = new ConcurrentLruBuilder<string, VerifiedImage>()
+    private readonly IAsyncCache<string, Blob> _images = new ConcurrentLruBuilder<string, Blob>()
         .WithCapacity(MaxImages)
         .WithAtomicGetOrAdd()
         .AsAsyncCache()
@@ -41,33 +38,24 @@ internal sealed class ProgramCatalog(StoreSession session)
     /// <summary>Changes whenever a deployment or a tenant may have been changed or deleted.</summary>
     public (long Revision, long Invalidations) Generation => (session.Revision, Volatile.Read(ref _generation));
 
-    /// <exception cref="ProgramRejectedException">The image is invalid.</exception>
-    public (VerifiedImage Image, string Hash) Verify(ReadOnlyMemory<byte> bytes)
-    {
-        string hash = BlobHash.Of(bytes.Span).Hex;
-        if (_images.TryGet(hash, out VerifiedImage? known))
-            return (known, hash);
-        VerificationResult verification = Verifier.Verify(bytes, Vm.Isa.Limits.Default, StandardLibrary.Instance);
-        VerifiedImage image = verification.Image
-            ?? throw new ProgramRejectedException($"The image is invalid: {verification.Error!.Message}");
-        _images.AddOrUpdate(hash, image);
-        return (image, hash);
-    }
-
-    /// <exception cref="InvalidDataException">The image is missing, or this version cannot run it.</exception>
-    public ValueTask<VerifiedImage> GetImageAsync(string hash) => _images.GetOrAddAsync(hash, async key =>
+    /// <exception cref="StoreDamagedException">The image is missing or corrupt.</exception>
+    public ValueTask<Blob> GetImageAsync(string hash) => _images.GetOrAddAsync(hash, async key =>
         {
             IProgramStore store = await session.GetAsync().ConfigureAwait(false);
-            VerificationResult verification = Verifier.Verify(
-                await store.GetBlobAsync(new BlobHash(key)).ConfigureAwait(false),
-                Vm.Isa.Limits.Default,
-                StandardLibrary.Instance
-            );
-            return verification.Image
-                ?? throw new InvalidDataException(
-                    $"This version of Iridium cannot run the stored image: {verification.Error!.Message}"
-                );
+            return new Blob(key, await store.GetBlobAsync(new BlobHash(key)).ConfigureAwait(false));
         });
+
+    /// <summary>Returns the one object for an image, so that it is held and verified once.</summary>
+    public Blob Intern(ReadOnlyMemory<byte> image)
+    {
+        var blob = Blob.Of(image);
+        if (_images.TryGet(blob.Hash, out Blob? known))
+            return known;
+        // The caller may change its array later.
+        blob = blob with { Bytes = image.ToArray() };
+        _images.AddOrUpdate(blob.Hash, blob);
+        return blob;
+    }
 
     /// <remarks>The caller must not change the template.</remarks>
     public ValueTask<Template> GetTemplateAsync(string hash) => _templates.GetOrAddAsync(hash, async key =>
@@ -80,10 +68,10 @@ internal sealed class ProgramCatalog(StoreSession session)
             return template;
         });
 
-    public async ValueTask<ProgramVersion> GetVersionAsync(string templateHash)
+    public async ValueTask<StoredVersion> GetVersionAsync(string templateHash)
     {
         Template template = await GetTemplateAsync(templateHash).ConfigureAwait(false);
-        return new ProgramVersion(template, await GetImageAsync(template.Image).ConfigureAwait(false));
+        return new StoredVersion(template, await GetImageAsync(template.Image).ConfigureAwait(false));
     }
 
     /// <summary>Stores a template and its image.</summary>

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Iridium.Actors.Diagnostics;
-using Iridium.Actors.Runtime;
 using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.Node;
@@ -18,9 +17,9 @@ internal sealed class ProgramLog
     private readonly TokenBucket _notices = new(0.1, 1);
     private long _dropped;
 
-    public void Write(ILogger logger, ProgramId program, ProgramEffect.Log log)
+    public void Write(ILogger logger, ProgramId program, StepEffect.Log log)
     {
-        LogLevel level = log.Record.Level switch
+        LogLevel level = log.Level switch
         {
             >= 50 => LogLevel.Critical,
             >= 40 => LogLevel.Error,
@@ -40,9 +39,9 @@ internal sealed class ProgramLog
                 level,
                 program.Tenant,
                 program.Name,
-                Log.Escape(log.Record.Logger),
+                Log.Escape(log.Logger),
                 traceId,
-                Log.Escape(log.Record.Message)
+                Log.Escape(log.Message)
             );
             return;
         }

@@ -3,9 +3,9 @@ using Iridium.Actors.Persistence;
 namespace Iridium.Actors.Node;
 
 /// <summary>
-/// Finds the program that crashes its node. Programs that were active on nodes that died in quick succession are
-/// suspects. Each is then activated on probation: alone among the node's suspects, and behind a committed marker. Only
-/// a death under that marker counts against it.
+/// Finds the program that crashes its node or ends its worker. Programs that were running at two such deaths in quick
+/// succession are suspects. Each is then activated on probation: alone among the node's suspects, behind a committed
+/// marker, and with nothing beside its steps in the worker. Only a death under those conditions counts against it.
 /// </summary>
 internal static class Quarantine
 {
@@ -40,9 +40,38 @@ internal static class Quarantine
         return record with
         {
             IsOnProbation =
-                (hasNodeDied && record.Interruptions >= InterruptionsOfSuspect)
+                (hasNodeDied ? record.Interruptions >= InterruptionsOfSuspect : record.IsOnProbation)
                 || record.Strikes > 0
                 || record.SkipsCall,
+        };
+    }
+
+    /// <summary>Returns the row of a program that had a step in its worker when that ended.</summary>
+    /// <param name="wasAlone">Whether nothing else was running there.</param>
+    public static CatalogState OnWorkerDeath(CatalogState state, bool wasAlone, string reason, DateTimeOffset now)
+    {
+        CrashRecord before = state.Crashes ?? new CrashRecord(0, now, 0, IsOnProbation: false, SkipsCall: false);
+        int interruptions = now - before.InterruptedAt < QuickSuccession ? before.Interruptions + 1 : 1;
+        int strikes = before.Strikes + (wasAlone ? 1 : 0);
+        if (strikes >= MaxStrikes)
+        {
+            return Fault(
+                state,
+                $"Its worker ended {MaxStrikes} times while it was running alone, the last time because {reason}. "
+                    + "Resume it with skip to fail the offending call.",
+                now
+            );
+        }
+        // In a row that nobody owns, the marker asks the next activation to start on probation.
+        return state with
+        {
+            Crashes = new CrashRecord(
+                interruptions,
+                now,
+                strikes,
+                interruptions >= InterruptionsOfSuspect,
+                before.SkipsCall
+            ),
         };
     }
 

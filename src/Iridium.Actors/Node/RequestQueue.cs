@@ -1,5 +1,4 @@
 using Iridium.Actors.Protocol;
-using Iridium.Actors.Runtime;
 
 namespace Iridium.Actors.Node;
 
@@ -22,7 +21,7 @@ internal sealed class RequestQueue(bool isNew)
     /// <summary>With a second batch, a request does not have to wait for the round trip of another.</summary>
     private const int MaxBatchesInFlight = 2;
 
-    private readonly Queue<Entry> _queue = [];
+    private Queue<Entry> _queue = [];
     private readonly Dictionary<CallKey, Lookup> _lookups = [];
     private readonly List<Lookup> _unsent = [];
     private int _batchesInFlight;
@@ -31,11 +30,14 @@ internal sealed class RequestQueue(bool isNew)
 
     /// <summary>A request that can be handled.</summary>
     /// <param name="Stored">The stored result under its key, if it has one.</param>
-    public readonly record struct Ready(Requester Requester, CallResult? Stored);
+    /// <param name="IsLookedUp">Whether it has such a key.</param>
+    public readonly record struct Ready(Requester Requester, CallResult? Stored, bool IsLookedUp);
 
     public StoredKeys Keys { get; } = new(isComplete: isNew);
 
     public bool IsEmpty => _queue.Count == 0;
+
+    public Request? First => _queue.TryPeek(out Entry? first) ? first.Requester.Request : null;
 
     /// <summary>Adds a request. If an earlier attempt of it is queued, the request takes that place instead.</summary>
     /// <returns>False if the queue is full.</returns>
@@ -49,7 +51,7 @@ internal sealed class RequestQueue(bool isNew)
         }
         if (_queue.Count >= MaxRequests)
             return false;
-        _queue.Enqueue(new Entry(requester));
+        _queue.Enqueue(new Entry(requester, mayBeRepeated: false));
         _hasUnexamined = true;
         return true;
     }
@@ -58,22 +60,31 @@ internal sealed class RequestQueue(bool isNew)
     public bool Contains(Requester requester) => FindEarlierAttempt(requester) is not null;
 
     /// <summary>Removes the first request, if it needs nothing more fetched.</summary>
-    /// <param name="keyToLookUp">The runtime's <see cref="ProgramRuntime.KeyToLookUp"/>.</param>
-    public Ready? TryTake(Func<Request, CallKey?> keyToLookUp)
+    public Ready? TryTake()
     {
         if (!_queue.TryPeek(out Entry? first))
             return null;
-        CallKey? key = KeyOf(first, keyToLookUp);
+        CallKey? key = KeyOf(first);
         bool lacksLookup = key is not null && first.Lookup is null;
         bool isBlocked = first.Body is LargeBody || _lookups.Count > 0;
         if (lacksLookup || (isBlocked && _hasUnexamined))
-            Examine(keyToLookUp);
+            Examine();
         if (first.Body is LargeBody || (key is not null && !first.Lookup!.IsDone))
             return null;
         _queue.Dequeue();
         if (first.Lookup is { } lookup)
             Release(lookup);
-        return new Ready(first.Requester, key is null ? null : first.Lookup!.Result);
+        return new Ready(first.Requester, key is null ? null : first.Lookup!.Result, IsLookedUp: first.Key is not null);
+    }
+
+    /// <summary>Returns requests that were taken and not handled to the front.</summary>
+    /// <param name="mayBeStored">
+    /// Whether the program may have completed them before, so that their results must be looked up.
+    /// </param>
+    public void PutBack(IEnumerable<Requester> requesters, bool mayBeStored)
+    {
+        _queue = new Queue<Entry>([.. requesters.Select(requester => new Entry(requester, mayBeStored)), .. _queue]);
+        _hasUnexamined = true;
     }
 
     /// <summary>Returns the lookups to make in one round trip; null if there are none to make now.</summary>
@@ -150,16 +161,15 @@ internal sealed class RequestQueue(bool isNew)
             )
             : null;
 
-    private CallKey? KeyOf(Entry entry, Func<Request, CallKey?> keyToLookUp) =>
-        keyToLookUp(entry.Requester.Request) is { } key && Keys.MayContain(key) ? key : null;
+    private CallKey? KeyOf(Entry entry) => entry.Key is { } key && Keys.MayContain(key) ? key : null;
 
     /// <summary>Gives a lookup to each request that needs one. Requests with the same key share it.</summary>
-    private void Examine(Func<Request, CallKey?> keyToLookUp)
+    private void Examine()
     {
         _hasUnexamined = false;
         foreach (Entry entry in _queue)
         {
-            if (entry.Lookup is not null || KeyOf(entry, keyToLookUp) is not { } key)
+            if (entry.Lookup is not null || KeyOf(entry) is not { } key)
                 continue;
             if (!_lookups.TryGetValue(key, out Lookup? lookup))
             {
@@ -198,11 +208,13 @@ internal sealed class RequestQueue(bool isNew)
         }
     }
 
-    private sealed class Entry(Requester requester)
+    private sealed class Entry(Requester requester, bool mayBeRepeated)
     {
         public Requester Requester { get; set; } = requester;
 
         public IRequest Body => Requester.Request.Body;
+
+        public CallKey? Key => Requester.Request.ResultKey(mayBeRepeated);
 
         public Lookup? Lookup { get; set; }
     }

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Iridium.Actors.Protocol;
-using Iridium.Actors.Runtime;
 
 namespace Iridium.Actors.Node;
 
@@ -28,7 +27,7 @@ internal sealed class Subscriptions(long start, Updates template)
     private const long LeaseMilliseconds = 10_000;
 
     private readonly List<OutputChunk> _chunks = [];
-    private readonly List<(ProgramEffect.Exited Exited, long Offset)> _exits = [];
+    private readonly List<(StepEffect.Exited Exited, long Offset)> _exits = [];
     private readonly Dictionary<long, Subscriber> _subscribers = [];
     private long _end = start;
     private long _inputRequest;
@@ -37,13 +36,14 @@ internal sealed class Subscriptions(long start, Updates template)
 
     private sealed record Subscriber(ReadUpdates Cursor, Requester? Parked, long SeenAt);
 
-    public bool HasSubscribers => _subscribers.Values.Any(IsLive);
+    /// <param name="now">A monotonic clock in milliseconds, here and below.</param>
+    public bool HasSubscribers(long now) => _subscribers.Values.Any(subscriber => IsLive(subscriber, now));
 
     /// <summary>Whether more output could push out what a subscriber has not read.</summary>
-    public bool IsSubscriberBehind =>
+    public bool IsSubscriberBehind(long now) =>
         _subscribers.Count > 0
         && _subscribers.Values.Any(subscriber =>
-            IsLive(subscriber) && SizeFrom(IndexOf(subscriber.Cursor.Offset)) > MaxBuffered / 2
+            IsLive(subscriber, now) && SizeFrom(IndexOf(subscriber.Cursor.Offset)) > MaxBuffered / 2
         );
 
     /// <summary>The offset after the output that has been released.</summary>
@@ -66,7 +66,7 @@ internal sealed class Subscriptions(long start, Updates template)
     }
 
     /// <param name="replaces">Whether it takes the place of an existing final exit.</param>
-    public void Add(ProgramEffect.Exited exited, bool replaces = true)
+    public void Add(StepEffect.Exited exited, bool replaces = true)
     {
         if (!replaces && _exits is [.., { Exited.IsFinal: true }])
             return;
@@ -81,17 +81,17 @@ internal sealed class Subscriptions(long start, Updates template)
     public void Update(long inputRequest, long fuel) => (_inputRequest, _fuel) = (inputRequest, fuel);
 
     /// <returns>The new output and exits; <see cref="Accepted"/> if there are none, and the poll is parked.</returns>
-    public IResponse Poll(Requester requester, ReadUpdates cursor)
+    public IResponse Poll(Requester requester, ReadUpdates cursor, long now)
     {
         Updates updates = Read(cursor);
         if (cursor.Subscriber == 0)
             return updates;
-        foreach (long expired in _subscribers.Where(one => !IsLive(one.Value)).Select(one => one.Key).ToArray())
+        foreach (long expired in _subscribers.Where(one => !IsLive(one.Value, now)).Select(one => one.Key).ToArray())
             _subscribers.Remove(expired);
         if (_subscribers.Count >= MaxSubscribers && !_subscribers.ContainsKey(cursor.Subscriber))
             return new Busy($"it has {MaxSubscribers:N0} subscribers");
         bool isNews = IsNews(updates, cursor);
-        _subscribers[cursor.Subscriber] = new Subscriber(cursor, isNews ? null : requester, Environment.TickCount64);
+        _subscribers[cursor.Subscriber] = new Subscriber(cursor, isNews ? null : requester, now);
         return isNews ? updates : new Accepted();
     }
 
@@ -117,8 +117,7 @@ internal sealed class Subscriptions(long start, Updates template)
         return [.. responses];
     }
 
-    private static bool IsLive(Subscriber subscriber) =>
-        Environment.TickCount64 - subscriber.SeenAt < LeaseMilliseconds;
+    private static bool IsLive(Subscriber subscriber, long now) => now - subscriber.SeenAt < LeaseMilliseconds;
 
     private static bool IsNews(Updates updates, ReadUpdates cursor) =>
         updates.Output.Length > 0
@@ -144,7 +143,7 @@ internal sealed class Subscriptions(long start, Updates template)
             size += _chunks[index].Text.Length + ChunkOverhead;
         }
         bool isCaughtUp = index == _chunks.Count || _chunks[index].Offset >= limit;
-        ProgramEffect.Exited? exited = isCaughtUp && next >= 0 ? _exits[next].Exited : null;
+        StepEffect.Exited? exited = isCaughtUp && next >= 0 ? _exits[next].Exited : null;
         return template with
         {
             Start = Start,

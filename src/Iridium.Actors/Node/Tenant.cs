@@ -1,5 +1,6 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Threading.RateLimiting;
-using Iridium.Actors.Runtime;
+using Iridium.Actors.Workers;
 
 namespace Iridium.Actors.Node;
 
@@ -8,6 +9,11 @@ namespace Iridium.Actors.Node;
 /// </summary>
 internal sealed class Tenant
 {
+    /// <summary>The CPU time that a unit of fuel buys, in seconds. Honest work takes a small fraction of it.</summary>
+    private const double SecondsPerFuel = 200e-9;
+
+    private const long HeapSteps = 256 << 20;
+
     private readonly IridiumOptions _options;
     private TenantLimits _configured = new();
     private long _unrecordedCalls;
@@ -21,6 +27,7 @@ internal sealed class Tenant
         HostCalls = NewLimiter();
         ProgramLimits = ProgramLimitsOf(_configured);
         Memory.Limit = Limits.MaxMemoryBytes ?? long.MaxValue;
+        ChooseWorkers();
     }
 
     public string Name { get; }
@@ -47,13 +54,38 @@ internal sealed class Tenant
 
     public TokenBucket? FuelRate { get; private set; }
 
+    /// <summary>
+    /// The seconds of CPU time that its fuel per second allows. A worker can report any fuel, but cannot hide these.
+    /// </summary>
+    public TokenBucket? CpuRate { get; private set; }
+
+    /// <summary>How long it must wait before it computes again.</summary>
+    public TimeSpan FuelDelay => TimeSpan.FromTicks(Math.Max(FuelRate?.Delay.Ticks ?? 0, CpuRate?.Delay.Ticks ?? 0));
+
     public ConcurrencyLimiter HostCalls { get; private set; }
 
     public ProgramLog Log { get; } = new();
 
     public MemoryBudget.Account Memory { get; } = new();
 
-    public TurnScheduler.Account Turns { get; } = new();
+    /// <summary>Its isolation, or the node's default.</summary>
+    public TenantIsolation EffectiveIsolation =>
+        Isolation
+        ?? (
+            TenantIsolation.TryParse(_options.Isolation.Default, out TenantIsolation? standard)
+                ? standard
+                : TenantIsolation.Dedicated
+        );
+
+    public WorkerKey ProgramsWorker { get; private set; }
+
+    public WorkerKey ToolsWorker { get; private set; }
+
+    /// <summary>The compiles, trials and restores that it may have in its worker for tools at once.</summary>
+    public SemaphoreSlim ToolRequests { get; } = new(2);
+
+    /// <summary>Held by its one suspect that is on probation, or next to be; see <see cref="Quarantine"/>.</summary>
+    public SemaphoreSlim Probation { get; } = new(1);
 
     public ActivityWindow Activity { get; } = new();
 
@@ -131,7 +163,39 @@ internal sealed class Tenant
         Grants = stored.Grants;
         Isolation = stored.Isolation;
         IsSuspended = stored.IsSuspended;
+        ChooseWorkers();
         return true;
+    }
+
+    /// <summary>Returns the worker that it would use with an isolation.</summary>
+    public WorkerKey WorkerFor(TenantIsolation isolation, WorkerRole role)
+    {
+        if (isolation.Kind == IsolationKind.InProcess)
+            return new WorkerKey(IsolationKind.InProcess, "", role, HeapBytes: 0, MaxFrameBytes: 0);
+        // The size of a shared worker must not depend on which of its tenants asks.
+        bool isDedicated = isolation.Kind == IsolationKind.Dedicated;
+        long budget = _options.Node.EffectiveMemoryBudgetBytes;
+        long reserved = isDedicated ? Math.Min(Limits.MaxMemoryBytes ?? budget, budget) : budget;
+        long program = Math.Max(isDedicated ? Limits.MaxProgramMemoryBytes!.Value : 0, _options.Vm.MaxHeapBytes);
+        // Reserved memory has garbage beside it. One program can exceed the reservations, with its copies and scratch
+        // space.
+        long heap = (2 * reserved + 6 * program + HeapSteps + HeapSteps / 2) / HeapSteps * HeapSteps;
+        // A snapshot has a program's heap twice, its queued calls, and the results that it keeps for its callers.
+        long frame = 3 * program + 2L * _options.Limits.MaxPayloadBytes + (96 << 20);
+        return new WorkerKey(
+            isolation.Kind,
+            isolation.Pool ?? Name,
+            role,
+            heap,
+            (int)Math.Min(frame, int.MaxValue / 2)
+        );
+    }
+
+    [MemberNotNull(nameof(ProgramsWorker), nameof(ToolsWorker))]
+    private void ChooseWorkers()
+    {
+        ProgramsWorker = WorkerFor(EffectiveIsolation, WorkerRole.Programs);
+        ToolsWorker = ProgramsWorker with { Role = WorkerRole.Tools };
     }
 
     private void SetLimits(TenantLimits configured)
@@ -141,6 +205,7 @@ internal sealed class Tenant
             HostCalls = NewLimiter();
         CallRate = Limits.MaxCallsPerSecond is { } calls ? new TokenBucket(calls, calls) : null;
         FuelRate = Limits.MaxFuelPerSecond is { } fuel ? new TokenBucket(fuel, fuel) : null;
+        CpuRate = FuelRate is null ? null : new TokenBucket(Math.Max(0.1, FuelRate.Rate * SecondsPerFuel), burst: 10);
         Memory.Limit = Limits.MaxMemoryBytes ?? long.MaxValue;
         ProgramLimits = ProgramLimitsOf(configured);
         _configured = configured;

@@ -1,6 +1,4 @@
 using Iridium.Actors.Persistence;
-using Iridium.Actors.Runtime;
-using Iridium.Palladium.Upgrades;
 
 namespace Iridium.Actors.Node;
 
@@ -12,7 +10,7 @@ internal static class UpgradeSource
 
     /// <param name="version">The version that the program is on.</param>
     /// <returns>Null if the program is up to date, or has no deployment.</returns>
-    public static async ValueTask<UpgradeOffer?> FindAsync(
+    public static async ValueTask<OfferedVersion?> FindAsync(
         NodeServices node,
         ProgramId id,
         string deployment,
@@ -25,15 +23,15 @@ internal static class UpgradeSource
             || rollout.For(id).Version <= version
         )
             return null;
-        ProgramVersion target = await node.Catalog.GetVersionAsync(rollout.For(id).Template.Hex).ConfigureAwait(false);
+        StoredVersion target = await node.Catalog.GetVersionAsync(rollout.For(id).Template.Hex).ConfigureAwait(false);
         return await OfferAsync(node, id, target).ConfigureAwait(false);
     }
 
-    public static async Task<UpgradeOffer> OfferAsync(NodeServices node, ProgramId id, ProgramVersion target)
+    public static async Task<OfferedVersion> OfferAsync(NodeServices node, ProgramId id, StoredVersion target)
     {
         IProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
         IReadOnlyList<WatchRecord> watches = await store.ListWatchesAsync(id, MaxWatches).ConfigureAwait(false);
-        return new UpgradeOffer(
+        return new OfferedVersion(
             target,
             [
                 .. watches.Select(watch => new Call
@@ -41,7 +39,8 @@ internal static class UpgradeSource
                     Function = watch.Function,
                     Arguments = watch.Arguments.ToByteString(),
                 }),
-            ]
+            ],
+            target.Template.HostFunctions.Except(node.Host.Names).FirstOrDefault()
         );
     }
 
@@ -74,11 +73,8 @@ internal static class UpgradeSource
                         is not { } offer
                     )
                         return;
-                    // The program keeps serving meanwhile, so this is not part of its pause.
-                    if (activation.Image is { } image)
-                        Upgrader.Prepare(image, offer.Target.Image, activation.Template.Version);
                     activation.Offer(offer);
-                    child.Actor.Tell(new ProgramDriver.UpgradeOffered(), Akka.Actor.ActorRefs.NoSender);
+                    child.Actor.Tell(new VmActor.Continue(), Akka.Actor.ActorRefs.NoSender);
                 })
                 .ConfigureAwait(false);
         }

@@ -1,85 +1,53 @@
-using System.Security.Cryptography;
 using Akka.Actor;
 using Iridium.Actors.Delivery;
-using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
-using Iridium.Actors.Runtime;
+using Iridium.Actors.Workers;
 
 namespace Iridium.Actors.Node;
 
 /// <summary>
-/// One activation of one program. It feeds requests to the program's <see cref="ProgramRuntime"/>, commits what that
-/// records, and ends the activation when the program is passivated or the host fails. What a program does wrong is
-/// never an exception here.
+/// One activation of one program. It passes each message to its <see cref="ActivationMachine"/>, which makes all
+/// decisions, and performs the effects that the machine asks for. The program's VM is in a worker, so this actor never
+/// runs a tenant's code.
 /// </summary>
-/// <remarks>
-/// <code>
-/// Starting --admitted, loaded--> Running (replay, then live) --Passivate--> Passivating --committed--> Deactivated
-///                                   |  \--an unnamed script has ended--> Retired                          ^
-///                                   \--host failure, nothing committed--> Releasing ----------------------/
-/// </code>
-/// </remarks>
-internal sealed class VmActor : UntypedActor, IWithTimers
+internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
 {
-    /// <summary>Output holds back no effect, so it is stored in batches: after this time, or at this size.</summary>
-    private static readonly TimeSpan OutputDelay = TimeSpan.FromMilliseconds(250);
-
-    private const int OutputBatch = 64 << 10;
-
     /// <summary>
     /// How long requests that were already in flight are told to try again, which is faster than their timeout.
     /// </summary>
     private static readonly TimeSpan Linger = TimeSpan.FromSeconds(1);
 
-    /// <summary>The pause after a failure, before the program can be activated again.</summary>
-    private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(250);
-
-    /// <summary>
-    /// How long a recovered program waits for the request that activated it, which may have been withdrawn. Until then
-    /// it cannot be passivated.
-    /// </summary>
-    private static readonly TimeSpan ClaimDelay = TimeSpan.FromMilliseconds(100);
+    /// <summary>The longest delay of one alarm. The system's timers take 49 days at most.</summary>
+    private static readonly TimeSpan MaxAlarmDelay = TimeSpan.FromDays(1);
 
     private readonly Activation _activation;
     private readonly NodeServices _node;
-    private readonly ProgramJournal _journal;
+    private readonly IActorRef _self;
+    private readonly ActivationMachine _machine;
+    private readonly ProgramStorage _storage;
+    private readonly ProgramEffects _effects;
     private readonly MemoryBudget.Reservation _memory;
-    private readonly TurnScheduler.Ticket _ticket;
-    private readonly RequestQueue _requests;
-    private readonly Func<Request, CallKey?> _keyToLookUp;
-    private readonly HashSet<IActorRef> _correspondents = [];
+    private readonly WorkerSeat _seat;
     private readonly CancellationTokenSource _stopped = new();
-    private IActorRef? _latestCorrespondent;
-    private ProgramDriver? _driver;
-    private CallerCheck? _callers;
-    private Probation? _probation;
-    private Subscriptions? _retired;
-    private ProgramCommit? _commit;
-    private Passivation? _passivation;
-    private long _usedAt = Environment.TickCount64;
-    private long _continueAt;
-    private bool _mustCommitFirst;
-    private bool _isOutputDue;
-    private bool _isLoading;
-    private bool _isClosed;
+    private CancellationTokenSource? _probation;
+    private ITimer? _alarm;
 
     public VmActor(Activation activation, NodeServices node)
     {
-        (_activation, _node) = (activation, node);
-        IActorRef self = Self;
-        _journal = new ProgramJournal(activation, node);
+        _activation = activation;
+        _node = node;
+        _self = Self;
+        _storage = new ProgramStorage(activation, node);
+        _effects = new ProgramEffects(activation, node, _self);
+        _seat = new WorkerSeat(activation, node.Workers, _self);
         _memory = new MemoryBudget.Reservation(activation.Tenant.Memory, activation.Template.IsDurable, notice =>
-            self.Tell(
+            _self.Tell(
                 notice == MemoryBudget.Notice.Granted ? new Continue() : new Passivate(Passivation.Pressure),
                 ActorRefs.NoSender
             )
         );
-        _ticket = new TurnScheduler.Ticket(activation.Tenant.Turns, () =>
-            self.Tell(ProgramDriver.Turn.Instance, ActorRefs.NoSender)
-        );
-        _requests = new RequestQueue(activation.IsNew);
-        _keyToLookUp = request => Runtime.KeyToLookUp(request);
+        _machine = new ActivationMachine(activation, activation.Record.WithNewEpoch(), node.ActivationSettings, this);
     }
 
     /// <summary>The sender is the program's entity, which gets the reply <see cref="Activated"/>.</summary>
@@ -87,22 +55,14 @@ internal sealed class VmActor : UntypedActor, IWithTimers
 
     public sealed record Passivate(Passivation Reason);
 
-    /// <summary>
-    /// The program's catalog row was deleted, or its node is stopping. The activation ends without a commit.
-    /// </summary>
+    /// <inheritdoc cref="ActivationMachine.OnDiscard"/>
     public sealed record Discard(ProgramStatus Status);
 
-    /// <summary>
-    /// The node has forfeited programs. If this is one of them, its activation ends without a commit.
-    /// </summary>
+    /// <inheritdoc cref="ActivationMachine.OnDrop"/>
     public sealed record Drop(Forfeiture Programs);
 
-    /// <summary>What held the program back may be over.</summary>
+    /// <summary>The program's memory, limits or version may have changed.</summary>
     public sealed record Continue;
-
-    /// <summary>Runs a callback of an interactive session between two slices.</summary>
-    /// <param name="Callback">Gets null if the session has ended.</param>
-    public sealed record Interact(Action<ProgramRuntime?> Callback);
 
     /// <summary>Tells the NodeActor that the activation has ended. A retired script stays, for its output.</summary>
     /// <param name="IsInDoubt">Whether the program's row may name this node as its owner, now or later.</param>
@@ -115,483 +75,200 @@ internal sealed class VmActor : UntypedActor, IWithTimers
     /// <param name="Hashes">Null if the keys could not be read, so that each is looked up.</param>
     private sealed record KeysRead(IReadOnlyList<ulong>? Hashes);
 
-    /// <param name="Body">Null if it could not be fetched.</param>
     private sealed record Transferred(IRequest? Body);
 
-    private sealed record Committed(CommitOutcome Outcome);
+    private sealed record Committed(CommitKind Kind, CommitOutcome Outcome);
 
     private sealed record CommitFailed(Exception Cause);
 
-    private sealed record RetryCommit;
-
     private sealed record Release(Func<CatalogState, CatalogState> Change);
+
+    private sealed record ReleaseFailed(Release Release);
 
     private sealed record Released(CatalogState? State);
 
-    private sealed record StoreOutput;
-
-    private sealed record CheckIdle;
-
-    private sealed record Claim;
-
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private ProgramRuntime Runtime => _driver!.Runtime;
+    DateTimeOffset IActivationHost.Now => _node.Clock.Now;
 
-    private bool IsDurable => _activation.Template.IsDurable;
+    long IActivationHost.Milliseconds => Environment.TickCount64;
 
-    private bool IsNamed => _activation.Id.Node is null;
+    long IActivationHost.Generation => _node.Session.Generation;
 
     public static Props Props(Activation activation, NodeServices node) =>
-        Akka.Actor.Props.CreateBy(new Producer(activation, node)).WithDispatcher(NodeServices.Dispatcher);
+        Akka.Actor.Props.CreateBy(new Producer(activation, node));
 
-    protected override void PreStart()
-    {
-        Timers.StartSingleTimer(nameof(CheckIdle), new CheckIdle(), _node.Options.Node.PassivateAfter);
-        Enter(Starting);
-        if (_node.Memory.TryAdmit(_memory, MemoryBudget.BaseBytes + 2 * _activation.Record.State.MemoryBytes))
-            Guard(Starting, new Continue());
-        else
-            Stall("waiting for memory");
-    }
-
-    protected override void PostStop() => Close();
-
-    protected override void OnReceive(object message) => Unhandled(message);
-
-    private void Starting(object message)
-    {
-        switch (message)
-        {
-            case Request request:
-                OnRequest(request);
-                break;
-            case Attach:
-                OnAttach();
-                break;
-            // A change of the tenant's limits sends this too, whether or not the program has been admitted.
-            case Continue when _memory.Bytes > 0:
-                Load();
-                break;
-            case Loaded loaded:
-                OnLoaded(loaded.Program);
-                break;
-            case Passivate:
-                ReleaseThen(state => ActivationFailure.Interrupted(state, _node.Clock.Now));
-                break;
-            case Discard discard:
-                OnDiscard(discard.Status);
-                break;
-            case Drop drop:
-                OnDrop(drop.Programs);
-                break;
-            case CheckIdle:
-                Timers.StartSingleTimer(nameof(CheckIdle), message, _node.Options.Node.PassivateAfter);
-                break;
-            case Interact:
-                Timers.StartSingleTimer(message, message, Backoff);
-                break;
-            case Status.Failure failure:
-                Fail(failure.Cause);
-                break;
-        }
-    }
-
-    private void Running(object message)
-    {
-        switch (message)
-        {
-            case Request request:
-                OnRequest(request);
-                break;
-            case Committed committed:
-                OnCommitted(committed.Outcome);
-                break;
-            case CommitFailed failed:
-                OnCommitFailed(failed.Cause);
-                break;
-            case LookedUp found:
-                _requests.CompleteLookups(found.Batch, found.Results);
-                break;
-            case KeysRead { Hashes: { } hashes }:
-                _requests.Keys.Load(hashes);
-                break;
-            case Transferred { Body: { } body }:
-                _requests.CompleteTransfer(body);
-                break;
-            case Transferred:
-                Runtime.Respond(_requests.FailTransfer(), new Busy("its arguments could not be transferred"));
-                break;
-            case HostCallRunner.HostCallCompleted call:
-                _driver!.Complete(call);
-                break;
-            case HostCallRunner.MessageCompleted call:
-                _driver!.Complete(call);
-                break;
-            case ProgramDriver.Alarm:
-                _driver!.OnAlarm();
-                break;
-            case Interact interact:
-                interact.Callback(Runtime);
-                break;
-            case Attach:
-                OnAttach();
-                break;
-            case StoreOutput:
-                _isOutputDue = true;
-                break;
-            case CheckIdle:
-                OnCheckIdle();
-                break;
-            case CallerCheck.Finished finished:
-                Runtime.Callers.Forget(finished.Callers);
-                break;
-            case Claim when !Runtime.IsLive:
-                GoLive();
-                break;
-            case RetryCommit:
-                Write(_commit!);
-                break;
-            case Passivate passivate:
-                OnPassivate(passivate.Reason);
-                break;
-            case Discard discard:
-                OnDiscard(discard.Status);
-                break;
-            case Drop drop:
-                OnDrop(drop.Programs);
-                break;
-            case Status.Failure failure:
-                Fail(failure.Cause);
-                break;
-        }
-        if (!_isClosed && _passivation is null)
-            Drive(hasTurn: message is ProgramDriver.Turn);
-    }
-
-    private void Passivating(object message)
-    {
-        switch (message)
-        {
-            case Committed committed:
-                OnCommitted(committed.Outcome);
-                break;
-            case CommitFailed failed:
-                OnCommitFailed(failed.Cause);
-                break;
-            case RetryCommit:
-                Write(_commit!);
-                break;
-            case Discard discard:
-                OnDiscard(discard.Status);
-                break;
-            case Drop drop:
-                OnDrop(drop.Programs);
-                break;
-            default:
-                Deactivated(message);
-                break;
-        }
-    }
-
-    private void Releasing(object message)
-    {
-        switch (message)
-        {
-            case Release release:
-                _journal
-                    .ReleaseAsync(release.Change)
-                    .PipeTo(Self, success: state => new Released(state), failure: _ => new Status.Success(release));
-                break;
-            // The row names this node as its owner, and no other node takes the program until it is released.
-            case Status.Success retry:
-                Timers.StartSingleTimer(nameof(Release), retry.Status, StoreSession.RetryInterval);
-                break;
-            case Released released:
-                OnReleased(released.State);
-                break;
-            case Discard or Drop:
-                Deactivate();
-                break;
-            default:
-                Deactivated(message);
-                break;
-        }
-    }
-
-    private void Retired(object message)
-    {
-        if (message is Interact interact)
-            interact.Callback(null);
-        if (message is not Request request)
-            return;
-        var requester = new Requester(request, Sender);
-        Sender.Tell(
-            request.ReplyWith(
-                request.Body switch
-                {
-                    ReadUpdates cursor => _retired!.Poll(requester, cursor with { Subscriber = 0 }),
-                    Unsubscribe => new Done(),
-                    Terminate when request.Attempt > 1 => new Done(),
-                    _ => new Failed(
-                        FailureKind.Ended,
-                        Executor.EndedMessage(_activation.Id, _activation.Description.Status)
-                    ),
-                }
-            )
+    protected override void PreStart() =>
+        _machine.Start(
+            _node.Memory.TryAdmit(_memory, MemoryBudget.BaseBytes + 2 * _activation.Record.State.MemoryBytes)
         );
-    }
 
-    private void Deactivated(object message)
-    {
-        if (message is Request request)
-            Sender.Tell(request.ReplyWith(new Resend()));
-        else if (message is Interact interact)
-            interact.Callback(null);
-        else if (message is Attach)
-            Sender.Tell(new NotActivated(new Resend()), ActorRefs.NoSender);
-    }
-
-    private void Enter(Action<object> state) => Become(message => Guard(state, message));
+    protected override void PostStop() => _machine.Stop();
 
     /// <summary>
     /// Turns every exception into the end of this activation, so that supervision never has to restart anything.
     /// </summary>
-    private void Guard(Action<object> state, object message)
+    protected override void OnReceive(object message)
     {
-        VmThreadPool.RunsFor(_ticket);
         try
         {
-            state(message);
+            Handle(message);
         }
-        catch (Exception failure) when (!_isClosed)
+        catch (Exception failure) when (!_machine.IsClosed)
         {
-            Fail(failure);
+            _machine.Fail(failure);
+        }
+        if (message is Committed || !_machine.IsCommitting)
+            _seat.ReleaseAnswers();
+    }
+
+    private void Handle(object message)
+    {
+        switch (message)
+        {
+            case Request request:
+                _machine.OnRequest(new Requester(request, Sender));
+                break;
+            case WorkerSeat.Answered answered:
+                _machine.OnAnswer(answered.Response);
+                break;
+            case Committed committed:
+                OnCommitted(committed);
+                break;
+            case CommitFailed failed:
+                _node.Session.Writes.NoteFailedCommit();
+                _machine.OnCommitFailed(failed.Cause);
+                break;
+            case StepInput input:
+                _machine.OnInput(input, _effects.HostCalls.Complete(input));
+                break;
+            case ActivationTimer timer:
+                _machine.OnTimer(timer);
+                break;
+            case Attach:
+                _machine.OnAttach(Sender);
+                break;
+            case Continue:
+                OnContinue();
+                break;
+            case Loaded loaded:
+                _machine.OnLoaded(loaded.Program);
+                break;
+            case LookedUp found:
+                _machine.Requests.CompleteLookups(found.Batch, found.Results);
+                _machine.Continue();
+                break;
+            case KeysRead { Hashes: { } hashes }:
+                _machine.Requests.Keys.Load(hashes);
+                _machine.Continue();
+                break;
+            case Transferred transferred:
+                _machine.OnTransferred(transferred.Body);
+                break;
+            case WorkerLost lost:
+                _machine.OnWorkerLost(lost);
+                break;
+            case Passivate passivate:
+                _machine.OnPassivate(passivate.Reason);
+                break;
+            case Discard discard:
+                _machine.OnDiscard(discard.Status);
+                break;
+            case Drop drop:
+                _machine.OnDrop(drop.Programs);
+                break;
+            case Release release:
+                _storage
+                    .ReleaseAsync(release.Change)
+                    .PipeTo(_self, success: state => new Released(state), failure: _ => new ReleaseFailed(release));
+                break;
+            // The row names this node as its owner, and no other node takes the program until it is released.
+            case ReleaseFailed failed:
+                Timers.StartSingleTimer(nameof(Release), failed.Release, StoreSession.RetryInterval);
+                break;
+            case Released released:
+                OnReleased(released.State);
+                break;
+            case Status.Failure failure:
+                _machine.Fail(failure.Cause);
+                break;
         }
     }
 
-    private void OnAttach()
+    private void OnCommitted(Committed committed)
     {
-        _correspondents.Add(Sender);
-        Sender.Tell(new Activated());
+        // A first commit is fenced if the program's deployment has been deleted or replaced.
+        if (
+            committed is
+            { Kind: not CommitKind.Append, Outcome: not (CommitOutcome.Committed or CommitOutcome.TooManyPrograms) }
+        )
+            _node.Catalog.InvalidateDeployments();
+        _machine.OnCommitted(committed.Outcome);
     }
 
-    private void Load()
+    private void OnContinue()
     {
-        if (_isLoading)
-            return;
-        _isLoading = true;
-        if (_activation.IsNew)
-        {
-            Start(
-                ProgramRuntime.Create(
-                    ContextOf(),
-                    RandomNumberGenerator.GetBytes(16),
-                    _activation.Tenant.ProgramLimits
-                ),
-                outputStart: 0
-            );
-            return;
-        }
+        if (_memory.Bytes > 0)
+            _machine.OnAdmitted();
+        // A durable program follows its tenant to another worker. An in-memory one cannot.
+        if (_seat.IsInWrongWorker && _activation.Template.IsDurable)
+            _machine.OnPassivate(Passivation.Ordinary);
+        _machine.Continue();
+    }
+
+    private void OnReleased(CatalogState? state)
+    {
+        if (state is { Status: ProgramStatus.Lost })
+            _node.Watches.Nudge(_activation.Id.Tenant);
+        _machine.OnReleased(state);
+    }
+
+    Pause? IActivationHost.FindPause(bool isReplay)
+    {
+        if (_activation.Tenant.IsSuspended)
+            return new Pause(ProgramStatus.Stalled, $"tenant {_activation.Tenant.Name} is suspended", null);
+        if (!isReplay && _effects.FindPause() is { } limit)
+            return limit;
+        return _node.Memory.MayRun(_memory) ? null : new Pause(ProgramStatus.Stalled, "waiting for memory", null);
+    }
+
+    void IActivationHost.Load(ProgramRecord? claim)
+    {
         CancellationToken stopped = _stopped.Token;
-        LoadAsync().PipeTo(Self, success: program => new Loaded(program));
+        if (_activation.Crashes is { IsOnProbation: true })
+            _probation = CancellationTokenSource.CreateLinkedTokenSource(stopped);
+        LoadAsync(_probation?.Token).PipeTo(_self, success: program => new Loaded(program));
 
-        async Task<StoredProgram?> LoadAsync()
+        async Task<StoredProgram?> LoadAsync(CancellationToken? probation)
         {
-            if (_activation.Crashes is { IsOnProbation: true })
+            // A tenant's suspects queue among themselves first, so that they hold up another tenant's for one turn at
+            // most.
+            foreach (
+                SemaphoreSlim turn in probation is null
+                    ? []
+                    : (SemaphoreSlim[])[_activation.Tenant.Probation, _node.Probation]
+            )
             {
-                _probation = await Probation.EnterAsync(_node.Probation, stopped).ConfigureAwait(false);
-                stopped.Register(_probation.Dispose);
+                await turn.WaitAsync(stopped).ConfigureAwait(false);
+                probation!.Value.Register(() => turn.Release());
             }
             stopped.ThrowIfCancellationRequested();
-            return await _journal.LoadAsync().ConfigureAwait(false);
+            return await _storage.LoadAsync(claim).ConfigureAwait(false);
         }
     }
 
-    private void OnLoaded(StoredProgram? program)
-    {
-        if (program is null)
-            Deactivate(isInDoubt: true);
-        else
-            Start(_journal.Recover(ContextOf(), program), program.OutputEnd);
-    }
+    void IActivationHost.Send(Step step, bool isAlone) => _seat.Send(step, isAlone);
 
-    private ProgramContext ContextOf() =>
-        new(_activation.Id, _activation.Template, _activation.Image, _node.Host, _node.Options)
-        {
-            Node = _node.Alias,
-            IsFailover = _activation.Record.State.Status == ProgramStatus.Running,
-        };
+    void IActivationHost.Distrust(string reason) => _seat.Distrust(reason);
 
-    private void Start(ProgramRuntime runtime, long outputStart)
+    void IActivationHost.Write(ProgramCommit commit, bool isRepeated)
     {
-        _driver = new ProgramDriver(
-            runtime,
-            Math.Max(outputStart, runtime.OutputEnd),
-            _activation,
-            _node,
-            _journal,
-            _memory,
-            _ticket,
-            Self
-        );
-        runtime.IsCautious = _probation is not null;
-        Enter(Running);
-        Drive(hasTurn: false);
-    }
-
-    private void OnRequest(Request request)
-    {
-        if (!ReferenceEquals(Sender, _latestCorrespondent))
-            _correspondents.Add(_latestCorrespondent = Sender);
-        if (request.Body is not ReadUpdates)
-            _usedAt = Environment.TickCount64;
-        // A repeated call may be what crashed another node. It must not run before the catalog shows that this program
-        // is active.
-        _mustCommitFirst |= request is { Attempt: > 1, Body: Invoke } && !_journal.IsClaimed;
-        var requester = new Requester(request, Sender);
-        // Only a duplicate is turned away. Otherwise the program could be admitted, and passivated again, between any
-        // two attempts.
-        bool isWaiting =
-            _driver is null
-            && request.Attempt > 1
-            && _activation.Published.Status == ProgramStatus.Stalled
-            && _requests.Contains(requester);
-        if (request.Generation is { } generation && generation != _node.Session.Generation)
-            Sender.Tell(request.ReplyWith(new Busy("the store has gone back in time")));
-        else if (request.Instance != 0 && request.Instance != _activation.Record.Instance)
-            Sender.Tell(request.ReplyWith(Failed.Deleted(_activation.Id)));
-        else if (isWaiting || !_requests.TryAdd(requester))
-            Sender.Tell(request.ReplyWith(new Busy(_activation.Description.Detail ?? "it has too many requests")));
-    }
-
-    /// <summary>Does everything that the program can do now.</summary>
-    private void Drive(bool hasTurn)
-    {
-        ProgramDriver driver = _driver!;
-        if (!Runtime.IsLive)
-        {
-            driver.Run(hasTurn);
-            hasTurn = false;
-            driver.PerformEffects();
-            // The claim waits for the request that caused the activation, so that they share one commit.
-            if (!Runtime.IsRecovering && (!_requests.IsEmpty || !IsNamed || _journal.IsClaimed))
-                GoLive();
-            else if (!Runtime.IsRecovering && !_activation.IsNew)
-                Timers.StartSingleTimer(nameof(Claim), new Claim(), ClaimDelay);
-        }
-        if (Runtime.IsLive)
-        {
-            driver.UpdateLimits();
-            // Missed timers come before the requests that activated the program.
-            if ((!_journal.IsClaimed || Runtime.NextWakeUp <= _node.Clock.Now) && !_activation.Tenant.IsSuspended)
-                Runtime.Tick(_node.Clock.Now);
-            while (_requests.TryTake(_keyToLookUp) is { } next)
-            {
-                if (driver.TryHandle(next.Requester, next.Stored))
-                    continue;
-                OnPassivate(Passivation.Ordinary);
-                return;
-            }
-            Fetch();
-            driver.Run(hasTurn, mayRun: !_mustCommitFirst);
-            if (_probation is not null && _journal.Crashes!.IsOnProbation)
-                CheckProbation();
-            if (_commit is null && (_journal.IsClaimed || _requests.IsEmpty))
-                Commit();
-        }
-        driver.KeyBytes = _requests.Keys.Bytes;
-        driver.Publish(mayRun: !_mustCommitFirst);
-        if (Runtime.IsLive)
-            driver.PerformEffects();
-        if (driver.RetryAfter is { } delay)
-            ContinueAfter(delay);
-        if (driver.HasExited && Runtime is { IsIdle: true, IsSettled: true, NextWakeUp: null } && _commit is null)
-            OnExited();
-    }
-
-    /// <summary>Starts to fetch what the queued requests need. It does not wait for the commit in flight.</summary>
-    private void Fetch()
-    {
-        if (_requests.TakeTransfer() is { } large)
-            LargeBodies
-                .Of(Context.System)
-                .FetchAsync<Request>(large)
-                .PipeTo(Self, success: whole => new Transferred(whole?.Body));
-        while (_requests.TakeLookups() is { } batch)
-            _journal
-                .FindResultsAsync([.. batch.Select(lookup => lookup.Key.ToString())], _stopped.Token)
-                .PipeTo(Self, success: results => new LookedUp(batch, results));
-        // Until the claim is committed, the previous activation could still store a result.
-        if (_journal.IsClaimed && _requests.Keys.TakeLoadRequest())
-            _journal
-                .HashResultKeysAsync()
-                .PipeTo(Self, success: hashes => new KeysRead(hashes), failure: _ => new KeysRead(null));
-    }
-
-    private void ContinueAfter(TimeSpan delay)
-    {
-        // A timer that was set under a lower limit may be hours away.
-        long due = Environment.TickCount64 + (long)delay.TotalMilliseconds;
-        if (Timers.IsTimerActive(nameof(Continue)) && due >= _continueAt)
-            return;
-        _continueAt = due;
-        Timers.StartSingleTimer(nameof(Continue), new Continue(), delay);
-    }
-
-    private void GoLive()
-    {
-        _journal.Recovered(Runtime.Execution);
-        Runtime.Activate(_node.Clock.Now, _journal.TakeSkipRequest());
-        CheckCallers();
-    }
-
-    private void CheckCallers()
-    {
-        if (Runtime.Callers.Count < CallerCheck.MinCallers)
-            return;
-        _callers ??= new CallerCheck(_node, _activation.Id.Tenant);
-        // After a failure the callers are remembered until the next check.
-        _callers.Start(Runtime)?.PipeTo(Self, failure: _ => new CallerCheck.Finished([]));
-    }
-
-    private void CheckProbation()
-    {
-        if (!_probation!.IsPassed(Runtime, _activation.Template.ProgramKind, _driver!.IsPaused))
-        {
-            Timers.StartSingleTimer(nameof(Probation), new Continue(), Probation.CheckInterval);
-            return;
-        }
-        Runtime.IsCautious = false;
-        _journal.PassProbation();
-    }
-
-    private void Commit()
-    {
-        if (
-            _journal.NeedsCommit(Runtime, _driver!.LiveBytes)
-            || Runtime.UnstoredOutput >= (_isOutputDue ? 1 : OutputBatch)
-        )
-        {
-            _isOutputDue = false;
-            Write(_journal.Prepare(Runtime, _driver.LiveBytes));
-        }
-        else if (Runtime.UnstoredOutput > 0 && !Timers.IsTimerActive(nameof(StoreOutput)))
-        {
-            Timers.StartSingleTimer(nameof(StoreOutput), new StoreOutput(), OutputDelay);
-        }
-    }
-
-    private void Write(ProgramCommit commit)
-    {
-        Task<CommitOutcome> writing = _commit is null ? _journal.WriteAsync(commit) : _journal.RewriteAsync(commit);
-        (_commit, _activation.IsCommitting) = (commit, true);
-        IActorRef self = Self;
+        Task<CommitOutcome> writing = isRepeated ? _storage.RewriteAsync(commit) : _storage.WriteAsync(commit);
         writing.ContinueWith(
             write =>
-                self.Tell(
+                _self.Tell(
                     write.IsCompletedSuccessfully
-                        ? new Committed(write.Result)
+                        ? new Committed(commit.Kind, write.Result)
                         : new CommitFailed(write.Exception?.InnerException ?? new TaskCanceledException()),
                     ActorRefs.NoSender
                 ),
@@ -601,239 +278,101 @@ internal sealed class VmActor : UntypedActor, IWithTimers
         );
     }
 
-    private void OnCommitFailed(Exception cause)
+    void IActivationHost.Release(Func<CatalogState, CatalogState> change, TimeSpan delay)
     {
-        _node.Session.Writes.NoteFailedCommit();
-        // An in-memory program has no journal to recover from, so it waits for the store instead.
-        if (!IsDurable && cause is StoreUnavailableException)
-            Timers.StartSingleTimer(nameof(RetryCommit), new RetryCommit(), StoreSession.RetryInterval);
+        if (delay > TimeSpan.Zero)
+            Timers.StartSingleTimer(nameof(Release), new Release(change), delay);
         else
-            Fail(cause);
+            _self.Tell(new Release(change));
     }
 
-    private void OnCommitted(CommitOutcome outcome)
-    {
-        ProgramCommit commit = _commit!;
-        (_commit, _activation.IsCommitting, _mustCommitFirst) = (null, false, false);
-        if (outcome != CommitOutcome.Committed)
-        {
-            OnRejected(outcome);
-            return;
-        }
-        _journal.Committed();
-        _requests.ResultsStored(Runtime.ResultsInFlight);
-        Runtime.Committed();
-        // The next suspect starts only when this one's marker is cleared.
-        if (_probation is not null && commit.State?.Crashes is { IsOnProbation: false })
-        {
-            _probation.Dispose();
-            _probation = null;
-        }
-        if (_passivation is null)
-            return;
-        _driver!.PerformEffects(isPassivating: true);
-        if (commit.State is { Owner: null })
-            Deactivate();
-        else
-            Write(_journal.Prepare(Runtime, _driver.LiveBytes, _passivation));
-    }
+    void IActivationHost.LookUp(RequestQueue.Lookup[] batch) =>
+        _storage
+            .FindResultsAsync([.. batch.Select(lookup => lookup.Key.ToString())], _stopped.Token)
+            .PipeTo(_self, success: results => new LookedUp(batch, results));
 
-    private void OnRejected(CommitOutcome outcome)
-    {
-        if (outcome == CommitOutcome.TooManyPrograms)
-        {
-            Tenant tenant = _activation.Tenant;
-            var failure = new Failed(
-                FailureKind.Quota,
-                $"Tenant {tenant.Name} has {tenant.MaxPrograms:N0} programs, which is its limit (MaxPrograms). "
-                    + $"Delete some, or raise the limit."
+    void IActivationHost.ReadKeys() =>
+        _storage
+            .HashResultKeysAsync()
+            .PipeTo(_self, success: hashes => new KeysRead(hashes), failure: _ => new KeysRead(null));
+
+    void IActivationHost.Transfer(LargeBody body) =>
+        LargeBodies
+            .Of(Context.System)
+            .FetchAsync<Request>(body)
+            .PipeTo(_self, success: whole => new Transferred(whole?.Body));
+
+    /// <remarks>After a failure the callers are remembered until the next check.</remarks>
+    void IActivationHost.CheckCallers(IReadOnlyList<SilentCaller> silent) =>
+        _storage
+            .FindFinishedAsync(silent)
+            .PipeTo(
+                _self,
+                success: found => new StepInput.ForgetCallers(found),
+                failure: _ => new StepInput.ForgetCallers([])
             );
-            foreach (Requester requester in _requests.TakeAll().Concat(Runtime.TakeRequesters()))
-                _driver!.Respond(requester, failure);
+
+    /// <remarks>
+    /// A correspondent addresses the sender of a reply directly, which it must not do after the activation has ended.
+    /// </remarks>
+    void IActivationHost.Tell(object address, object message) =>
+        ((IActorRef)address).Tell(message, message is NotActivated ? ActorRefs.NoSender : _self);
+
+    void IActivationHost.Perform(StepEffect effect) => _effects.Perform(effect);
+
+    void IActivationHost.Record(StepNotice notice) => _effects.Record(notice);
+
+    void IActivationHost.SpendFuel(long fuel) => _activation.Tenant.FuelRate?.Spend(fuel);
+
+    void IActivationHost.StopCalls() => _effects.StopCalls();
+
+    void IActivationHost.Reserve(long bytes, MemoryBudget.Activity activity, bool isBlocked) =>
+        _node.Memory.Update(_memory, bytes + _effects.Bytes, activity, isBlocked);
+
+    void IActivationHost.DeclinePassivation() => _node.Memory.Decline(_memory);
+
+    void IActivationHost.EndProbation() => _probation?.Cancel();
+
+    void IActivationHost.StartTimer(ActivationTimer timer, TimeSpan delay) =>
+        Timers.StartSingleTimer(timer, timer, delay);
+
+    void IActivationHost.SetAlarm(DateTimeOffset time)
+    {
+        TimeSpan delay = time - _node.Clock.Now;
+        if (delay > TimeSpan.Zero)
+        {
+            _alarm ??= _node.Clock.Provider.CreateTimer(
+                static actor => ((IActorRef)actor!).Tell(ActivationTimer.Alarm, ActorRefs.NoSender),
+                _self,
+                Timeout.InfiniteTimeSpan,
+                Timeout.InfiniteTimeSpan
+            );
+            delay =
+                delay < MaxAlarmDelay
+                    ? TimeSpan.FromMilliseconds(Math.Ceiling(delay.TotalMilliseconds))
+                    : MaxAlarmDelay;
+            _alarm.Change(delay, Timeout.InfiniteTimeSpan);
         }
-        else if (!_journal.IsClaimed)
-            _node.Catalog.InvalidateDeployments();
-        Deactivate(isInDoubt: outcome != CommitOutcome.TooManyPrograms);
+        // A test's clock can jump while the timer is being set.
+        if (time <= _node.Clock.Now)
+            _self.Tell(ActivationTimer.Alarm, ActorRefs.NoSender);
     }
 
-    private void OnCheckIdle()
+    void IActivationHost.Close()
     {
-        TimeSpan after = _node.Options.Node.PassivateAfter,
-            idle = TimeSpan.FromMilliseconds(Environment.TickCount64 - _usedAt);
-        _journal.FlushUsage();
-        if (!Runtime.IsLive && !Runtime.IsRecovering)
-            GoLive();
-        if (Runtime.IsLive)
-            CheckCallers();
-        // The scheduler would activate a program again at once for a timer that is nearly due.
-        bool mayLeave =
-            IsNamed
-            && Runtime.IsLive
-            && Runtime.IsIdle
-            && (IsDurable || (Runtime.Execution.HasEnded && Runtime.NextWakeUp is null))
-            && !_driver!.Subscriptions.HasSubscribers
-            && !_driver.HasQueries
-            && !(Runtime.NextWakeUp <= _node.Clock.Now + 2 * SchedulerActor.ReadAhead);
-        if (mayLeave && idle >= after)
-            OnPassivate(Passivation.Ordinary);
-        else
-            Timers.StartSingleTimer(nameof(CheckIdle), new CheckIdle(), idle < after ? after - idle : after);
-    }
-
-    private void OnExited()
-    {
-        if (IsNamed)
-        {
-            // Its name is free for the next call.
-            if (Runtime.Execution.HasFailedToInitialize)
-                OnPassivate(Passivation.Ordinary);
-            return;
-        }
-        Retire();
-    }
-
-    private void Retire()
-    {
-        _retired = _driver!.Subscriptions;
-        Close();
-        Enter(Retired);
-        foreach (Requester waiting in _requests.TakeAll())
-            Self.Tell(waiting.Request, (IActorRef)waiting.Address!);
-        Context.Parent.Tell(new Ended(_activation, IsRetired: true));
-    }
-
-    private void OnPassivate(Passivation reason)
-    {
-        if (reason == Passivation.Pressure && (Runtime.IsCallingHost || !Runtime.IsLive))
-        {
-            _node.Memory.Decline(_memory);
-            return;
-        }
-        if (!Runtime.IsLive)
-        {
-            ReleaseThen(state => ActivationFailure.Interrupted(state, _node.Clock.Now));
-            return;
-        }
-        _passivation = reason;
-        _driver!.Dispose();
-        Enter(Passivating);
-        NotifyCorrespondents();
-        if (_commit is null)
-            Write(_journal.Prepare(Runtime, _driver.LiveBytes, reason));
-    }
-
-    private void OnDiscard(ProgramStatus status)
-    {
-        _driver?.Abandon(status);
-        _activation.Description = _activation.Description with
-        {
-            Status = status,
-            Detail = null,
-            EndedAt = _node.Clock.Now,
-        };
-        if (!IsNamed && _driver is not null && status == ProgramStatus.Lost)
-            Retire();
-        else
-            Deactivate();
-    }
-
-    private void OnDrop(Forfeiture programs)
-    {
-        // The callers get no response, because a commit in flight may have succeeded. They repeat their calls, and the
-        // next activation recognizes those that it has. Nothing has left an in-memory program before its claim either.
-        if (IsDurable || !_journal.IsClaimed)
-            Deactivate();
-        else if (programs == Forfeiture.All)
-            OnDiscard(ProgramStatus.Lost);
-    }
-
-    /// <summary>
-    /// Ends the activation after a failure of the host. Nothing that was not committed has left the program, so it is
-    /// simply dropped.
-    /// </summary>
-    private void Fail(Exception cause)
-    {
-        ActivationFailure failure = ActivationFailure.Of(cause, _driver?.LiveBytes ?? 0, _node.Memory.BudgetBytes);
-        if (failure.IsBug)
-            _node.Logger.ActivationCrashed(cause, _activation.Id.Tenant, _activation.Id.Name);
-        else
-            _node.Logger.ProgramStalled(_activation.Id.Tenant, _activation.Id.Name, failure.Reason);
-        if (!IsNamed)
-        {
-            _activation.Description = _activation.Description with
-            {
-                LastFailure = new ProgramFailure(_node.Clock.Now, "", "Fault", failure.Reason, ""),
-            };
-            OnDiscard(ProgramStatus.Lost);
-            return;
-        }
-        Stall(failure.Reason);
-        ReleaseThen(
-            state =>
-                IsDurable
-                    ? failure.Apply(ActivationFailure.Interrupted(state, _node.Clock.Now), _node.Clock.Now)
-                    : failure.Lose(state, _node.Clock.Now),
-            Backoff
-        );
-    }
-
-    private void ReleaseThen(Func<CatalogState, CatalogState> change, TimeSpan delay = default)
-    {
-        Close();
-        Enter(Releasing);
-        NotifyCorrespondents();
-        Timers.StartSingleTimer(nameof(Release), new Release(change), delay);
-    }
-
-    private void OnReleased(CatalogState? state)
-    {
-        if (state is { Status: ProgramStatus.Faulted })
-            _node.Logger.ProgramFaulted(_activation.Id.Tenant, _activation.Id.Name, state.LastFailure!.Message);
-        if (state is { Status: ProgramStatus.Lost })
-            _node.Watches.Nudge(_activation.Id.Tenant);
-        // Without a row to fence, a creation that is still on its way to the store can succeed later.
-        Deactivate(isInDoubt: state is null);
-    }
-
-    private void Deactivate(bool isInDoubt = false)
-    {
-        Close();
-        Enter(Deactivated);
-        Context.Parent.Tell(new Ended(_activation, IsRetired: false, isInDoubt));
-        NotifyCorrespondents();
-        Timers.StartSingleTimer(nameof(Linger), PoisonPill.Instance, Linger);
-    }
-
-    private void NotifyCorrespondents()
-    {
-        _activation.IsEnding = true;
-        foreach (IActorRef correspondent in _correspondents)
-            correspondent.Tell(new Protocol.Deactivated(_activation.Id));
-        _correspondents.Clear();
-        _latestCorrespondent = null;
-        _requests.TakeAll();
-    }
-
-    private void Stall(string reason) =>
-        _activation.Description = _activation.Description with
-        {
-            Status = ProgramStatus.Stalled,
-            Detail = reason,
-            Node = _node.Alias,
-        };
-
-    /// <summary>Gives back everything that the activation holds on its node.</summary>
-    private void Close()
-    {
-        if (_isClosed)
-            return;
-        (_isClosed, _activation.IsCommitting) = (true, false);
         Timers.CancelAll();
+        _alarm?.Dispose();
         _stopped.Cancel();
-        _driver?.Dispose();
-        (_driver, _commit) = (null, null);
-        _journal.Close();
+        _effects.Dispose();
+        _seat.Dispose();
         _node.Memory.Release(_memory);
+    }
+
+    void IActivationHost.End(bool isRetired, bool isInDoubt)
+    {
+        Context.Parent.Tell(new Ended(_activation, isRetired, isInDoubt));
+        if (!isRetired)
+            Timers.StartSingleTimer(nameof(Linger), PoisonPill.Instance, Linger);
     }
 
     /// <summary>

@@ -1,7 +1,6 @@
 using System.IO.Hashing;
 using Google.Protobuf;
 using Iridium.Actors.Persistence.Sql;
-using Iridium.Actors.Runtime;
 
 namespace Iridium.Actors.Persistence;
 

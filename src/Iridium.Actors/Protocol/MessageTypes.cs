@@ -17,11 +17,8 @@ internal sealed class MessageTypes : ITypeFilter
 
     private MessageTypes()
     {
-        foreach (Type type in typeof(IIridiumMessage).Assembly.GetTypes())
-        {
-            if (type.IsClass && type.IsAssignableTo(typeof(IIridiumMessage)))
-                Add(type);
-        }
+        foreach (Type type in Messages)
+            Add(type);
         // An actor reference travels as its path.
         TypeFilterBuilder builder = TypeFilterBuilder.Create().Include<ActorRefBase.Surrogate>();
         foreach (Type type in _types.Keys)
@@ -34,6 +31,17 @@ internal sealed class MessageTypes : ITypeFilter
     }
 
     private readonly record struct Part(PropertyInfo Property, bool MayBeNull);
+
+    /// <summary>The messages that can travel between nodes.</summary>
+    public static IEnumerable<Type> Messages =>
+        typeof(IIridiumMessage)
+            .Assembly.GetTypes()
+            .Concat(typeof(MessageTypes).Assembly.GetTypes())
+            .Where(type =>
+                type.IsClass
+                && type.IsAssignableTo(typeof(IIridiumMessage))
+                && !type.IsAssignableTo(typeof(ILocalMessage))
+            );
 
     public static MessageTypes Instance { get; } = new();
 

@@ -50,9 +50,6 @@ internal sealed class DeploymentRoutes(InterfaceCache interfaces)
 
     private static readonly ApiParameter Version = new("version", "integer", "The version; the default is the latest.");
 
-    // Compiling takes many times the memory of the source, and a core.
-    private readonly SemaphoreSlim _compiling = new(1);
-
     public ApiRoute[] All =>
         [
             new(
@@ -185,15 +182,11 @@ internal sealed class DeploymentRoutes(InterfaceCache interfaces)
     private async Task<SourceFile[]> GetSourceAsync(ApiRequest request) =>
         FilesOf(
             request.Number(Version, 1, int.MaxValue) is { } version
-                ? PythonInterface
-                    .Read(
-                        (await RolloutRoutes.HandleOf(request).GetImageAsync((int)version, request.Cancellation)).Bytes
-                    )
-                    .Modules
+                ? (await RolloutRoutes.HandleOf(request).GetInterfaceAsync((int)version, request.Cancellation)).Modules
                 : (await LoadAsync(request)).Interface.Modules
         );
 
-    private async Task<(string Name, PythonScript Script, DeployOptions Options)> ReadAsync(ApiRequest request)
+    private async Task<(string Name, ProgramSource Source, DeployOptions Options)> ReadAsync(ApiRequest request)
     {
         string name = ProgramId.Create(request.Client.Tenant, request.Segment("deployment")).Name;
         DeployRequest body = await request.ReadAsync<DeployRequest>(request.Options.MaxSourceBytes);
@@ -201,55 +194,35 @@ internal sealed class DeploymentRoutes(InterfaceCache interfaces)
             throw ApiProblem.BadRequest("'arguments' must be an array of strings.");
         return (
             name,
-            await CompileAsync(
-                request,
-                body.Source,
-                CheckFileName(body.File ?? $"{name}.py"),
-                ModulesOf(body.Modules ?? [])
-            ),
+            new ProgramSource(body.Source, CheckFileName(body.File ?? $"{name}.py"))
+            {
+                Modules = ModulesOf(body.Modules ?? []),
+            },
             body.ToOptions()
         );
     }
 
     private async Task PlanAsync(ApiRequest request)
     {
-        (string name, PythonScript script, DeployOptions options) = await ReadAsync(request);
+        (string name, ProgramSource source, DeployOptions options) = await ReadAsync(request);
         await RolloutRoutes.RespondAsync(request, async (progress, cancellation) =>
             PlanResult.Of(
                 await request
                     .Client.GetDeploymentHandle(name)
-                    .PlanAsync(script, options with { Progress = progress }, cancellation)
+                    .PlanAsync(source, options with { Progress = progress }, cancellation)
             )
         );
     }
 
     private async Task<DeployResult> DeployAsync(ApiRequest request)
     {
-        (string name, PythonScript script, DeployOptions options) = await ReadAsync(request);
-        Deployment deployment = await request.Client.DeployAsync(name, script, options, request.Cancellation);
+        (string name, ProgramSource source, DeployOptions options) = await ReadAsync(request);
+        Deployment deployment = await request.Client.DeployAsync(name, source, options, request.Cancellation);
         interfaces.Remove(request.Client, name);
         request.AuditDetail = $"version {deployment.Version}";
         if (deployment.IsNew)
             request.Context.Response.StatusCode = StatusCodes.Status201Created;
-        return new DeployResult(deployment, [.. script.Warnings.Select(SourceProblem.From)]);
-    }
-
-    private async Task<PythonScript> CompileAsync(
-        ApiRequest request,
-        string source,
-        string file,
-        Dictionary<string, PythonModule> modules
-    )
-    {
-        await _compiling.WaitAsync(request.Cancellation);
-        try
-        {
-            return request.Client.Compile(source, file, modules.GetValueOrDefault, request.Cancellation);
-        }
-        finally
-        {
-            _compiling.Release();
-        }
+        return new DeployResult(deployment, [.. deployment.Warnings.Select(SourceProblem.From)]);
     }
 
     private static Dictionary<string, PythonModule> ModulesOf(Dictionary<string, string> files)

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Iridium.AspNetCore.Http;
 using Iridium.Palladium;
 using Microsoft.Extensions.Caching.Memory;
@@ -15,15 +16,18 @@ internal sealed class InterfaceCache
     /// </summary>
     private const int MaxAgeMilliseconds = 1000;
 
-    /// <summary>The size of the images whose interfaces are kept.</summary>
+    /// <summary>The size of the sources whose interfaces are kept.</summary>
     private const long MaxBytes = 64 << 20;
+
+    /// <summary>What an entry takes apart from its source.</summary>
+    private const int EntryBytes = 4 << 10;
 
     private static readonly TimeSpan RefreshTimeout = TimeSpan.FromSeconds(5);
 
     private readonly MemoryCache _entries = new(new MemoryCacheOptions { SizeLimit = MaxBytes });
 
-    // Parsing takes many times the memory of the source, and the first calls of a deployment often arrive together.
-    private readonly SemaphoreSlim _parsing = new(1);
+    /// <summary>The reads in flight, because the first calls of a deployment often arrive together.</summary>
+    private readonly ConcurrentDictionary<Deployment, Lazy<Task<Entry>>> _reading = [];
 
     private sealed record Entry(Deployment Deployment, PythonInterface Interface)
     {
@@ -49,7 +53,10 @@ internal sealed class InterfaceCache
         long now = Environment.TickCount64;
         if (await client.GetDeploymentAsync(name, cancellationToken) is not { } deployment)
             return null;
-        Entry entry = Find(deployment) ?? await ParseAsync(client, deployment, cancellationToken);
+        Entry entry = Find(deployment)
+            ?? await _reading
+                .GetOrAdd(deployment, new Lazy<Task<Entry>>(() => ReadAsync(client, deployment)))
+                .Value.WaitAsync(cancellationToken);
         entry.CheckedAt = now;
         return (deployment, entry.Interface);
     }
@@ -76,30 +83,23 @@ internal sealed class InterfaceCache
             ? entry
             : null;
 
-    private async Task<Entry> ParseAsync(
-        IIridiumClient client,
-        Deployment deployment,
-        CancellationToken cancellationToken
-    )
+    private async Task<Entry> ReadAsync(IIridiumClient client, Deployment deployment)
     {
-        await _parsing.WaitAsync(cancellationToken);
         try
         {
-            if (Find(deployment) is { } parsed)
-                return parsed;
-            ProgramImage image = await client
+            PythonInterface read = await client
                 .GetDeploymentHandle(deployment.Name)
-                .GetImageAsync(deployment.Version, cancellationToken);
-            var entry = new Entry(deployment, PythonInterface.Read(image.Bytes));
+                .GetInterfaceAsync(deployment.Version);
+            long bytes = EntryBytes + 2 * read.Modules.Sum(module => (long)module.Text.Length);
             return _entries.Set(
                 (deployment.Tenant, deployment.Name),
-                entry,
-                new MemoryCacheEntryOptions { Size = image.Bytes.Length }
+                new Entry(deployment, read),
+                new MemoryCacheEntryOptions { Size = bytes }
             );
         }
         finally
         {
-            _parsing.Release();
+            _reading.TryRemove(deployment, out _);
         }
     }
 }

@@ -10,29 +10,19 @@ namespace Iridium.AspNetCore.Routes;
 /// </remarks>
 internal sealed class TimelinePages
 {
-    // A history is a copy of its program, outside the node's memory budget, and replaying it takes a core.
-    private readonly SemaphoreSlim _replaying = new(2);
-
     public async Task<Page<TimelineEntry>> ReadAsync(ApiRequest request, IProgramHandle program)
     {
         (long position, int seen) = ParseCursor(request.Text(Page.After));
-        await _replaying.WaitAsync(request.Cancellation);
-        try
-        {
-            IProgramHistory history = await program.OpenHistoryAsync(request.Cancellation);
-            IEnumerable<(TimelineEntry Entry, long Position, int Count)> rest = WithCursors(
-                    history.GetTimeline(request.Cancellation)
-                )
-                .SkipWhile(one => one.Position > position || (one.Position == position && one.Count <= seen));
-            var page = await Page.TakeAsync(request, rest.ToAsyncEnumerable(), one =>
-                FormattableString.Invariant($"{one.Position}-{one.Count}")
-            );
-            return new Page<TimelineEntry>([.. page.Items.Select(one => one.Entry)], page.Next);
-        }
-        finally
-        {
-            _replaying.Release();
-        }
+
+        IProgramHistory history = await program.OpenHistoryAsync(request.Cancellation);
+        IEnumerable<(TimelineEntry Entry, long Position, int Count)> rest = WithCursors(
+                history.GetTimeline(request.Cancellation)
+            )
+            .SkipWhile(one => one.Position > position || (one.Position == position && one.Count <= seen));
+        var page = await Page.TakeAsync(request, rest.ToAsyncEnumerable(), one =>
+            FormattableString.Invariant($"{one.Position}-{one.Count}")
+        );
+        return new Page<TimelineEntry>([.. page.Items.Select(one => one.Entry)], page.Next);
     }
 
     private static IEnumerable<(TimelineEntry Entry, long Position, int Count)> WithCursors(

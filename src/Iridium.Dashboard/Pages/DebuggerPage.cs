@@ -181,7 +181,7 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
     private Html NoLine() =>
         Empty(
             H(
-                $"{(history.Machine.Values is null ? "This program is assembly. Step through it with !debug in the shell." : "No line is running at this position.")}"
+                $"{(history.Assembly is not null ? "This program is assembly. Step through it with !debug in the shell." : "No line is running at this position.")}"
             )
         );
 

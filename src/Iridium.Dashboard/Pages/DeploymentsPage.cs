@@ -71,9 +71,9 @@ internal static class DeploymentsPage
         RolloutStatus status = await deployment.GetStatusAsync(visit.Cancellation);
         IReadOnlyList<Deployment> versions = await deployment.ListVersionsAsync(visit.Cancellation);
         (Deployment current, int shown) = (status.Current, visit.Count("version") ?? status.Current.Version);
-        PythonInterface code = PythonInterface.Read((await deployment.GetImageAsync(shown, visit.Cancellation)).Bytes);
+        PythonInterface code = await deployment.GetInterfaceAsync(shown, visit.Cancellation);
         PythonInterface? earlier = versions.Any(version => version.Version == shown - 1)
-            ? PythonInterface.Read((await deployment.GetImageAsync(shown - 1, visit.Cancellation)).Bytes)
+            ? await deployment.GetInterfaceAsync(shown - 1, visit.Cancellation)
             : null;
         var sources = new VersionSources(visit, shown, code, earlier);
         Html rejections = Each(status.Rejections, one =>

@@ -25,7 +25,8 @@ internal static class EditorPage
     public static async Task<Html> RenderAsync(Visit visit)
     {
         string? name = visit.Text("name");
-        (Deployment? current, PythonModule[] modules) = await LoadAsync(visit, name);
+        (Deployment? current, ProgramSource? source) = await LoadAsync(visit, name);
+        PythonModule[] modules = source is null ? [] : [new(source.Text, source.File), .. source.Modules.Values];
         PythonModule? module = modules.FirstOrDefault(one => one.File == visit.Text("file"))
             ?? modules.FirstOrDefault();
         (string, object?)[] target = [("name", name), ("file", module?.File), ("version", current?.Version ?? 0)];
@@ -60,7 +61,7 @@ internal static class EditorPage
 
     public static async Task<Html> CheckAsync(Visit visit)
     {
-        PythonScript script = await CompileAsync(visit);
+        CompilationResult script = await visit.Client.CompileAsync(await EditedSourceAsync(visit), visit.Cancellation);
         return script.Errors.IsEmpty && script.Warnings.IsEmpty
             ? H($"""<p class="muted">{Badge("Compiles", "good")} No errors.</p>""")
             : ProblemsOf(visit, script);
@@ -74,7 +75,7 @@ internal static class EditorPage
         await CheckNewNameAsync(visit);
         DeploymentPlan plan = await visit
             .Client.GetDeploymentHandle(NameOf(visit))
-            .PlanAsync(await CompileAsync(visit), null, visit.Cancellation);
+            .PlanAsync(await EditedSourceAsync(visit), null, visit.Cancellation);
         string deploy = visit.Link(
             "deploy",
             ("name", visit.Text("name")),
@@ -112,7 +113,7 @@ internal static class EditorPage
         };
         Deployment deployed = await visit.Client.DeployAsync(
             NameOf(visit),
-            await CompileAsync(visit),
+            await EditedSourceAsync(visit),
             options,
             visit.Cancellation
         );
@@ -137,7 +138,7 @@ internal static class EditorPage
     private static string NameOf(Visit visit) =>
         visit.Text("name") ?? (visit.Field("deployment") is { Length: > 0 } typed ? typed : "main");
 
-    private static Html ProblemsOf(Visit visit, PythonScript script)
+    private static Html ProblemsOf(Visit visit, CompilationResult script)
     {
         // Libraries have many warnings, which would bury those about the open file.
         SourceError[] elsewhere = [.. script.Warnings.Where(warning => !IsInOpenFile(warning))];
@@ -165,49 +166,25 @@ internal static class EditorPage
             );
     }
 
-    private static async Task<(Deployment? Current, PythonModule[] Modules)> LoadAsync(Visit visit, string? name) =>
+    private static async Task<(Deployment? Current, ProgramSource? Source)> LoadAsync(Visit visit, string? name) =>
         name is null || await visit.Client.GetDeploymentAsync(name, visit.Cancellation) is not { } current
-            ? (null, [])
-            : (
-                current,
-                [
-                    .. PythonInterface
-                        .Read(
-                            (await visit.Client.GetDeploymentHandle(name).GetImageAsync(null, visit.Cancellation)).Bytes
-                        )
-                        .Modules,
-                ]
-            );
+            ? (null, null)
+            : (current, await visit.Client.GetDeploymentHandle(name).GetSourceAsync(null, visit.Cancellation));
 
-    /// <summary>Compiles the deployment's current files, with the edited one in place of its original.</summary>
-    private static async Task<PythonScript> CompileAsync(Visit visit)
+    /// <summary>Returns the deployment's current files, with the edited one in place of its original.</summary>
+    private static async Task<ProgramSource> EditedSourceAsync(Visit visit)
     {
-        (_, PythonModule[] modules) = await LoadAsync(visit, visit.Text("name"));
-        modules =
-            modules.Length == 0
-                ? [new PythonModule(visit.Field("source"), $"{NameOf(visit)}.py")]
-                :
-                [
-                    .. modules.Select(module =>
-                        module.File == visit.Text("file") ? module with { Text = visit.Field("source") } : module
-                    ),
-                ];
-        return visit.Client.Compile(modules[0].Text, modules[0].File, Find, visit.Cancellation);
-
-        // The files may have been deployed with their folders' paths. The shortest match is the one next to the main
-        // module.
-        PythonModule? Find(string name) =>
-            modules
-                .Skip(1)
-                .Where(module =>
-                    $"/{module.File.Replace('\\', '/')}" is var path
-                    && name.Replace('.', '/') is var wanted
-                    && (
-                        path.EndsWith($"/{wanted}.py", StringComparison.Ordinal)
-                        || path.EndsWith($"/{wanted}/__init__.py", StringComparison.Ordinal)
-                        || path.EndsWith($"/{wanted}", StringComparison.Ordinal)
-                    )
-                )
-                .MinBy(module => module.File.Length);
+        string text = visit.Field("source");
+        string? file = visit.Text("file");
+        if ((await LoadAsync(visit, visit.Text("name"))).Source is not { } source)
+            return new ProgramSource(text, $"{NameOf(visit)}.py");
+        return source with
+        {
+            Text = source.File == file ? text : source.Text,
+            Modules = source.Modules.ToDictionary(
+                one => one.Key,
+                one => one.Value.File == file ? one.Value with { Text = text } : one.Value
+            ),
+        };
     }
 }

@@ -231,9 +231,7 @@ internal static class ProgramActions
     private static async Task<PythonInterface> InterfaceOfAsync(Visit visit, string deployment) =>
         await visit.Client.GetDeploymentAsync(deployment, visit.Cancellation) is null
             ? PythonInterface.Empty
-            : PythonInterface.Read(
-                (await visit.Client.GetDeploymentHandle(deployment).GetImageAsync(null, visit.Cancellation)).Bytes
-            );
+            : await visit.Client.GetDeploymentHandle(deployment).GetInterfaceAsync(null, visit.Cancellation);
 
     private static Html Result(JsonElement result) =>
         JsonSerializer.Serialize(result, Readable) is var text && text.Length > MaxShownResult

@@ -78,7 +78,7 @@ internal sealed class DemoShop(IIridiumClient client, IIridiumCluster cluster)
             using var source = new StreamReader(typeof(DemoShop).Assembly.GetManifestResourceStream($"{name}.py")!);
             await client.DeployAsync(
                 name,
-                client.Compile(await source.ReadToEndAsync(cancellationToken), $"{name}.py", null, cancellationToken),
+                new ProgramSource(await source.ReadToEndAsync(cancellationToken), $"{name}.py"),
                 null,
                 cancellationToken
             );

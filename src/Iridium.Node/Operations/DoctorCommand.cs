@@ -49,7 +49,8 @@ internal sealed class DoctorCommand(
                     ? $"https://{settings.Http.Endpoint}"
                     : $"http://{settings.Http.Endpoint}"
             );
-            RegisteredNode[] nodes = await CheckStoreAsync();
+            await CheckWorkersAsync(RuntimeOptions.From(config));
+RegisteredNode[] nodes = await CheckStoreAsync();
             await CheckPeersAsync(config, nodes);
             CheckNodes(nodes);
         }
@@ -103,6 +104,24 @@ internal sealed class DoctorCommand(
                     : settings.Server.Endpoint.Host
             );
         return $"other nodes connect to {settings.Server.Endpoint with { Host = host }}";
+    }
+
+    private async Task CheckWorkersAsync(IridiumOptions options)
+    {
+        const string Subject = "workers";
+        try
+        {
+            if (options.Isolation.Default == $"{TenantIsolation.InProcess}")
+                Write("warning", Subject, "programs run in the node's process, unless their tenant has another isolation");
+            else if (await IridiumWorkers.CheckAsync(options, interrupted) is { } reason)
+                Write("warning", Subject, $"they start, but are not confined: {reason}");
+            else
+                Write("ok", Subject, "they start, and are confined by seccomp");
+        }
+        catch (NodeUnavailableException failure)
+        {
+            Fail(Subject, failure.Message);
+        }
     }
 
     /// <returns>The live nodes that use the store.</returns>

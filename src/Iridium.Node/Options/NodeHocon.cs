@@ -33,7 +33,8 @@ internal static class NodeHocon
             ["akka.cluster.roles"] = new JsonArray([.. roles.Select(role => JsonValue.Create(role))]),
             ["iridium.node.alias"] = alias,
             ["iridium.node.insecure"] = options.Insecure ? "on" : "off",
-            ["iridium.vm.threads"] = $"{options.Threads}",
+            ["iridium.isolation.default"] = options.DefaultIsolation,
+["iridium.vm.threads"] = $"{options.Threads}",
         };
         if (options.Tls is not null || file.GetBoolean("akka.remote.dot-netty.tcp.enable-ssl", false))
         {

@@ -24,7 +24,9 @@ public sealed record NodeSettings
 
     public int Threads { get; init; } = new VmOptions().Threads;
 
-    public ListenOptions Server { get; init; } = ListenOptions.Default(2254);
+    public string DefaultIsolation { get; init; } = new IsolationOptions().Default;
+
+public ListenOptions Server { get; init; } = ListenOptions.Default(2254);
 
     /// <summary>
     /// The host name at which other nodes reach <see cref="Server"/>; <see langword="null"/> if it is the listening

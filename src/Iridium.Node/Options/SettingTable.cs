@@ -86,6 +86,14 @@ public static class SettingTable
         "Allow a non-loopback cluster endpoint without TLS"
     );
 
+    public static readonly Setting DefaultIsolation = new(
+        "default-isolation",
+        SettingKind.Text,
+        "iridium.isolation.default",
+        "dedicated",
+        "Where a tenant's programs run unless it has its own setting: dedicated, shared:NAME or in-process"
+    );
+
     public static readonly Setting Tls = new(
         "tls",
         SettingKind.Path,
@@ -226,8 +234,9 @@ public static class SettingTable
         ServerBindPort,
         PublicHost,
         Tls,
-        Insecure,
-        RemoteAccess,
+Insecure,
+DefaultIsolation,
+RemoteAccess,
         BindHost,
         BindPort,
         HttpHost,

@@ -129,7 +129,7 @@ internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool js
             {
                 Imported = _imported,
                 Dependencies = Dependencies,
-            }.Compile(text, path);
+            }.Compile(text, path).Script;
         return script.Errors.Concat(script.Warnings);
     }
 

@@ -68,14 +68,10 @@ internal sealed class HostedScript(ConsoleHost console, Config config, long maxF
     }
 
     /// <summary>
-    /// Runs the script as a durable one, until it ends or is interrupted, and returns its whole history.
+    /// Runs the script as a durable one, until it ends or is interrupted, and lends its whole history to a function.
     /// </summary>
-    /// <returns>The exit is <see langword="null"/> if the script was interrupted.</returns>
-    public async Task<(IProgramHistory History, ProgramExit? Exit)> RecordAsync(
-        ProgramImage image,
-        IReadOnlyList<string> arguments,
-        CancellationToken interrupted
-    )
+    /// <param name="use">Receives the history, and the exit unless the script was interrupted.</param>
+    public async Task<T> RecordAsync<T>(ProgramImage image, IReadOnlyList<string> arguments, Func<IProgramHistory, ProgramExit?, T> use, CancellationToken interrupted)
     {
         using IHost host = BuildHost(options => options.Store.MaxHistoryBytes = MaxRecordedBytes);
         await host.StartAsync(CancellationToken.None);
@@ -87,7 +83,10 @@ internal sealed class HostedScript(ConsoleHost console, Config config, long maxF
             Task<ProgramExit> exiting = FeedInputAsync(script, interrupted);
             await ((Task)exiting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             ProgramExit? exit = exiting.IsCanceled ? null : await exiting;
-            return (await script.OpenHistoryAsync(CancellationToken.None), exit);
+            IProgramHistory history = await script.OpenHistoryAsync(CancellationToken.None);
+if (exit is null)
+await script.DeleteAsync(CancellationToken.None);
+return use(history, exit);
         }
         finally
         {
@@ -119,6 +118,8 @@ internal sealed class HostedScript(ConsoleHost console, Config config, long maxF
             {
                 options.ReadHocon(config);
                 options.Node.Alias = "main";
+                // A local command runs its user's own file, with that user's rights.
+                options.Isolation = new IsolationOptions { Default = $"{TenantIsolation.InProcess}" };
                 options.Vm.Output.Rate = options.Vm.Output.Burst = int.MaxValue;
                 configure?.Invoke(options);
             })

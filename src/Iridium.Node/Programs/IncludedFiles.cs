@@ -29,17 +29,8 @@ internal sealed class IncludedFiles
             _sources[file] = SourceFiles.ReadNow(file, _maxBytes) is SourceFile.Found found
                 ? IncludedSource.Decode(name, found.Bytes.Span)
                 : null;
-        return Known(path, includedBy);
+        return _sources[file] is { } source ? source with { Name = name } : null;
     }
-
-    /// <summary>Resolves an include from the cache only. This is thread-safe once reading has finished.</summary>
-    public IncludedSource? Known(string path, string includedBy) =>
-        Locate(path, includedBy) is var (name, file) && _sources.GetValueOrDefault(file) is { } source
-            ? source with
-            {
-                Name = name,
-            }
-            : null;
 
     private (string Name, string File)? Locate(string path, string includedBy)
     {

@@ -41,11 +41,16 @@ public sealed class RecordedDebugCommand(
             return ExitCode.NotAProgram;
         var console = new ConsoleHost(_input, output, errors, TimeProvider.System, Random.Shared, isTerminal);
         _running = new CancellationTokenSource();
-        (IProgramHistory history, ProgramExit? exit) = await new HostedScript(
-            console,
-            Config.Empty,
-            long.MaxValue
-        ).RecordAsync(new ProgramImage(path, file.Image.ToBytes()), arguments, _running.Token);
+        return await new HostedScript(console, Config.Empty, long.MaxValue).RecordAsync(
+            new ProgramImage(path, file.Image.ToBytes()),
+            arguments,
+            (history, exit) => Debug(path, console, history, exit),
+            _running.Token
+        );
+    }
+
+    private ExitCode Debug(string path, ConsoleHost console, IProgramHistory history, ProgramExit? exit)
+    {
         _running = null;
         console.FreshLine();
 

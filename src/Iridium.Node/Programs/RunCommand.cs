@@ -9,6 +9,7 @@ using Iridium.Node.Options;
 using Iridium.Node.Shell;
 using Iridium.Node.Terminal;
 using Iridium.Palladium;
+using Iridium.Runtime.Prompt;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
 using Iridium.Vm.Jit;

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using Iridium.Actors;
 using Iridium.Node.Options;
 using Iridium.Node.Terminal;
 using Iridium.Palladium;
@@ -27,8 +29,13 @@ public abstract record SourceFile
     /// <param name="Bytes">The file's content.</param>
     public sealed record Found(string Name, ReadOnlyMemory<byte> Bytes) : SourceFile
     {
-        /// <summary>Resolves the source's includes, which were read together with it, without further I/O.</summary>
-        public SourceResolver? Include { get; private init; }
+        /// <summary>The files that the assembly includes, which were read together with it.</summary>
+        public ImmutableArray<PromptInclude> Includes { get; private init; } = [];
+
+        /// <summary>
+        /// The Python file with the modules that it imports; <see langword="null"/> if the file is not Python.
+        /// </summary>
+        public ProgramSource? Source { get; private init; }
 
         /// <summary>The assembler's result; <see langword="null"/> if the file is not assembly.</summary>
         public AssemblyResult? Assembled { get; private init; }
@@ -38,12 +45,10 @@ public abstract record SourceFile
 
         /// <summary>Returns a copy with the source compiled or assembled.</summary>
         /// <param name="read">Reads the includes of an assembly file.</param>
-        /// <param name="known">Resolves the same includes from a cache.</param>
         /// <param name="compile">Compiles Python, given its text and name, with what it imports.</param>
         public Found Translate(
             SourceResolver? read = null,
-            SourceResolver? known = null,
-            Func<string, string, PythonScript>? compile = null
+            Func<string, string, (PythonScript, ProgramSource)>? compile = null
         )
         {
             if (Bytes.Span.StartsWith(ImageFormat.Magic))
@@ -52,9 +57,27 @@ public abstract record SourceFile
                 PythonFiles.IsPython(Name, Bytes.Span)
                 && SourceEncoding.TryDecode(Bytes.Span, Name, out string? text, out _)
             )
-                return this with { Python = compile?.Invoke(text, Name) ?? PythonScript.Compile(text, Name) };
-            AssemblerOptions options = AssemblerOptions.Default with { Include = read };
-            return this with { Include = known, Assembled = Assembler.Assemble(Bytes.Span, Name, options) };
+            {
+                (PythonScript script, ProgramSource program) = compile?.Invoke(text, Name)
+                    ?? (PythonScript.Compile(text, Name), new ProgramSource(text, Name));
+                return this with { Python = script, Source = program };
+            }
+            List<PromptInclude> includes = [];
+            AssemblerOptions options = AssemblerOptions.Default with { Include = read is null ? null : Read };
+            AssemblyResult assembled = Assembler.Assemble(Bytes.Span, Name, options);
+            return this with
+            {
+                Includes = [.. includes.DistinctBy(one => (one.Path, one.IncludedBy))],
+                Assembled = assembled,
+            };
+
+            IncludedSource? Read(string path, string includedBy)
+            {
+                IncludedSource? source = read!(path, includedBy);
+                if (source is not null)
+                    includes.Add(new PromptInclude(path, includedBy, source));
+                return source;
+            }
         }
     }
 
@@ -103,7 +126,7 @@ public sealed class SourceFiles(HostFunctions? host = null) : ISourceFiles
         var modules = new PythonFiles(path, maxBytes) { Dependencies = dependencies ?? PythonDependencies.None };
         try
         {
-            return file.Translate(included.Read, included.Known, (text, name) => modules.Compile(text, name, host));
+            return file.Translate(included.Read, (text, name) => modules.Compile(text, name, host));
         }
         catch (UserErrorException unreadable)
         {

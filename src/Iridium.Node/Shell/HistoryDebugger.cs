@@ -41,8 +41,6 @@ internal sealed class HistoryDebugger(string name, IProgramHistory history)
     private readonly List<Breakpoint> _breakpoints = [];
     private string _file = history.Frames.FirstOrDefault()?.File ?? "";
 
-    private Machine Machine => history.Machine;
-
     /// <summary>Returns the introduction and the current position.</summary>
     public string Start() =>
         Invariant($"Debugging a copy of {name}; the program itself keeps running. ")
@@ -96,14 +94,9 @@ internal sealed class HistoryDebugger(string name, IProgramHistory history)
     public string Location()
     {
         string at = Invariant($"{history.Position}: ");
-        string waits = Machine.PendingRequest is { Kind: HostRequestKind.Line } ? "  (waiting for input)" : "";
-        if (Machine.Values is null)
-            return at
-                + (
-                    Machine.State.Ended
-                        ? $"the program {Machine.State.ToText()}"
-                        : Disassembler.ToText(Machine.Image, Machine.ProgramCounter) + waits
-                );
+        string waits = history.IsWaitingForInput ? "  (waiting for input)" : "";
+        if (history.Assembly is { } machine)
+            return at + (machine.Result.Ended ? $"the program {machine.Result.ToText()}" : machine.Instruction + waits);
         if (history.Frames is not [var frame, ..])
             return at + "no line is running";
         _file = frame.File;
@@ -215,8 +208,8 @@ internal sealed class HistoryDebugger(string name, IProgramHistory history)
 
     private string Variables(string path)
     {
-        if (Machine.Values is null)
-            return CrashReport.RegisterText(Machine.Registers, Machine.FloatRegisters).TrimEnd('\n');
+        if (history.Assembly is { } machine)
+            return CrashReport.RegisterText(machine.Registers.AsSpan(), machine.FloatRegisters.AsSpan()).TrimEnd('\n');
         if (path.Length > 0)
         {
             int? frame = FrameOf(path);

@@ -33,9 +33,7 @@ internal sealed class ReplActor : ReceiveActor, IWithTimers
         IActorRef self = Self;
         (_client, _cluster, _screen) = (client, cluster, screen);
         _session = new Session(options, screen.IsInteractive);
-        _prompt = new PromptEvaluator(client, options.VmLimits, options.RequestTimeout, item =>
-            self.Ask(item, _stopped.Token)
-        );
+        _prompt = new PromptEvaluator(client, options.RequestTimeout, item => self.Ask(item, _stopped.Token));
         _requests = new RequestHandler(client, cluster, _prompt, files, options);
 
         On<ReplMessages.LineTyped>(line => _session.OnLine(line.Text));

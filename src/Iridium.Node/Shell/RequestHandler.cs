@@ -79,7 +79,7 @@ internal sealed class RequestHandler(
                 : new ShellReply.VmBusy(),
             ShellRequest.Spawn spawn => await SpawnAsync(spawn, token),
             ShellRequest.Start { IsDryRun: true } start => new ShellReply.Planned(
-                await client.GetDeploymentHandle(start.Name).PlanAsync(start.Script, start.Options, token)
+                await client.GetDeploymentHandle(start.Name).PlanAsync(start.Source, start.Options, token)
             ),
             ShellRequest.ShowVersions show => new ShellReply.Versions(
                 await client.GetDeploymentHandle(show.Deployment).GetStatusAsync(token)
@@ -176,7 +176,7 @@ internal sealed class RequestHandler(
 
     private async Task<ShellReply> StartAsync(ShellRequest.Start start, CancellationToken token)
     {
-        Deployment deployment = await client.DeployAsync(start.Name, start.Script, start.Options, token);
+        Deployment deployment = await client.DeployAsync(start.Name, start.Source, start.Options, token);
         IProgramHandle singleton = client.GetProgram(start.Name);
         bool isFirst = deployment is { IsNew: true, Version: 1 },
             isNew = isFirst || !await ExistsAsync(singleton, token);

@@ -1,3 +1,5 @@
+using Iridium.Actors;
+
 namespace Iridium.Node.Shell;
 
 /// <summary>Evaluations in the prompt's VM: one at a time, each a line, a block or a file.</summary>

@@ -114,7 +114,7 @@ internal sealed partial class Session
         else if (file.Python is not null)
             StartEvaluation(new PromptSource.Typed(source, IsComplete: true));
         else
-            StartEvaluation(new PromptSource.AssemblyFile(source, file.Name, arguments, file.Include));
+            StartEvaluation(new PromptSource.AssemblyFile(source, file.Name, arguments, file.Includes));
     }
 
     private void Spawn(ProgramImage image, CommandLine.Command command)
@@ -137,7 +137,7 @@ internal sealed partial class Session
 
     private void Deploy(SourceFile.Found file, CommandLine.Command command)
     {
-        if (file.Python is not { } script)
+        if (file.Source is not { } source)
         {
             Print(Texts.StartNeedsPython(file.Name), TextStyle.Bad);
             return;
@@ -152,7 +152,7 @@ internal sealed partial class Session
             CanaryPercent = command["percent"] is { } percent ? SettingParser.CountOf(percent) ?? 0 : null,
         };
         Send(
-            new ShellRequest.Start(NameOf(file.Name, command), script, options, command["alias"])
+            new ShellRequest.Start(NameOf(file.Name, command), source, options, command["alias"])
             {
                 IsDryRun = command["dry-run"] is not null,
             }

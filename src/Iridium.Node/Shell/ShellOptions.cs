@@ -11,9 +11,6 @@ public sealed record ShellOptions
     /// <summary>A line to execute before the first prompt.</summary>
     public string? FirstLine { get; init; }
 
-    /// <summary>The limits of the prompt's VM.</summary>
-    public Limits VmLimits { get; init; } = new VmOptions().ToLimits();
-
     /// <summary>The node's <c>iridium.node.join-timeout</c>.</summary>
     public TimeSpan JoinTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
@@ -42,7 +39,6 @@ public sealed record ShellOptions
         var defaults = new ShellOptions();
         return new ShellOptions
         {
-            VmLimits = node.Vm.ToLimits(),
             JoinTimeout = node.Node.JoinTimeout,
             ListTimeout = node.Node.ListTimeout,
             ForegroundTimeout = shell.Duration("foreground-timeout", defaults.ForegroundTimeout),

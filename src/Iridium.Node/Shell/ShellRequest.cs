@@ -23,7 +23,7 @@ internal abstract record ShellRequest
     public sealed record Spawn(ProgramImage Image, SpawnOptions Options) : ShellRequest;
 
     /// <summary>Deploys a module and starts its singleton.</summary>
-    public sealed record Start(string Name, PythonScript Script, DeployOptions Options, string? Node) : ShellRequest
+    public sealed record Start(string Name, ProgramSource Source, DeployOptions Options, string? Node) : ShellRequest
     {
         public bool IsDryRun { get; init; }
     }

@@ -9,14 +9,21 @@ namespace Iridium.Palladium.Exchange;
 /// </summary>
 internal abstract record HostCallRequest
 {
-    /// <summary>A host function.</summary>
-    /// <param name="Prepare">
-    /// Copies the arguments, on the program's thread, and returns the call, which may then be made on any thread.
+    /// <summary>A host function. <see cref="HostCalls.CallAsync"/> calls it, in any process.</summary>
+    /// <param name="Arguments">
+    /// A serialized tuple of the positional arguments' tuple and the keyword arguments' dict.
     /// </param>
-    public sealed record HostFunction(
-        string Name,
-        Func<HostCallContext, Func<CancellationToken, Task<HostResultData>>> Prepare
-    ) : HostCallRequest;
+    public sealed record HostFunction(string Name, byte[] Arguments) : HostCallRequest
+    {
+        /// <summary>
+        /// Whether a stub has put all arguments in their positions. They are then one tuple, in which an omitted
+        /// argument is unbound.
+        /// </summary>
+        public bool IsArranged { get; init; }
+
+        /// <summary>The serialized object whose method it is; null for a function.</summary>
+        public byte[]? Target { get; init; }
+    }
 
     /// <summary>A request that fails the same way on every host.</summary>
     public sealed record Invalid(HostResultData Error) : HostCallRequest;

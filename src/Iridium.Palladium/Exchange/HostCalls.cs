@@ -47,7 +47,13 @@ internal sealed class HostCalls(
         CancellationToken cancellationToken
     ) =>
         Retry(
-            Prepare(start.Name, target: null, () => start.Arguments, isArranged: false, NextContext(), mayBlock: false),
+            Prepare(
+                functions,
+                start.Name,
+                () => new(start.Arguments, IsArranged: false, Target: null),
+                NextContext(),
+                mayBlock: false
+            ),
             clock,
             cancellationToken
         );
@@ -64,7 +70,7 @@ internal sealed class HostCalls(
             name.StartsWith(ProgramsModule.Prefix, StringComparison.Ordinal) && request.Call[1].Ref is TupleObject given
         )
             return HostCallRequest.Read(name[ProgramsModule.Prefix.Length..], given, maxBytes);
-        return Describe(name, context => Prepare(request, context, mayBlock: false));
+        return Describe(Shorten(name), request, maxBytes);
     }
 
     /// <param name="maxBytes">
@@ -80,19 +86,32 @@ internal sealed class HostCalls(
             )
             : null;
 
-    /// <summary>Describes a host call that a task has started, from its stored form.</summary>
-    /// <param name="arguments">The result of <see cref="LoopRequest.StartFunction.TrySerialize"/>.</param>
-    public HostCallRequest.HostFunction Read(string name, ReadOnlyMemory<byte> arguments) =>
-        Describe(name, context =>
-            Prepare(
-                name,
-                target: null,
-                () => (TupleObject)DataReader.ToHostValue(arguments, isPublic: true).Ref!,
-                isArranged: false,
-                context,
-                mayBlock: false
-            )
+    /// <summary>
+    /// Calls a host function for a program that may be in another process. The request is not trusted.
+    /// </summary>
+    /// <param name="heapBytes">The program's memory limit, which the result cannot exceed.</param>
+    public static async Task<HostResultData> CallAsync(
+        HostFunctions functions,
+        HostCallRequest.HostFunction request,
+        HostCallContext context,
+        int heapBytes,
+        CancellationToken cancellationToken
+    )
+    {
+        Task<object?> call = Prepare(functions, request.Name, () => Decode(request), context, mayBlock: false)(
+            cancellationToken
         );
+        await ((Task)call).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        // The program pays when it receives the result, which a replay does too, and not for this copy.
+        if (call is { IsCompletedSuccessfully: true, Result: CallData data })
+            return new HostResultData(data.Bytes, "", "");
+        HostReply reply = ReplyFrom(
+            call,
+            result => functions.Reader.Read(new Meter(heapBytes, seed: 0), result),
+            out _
+        );
+        return DataOf(reply) with { Retry = (call.Exception?.InnerException as HostException)?.Retry };
+    }
 
     /// <summary>Returns the context of the next call of a program that runs alone.</summary>
     private HostCallContext NextContext()
@@ -102,28 +121,49 @@ internal sealed class HostCalls(
         return new HostCallContext(key) { CallNumber = Count + 1 };
     }
 
-    private HostCallRequest.HostFunction Describe(
-        string name,
-        Func<HostCallContext, Func<CancellationToken, Task<object?>>> prepare
-    )
+    /// <summary>A failure holds the name until the program claims it.</summary>
+    private static string Shorten(string name) => name.Length > MaxNameLength ? name[..MaxNameLength] : name;
+
+    private static HostCallRequest Describe(string name, HostRequest request, int maxBytes)
     {
-        int heapBytes = machine.Limits.HeapBytes;
-        return new HostCallRequest.HostFunction(name, context =>
+        HostObject? target = HostMethod.TargetOf(request);
+        Value arguments = request.Call![1];
+        // A stub passes an ellipsis for an omitted argument, and that is not plain data.
+        if (target is null && arguments.Ref is TupleObject given)
+            arguments = new TupleObject(
+                Array.ConvertAll(given.Items.ToArray(), item => item.Ref == SingletonObject.Ellipsis ? default : item)
+            );
+        try
         {
-            Func<CancellationToken, Task<object?>> prepared = prepare(context);
-            return async cancellationToken =>
+            return new HostCallRequest.HostFunction(name, DataWriter.ToBytes(arguments, maxBytes))
             {
-                Task<object?> call = prepared(cancellationToken);
-                await ((Task)call).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                // The program pays when it receives the result, which a replay does too, and not for this copy.
-                if (call is { IsCompletedSuccessfully: true, Result: CallData data })
-                    return new HostResultData(data.Bytes, "", "");
-                return DataOf(ReplyFrom(call, new Meter(heapBytes, seed: 0))) with
-                {
-                    Retry = (call.Exception?.InnerException as HostException)?.Retry,
-                };
+                IsArranged = target is null,
+                Target = target is null ? null : DataWriter.ToBytes(target, maxBytes),
             };
-        });
+        }
+        catch (ProgramError unsendable)
+        {
+            var error = HostResultData.Of(unsendable.Raised);
+            return new HostCallRequest.Invalid(
+                error with
+                {
+                    Message = $"{name[(name.LastIndexOf('.') + 1)..]}(): {error.Message}",
+                }
+            );
+        }
+    }
+
+    private static GivenArguments Decode(HostCallRequest.HostFunction request)
+    {
+        var arguments = (TupleObject)DataReader.ToHostValue(request.Arguments, isPublic: true).Ref!;
+        if (request.IsArranged)
+            arguments = new TupleObject(
+                Array.ConvertAll(arguments.Items.ToArray(), item => item.IsBound ? item : SingletonObject.Ellipsis)
+            );
+        var target = (HostObject?)(
+            request.Target is null ? null : DataReader.ToHostValue(request.Target, isPublic: true).Ref
+        );
+        return new GivenArguments(arguments, request.IsArranged, target);
     }
 
     private static async Task<object?> Retry(
@@ -154,31 +194,24 @@ internal sealed class HostCalls(
                 ? function
                 : $"{ProgramsModule.Prefix}call";
         return Prepare(
+            functions,
             name,
-            target,
-            () => (TupleObject)request.Call[1].Ref!,
-            isArranged: target is null,
+            () => new((TupleObject)request.Call[1].Ref!, target is null, target),
             context,
             mayBlock
         );
     }
 
     /// <summary>Copies the arguments, so that the function can run while the program changes.</summary>
-    /// <param name="isArranged">
-    /// Whether a stub has put all arguments in their positions. Otherwise they are a tuple and a dict.
-    /// </param>
-    private Func<CancellationToken, Task<object?>> Prepare(
+    private static Func<CancellationToken, Task<object?>> Prepare(
+        HostFunctions? functions,
         string name,
-        HostObject? target,
-        Func<TupleObject> read,
-        bool isArranged,
+        Func<GivenArguments> read,
         HostCallContext context,
         bool mayBlock
     )
     {
-        // A failure holds the name until the program claims it.
-        if (name.Length > MaxNameLength)
-            name = name[..MaxNameLength];
+        name = Shorten(name);
         try
         {
             if (name.StartsWith(ProgramsModule.Prefix, StringComparison.Ordinal))
@@ -192,7 +225,8 @@ internal sealed class HostCalls(
                         )
                 );
             }
-            ReadOnlySpan<Value> given = read().Items;
+            (TupleObject values, bool isArranged, HostObject? target) = read();
+            ReadOnlySpan<Value> given = values.Items;
             Host.HostFunction function = (target is null ? functions?.Function(name) : functions?.Method(target, name))
                 ?? throw new HostException($"this host has no function {name}()");
             if (!isArranged)
@@ -244,23 +278,30 @@ internal sealed class HostCalls(
 
     /// <param name="call">A completed host call.</param>
     /// <exception cref="OperationCanceledException">The host call was canceled.</exception>
-    public HostReply ReplyFrom(Task<object?> call) => ReplyFrom(call, machine.Values!.Meter);
-
-    private HostReply ReplyFrom(Task<object?> call, Meter meter)
+    public HostReply ReplyFrom(Task<object?> call)
     {
+        Meter meter = machine.Values!.Meter;
         // A snapshot does not hold what the requesting instruction left unpaid, so the price of the reply must not
         // depend on it.
         meter.BeginStep();
+        HostReply reply = ReplyFrom(call, Read, out Exception? cause);
+        if (cause is not null)
+            _lastFailure = (new WeakReference(((HostReply.Failure)reply).Exception), cause);
+        return reply;
+
+        Value Read(object? result) =>
+            result is CallData data
+                ? DataReader.ToValue(meter, data.Bytes, findClass, machine.Values!.Program)
+                : (functions?.Reader ?? ValueReader.For(Naming.Default)).Read(meter, result);
+    }
+
+    /// <param name="cause">The .NET exception behind a failure of the function; otherwise null.</param>
+    private static HostReply ReplyFrom(Task<object?> call, Func<object?, Value> read, out Exception? cause)
+    {
+        cause = null;
         try
         {
-            object? result = call.GetAwaiter().GetResult();
-            return new HostReply.Result(
-                result switch
-                {
-                    CallData data => DataReader.ToValue(meter, data.Bytes, findClass, machine.Values!.Program),
-                    _ => (functions?.Reader ?? ValueReader.For(Naming.Default)).Read(meter, result),
-                }
-            );
+            return new HostReply.Result(read(call.GetAwaiter().GetResult()));
         }
         catch (ProgramError wrong)
         {
@@ -276,7 +317,7 @@ internal sealed class HostCalls(
                 (failure as HostException)?.Class ?? ProgramsModule.HostError,
                 failure.Message
             );
-            _lastFailure = (new WeakReference(seen), failure.InnerException ?? failure);
+            cause = failure.InnerException ?? failure;
             return new HostReply.Failure(seen);
         }
     }
@@ -318,4 +359,10 @@ internal sealed class HostCalls(
             ?? findClass(name);
         return type is not null && type.IsSubclassOf(Classes.Of(ErrorKind.Exception)) ? type : ProgramsModule.HostError;
     }
+
+    /// <param name="IsArranged">
+    /// Whether a stub has put all arguments in their positions. Otherwise they are a tuple and a dict.
+    /// </param>
+    /// <param name="Target">The object whose method is called; null for a function.</param>
+    private readonly record struct GivenArguments(TupleObject Values, bool IsArranged, HostObject? Target);
 }

@@ -25,6 +25,9 @@ internal abstract record TypeHint
     public sealed record Literal(ImmutableArray<object?> Values) : TypeHint;
 
     public sealed record Class(ClassHint Definition) : TypeHint;
+
+    /// <summary>Stands for a class in an <see cref="InterfaceData"/>.</summary>
+    public sealed record ClassNumber(int Number) : TypeHint;
 }
 
 internal enum ScalarKind

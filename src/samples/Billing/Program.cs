@@ -54,7 +54,7 @@ app.MapPost(
             string source = await File.ReadAllTextAsync(
                 Path.Combine(AppContext.BaseDirectory, "Scripts", "subscription.py")
             );
-            await merchant.DeployAsync("subscription", merchant.Compile(source, "subscription.py"));
+            await merchant.DeployAsync("subscription", new ProgramSource(source, "subscription.py"));
             IssuedToken token = await tokens.CreateAsync(
                 name,
                 IridiumRoles.Read | IridiumRoles.Call | IridiumRoles.Deploy,

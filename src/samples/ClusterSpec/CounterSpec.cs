@@ -38,7 +38,7 @@ public sealed class CounterSpec : TestKit, IAsyncLifetime
         // Start the program on one node, and call it through the other.
         await second.Client.DeployAsync(
             "counter",
-            second.Client.Compile(await File.ReadAllTextAsync("counter.py"), "counter.py")
+            new ProgramSource(await File.ReadAllTextAsync("counter.py"), "counter.py")
         );
         await second.Client.GetProgram("counter", "ada").StartAsync(node: "second");
         IProgramHandle counter = first.Client.GetProgram("counter", "ada");

@@ -165,7 +165,11 @@ public sealed class DamageTests : IDisposable
         _store.Execute("DELETE FROM iridium_blob WHERE hash IN (SELECT image FROM iridium_deployment)");
         await using TestNode node = await TestNode.StartAsync(_store.Location);
 
-        await node.Client.DeployAsync("notes", node.Compile($"{Notes}\nextra = 1", "notes.py"), new() { Force = true });
+        await node.Client.DeployAsync(
+            "notes",
+            TestNode.Source($"{Notes}\nextra = 1", "notes.py"),
+            new() { Force = true }
+        );
 
         Assert.Equal(1, await node.Client.GetProgram("notes", "new").Call<int>("note", "a"));
     }
@@ -208,7 +212,7 @@ public sealed class DamageTests : IDisposable
                 await (await node.DeployAsync("brief", Sources.Counter, tenant: $"t{round}")).Call("add", 1);
                 await node.Client.DeployAsync(
                     "counter",
-                    node.Compile($"{source}\nextra = {round}", "counter.py"),
+                    TestNode.Source($"{source}\nextra = {round}", "counter.py"),
                     new() { SkipPlan = true }
                 );
                 await (

@@ -50,7 +50,7 @@ public sealed class MoveTests : IDisposable
         await old.GetProgram("shop", "ada").Call("remind", "later");
         await old.GetProgram("shop", "ada").Call("tenants");
         var canary = new DeployOptions { CanaryPercent = 1, SkipPlan = true };
-        await old.DeployAsync("shop", source.Compile($"{Shop}\nextra = 1", "shop.py"), canary);
+        await old.DeployAsync("shop", TestNode.Source($"{Shop}\nextra = 1", "shop.py"), canary);
         await source.Tenants.SetLimitsAsync("acme", new TenantLimits { MaxPrograms = 77 });
 
         ImportSummary import = await moved.ImportAsync(await old.ExportAsync(new ExportOptions { Move = true }));

@@ -14,12 +14,7 @@ internal sealed class SampleMessages
 {
     private const BindingFlags Instance = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
 
-    private static readonly Type[] Types =
-    [
-        .. typeof(IIridiumMessage)
-            .Assembly.GetTypes()
-            .Where(type => type.IsClass && type.IsAssignableTo(typeof(IIridiumMessage))),
-    ];
+    private static readonly Type[] Types = [.. MessageTypes.Messages];
 
     private int _count;
 

@@ -38,7 +38,7 @@ public sealed class HostedNodeTests
 
         var client = first.Services.GetRequiredService<IIridiumClient>();
         IProgramHandle script = await client.SpawnAsync(
-            ProgramImage.FromScript(client.Compile("print(3 * 4)", "price.py")),
+            new ProgramSource("print(3 * 4)", "price.py"),
             new SpawnOptions { Node = hello.Alias }
         );
         Assert.Equal(ProgramStatus.Completed, (await script.WaitForExitAsync().WaitAsync(Timeout)).Status);

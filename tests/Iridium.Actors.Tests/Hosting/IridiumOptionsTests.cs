@@ -79,7 +79,15 @@ public sealed class IridiumOptionsTests
         Config reference = ConfigurationFactory.ParseString(File.ReadAllText(ReferenceFile()));
         // The tool chooses the data folder itself, and has three more keys in the section `node`.
         IEnumerable<string> keys = (
-            (string[])["iridium.node", "iridium.vm", "iridium.limits", "iridium.store", "iridium.modules"]
+            (string[])
+                [
+                    "iridium.node",
+                    "iridium.vm",
+                    "iridium.isolation",
+                    "iridium.limits",
+                    "iridium.store",
+                    "iridium.modules",
+                ]
         )
             .SelectMany(section => KeysOf(reference.GetValue(section), section))
             .Except(["iridium.node.data-root-dir", "iridium.node.insecure", "iridium.node.daemon-mode"])

@@ -1,6 +1,5 @@
 using Iridium.Actors.Node;
 using Iridium.Actors.Protocol;
-using Iridium.Actors.Runtime;
 
 namespace Iridium.Actors.Tests.Node;
 
@@ -70,8 +69,7 @@ public sealed class RequestQueueTests
         Assert.InRange(all[10_000..].Count(keys.MayContain), 0, 200);
     }
 
-    private RequestQueue.Ready? Take() =>
-        _queue.TryTake(request => CallKey.Of(0, 0, ((Invoke)request.Body).IdempotencyKey));
+    private RequestQueue.Ready? Take() => _queue.TryTake();
 
     private void Add(long correlation, string key, int attempt = 1)
     {

@@ -1,6 +1,5 @@
 using Iridium.Actors.Node;
 using Iridium.Actors.Protocol;
-using Iridium.Actors.Runtime;
 
 namespace Iridium.Actors.Tests.Node;
 
@@ -29,7 +28,7 @@ public sealed class SubscriptionsTests
     [Fact]
     public void A_poll_without_news_is_parked_and_gets_one_reply()
     {
-        Assert.IsType<Accepted>(_subscriptions.Poll(Requester, Cursor));
+        Assert.IsType<Accepted>(_subscriptions.Poll(Requester, Cursor, now: 0));
         Assert.Empty(_subscriptions.TakeResponses());
 
         Print("a");
@@ -53,7 +52,7 @@ public sealed class SubscriptionsTests
         Assert.Equal(("first", 1, 1, 0), (TextOf(first), first.Exit?.Run, first.Run, first.InputRequest));
         Assert.Equal(("second", null, 2, 9), (TextOf(second), second.Exit, second.Run, second.InputRequest));
         Assert.IsType<Accepted>(
-            _subscriptions.Poll(Requester, Cursor with { Offset = 11, Exits = 1, Run = 2, InputRequest = 9 })
+            _subscriptions.Poll(Requester, Cursor with { Offset = 11, Exits = 1, Run = 2, InputRequest = 9 }, now: 0)
         );
     }
 
@@ -78,8 +77,8 @@ public sealed class SubscriptionsTests
     [Fact]
     public void A_subscriber_is_behind_before_its_output_is_dropped_and_memory_stays_bounded()
     {
-        _subscriptions.Poll(Requester, Cursor);
-        while (!_subscriptions.IsSubscriberBehind)
+        _subscriptions.Poll(Requester, Cursor, now: 0);
+        while (!_subscriptions.IsSubscriberBehind(now: 0))
             Print("x");
         Assert.Equal(0, Read(Cursor).Start);
 
@@ -89,27 +88,27 @@ public sealed class SubscriptionsTests
         Assert.InRange(_subscriptions.Bytes, 1 << 20, 2 << 20);
         Assert.True(Read(Cursor).Start > 0);
         _subscriptions.Remove(Cursor.Subscriber);
-        Assert.False(_subscriptions.IsSubscriberBehind);
+        Assert.False(_subscriptions.IsSubscriberBehind(now: 0));
     }
 
     [Fact]
     public void The_number_of_subscribers_is_limited()
     {
         for (int subscriber = 1; subscriber <= 1000; subscriber++)
-            Assert.IsType<Accepted>(_subscriptions.Poll(Requester, Cursor with { Subscriber = subscriber }));
+            Assert.IsType<Accepted>(_subscriptions.Poll(Requester, Cursor with { Subscriber = subscriber }, now: 0));
 
-        Assert.IsType<Busy>(_subscriptions.Poll(Requester, Cursor with { Subscriber = 1001 }));
-        Assert.IsType<Accepted>(_subscriptions.Poll(Requester, Cursor));
-        Assert.IsType<Updates>(_subscriptions.Poll(Requester, Cursor with { Subscriber = 0 }));
+        Assert.IsType<Busy>(_subscriptions.Poll(Requester, Cursor with { Subscriber = 1001 }, now: 0));
+        Assert.IsType<Accepted>(_subscriptions.Poll(Requester, Cursor, now: 0));
+        Assert.IsType<Updates>(_subscriptions.Poll(Requester, Cursor with { Subscriber = 0 }, now: 0));
     }
 
     private static string TextOf(Updates updates) => string.Concat(updates.Output.Select(chunk => chunk.Text));
 
-    private Updates Read(ReadUpdates cursor) => Assert.IsType<Updates>(_subscriptions.Poll(Requester, cursor));
+    private Updates Read(ReadUpdates cursor) => Assert.IsType<Updates>(_subscriptions.Poll(Requester, cursor, now: 0));
 
     private void Print(string text) =>
         _subscriptions.Add(new OutputChunk(_subscriptions.End, default, text, IsError: false));
 
     private void Exit(int run, bool isFinal) =>
-        _subscriptions.Add(new ProgramEffect.Exited(new ProgramExit(ProgramStatus.Failed, 1, 0, run), isFinal));
+        _subscriptions.Add(new StepEffect.Exited(new ProgramExit(ProgramStatus.Failed, 1, 0, run), isFinal));
 }

@@ -337,7 +337,7 @@ public sealed class DurabilityTests : IDisposable
         {
             await client.DeployAsync(
                 "counter",
-                client.Compile(Sources.Counter, "counter.py", cancellationToken: stoppingToken),
+                new ProgramSource(Sources.Counter, "counter.py"),
                 cancellationToken: stoppingToken
             );
             Result.SetResult(await client.GetProgram("counter").Call<int>("add", 7));

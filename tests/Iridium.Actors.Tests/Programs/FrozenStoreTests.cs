@@ -38,7 +38,7 @@ public sealed class FrozenStoreTests : IDisposable
         DeploymentPlan plan = (
             await node.Client.DeployAsync(
                 "orders",
-                node.Compile(await File.ReadAllTextAsync(Path.Combine(Sources(), "v3", "orders.py")), "orders.py")
+                TestNode.Source(await File.ReadAllTextAsync(Path.Combine(Sources(), "v3", "orders.py")), "orders.py")
             )
         ).Plan!;
 

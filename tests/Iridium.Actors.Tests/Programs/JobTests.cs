@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
-using Iridium.Actors.Runtime;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 
@@ -70,7 +69,11 @@ public sealed class JobTests : IAsyncLifetime
         await PopulateAsync(first, "deleted", 14);
         await PopulateAsync(first, "counter", 14, gone.Tenant);
         await UntilPassivatedAsync();
-        await first.Client.DeployAsync("upgraded", first.Compile(Migrating, "upgraded.py"), new() { SkipPlan = true });
+        await first.Client.DeployAsync(
+            "upgraded",
+            TestNode.Source(Migrating, "upgraded.py"),
+            new() { SkipPlan = true }
+        );
         TestNode second = await StartAsync("b");
         await TestNode.JoinAsync(first, second);
 
@@ -98,7 +101,7 @@ public sealed class JobTests : IAsyncLifetime
         TestNode node = await StartAsync(build: iridium => faults.Install(iridium, _store.Location));
         await PopulateAsync(node, "counter", 5);
         await UntilPassivatedAsync();
-        await node.Client.DeployAsync("counter", node.Compile(Migrating, "counter.py"), new() { SkipPlan = true });
+        await node.Client.DeployAsync("counter", TestNode.Source(Migrating, "counter.py"), new() { SkipPlan = true });
         faults.After = operation =>
             operation.Commit?.OriginBlobs is null ? Task.CompletedTask : new TaskCompletionSource().Task;
 
@@ -450,7 +453,7 @@ public sealed class JobTests : IAsyncLifetime
     private static async Task<IProgramHandle> SpawnHoarderAsync(IIridiumClient client)
     {
         IProgramHandle script = await client.SpawnAsync(
-            ProgramImage.FromScript(client.Compile($"source = '{Code}'\nprint(input())", "script.py")),
+            new ProgramSource($"source = '{Code}'\nprint(input())", "script.py"),
             new SpawnOptions { Name = "script", Arguments = [Data] }
         );
         await script.WriteLineAsync(Data);

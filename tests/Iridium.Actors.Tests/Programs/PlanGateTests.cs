@@ -127,7 +127,7 @@ public sealed class PlanGateTests : IDisposable
             await program.Call("ping");
             DeploymentPlan plan = await node
                 .Client.GetDeploymentHandle($"case{index}")
-                .PlanAsync(node.Compile($"{Prologue}{after}\ndef ping(): pass", $"case{index}.py"));
+                .PlanAsync(TestNode.Source($"{Prologue}{after}\ndef ping(): pass", $"case{index}.py"));
             string outcome = (plan.FixedCalls, plan.NewlyFailingCalls, plan.ChangedCalls) switch
             {
                 (1, 0, 0) => "fixed",
@@ -180,7 +180,7 @@ public sealed class PlanGateTests : IDisposable
         await shop.Call("run");
         IDeploymentHandle deployment = node.Client.GetDeploymentHandle("shop");
 
-        DeploymentPlan plan = await deployment.PlanAsync(node.Compile(Workflow + Broken, "shop.py"));
+        DeploymentPlan plan = await deployment.PlanAsync(TestNode.Source(Workflow + Broken, "shop.py"));
         Assert.Contains("too much work to be replayed in full", plan.ToText());
         Assert.Equal((1, 0, 0), (plan.ReplayedCalls, plan.NewlyFailingCalls, plan.ChangedCalls));
 
@@ -214,7 +214,7 @@ public sealed class PlanGateTests : IDisposable
 
         DeploymentPlan plan = await node
             .Client.GetDeploymentHandle("shop")
-            .PlanAsync(node.Compile(Broken, "shop.py"), options);
+            .PlanAsync(TestNode.Source(Broken, "shop.py"), options);
 
         Assert.Equal((tried, tried), (plan.Tried, plan.NewlyFailingCalls));
         Assert.Equal(
@@ -224,7 +224,7 @@ public sealed class PlanGateTests : IDisposable
     }
 
     private static Task<Deployment> DeployAsync(TestNode node, string source, DeployOptions? options = null) =>
-        node.Client.DeployAsync("shop", node.Compile(source, "shop.py"), options);
+        node.Client.DeployAsync("shop", TestNode.Source(source, "shop.py"), options);
 
     private static async Task<DeploymentPlan> RejectedAsync(Task deploy) =>
         (await Assert.ThrowsAsync<DeploymentRejectedException>(() => deploy)).Plan!;

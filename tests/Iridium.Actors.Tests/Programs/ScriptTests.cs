@@ -165,7 +165,6 @@ public sealed class ScriptTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(store: null);
         await using IInteractiveSession session = await node.Client.OpenSessionAsync();
         await using IAsyncEnumerator<ProgramUpdate> updates = session.Program.SubscribeAsync().GetAsyncEnumerator();
-        var python = new InteractivePython();
 
         await EvaluateAsync("x = 6");
         Assert.Equal("Completed", await NextExitAsync());
@@ -177,8 +176,7 @@ public sealed class ScriptTests : IDisposable
         Assert.Equal("42\nCompleted", await NextExitAsync());
         Assert.Empty((await node.Client.ListScriptsAsync()).Scripts);
 
-        Task EvaluateAsync(string text) =>
-            session.EvaluateAsync(() => python.Append(text).IsEmpty ? python.Machine : null, []);
+        Task EvaluateAsync(string text) => session.EvaluateAsync(new PromptSource.Typed(text, IsComplete: true));
 
         async Task<string> NextExitAsync()
         {
@@ -202,9 +200,9 @@ public sealed class ScriptTests : IDisposable
             .FirstAsync(chunk => chunk.Text.Contains('7', StringComparison.Ordinal));
 
         IProgramHistory history = await till.OpenHistoryAsync();
-        Assert.Contains("total = 7", PythonTraceback.StateOf(history.Machine), StringComparison.Ordinal);
+        Assert.Contains(history.GetVariables().Variables, variable => variable is { Name: "total", Value: "7" });
         Assert.True(history.Step(StepKind.Into, -3));
-        Assert.Contains("total = 3", PythonTraceback.StateOf(history.Machine), StringComparison.Ordinal);
+        Assert.Contains(history.GetVariables().Variables, variable => variable is { Name: "total", Value: "3" });
         history.GoTo(0);
         Assert.Equal("", history.Output);
         history.GoTo(history.End);

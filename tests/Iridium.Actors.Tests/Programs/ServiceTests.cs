@@ -113,7 +113,7 @@ public sealed class ServiceTests : IDisposable
         }
         await node.Client.DeployAsync(
             "early",
-            node.Compile("import sys\nsys.exit(1)", "early.py"),
+            TestNode.Source("import sys\nsys.exit(1)", "early.py"),
             new DeployOptions { SkipPlan = true }
         );
         await Assert.ThrowsAsync<UncaughtException>(() => node.Client.GetProgram("early").StartAsync());
@@ -323,8 +323,8 @@ public sealed class ServiceTests : IDisposable
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
 
-        Assert.True((await node.Client.DeployAsync("counter", node.Compile(Sources.Counter, "counter.py"))).IsNew);
-        Assert.False((await node.Client.DeployAsync("counter", node.Compile(Sources.Counter, "counter.py"))).IsNew);
+        Assert.True((await node.Client.DeployAsync("counter", TestNode.Source(Sources.Counter, "counter.py"))).IsNew);
+        Assert.False((await node.Client.DeployAsync("counter", TestNode.Source(Sources.Counter, "counter.py"))).IsNew);
         await Assert.ThrowsAsync<DeploymentRejectedException>(() =>
             node.DeployAsync("counter", Sources.Counter, isDurable: false)
         );

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Iridium.Actors.Runtime;
 using Iridium.Palladium;
 using Microsoft.Extensions.Time.Testing;
 

@@ -42,7 +42,7 @@ public sealed class UpgradeTests : IDisposable
         string source,
         DeployOptions? options = null,
         params (string, string)[] modules
-    ) => node.Client.DeployAsync("counter", node.Compile(source, "counter.py", modules), options);
+    ) => node.Client.DeployAsync("counter", TestNode.Source(source, "counter.py", modules), options);
 
     private static IProgramHandle Instance(TestNode node, object key) => node.Client.GetProgram("counter", $"{key}");
 
@@ -234,7 +234,7 @@ public sealed class UpgradeTests : IDisposable
         Assert.EndsWith(
             "Replayed 5 recent calls: 5 the same",
             (
-                await node.Client.GetDeploymentHandle("counter").PlanAsync(node.Compile($"\n{Source}", "counter.py"))
+                await node.Client.GetDeploymentHandle("counter").PlanAsync(TestNode.Source($"\n{Source}", "counter.py"))
             ).ToText()
         );
         Assert.Equal(
@@ -267,7 +267,7 @@ public sealed class UpgradeTests : IDisposable
 
         DeploymentPlan plan = await node
             .Client.GetDeploymentHandle("report")
-            .PlanAsync(node.Compile(Report(2), "report.py", tables));
+            .PlanAsync(TestNode.Source(Report(2), "report.py", tables));
 
         Assert.Equal("log, tables.*", plan.Items.Single(item => item.Kind == PlanItemKind.Kept).Text);
         string lead = new('x', 20);
@@ -301,7 +301,7 @@ public sealed class UpgradeTests : IDisposable
 
         DeploymentPlan plan = await node
             .Client.GetDeploymentHandle("shop")
-            .PlanAsync(node.Compile(Shop("1200 if item == 'tea' else 1190"), "shop.py"));
+            .PlanAsync(TestNode.Source(Shop("1200 if item == 'tea' else 1190"), "shop.py"));
 
         Assert.EndsWith(
             "Replayed 4 recent calls: 3 the same, 1 different\n"
@@ -373,7 +373,7 @@ public sealed class UpgradeTests : IDisposable
         IDeploymentHandle deployment = node.Client.GetDeploymentHandle("counter");
 
         DeploymentPlan endless = await deployment.PlanAsync(
-            node.Compile($"{Counter(1)}{Migration}\n    while True: pass", "counter.py")
+            TestNode.Source($"{Counter(1)}{Migration}\n    while True: pass", "counter.py")
         );
         Assert.Equal((1, 1, 5), (endless.Rejected, endless.Tried, endless.Instances));
 
@@ -385,7 +385,7 @@ public sealed class UpgradeTests : IDisposable
                 MaxMemoryBytes = (await node.Services.Tenants.GetAsync(ProgramId.DefaultTenant)).Memory.Used + 1000,
             }
         );
-        Assert.Equal(5, (await deployment.PlanAsync(node.Compile(Counter(2), "counter.py"))).Tried);
+        Assert.Equal(5, (await deployment.PlanAsync(TestNode.Source(Counter(2), "counter.py"))).Tried);
         await TestNode.Until(() => node.Services.Memory.Programs < 5);
     }
 

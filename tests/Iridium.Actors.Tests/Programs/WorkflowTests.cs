@@ -1,5 +1,4 @@
 using Iridium.Actors.Persistence;
-using Iridium.Actors.Runtime;
 using Iridium.Palladium;
 using Microsoft.Extensions.Time.Testing;
 

@@ -1,5 +1,4 @@
 using Iridium.Actors.Protocol;
-using Iridium.Actors.Runtime;
 using Iridium.Palladium.Exchange;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Jit;

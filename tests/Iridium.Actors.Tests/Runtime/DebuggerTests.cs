@@ -1,4 +1,3 @@
-using Iridium.Actors.Runtime;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Jit;
 

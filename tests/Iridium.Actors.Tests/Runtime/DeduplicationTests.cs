@@ -1,5 +1,4 @@
 using Google.Protobuf;
-using Iridium.Actors.Runtime;
 
 namespace Iridium.Actors.Tests.Runtime;
 

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Iridium.Actors.Runtime;
 using Iridium.Palladium;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Values;
@@ -35,14 +34,7 @@ public sealed class MemoryEstimateTests
                 bytes(5_000_000)
             """;
         var machine = new Machine(PythonScript.Compile(Source).Verified, new Vm.Isa.Limits { HeapBytes = 16 << 20 });
-        _program = new ProgramMachine(
-            machine,
-            new RecordedLimits(),
-            tenant: "",
-            host: null,
-            module: "",
-            new MachineState()
-        );
+        _program = new ProgramMachine(machine, new RecordedLimits(), tenant: "", module: "", new MachineState());
         Finish();
     }
 

@@ -1,5 +1,4 @@
 using Iridium.Actors.Protocol;
-using Iridium.Actors.Runtime;
 using Iridium.Actors.Tests.Programs;
 using Iridium.Palladium.Tracebacks;
 using Iridium.Vm.Execution;
@@ -165,7 +164,7 @@ public sealed class ProgramHistoryTests
             instance: 1
         );
 
-    private static HistoryItem ItemOf((long SequenceNr, ReadOnlyMemory<byte> Data) stored) =>
+    private static StoredEntry ItemOf((long SequenceNr, ReadOnlyMemory<byte> Data) stored) =>
         new(stored.SequenceNr, DateTimeOffset.UnixEpoch, stored.Data);
 
     /// <summary>

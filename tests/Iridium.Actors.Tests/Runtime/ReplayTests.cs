@@ -1,5 +1,4 @@
 using Google.Protobuf;
-using Iridium.Actors.Runtime;
 using Iridium.Vm.Execution;
 
 namespace Iridium.Actors.Tests.Runtime;

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
-using Iridium.Actors.Runtime;
 using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Library;
@@ -70,9 +69,14 @@ internal sealed class SimulatedHost
     /// <returns>Null if the node crashes.</returns>
     public HostResultData? Perform(ProgramEffect.CallHost call)
     {
-        HostResultData result = Assert
-            .IsType<HostCallRequest.HostFunction>(call.Request)
-            .Prepare(new HostCallContext(new IdempotencyKey(call.Key)))(CancellationToken.None)
+        HostResultData result = HostCalls
+            .CallAsync(
+                Functions,
+                Assert.IsType<HostCallRequest.HostFunction>(call.Request),
+                new HostCallContext(new IdempotencyKey(call.Key)),
+                RuntimeOptions.DefaultHeapBytes,
+                CancellationToken.None
+            )
             .GetAwaiter()
             .GetResult();
         Assert.Equal(result.Retry is null ? "" : "flaky() failed", result.Message);

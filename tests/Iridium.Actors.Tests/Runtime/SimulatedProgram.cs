@@ -1,6 +1,5 @@
 using System.Text;
 using Iridium.Actors.Protocol;
-using Iridium.Actors.Runtime;
 using Iridium.Palladium.Exchange;
 using Iridium.Vm.Execution;
 
@@ -40,8 +39,7 @@ internal sealed class SimulatedProgram
             ProgramId.Parse(ProgramId.DefaultTenant, name),
             code.Template,
             code.Image,
-            Host.Functions,
-            world.Options
+            world.Options.ForRuntime()
         )
         {
             OtherVersions = _versions,

@@ -1,7 +1,6 @@
 using System.Text;
 using Google.Protobuf;
 using Iridium.Actors.Protocol;
-using Iridium.Actors.Runtime;
 
 namespace Iridium.Actors.Tests.Runtime;
 

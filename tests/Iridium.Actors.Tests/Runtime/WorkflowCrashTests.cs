@@ -1,5 +1,4 @@
 using Iridium.Actors.Protocol;
-using Iridium.Actors.Runtime;
 
 namespace Iridium.Actors.Tests.Runtime;
 

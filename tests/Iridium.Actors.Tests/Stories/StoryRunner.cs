@@ -6,12 +6,12 @@ using System.Text.RegularExpressions;
 using Iridium.Actors.Client;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
-using Iridium.Actors.Runtime;
 using Iridium.Actors.Tests.Runtime;
 using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Queries;
 using Iridium.Vm.Execution;
+using Iridium.Vm.Image;
 using Iridium.Vm.Values;
 
 namespace Iridium.Actors.Tests.Stories;
@@ -48,6 +48,8 @@ internal sealed partial class StoryRunner
     private readonly List<(string Watcher, HostCallRequest.Watch Watch)> _watches = [];
     private readonly Dictionary<(string, string, string), PythonScript> _compiled = [];
     private readonly StringBuilder _transcript = new();
+    private readonly RuntimeTools _tools = new(new ImageCache(), Interpreter.Instance);
+    private readonly Dictionary<VerifiedImage, Blob> _blobs = [];
     private ProgramVersion? _current;
     private string _plan = "";
 
@@ -276,12 +278,19 @@ internal sealed partial class StoryRunner
         [
             .. _world.Programs.Values.Where(program => !program.Runtime!.Execution.HasEnded),
         ];
-        var builder = new PlanBuilder(new Candidate(target, default, null, _current), programs.Length);
+        var builder = new PlanBuilder(
+            new Candidate(AsStored(target), null, _current is null ? null : AsStored(_current)),
+            programs.Length
+        );
         foreach (SimulatedProgram program in Checks ? programs : [])
         {
-            var history = new InstanceHistory(
-                program.Context,
-                new StoredHistory(Stored(program.Store.Snapshots), Stored(program.Store.Entries))
+            ProgramContext context = program.Context;
+            ProgramVersion[] versions = [new(context.Template, context.Image!), .. context.OtherVersions!.Values];
+            var history = new RecordedHistory(
+                context.Id,
+                [.. versions.DistinctBy(one => one.Template.Hash).Select(AsStored)],
+                new StoredHistory(Stored(program.Store.Snapshots), Stored(program.Store.Entries)),
+                context.Options
             );
             Call[] watches =
             [
@@ -293,16 +302,16 @@ internal sealed partial class StoryRunner
                         Arguments = one.Watch.Arguments.ToByteString(),
                     }),
             ];
-            builder.Try(
-                new UpgradeTrial(
-                    program.Context,
-                    new UpgradeOffer(target, watches),
-                    Interpreter.Instance,
-                    _world.Now,
-                    default
-                ),
+            var trial = new TryUpgrade(
                 history,
-                calls: 20
+                new OfferedVersion(AsStored(target), watches, MissingFunction: null),
+                Calls: 20,
+                _world.Now
+            );
+            builder.Add(
+                context.Id,
+                context.Template.IsDurable,
+                (UpgradeTried)_tools.Handle(trial, CancellationToken.None)
             );
         }
         _plan = builder.Build().ToText();
@@ -320,6 +329,13 @@ internal sealed partial class StoryRunner
 
         static StoredEntry[] Stored(List<(long SequenceNr, ReadOnlyMemory<byte> Data)> rows) =>
             [.. rows.Select(row => new StoredEntry(row.SequenceNr, default, row.Data))];
+    }
+
+    private StoredVersion AsStored(ProgramVersion version)
+    {
+        if (!_blobs.ContainsKey(version.Image))
+            _blobs.Add(version.Image, Blob.Of(version.Image.ToBytes()));
+        return new StoredVersion(version.Template, _blobs[version.Image]);
     }
 
     private SimulatedProgram Create(string name, ProgramVersion code)

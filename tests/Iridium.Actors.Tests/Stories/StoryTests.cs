@@ -1,4 +1,3 @@
-using Iridium.Actors.Runtime;
 using Iridium.Actors.Tests.Runtime;
 using Iridium.Vm.Execution;
 using Xunit.Abstractions;

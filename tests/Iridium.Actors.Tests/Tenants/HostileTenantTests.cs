@@ -142,7 +142,7 @@ public sealed class HostileTenantTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
             options.Vm.MaxCallFuel = 100_000
         );
-        var image = ProgramImage.FromScript(node.Compile(Source, "script.py"));
+        var image = TestNode.Source(Source, "script.py");
 
         IProgramHandle script = await node
             .Client.ForTenant(Hostile)

@@ -94,7 +94,7 @@ internal sealed class CallsBenchmark : IBenchmark
     {
         using IHost silo = new HostBuilder().UseOrleans(orleans => orleans.UseLocalhostClustering()).Start();
         using var node = new BenchmarkNode(iridium => iridium.Store.Location = ":memory:");
-        PythonScript script = PythonScript.Compile(Counter, "counter.py");
+        ProgramSource script = new ProgramSource(Counter, "counter.py");
         IEnumerable<int> numbers = Enumerable.Range(0, Programs);
         node.Client.DeployAsync("counter", script, new DeployOptions { IsDurable = false }).Wait();
         IProgramHandle[] programs = [.. numbers.Select(number => node.Start("counter", $"{number}"))];
@@ -144,7 +144,7 @@ internal sealed class CallsBenchmark : IBenchmark
         );
         node.Client.DeployAsync(
                 "counter",
-                PythonScript.Compile(Counter, "counter.py"),
+                new ProgramSource(Counter, "counter.py"),
                 new DeployOptions { IsDurable = false }
             )
             .Wait();

@@ -25,7 +25,7 @@ internal sealed class ProgramsBenchmark : IBenchmark
     {
         using var node = new BenchmarkNode(iridium => iridium.Store.Location = ":memory:");
         IActorRef plain = node.System.ActorOf(Props.Create(() => new Echo()));
-        PythonScript script = PythonScript.Compile("def add(number): return number + 1", "adder.py");
+        ProgramSource script = new ProgramSource("def add(number): return number + 1", "adder.py");
         node.Client.DeployAsync("adder", script, new DeployOptions { IsDurable = false }).Wait();
         Start(0, 100);
         long before = GC.GetTotalMemory(forceFullCollection: true);

@@ -77,7 +77,7 @@ internal sealed class TenantsBenchmark : IBenchmark
     {
         using var store = new BenchmarkStore();
         using var node = new BenchmarkNode(iridium => iridium.Store.Location = store.Location);
-        node.Client.DeployAsync("counter", PythonScript.Compile(CallsBenchmark.Counter)).Wait();
+        node.Client.DeployAsync("counter", new ProgramSource(CallsBenchmark.Counter, "script.py")).Wait();
         IProgramHandle counter = node.Start("counter", "");
         TimeSpan round = TimeSpan.FromSeconds(2) * options.Scale;
         IIridiumClient[] one = [node.Client.ForTenant("busy")];
@@ -85,7 +85,7 @@ internal sealed class TenantsBenchmark : IBenchmark
         [
             .. Enumerable.Range(0, 40).Select(number => node.Client.ForTenant($"hostile{number}")),
         ];
-        node.Client.DeployAsync("slow", PythonScript.Compile(SlowCounter)).Wait();
+        node.Client.DeployAsync("slow", new ProgramSource(SlowCounter, "script.py")).Wait();
         (string, IProgramHandle, IIridiumClient[], string, int)[] attacks =
         [
             ("longest call beside 8 programs in natives", counter, one, Natives, 8),
@@ -127,7 +127,7 @@ internal sealed class TenantsBenchmark : IBenchmark
     /// <param name="count">The busy programs of each tenant.</param>
     private static double Beside(IIridiumClient[] tenants, string source, int count, Func<double> measure)
     {
-        PythonScript script = tenants[0].Compile(source, "busy.py");
+        ProgramSource script = new ProgramSource(source, "busy.py");
         foreach (IIridiumClient tenant in tenants)
             tenant.DeployAsync("busy", script).Wait();
         IProgramHandle[] programs =

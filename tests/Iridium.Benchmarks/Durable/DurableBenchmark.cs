@@ -33,7 +33,7 @@ internal sealed class DurableBenchmark : IBenchmark
     public static List<Figure> Calls(BenchmarkOptions options) =>
         BesidePersist("a call", options, "1.2", null, (client, name) =>
         {
-            client.DeployAsync("counter", PythonScript.Compile(CallsBenchmark.Counter)).Wait();
+            client.DeployAsync("counter", new ProgramSource(CallsBenchmark.Counter, "script.py")).Wait();
             IProgramHandle counter = client.GetProgram("counter", name);
             return () => counter.CallAsync<long>("add", [5]);
         });
@@ -41,7 +41,7 @@ internal sealed class DurableBenchmark : IBenchmark
     private static List<Figure> Lines(BenchmarkOptions options) =>
         BesidePersist("a line", options, "1.3; PostgreSQL 1.6", "1.18", (client, name) =>
         {
-            var image = ProgramImage.FromScript(PythonScript.Compile("while True: print(input())"));
+            var image = new ProgramSource("while True: print(input())", "script.py");
             IProgramHandle echo = client.SpawnAsync(image, new SpawnOptions { Name = name }).Result;
             IAsyncEnumerator<OutputChunk> output = echo.ReadOutputAsync(follow: true).GetAsyncEnumerator();
             return () => Task.WhenAll(echo.WriteLineAsync("a line of text"), output.MoveNextAsync().AsTask());
@@ -93,15 +93,14 @@ internal sealed class DurableBenchmark : IBenchmark
     {
         using var store = new BenchmarkStore();
         using var node = new BenchmarkNode(iridium => iridium.Store.Location = store.Location);
-        var image = ProgramImage.FromScript(
-            PythonScript.Compile(
-                """
-                def main(numbers):
-                    for _ in range(2500):
-                        for index in range(len(numbers)): numbers[index] = (numbers[index] * 31 + index) & 0xFFFFFF
-                main(list(range(60_000)))
-                """
-            )
+        var image = new ProgramSource(
+            """
+            def main(numbers):
+                for _ in range(2500):
+                    for index in range(len(numbers)): numbers[index] = (numbers[index] * 31 + index) & 0xFFFFFF
+            main(list(range(60_000)))
+            """,
+            "script.py"
         );
         return
         [

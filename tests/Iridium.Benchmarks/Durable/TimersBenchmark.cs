@@ -34,7 +34,7 @@ internal sealed class TimersBenchmark : IBenchmark
                 (iridium.Store.Location, iridium.Node.PassivateAfter) = (store.Location, TimeSpan.FromSeconds(1)),
             output: firings
         );
-        node.Client.DeployAsync("alarm", node.Client.Compile(Alarm, "alarm.py")).Wait();
+        node.Client.DeployAsync("alarm", new ProgramSource(Alarm, "alarm.py")).Wait();
         DateTimeOffset due = DateTimeOffset.UtcNow + TimeSpan.FromSeconds(15) + (count * TimeSpan.FromMilliseconds(5));
         Parallel
             .ForAsync(

@@ -58,7 +58,7 @@ internal static class CounterServer
             return (await program.DescribeAsync()).Node;
         });
         app.MapPost("/deploy", () =>
-            client.DeployAsync("counter", client.Compile(CallsBenchmark.Counter, "counter.py"))
+            client.DeployAsync("counter", new ProgramSource(CallsBenchmark.Counter, "counter.py"))
         );
         WorkflowsBenchmark.Map(app, client);
         app.MapPost("/list", (ProgramQuery query) => TimePageAsync(client, query));

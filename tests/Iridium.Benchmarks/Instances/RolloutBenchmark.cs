@@ -55,8 +55,8 @@ internal sealed class RolloutBenchmark : IBenchmark
             )
             .Wait();
 
-    private PythonScript NextVersion(IIridiumClient client) =>
-        client.Compile(
+    private ProgramSource NextVersion(IIridiumClient client) =>
+        new ProgramSource(
             $$"""
             total = 0
             items = []
@@ -71,7 +71,7 @@ internal sealed class RolloutBenchmark : IBenchmark
 
     private double Deploy(IIridiumClient client, string name)
     {
-        PythonScript script = NextVersion(client);
+        ProgramSource script = NextVersion(client);
         return Seconds(() => client.DeployAsync(name, script, new DeployOptions { SkipPlan = true }).Wait());
     }
 
@@ -86,7 +86,7 @@ internal sealed class RolloutBenchmark : IBenchmark
                 options.Rounds,
                 () =>
                 {
-                    PythonScript script = NextVersion(client);
+                    ProgramSource script = NextVersion(client);
                     return Seconds(() => plan = client.GetDeploymentHandle("planned").PlanAsync(script).Result);
                 },
                 "5"

@@ -45,7 +45,7 @@ internal sealed class WorkflowsBenchmark : IBenchmark
     {
         IProgramHandle one = client.GetProgram("workflow", "one");
         int waiting = 0;
-        app.MapPost("/workflow/deploy", () => client.DeployAsync("workflow", client.Compile(Source, "workflow.py")));
+        app.MapPost("/workflow/deploy", () => client.DeployAsync("workflow", new ProgramSource(Source, "workflow.py")));
         app.MapPost("/workflow/{key}/run", (string key, [Microsoft.AspNetCore.Mvc.FromBody] long number) =>
             client.GetProgram("workflow", key).CallAsync<long>("run", [number])
         );

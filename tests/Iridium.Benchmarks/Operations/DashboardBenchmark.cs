@@ -51,7 +51,7 @@ internal sealed class DashboardBenchmark : IBenchmark
     {
         using var store = new BenchmarkStore();
         using var site = new Site(store.Location);
-        site.Client.DeployAsync("shop", site.Client.Compile(Service, "shop.py")).Wait();
+        site.Client.DeployAsync("shop", new ProgramSource(Service, "shop.py")).Wait();
         (string Name, Func<IEnumerable<Figure>> Measure)[] parts =
         [
             ("steps", () => Steps(site)),

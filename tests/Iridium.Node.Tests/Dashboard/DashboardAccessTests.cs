@@ -325,7 +325,7 @@ public sealed class DashboardAccessTests(DashboardHost host)
     [Fact]
     public async Task A_suspended_program_can_be_resumed()
     {
-        await host.Acme.DeployAsync("moved", host.Acme.Compile("def ping(): return 1", "moved.py"));
+        await host.Acme.DeployAsync("moved", new ProgramSource("def ping(): return 1", "moved.py"));
         await host.Acme.GetProgram("moved").StartAsync();
         await host.Acme.ExportAsync(Stream.Null, new ExportOptions { Deployment = "moved", Move = true });
         IssuedToken admin = await host

@@ -122,7 +122,7 @@ public sealed class DashboardDebuggerTests(DashboardHost host) : IAsyncLifetime
         string name = isDurable ? "stored" : "memory";
         await host.Acme.DeployAsync(
             name,
-            host.Acme.Compile(Source, "locals.py"),
+            new ProgramSource(Source, "locals.py"),
             new DeployOptions { IsDurable = isDurable }
         );
         IProgramHandle program = host.Acme.GetProgram(name);
@@ -213,7 +213,7 @@ public sealed class DashboardDebuggerTests(DashboardHost host) : IAsyncLifetime
 
     private async Task<IProgramHandle> DeployAsync(string name, string source, string version)
     {
-        await host.Acme.DeployAsync(name, host.Acme.Compile(source.Replace("VERSION", version), $"{name}.py"));
+        await host.Acme.DeployAsync(name, new ProgramSource(source.Replace("VERSION", version), $"{name}.py"));
         return host.Acme.GetProgram(name);
     }
 
@@ -221,9 +221,10 @@ public sealed class DashboardDebuggerTests(DashboardHost host) : IAsyncLifetime
     {
         await host.Acme.DeployAsync(
             name,
-            host.Acme.Compile($"import library\n{source}", $"{name}.py", module =>
-                module == "library" ? new PythonModule("VENDORED = 1", "library.py") : null
-            )
+            new ProgramSource($"import library\n{source}", $"{name}.py")
+            {
+                Modules = new Dictionary<string, PythonModule> { ["library"] = new("VENDORED = 1", "library.py") },
+            }
         );
         return host.Acme.GetProgram(name);
     }
@@ -244,7 +245,7 @@ public sealed class DashboardDebuggerTests(DashboardHost host) : IAsyncLifetime
 
     private Task<IProgramHandle> SpawnAsync(string source, string version) =>
         host.Acme.SpawnAsync(
-            ProgramImage.FromScript(host.Acme.Compile(source.Replace("VERSION", version), "script.py")),
+            new ProgramSource(source.Replace("VERSION", version), "script.py"),
             new SpawnOptions { Name = "script" }
         );
 

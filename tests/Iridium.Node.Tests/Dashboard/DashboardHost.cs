@@ -71,7 +71,7 @@ public sealed class DashboardHost : IAsyncLifetime
         builder.Logging.SetMinimumLevel(LogLevel.Error);
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder
-            .Services.AddIridium(options => options.Vm.Output.Rate = options.Vm.Output.Burst = int.MaxValue)
+            .Services.AddIridium(options => { options.Vm.Output.Rate = options.Vm.Output.Burst = int.MaxValue; options.Isolation.Default = TestIsolation.Default; })
             .UseInMemoryStore();
         builder.Services.AddAkka("host", akka =>
             akka.ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory()).WithIridium()
@@ -107,7 +107,7 @@ public sealed class DashboardHost : IAsyncLifetime
 
         foreach (IIridiumClient client in new[] { Acme, Acme.ForTenant("rival") })
         {
-            await client.DeployAsync("notes", client.Compile(Notes, "notes.py"));
+            await client.DeployAsync("notes", new ProgramSource(Notes, "notes.py"));
             await client
                 .GetProgram("notes", $"of-{client.Tenant}")
                 .CallAsync<string>("write", [$"secret of {client.Tenant}"]);

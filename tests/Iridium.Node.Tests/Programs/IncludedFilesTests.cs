@@ -27,7 +27,15 @@ public sealed class IncludedFilesTests : IDisposable
     {
         var found = Assert.IsType<SourceFile.Found>(await new SourceFiles().Read(path, MaxBytes));
         between?.Invoke();
-        return Assembler.Assemble(found.Bytes.Span, found.Name, new AssemblerOptions { Include = found.Include });
+        return Assembler.Assemble(
+            found.Bytes.Span,
+            found.Name,
+            new AssemblerOptions
+            {
+                Include = (included, by) =>
+                    found.Includes.FirstOrDefault(one => one.Path == included && one.IncludedBy == by)?.Source,
+            }
+        );
     }
 
     [Fact]

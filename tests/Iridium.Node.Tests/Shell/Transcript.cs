@@ -1,7 +1,9 @@
 using System.Text;
 using Iridium.Actors;
+using Iridium.Node.Options;
 using Iridium.Node.Programs;
 using Iridium.Node.Shell;
+using Iridium.Runtime.Prompt;
 using Iridium.Vm.Execution;
 
 namespace Iridium.Node.Tests.Shell;
@@ -17,7 +19,7 @@ internal sealed class Transcript
     private static readonly TimeSpan Now = TimeSpan.FromSeconds(1);
 
     private readonly StringBuilder _text = new();
-    private readonly PromptMachines _machines = new(new ShellOptions().VmLimits, Guid.Empty);
+    private readonly PromptMachines _machines = new(new VmOptions().ToLimits(), Guid.Empty);
     private readonly HashSet<SessionTimer> _timers = [];
     private Machine? _running;
 
@@ -112,11 +114,11 @@ internal sealed class Transcript
                     Session.OnProgramUpdate(subscribe.Program, update, Now);
                 break;
             case SessionEffect.Evaluate evaluate:
-                _running = _machines.Prepare(evaluate.Source, [], out PromptEvent? outcome);
+                _running = _machines.Prepare(evaluate.Source, [], out PromptOutcome? outcome);
                 if (outcome is null)
                     Run();
                 else
-                    Session.OnPromptEvent(outcome);
+                    Session.OnPromptEvent(PromptEvent.Of(outcome));
                 break;
             case SessionEffect.WriteInput input:
                 _running!.Reply(input.Line is null ? new HostReply.End() : new HostReply.Text(input.Line));
@@ -168,7 +170,7 @@ internal sealed class Transcript
         if (result.Ended)
         {
             _running = null;
-            Session.OnPromptEvent(_machines.Finish(crash: null));
+            Session.OnPromptEvent(PromptEvent.Of(_machines.Finish(crash: null)));
         }
         else if (machine.PendingRequest is { Kind: HostRequestKind.Line })
         {

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Threading.Channels;
 using Iridium.Actors;
-using Limits = Iridium.Vm.Isa.Limits;
 
 namespace Iridium.Node.Shell;
 
@@ -11,7 +10,7 @@ namespace Iridium.Node.Shell;
 internal sealed class PromptEvaluator : IAsyncDisposable
 {
     private readonly IIridiumClient _client;
-    private readonly Limits _limits;
+
     private readonly TimeSpan _lookupTimeout;
     private readonly Func<PromptEvent, Task> _publish;
     private readonly CancellationTokenSource _disposed = new();
@@ -20,22 +19,15 @@ internal sealed class PromptEvaluator : IAsyncDisposable
 
     /// <param name="lookupTimeout">How long to look for programs that an undefined name may refer to.</param>
     /// <param name="publish">Receives the events. The VM's output is not read further until its task completes.</param>
-    public PromptEvaluator(
-        IIridiumClient client,
-        Limits limits,
-        TimeSpan lookupTimeout,
-        Func<PromptEvent, Task> publish
-    )
+    public PromptEvaluator(IIridiumClient client, TimeSpan lookupTimeout, Func<PromptEvent, Task> publish)
     {
-        (_client, _limits, _lookupTimeout, _publish) = (client, limits, lookupTimeout, publish);
+        _client = client;
+        _lookupTimeout = lookupTimeout;
+        _publish = publish;
         _vm = Task.Run(OpenAsync);
     }
 
-    private sealed record PromptVm(
-        IInteractiveSession Session,
-        PromptMachines Machines,
-        IAsyncEnumerator<ProgramUpdate> Updates
-    );
+    private sealed record PromptVm(IInteractiveSession Session, IAsyncEnumerator<ProgramUpdate> Updates);
 
     private sealed class Evaluation
     {
@@ -57,27 +49,22 @@ internal sealed class PromptEvaluator : IAsyncDisposable
     /// <param name="line"><see langword="null"/> for the end of input.</param>
     public void WriteInput(string? line) => _evaluation?.Input.Writer.TryWrite(line);
 
-    public Task<VmView> ViewAsync(VmPart part, CancellationToken cancellationToken) =>
-        InvokeAsync((machines, _) => machines.View(part), cancellationToken);
+    public async Task<VmView> ViewAsync(VmPart part, CancellationToken cancellationToken) =>
+        await (await SessionAsync(cancellationToken)).ViewAsync(part, cancellationToken);
 
     /// <returns><see langword="false"/> if nothing was cleared because an evaluation is running.</returns>
-    public Task<bool> ClearAsync(VmPart part, CancellationToken cancellationToken) =>
-        InvokeAsync(
-            (machines, isRunning) =>
-            {
-                if (!isRunning)
-                    machines.Clear(part);
-                return !isRunning;
-            },
-            cancellationToken
-        );
+    public async Task<bool> ClearAsync(VmPart part, CancellationToken cancellationToken) =>
+        await (await SessionAsync(cancellationToken)).ClearAsync(part, cancellationToken);
 
     /// <summary>
     /// Completes a Python name such as <c>order.cou</c>, or a function of a program such as <c>counter.a</c>.
     /// </summary>
     public async Task<ImmutableArray<string>> CompleteAsync(string typed, CancellationToken cancellationToken)
     {
-        ImmutableArray<string> known = await InvokeAsync((machines, _) => machines.Complete(typed), cancellationToken);
+        ImmutableArray<string> known = await (await SessionAsync(cancellationToken)).CompleteAsync(
+            typed,
+            cancellationToken
+        );
         if (!known.IsEmpty || typed.Split('.') is not [{ Length: > 0 } program, _])
             return known;
         ProgramInspection inspection = await _client.GetProgram(program).InspectAsync(0, cancellationToken);
@@ -101,7 +88,6 @@ internal sealed class PromptEvaluator : IAsyncDisposable
         IInteractiveSession session = await _client.OpenSessionAsync(_disposed.Token);
         return new PromptVm(
             session,
-            new PromptMachines(_limits, Guid.NewGuid()),
             session.Program.SubscribeAsync(0, _disposed.Token).GetAsyncEnumerator(_disposed.Token)
         );
     }
@@ -118,11 +104,8 @@ internal sealed class PromptEvaluator : IAsyncDisposable
         }
     }
 
-    private async Task<T> InvokeAsync<T>(Func<PromptMachines, bool, T> callback, CancellationToken cancellationToken)
-    {
-        PromptVm vm = await _vm.WaitAsync(cancellationToken);
-        return await vm.Session.InvokeAsync(isRunning => callback(vm.Machines, isRunning), cancellationToken);
-    }
+    private async Task<IInteractiveSession> SessionAsync(CancellationToken cancellationToken) =>
+        (await _vm.WaitAsync(cancellationToken)).Session;
 
     private async Task<PromptEvent> EvaluateOrResetAsync(PromptSource source, Evaluation evaluation)
     {
@@ -146,22 +129,17 @@ internal sealed class PromptEvaluator : IAsyncDisposable
     {
         CancellationToken interrupted = evaluation.Interrupted.Token;
         PromptVm vm = await _vm.WaitAsync(interrupted);
-        ImmutableArray<string> unknown = await vm.Session.InvokeAsync(
-            _ => vm.Machines.UnknownNames(source),
-            _disposed.Token
-        );
+        ImmutableArray<string> unknown = await vm.Session.FindUnknownNamesAsync(source, interrupted);
         bool[] exists = await Task.WhenAll(unknown.Select(name => IsProgramAsync(name, interrupted)));
         interrupted.ThrowIfCancellationRequested();
 
-        PromptEvent? outcome = null;
-        await vm.Session.EvaluateAsync(
-            () => vm.Machines.Prepare(source, unknown.Where((_, index) => exists[index]), out outcome),
-            (source as PromptSource.AssemblyFile)?.Arguments ?? [],
+        PromptOutcome outcome = await vm.Session.EvaluateAsync(
+            source,
+            unknown.Where((_, index) => exists[index]),
             _disposed.Token
         );
-        if (outcome is not null)
-            return outcome;
-
+        if (outcome is not PromptOutcome.Started)
+            return PromptEvent.Of(outcome);
         ProgramExit exit;
         await using (interrupted.Register(() => _ = vm.Session.InterruptAsync(_disposed.Token)))
         {
@@ -169,7 +147,7 @@ internal sealed class PromptEvaluator : IAsyncDisposable
         }
         if (exit.Status == ProgramStatus.Terminated)
             return new PromptEvent.Ended(default, null);
-        return await vm.Session.InvokeAsync(_ => vm.Machines.Finish(exit.Crash), _disposed.Token);
+        return PromptEvent.Of(await vm.Session.GetOutcomeAsync(_disposed.Token));
     }
 
     private async Task<ProgramExit> ReadUntilExitAsync(PromptVm vm, Evaluation evaluation)

@@ -31,7 +31,7 @@ internal static class Hosting
         await app.StartAsync();
 
         var iridium = app.Services.GetRequiredService<IIridiumClient>();
-        await iridium.DeployAsync("counter", iridium.Compile(File.ReadAllText("counter.py"), "counter.py"));
+        await iridium.DeployAsync("counter", new ProgramSource(File.ReadAllText("counter.py"), "counter.py"));
         long total = await iridium.GetProgram("counter", "ada").CallAsync<long>("add", [5]);
         // end-snippet
     }
@@ -80,10 +80,11 @@ internal static class Hosting
     public static async Task DeployAsync(IIridiumClient iridium)
     {
         // begin-snippet: deploy
-        PythonScript script = iridium.Compile(File.ReadAllText("cart.py"), "cart.py", findModule: name =>
-            File.Exists($"{name}.py") ? new PythonModule(File.ReadAllText($"{name}.py"), $"{name}.py") : null
-        );
-        Deployment deployment = await iridium.DeployAsync("cart", script);
+        var source = new ProgramSource(File.ReadAllText("cart.py"), "cart.py")
+        {
+            Modules = new Dictionary<string, PythonModule> { ["tax"] = new(File.ReadAllText("tax.py"), "tax.py") },
+        };
+        Deployment deployment = await iridium.DeployAsync("cart", source);
         // end-snippet
     }
 
@@ -117,11 +118,8 @@ internal static class Hosting
     public static async Task SpawnAsync(IIridiumClient iridium)
     {
         // begin-snippet: spawn
-        PythonScript script = iridium.Compile(File.ReadAllText("till.py"), "till.py");
-        IProgramHandle till = await iridium.SpawnAsync(
-            ProgramImage.FromScript(script),
-            new SpawnOptions { Name = "till" }
-        );
+        var script = new ProgramSource(File.ReadAllText("till.py"), "till.py");
+        IProgramHandle till = await iridium.SpawnAsync(script, new SpawnOptions { Name = "till" });
         await till.WriteLineAsync("tea 3.50");
         await till.WriteLineAsync("");
         await foreach (OutputChunk chunk in till.ReadOutputAsync(follow: true))

@@ -1,0 +1,302 @@
+using System.Collections.Immutable;
+using Google.Protobuf;
+using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Persistence;
+using Microsoft.Extensions.Logging;
+
+namespace Iridium.Actors.Node;
+
+/// <summary>
+/// The catalog row of one activation, as the next commit will write it. It turns a worker's commits into the store's,
+/// and keeps the tenant's usage current. For an unnamed script, only the usage is stored.
+/// </summary>
+/// <param name="record">The row under this activation's epoch.</param>
+internal sealed class CatalogRow(
+    Activation activation,
+    ProgramRecord record,
+    long owner,
+    StoreOptions options,
+    ILogger logger
+)
+{
+    /// <summary>How often a program that commits anyway also updates its row, in milliseconds.</summary>
+    private const long StateInterval = 10_000;
+
+    /// <summary>How soon a passivated program asks again for the result that it is blocked on.</summary>
+    private static readonly TimeSpan BlockedRetry = TimeSpan.FromSeconds(2);
+
+    /// <summary>Well within the day for which a callee keeps a result.</summary>
+    private static readonly TimeSpan MaxAwaitRetry = TimeSpan.FromHours(4);
+
+    private ProgramRecord _record = record;
+    private CatalogState _state = activation.Record.State with
+    {
+        Owner = owner,
+        WakeAt = null,
+        Detail = null,
+        Crashes = activation.Crashes,
+    };
+    private long _meteredCalls = activation.Record.State.Calls;
+    private long _meteredFuel = activation.Record.State.Fuel;
+    private long _stateWrittenAt;
+    private IReadOnlyList<ReadOnlyMemory<byte>>? _originBlobs;
+    private long _upgradeFuel;
+    private bool _hasFailedSinceSnapshot;
+
+    /// <summary>Whether the catalog names this activation as the owner.</summary>
+    public bool IsClaimed { get; private set; }
+
+    /// <summary>Whether the row has changed in a way that is worth a commit of its own.</summary>
+    public bool IsChanged { get; private set; }
+
+    /// <summary>The program's waiting tasks, which the row keeps while it is passivated.</summary>
+    public ImmutableArray<ProgramTask> Tasks { get; set; } = activation.Published.Tasks;
+
+    public CatalogState State => _state;
+
+    /// <summary>The row that claims the program before its replay.</summary>
+    public ProgramRecord Claim => _record with { State = _state with { Status = ActiveStatus(_state.Status) } };
+
+    private bool IsNamed => activation.Id.Node is null;
+
+    public static ProgramCommit CommitOf(
+        ProgramRecord record,
+        CommitKind kind,
+        RuntimeCommit taken,
+        DateTimeOffset now,
+        StoreOptions options,
+        long maxPrograms = long.MaxValue
+    ) =>
+        new(record, kind)
+        {
+            MaxPrograms = maxPrograms,
+            JournalEnd = record.Origin.IsDurable ? taken.SequenceNr : 0,
+            Entry = taken.Entry is null ? null : new StoredEntry(taken.SequenceNr, now, taken.Entry),
+            Snapshot = taken.Snapshot is null ? null : new StoredEntry(taken.SequenceNr, now, taken.Snapshot),
+            Output = taken.Output,
+            Results = taken.Results.Count == 0 ? [] : ResultsOf(taken, options.ResultRetention),
+        };
+
+    public void NoteClaimed()
+    {
+        IsClaimed = true;
+        activation.IsStored = true;
+    }
+
+    /// <summary>
+    /// Adds new work to the tenant's usage. A replay repeats work that has been counted, and adds nothing.
+    /// </summary>
+    /// <returns>The fuel that was added.</returns>
+    public long Meter(ProgramState program, DateTimeOffset now)
+    {
+        long calls = Math.Max(0, program.Calls - _meteredCalls);
+        long fuel = Math.Max(0, program.Fuel - _meteredFuel);
+        _meteredCalls += calls;
+        _meteredFuel += fuel;
+        activation.Tenant.AddUnrecorded(calls, fuel);
+        if (calls > 0)
+            activation.Tenant.Activity.AddCalls(calls, now);
+        Telemetry.RecordFuel(activation.Id.Tenant, fuel);
+        return fuel;
+    }
+
+    /// <summary>Records the end of the replay.</summary>
+    public void WentLive(StepNotice.WentLive reached)
+    {
+        // The next commit withdraws an operator's request, so that a crash cannot skip a second call.
+        if (_state.Crashes is { SkipsCall: true } crashes)
+            Change(_state with { Crashes = crashes with { SkipsCall = false } });
+        if (activation.Record.ImportedSender is null)
+            return;
+        // An imported program's counts come from an archive, and its work would be free until it passed them.
+        long excessCalls = Math.Max(0, _meteredCalls - reached.Calls);
+        long excessFuel = Math.Max(0, _meteredFuel - reached.Fuel);
+        _meteredCalls -= excessCalls;
+        _meteredFuel -= excessFuel;
+        _state = _state with { Calls = _state.Calls - excessCalls, Fuel = _state.Fuel - excessFuel };
+    }
+
+    /// <summary>Makes the next commit record the usage, for a program that may otherwise never commit.</summary>
+    public void FlushUsage() => IsChanged |= _meteredCalls != _state.Calls || _meteredFuel != _state.Fuel;
+
+    public void Note(StepNotice.Failed failed, DateTimeOffset now)
+    {
+        _hasFailedSinceSnapshot = true;
+        // A replay reports the failures that the row has counted already.
+        if (failed.Count > 0 && failed.Count <= _state.Failures)
+            return;
+        ProgramFailure failure = failed.Failure;
+        activation.Tenant.Activity.AddFailure(activation.Id, failure, now);
+        Change(_state with { Failures = Math.Max(failed.Count, _state.Failures), LastFailure = failure });
+        string function = failure.Function.Length > 0 ? $"{Log.Escape(failure.Function)}()" : "its top-level code";
+        // An unnamed script reports to the client that spawned it.
+        if (IsNamed)
+            logger.ProgramFailed(activation.Id.Tenant, activation.Id.Name, function, Log.Escape(failure.Message));
+    }
+
+    /// <summary>
+    /// Keeps the failure of a call whose caller receives it. It may be routine, so it rarely forces a write.
+    /// </summary>
+    public void Note(StepNotice.Raised raised, DateTimeOffset now)
+    {
+        _hasFailedSinceSnapshot = true;
+        if (!raised.IsLive)
+            return;
+        activation.Tenant.Activity.AddFailure(activation.Id, raised.Failure, now);
+        IsChanged |= IsNamed && _state.LastFailure is null;
+        _state = _state with { LastFailure = raised.Failure };
+    }
+
+    /// <summary>Keeps a failure that the program does not count, because no replay repeats it.</summary>
+    public void SetLastFailure(ProgramFailure failure) => Change(_state with { LastFailure = failure });
+
+    /// <summary>Makes the next commit record the program's new origin, or that it has rejected a version.</summary>
+    /// <remarks>
+    /// The node makes the new template itself, so that a worker cannot name another tenant's image in it.
+    /// </remarks>
+    public void Note(StepNotice.Upgraded upgraded, OfferedVersion offer)
+    {
+        Change(
+            _state with
+            {
+                HeldVersion = upgraded.Rejection is null ? 0 : offer.Version,
+                Rejection = upgraded.Rejection,
+            }
+        );
+        _upgradeFuel += upgraded.Fuel;
+        Telemetry.RecordFuel(activation.Id.Tenant, upgraded.Fuel);
+        if (upgraded.Rejection is { } reason)
+        {
+            logger.UpgradeRejected(activation.Id.Tenant, activation.Id.Name, offer.Version, Log.Escape(reason));
+            return;
+        }
+        Blob? linked = upgraded.LinkedImage is null ? null : Blob.Of(upgraded.LinkedImage);
+        Template template = activation.Template.UpgradedTo(offer.Target.Template, linked?.Hash, upgraded.SourceHash);
+        List<ReadOnlyMemory<byte>> blobs = linked is null ? [] : [linked.Bytes];
+        if (!ReferenceEquals(template, offer.Target.Template))
+            blobs.Add(template.ToByteArray());
+        _originBlobs = blobs;
+        _record = _record with { Origin = Activation.OriginOf(template, template.Hash, _record.Origin.CreatedAt) };
+        activation.Template = template;
+        activation.Image = linked ?? offer.Target.Image;
+    }
+
+    public void PassProbation() => Change(_state with { Crashes = Quarantine.OnProbationPassed(_state.Crashes!) });
+
+    /// <summary>Returns what the store must write for a worker's commit.</summary>
+    /// <param name="program">The program's state at that commit, which has been metered.</param>
+    /// <param name="milliseconds">A monotonic clock.</param>
+    public ProgramCommit Prepare(
+        RuntimeCommit taken,
+        ProgramState program,
+        bool isPassivated,
+        DateTimeOffset now,
+        long milliseconds
+    )
+    {
+        CommitKind kind =
+            IsClaimed ? CommitKind.Append
+            : activation.IsNew ? CommitKind.Create
+            : CommitKind.Activate;
+        ProgramCommit commit = CommitOf(_record, kind, taken, now, options, activation.Tenant.MaxPrograms);
+        if (kind == CommitKind.Activate)
+            commit = commit with { PreviousEpoch = activation.Record.Epoch };
+        if (kind == CommitKind.Create && _originBlobs is null)
+            commit = commit with { IsFromDeployment = activation.Template.Module.Length == 0 };
+        // The point before an upgrade is kept for a restore, as a failure is for the debugger.
+        if (taken.Snapshot is not null && (_hasFailedSinceSnapshot || _originBlobs is not null))
+        {
+            commit = commit with { PinsHistory = true };
+            _hasFailedSinceSnapshot = false;
+        }
+        bool hasJustEnded = program.End is not null && _state.Status != program.Status;
+        bool isRowDue = IsChanged || !IsClaimed || hasJustEnded || milliseconds - _stateWrittenAt > StateInterval;
+        if (!isRowDue && !isPassivated && taken.Snapshot is null)
+            return commit;
+        long usedCalls = _meteredCalls - _state.Calls;
+        long usedFuel = _meteredFuel - _state.Fuel;
+        activation.Tenant.AddUnrecorded(-usedCalls, -usedFuel);
+        _state = isPassivated ? Passivated(ActiveState(program), program, now) : ActiveState(program);
+        commit = commit with
+        {
+            State = _state,
+            OriginBlobs = _originBlobs,
+            UsedCalls = usedCalls,
+            UsedFuel = usedFuel + _upgradeFuel,
+        };
+        IsChanged = false;
+        _stateWrittenAt = milliseconds;
+        _originBlobs = null;
+        _upgradeFuel = 0;
+        return commit;
+    }
+
+    /// <summary>Withdraws the usage that was not committed, which the next activation will count again.</summary>
+    public void Close()
+    {
+        activation.Tenant.AddUnrecorded(_state.Calls - _meteredCalls, _state.Fuel - _meteredFuel);
+        _meteredCalls = _state.Calls;
+        _meteredFuel = _state.Fuel;
+    }
+
+    private static StoredResult[] ResultsOf(RuntimeCommit taken, TimeSpan retention) =>
+        [
+            .. taken.Results.Select(one => new StoredResult(
+                one.Key.ToString(),
+                DateTimeOffset.FromUnixTimeMilliseconds(one.Result.At) + retention,
+                one.Result.ToByteArray()
+            )),
+        ];
+
+    private static ProgramStatus ActiveStatus(ProgramStatus status) =>
+        status >= ProgramStatus.Completed ? status : ProgramStatus.Running;
+
+    /// <summary>
+    /// A callee wakes the program that awaits it. In case that is lost, the program also asks again, less often the
+    /// longer it has waited.
+    /// </summary>
+    private static DateTimeOffset? WakeTimeOf(ProgramState program, DateTimeOffset now)
+    {
+        if (!program.IsIdle)
+            return program.IsWaitingForProgram ? now + BlockedRetry : now;
+        if (program.AwaitsProgramSince is not { } since)
+            return program.NextWakeUp;
+        DateTimeOffset again =
+            now + TimeSpan.FromTicks(Math.Clamp((now - since).Ticks, BlockedRetry.Ticks, MaxAwaitRetry.Ticks));
+        return program.NextWakeUp < again ? program.NextWakeUp : again;
+    }
+
+    private void Change(CatalogState state)
+    {
+        _state = state;
+        IsChanged = true;
+    }
+
+    private CatalogState ActiveState(ProgramState program) =>
+        _state with
+        {
+            Status = ActiveStatus(program.Status),
+            Calls = _meteredCalls,
+            Fuel = _meteredFuel,
+            Restarts = program.Restarts,
+            Tasks = null,
+            MemoryBytes = program.LiveBytes < MemoryBudget.BaseBytes ? 0 : program.LiveBytes,
+            ExitCode = program.End?.Code ?? _state.ExitCode,
+            EndedAt = program.End?.At ?? _state.EndedAt,
+        };
+
+    private CatalogState Passivated(CatalogState state, ProgramState program, DateTimeOffset now) =>
+        state with
+        {
+            Status = program.End is null ? ProgramStatus.Passivated : state.Status,
+            Owner = null,
+            Tasks = Tasks.IsEmpty ? null : Tasks,
+            Crashes = state.Crashes is { IsOnProbation: true } unproven
+                ? unproven with
+                {
+                    IsOnProbation = false,
+                }
+                : null,
+            WakeAt = WakeTimeOf(program, now),
+        };
+}

@@ -1,0 +1,140 @@
+using Iridium.Actors.Persistence;
+using Iridium.Actors.Protocol;
+
+namespace Iridium.Actors.Node;
+
+/// <summary>
+/// The world of an <see cref="ActivationMachine"/>: what it can read, and the effects that it can have. No method
+/// blocks, and none calls the machine back. An effect that completes later does so through the method of the machine
+/// that it names.
+/// </summary>
+internal interface IActivationHost
+{
+    /// <summary>The cluster's time.</summary>
+    DateTimeOffset Now { get; }
+
+    /// <summary>A monotonic clock, in milliseconds.</summary>
+    long Milliseconds { get; }
+
+    /// <summary>The generation of the store that this node knows.</summary>
+    long Generation { get; }
+
+    /// <summary>Returns why the program must not compute now; null if it may.</summary>
+    /// <param name="isReplay">Whether it would only repeat work for which its tenant has paid.</param>
+    Pause? FindPause(bool isReplay);
+
+    /// <summary>Reads the program, and calls <see cref="ActivationMachine.OnLoaded"/>.</summary>
+    /// <param name="claim">
+    /// After a crash, the row to write first, so that a replay which crashes the node is noticed too.
+    /// </param>
+    void Load(ProgramRecord? claim);
+
+    /// <summary>Sends a step to the program's worker, and calls <see cref="ActivationMachine.OnAnswer"/>.</summary>
+    /// <param name="isAlone">Whether nothing else may run in the worker meanwhile.</param>
+    void Send(Step step, bool isAlone);
+
+    /// <summary>Ends the program's worker, because its answer cannot be true.</summary>
+    void Distrust(string reason);
+
+    /// <summary>
+    /// Calls <see cref="ActivationMachine.OnCommitted"/> or <see cref="ActivationMachine.OnCommitFailed"/>.
+    /// </summary>
+    /// <param name="isRepeated">Whether an earlier attempt has failed with an unknown outcome.</param>
+    void Write(ProgramCommit commit, bool isRepeated);
+
+    /// <summary>
+    /// Gives up the program's row, and calls <see cref="ActivationMachine.OnReleased"/>. It outlasts an outage.
+    /// </summary>
+    void Release(Func<CatalogState, CatalogState> change, TimeSpan delay);
+
+    /// <summary>Reads stored results, and calls <see cref="RequestQueue.CompleteLookups"/>.</summary>
+    void LookUp(RequestQueue.Lookup[] batch);
+
+    /// <summary>Reads the keys of all stored results, and calls <see cref="StoredKeys.Load"/>.</summary>
+    void ReadKeys();
+
+    /// <summary>
+    /// Fetches a request's body from another node, and calls <see cref="ActivationMachine.OnTransferred"/>.
+    /// </summary>
+    void Transfer(LargeBody body);
+
+    /// <summary>
+    /// Finds the callers that cannot repeat their requests, and calls <see cref="ActivationMachine.OnInput"/>.
+    /// </summary>
+    void CheckCallers(IReadOnlyList<SilentCaller> silent);
+
+    void Tell(object address, object message);
+
+    /// <summary>
+    /// Performs an effect whose causes are committed. Outcomes go to <see cref="ActivationMachine.OnInput"/>.
+    /// </summary>
+    void Perform(StepEffect effect);
+
+    /// <summary>Records metrics and spans, and charges the tenant.</summary>
+    void Record(StepNotice notice);
+
+    /// <summary>Charges live work to the tenant's rate.</summary>
+    void SpendFuel(long fuel);
+
+    /// <summary>Stops the host calls and the sends that are in flight. The next activation repeats them.</summary>
+    void StopCalls();
+
+    /// <summary>Updates the program's share of the node's memory.</summary>
+    void Reserve(long bytes, MemoryBudget.Activity activity, bool isBlocked);
+
+    /// <summary>Says that the program cannot be passivated to make room.</summary>
+    void DeclinePassivation();
+
+    /// <summary>Lets the next suspect start.</summary>
+    void EndProbation();
+
+    /// <summary>
+    /// Calls <see cref="ActivationMachine.OnTimer"/> after a delay. It replaces an earlier timer of that kind.
+    /// </summary>
+    void StartTimer(ActivationTimer timer, TimeSpan delay);
+
+    /// <summary>
+    /// Calls <see cref="ActivationMachine.OnTimer"/> with <see cref="ActivationTimer.Alarm"/> at a time of the cluster.
+    /// </summary>
+    void SetAlarm(DateTimeOffset time);
+
+    /// <summary>
+    /// Gives back everything that the activation holds on its node and in its worker, and stops its timers.
+    /// </summary>
+    void Close();
+
+    /// <summary>Tells the NodeActor that the activation has ended.</summary>
+    /// <param name="isRetired">Whether it stays, for the output of an unnamed script.</param>
+    /// <param name="isInDoubt">Whether the program's row may name this node as its owner, now or later.</param>
+    void End(bool isRetired, bool isInDoubt);
+}
+
+/// <summary>Why a program that could run does not.</summary>
+/// <param name="Retry">When to look again; null if a message will say so.</param>
+internal sealed record Pause(ProgramStatus Status, string? Detail, TimeSpan? Retry);
+
+internal enum ActivationTimer
+{
+    /// <summary>A timer of the program may be due.</summary>
+    Alarm,
+    CheckIdle,
+    Claim,
+
+    /// <summary>What held the program back may be over.</summary>
+    Continue,
+    RetryCommit,
+    StoreOutput,
+}
+
+/// <summary>Why a program leaves memory.</summary>
+internal enum Passivation
+{
+    /// <summary>It is idle, moves, or its tenant is suspended.</summary>
+    Ordinary,
+
+    /// <summary>The node needs its memory. A program in a host function declines.</summary>
+    Pressure,
+
+    /// <summary>The node is drained or stops.</summary>
+    Shutdown,
+}

@@ -1,0 +1,147 @@
+using Akka.Actor;
+using Iridium.Actors.Delivery;
+using Iridium.Actors.Diagnostics;
+
+namespace Iridium.Actors.Node;
+
+/// <summary>
+/// Performs what one program does to the outside, and charges it to the program's tenant. The tenant and the program of
+/// every effect are the activation's, whatever its worker says. Only its <see cref="VmActor"/> uses it.
+/// </summary>
+internal sealed class ProgramEffects(Activation activation, NodeServices node, IActorRef actor) : IDisposable
+{
+    private static readonly TimeSpan StorageCheck = TimeSpan.FromSeconds(1);
+
+    private HostCallRunner? _hostCalls;
+    private CallSpans? _spans;
+    private TokenBucket? _outputRate;
+
+    public HostCallRunner HostCalls => _hostCalls ??= new HostCallRunner(activation, node, actor);
+
+    /// <summary>The bytes of the host calls and sends that are in flight.</summary>
+    public long Bytes => _hostCalls?.Bytes ?? 0;
+
+    /// <summary>
+    /// Returns why the tenant's or the program's limits do not let it do new work now; null if they do.
+    /// </summary>
+    public Pause? FindPause()
+    {
+        Tenant tenant = activation.Tenant;
+        if (tenant.Limits.MaxStoredBytes is { } maxStored && activation.Template.IsDurable)
+        {
+            // Timers and sends need no client, whose calls would keep the tenant's usage current.
+            node.Tenants.Refresh(tenant);
+            if (tenant.StoredBytes > maxStored)
+                return new Pause(
+                    ProgramStatus.Stalled,
+                    "its tenant is over its limit of stored bytes (MaxStoredBytes)",
+                    StorageCheck
+                );
+        }
+        if (tenant.FuelDelay is { Ticks: > 0 } fuel)
+            return new Pause(ProgramStatus.Throttled, "its tenant is at its limit of fuel per second", fuel);
+        return _outputRate?.Delay is { Ticks: > 0 } output ? new Pause(ProgramStatus.Throttled, null, output) : null;
+    }
+
+    public void Perform(StepEffect effect)
+    {
+        switch (effect)
+        {
+            case StepEffect.Print print:
+                Print(print.Chunk);
+                break;
+            case StepEffect.Log log:
+                activation.Tenant.Log.Write(
+                    node.ProgramLogger,
+                    activation.Id,
+                    log with
+                    {
+                        TraceParent = Resolve(log.TraceParent),
+                    }
+                );
+                break;
+            case StepEffect.CallHost call:
+                HostCalls.Start(
+                    call.TraceParent.Length == 0 ? call : call with { TraceParent = Resolve(call.TraceParent) }
+                );
+                break;
+            case StepEffect.Send send:
+                HostCalls.Send(send, Resolve(send.Invoke.TraceParent ?? ""));
+                break;
+            case StepEffect.Abandon abandon:
+                HostCalls.Abandon(abandon.Number);
+                break;
+            case StepEffect.CancelHostCall cancel:
+                HostCalls.Cancel(cancel.Number);
+                break;
+            case StepEffect.WakeCaller wake:
+                var request = new PendingRequest(new ProgramId(activation.Id.Tenant, wake.Program), new Wake());
+                _ = node.Outbox.SendAsync(request, node.Options.Limits.CallTimeout, CancellationToken.None);
+                break;
+            case StepEffect.Exited { IsFinal: true } when activation.Id.Node is null:
+                node.Watches.Nudge(activation.Id.Tenant);
+                break;
+        }
+    }
+
+    public void Record(StepNotice notice)
+    {
+        switch (notice)
+        {
+            case StepNotice.CallDequeued dequeued:
+                Telemetry.QueueTime.Record(dequeued.Waited.TotalSeconds);
+                break;
+            case StepNotice.TimerFired fired:
+                Telemetry.TimerLateness.Record(fired.Lateness.TotalSeconds);
+                break;
+            case StepNotice.QueryRan query:
+                activation.Tenant.FuelRate?.Spend(query.Fuel);
+                break;
+            case StepNotice.Upgraded upgraded:
+                activation.Tenant.FuelRate?.Spend(upgraded.Fuel);
+                Telemetry.RecordUpgrade(
+                    activation.Id.Tenant,
+                    activation.Template.Deployment,
+                    upgraded.Rejection is null,
+                    upgraded.Duration
+                );
+                break;
+            case StepNotice.SpanStarted started:
+                _spans ??= new CallSpans(activation.Id, node.Alias);
+                _spans.Start(started);
+                break;
+            case StepNotice.SpanEnded ended:
+                _spans?.End(ended);
+                break;
+        }
+    }
+
+    public void StopCalls() => _hostCalls?.Dispose();
+
+    public void Dispose()
+    {
+        StopCalls();
+        _spans?.Dispose();
+    }
+
+    private string Resolve(string traceParent) =>
+        traceParent.Length == 0 ? "" : _spans?.Resolve(traceParent) ?? SpanAlias.CauseOf(traceParent);
+
+    private void Print(OutputChunk chunk)
+    {
+        OutputOptions limits = node.Options.Vm.Output;
+        _outputRate ??= new TokenBucket(limits.Rate, limits.Burst);
+        _outputRate.Spend(chunk.Text.Length);
+        foreach (IProgramOutputSink sink in node.OutputSinks)
+        {
+            try
+            {
+                sink.Write(activation.Id, chunk);
+            }
+            catch (Exception failure) when (failure is not OutOfMemoryException)
+            {
+                node.Logger.OperationFailed(failure, $"The output sink {sink.GetType().Name}");
+            }
+        }
+    }
+}

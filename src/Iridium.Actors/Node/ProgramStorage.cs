@@ -1,0 +1,141 @@
+using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Persistence;
+
+namespace Iridium.Actors.Node;
+
+/// <summary>The reads and writes of one activation. For an unnamed script, it records only usage.</summary>
+internal sealed class ProgramStorage(Activation activation, NodeServices node)
+{
+    private const int CallersPerQuery = 1000;
+
+    private bool IsNamed => activation.Id.Node is null;
+
+    private long Instance => activation.Record.Instance;
+
+    /// <param name="claim">The row to write first; null if the first commit claims the program.</param>
+    /// <returns>Null if another activation has claimed the program.</returns>
+    public async Task<StoredProgram?> LoadAsync(ProgramRecord? claim)
+    {
+        IProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
+        if (claim is not null && !await store.ReplaceAsync(activation.Record, claim).ConfigureAwait(false))
+            return null;
+        return await store.LoadAsync(Instance).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Reads stored results. It waits for the end of an outage, which an in-memory program must survive.
+    /// </summary>
+    public async Task<CallResult?[]> FindResultsAsync(string[] keys, CancellationToken stopped)
+    {
+        if (!IsNamed)
+            return new CallResult?[keys.Length];
+        while (true)
+        {
+            try
+            {
+                IProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
+                StoredResult?[] found = await store
+                    .FindResultsAsync(Instance, keys, node.Clock.Now)
+                    .ConfigureAwait(false);
+                return [.. found.Select(one => one is null ? null : CallResult.Parser.ParseFrom(one.Data.Span))];
+            }
+            catch (StoreUnavailableException)
+            {
+                await Task.Delay(StoreSession.RetryInterval, stopped).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>Reads what <see cref="StoredKeys.Load"/> needs.</summary>
+    /// <returns>Null if the program has too many results.</returns>
+    public async Task<IReadOnlyList<ulong>?> HashResultKeysAsync()
+    {
+        IProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
+        IReadOnlyList<ulong> hashes = await store
+            .HashResultKeysAsync(Instance, StoredKeys.MaxLoaded + 1)
+            .ConfigureAwait(false);
+        return hashes.Count > StoredKeys.MaxLoaded ? null : hashes;
+    }
+
+    /// <summary>
+    /// Returns the callers that have been deleted, or have been passivated with nothing left to send.
+    /// </summary>
+    public async Task<List<SilentCaller>> FindFinishedAsync(IReadOnlyList<SilentCaller> silent)
+    {
+        IProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
+        List<SilentCaller> finished = [];
+        foreach (SilentCaller[] page in silent.Chunk(CallersPerQuery))
+        {
+            long[] senders = [.. page.Select(caller => caller.Sender)];
+            HashSet<long> sending =
+            [
+                .. await store.FindSendingAsync(activation.Id.Tenant, senders).ConfigureAwait(false),
+            ];
+            finished.AddRange(page.Where(caller => !sending.Contains(caller.Sender)));
+        }
+        return finished;
+    }
+
+    /// <remarks>It completes synchronously for an unnamed script.</remarks>
+    public Task<CommitOutcome> WriteAsync(ProgramCommit commit)
+    {
+        if (IsNamed)
+            return node.Session.Store?.CommitAsync(commit) ?? Task.FromResult(CommitOutcome.Fenced);
+        bool isBilled = commit.UsedFuel > 0 && activation.Template.ProgramKind == ProgramKind.Script;
+        if (isBilled && node.Session.Store is { } store)
+            _ = RecordUsageAsync(store, commit);
+        return Task.FromResult(CommitOutcome.Committed);
+    }
+
+    /// <summary>
+    /// Repeats a commit of an in-memory program, whose earlier attempt has failed with an unknown outcome.
+    /// </summary>
+    public async Task<CommitOutcome> RewriteAsync(ProgramCommit commit)
+    {
+        CommitOutcome outcome = await WriteAsync(commit).ConfigureAwait(false);
+        if (
+            outcome == CommitOutcome.Committed
+            || commit.Kind != CommitKind.Create
+            || node.Session.Store is not { } store
+        )
+            return outcome;
+        // If the earlier attempt has created the row, this one was rejected because of it.
+        ProgramRecord? current = await store.FindProgramAsync(activation.Id).ConfigureAwait(false);
+        bool isOwn = current?.Instance == commit.Program.Instance && current.Epoch == commit.Program.Epoch;
+        return isOwn ? CommitOutcome.Committed : outcome;
+    }
+
+    /// <summary>
+    /// Releases the row after the activation has failed. Whether its last commit succeeded may be unknown, so the row
+    /// is read again.
+    /// </summary>
+    /// <returns>The state that was written; null if the row is no longer this activation's.</returns>
+    public async Task<CatalogState?> ReleaseAsync(Func<CatalogState, CatalogState> change)
+    {
+        if (!IsNamed || node.Session.Store is not { } store)
+            return null;
+        ProgramRecord? current = await store.FindProgramAsync(activation.Id).ConfigureAwait(false);
+        if (
+            current?.Instance != Instance
+            || (current.State.Owner != node.Id && current.Epoch != activation.Record.Epoch)
+        )
+            return null;
+        CatalogState state = change(current.State with { Owner = null });
+        // This activation's own claim may have been in flight. A row that kept it would have no wake-up time.
+        return await store.OverwriteAsync(current, state).ConfigureAwait(false)
+            ? state
+            : await ReleaseAsync(change).ConfigureAwait(false);
+    }
+
+    private async Task RecordUsageAsync(IProgramStore store, ProgramCommit commit)
+    {
+        try
+        {
+            await store.AddUsageAsync(activation.Id.Tenant, commit.UsedCalls, commit.UsedFuel).ConfigureAwait(false);
+        }
+        catch (StoreUnavailableException unavailable)
+        {
+            node.Logger.OperationFailed(unavailable, $"Recording the usage of {activation.Id}");
+        }
+    }
+}

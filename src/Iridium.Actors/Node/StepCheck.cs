@@ -1,0 +1,151 @@
+using Iridium.Actors.Protocol;
+using Iridium.Palladium.Exchange;
+
+namespace Iridium.Actors.Node;
+
+/// <summary>
+/// Finds what cannot be true in the answer to a step. A worker can always harm its own programs. These checks keep it
+/// from harming the node, the store or another tenant, and from acting before it has committed.
+/// </summary>
+/// <param name="sequenceNr">That of the program's latest stored entry.</param>
+/// <param name="outputEnd">The offset after its stored output.</param>
+/// <param name="fuel">The fuel that it is known to have used.</param>
+internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd, long fuel)
+{
+    /// <summary>
+    /// Far more fuel or calls than one step or one replay can add. It keeps the tenant's sums from overflowing.
+    /// </summary>
+    public const long MaxIncrease = 1L << 40;
+
+    /// <summary>The texts that are kept in a program's row and shown in lists.</summary>
+    private const int MaxText = 64 << 10;
+
+    private const int MaxTasks = 100;
+
+    /// <summary>Adding a retention or a delay to an earlier time cannot overflow.</summary>
+    private static readonly DateTimeOffset MaxTime = new(9000, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
+    private long _outputEnd = outputEnd;
+    private long _fuel = fuel;
+    private bool _hasCommitted;
+
+    /// <summary>The sequence number of the latest entry that the worker has committed.</summary>
+    public long SequenceNr { get; private set; } = sequenceNr;
+
+    /// <summary>Checks an answer, and takes it as the state from which the next one must follow.</summary>
+    /// <returns>What is wrong; null if nothing is.</returns>
+    public string? Accept(Step step, StepResult result)
+    {
+        _hasCommitted |= result.Commit is not null;
+        string? violation = Check(step, result)
+            ?? (result.Commit is { } commit ? Check(commit) : null)
+            ?? result.Effects.Select(Check).FirstOrDefault(found => found is not null)
+            ?? result.Notices.Select(Check).FirstOrDefault(found => found is not null);
+        _fuel = Math.Max(_fuel, result.State.Fuel);
+        return violation;
+    }
+
+    /// <summary>Checks a commit, and takes it as the one that the next must follow.</summary>
+    /// <returns>What is wrong; null if nothing is.</returns>
+    public string? Check(RuntimeCommit commit)
+    {
+        bool hasHistory = commit.Entry is not null || commit.Snapshot is not null;
+        if (commit.Entry is not null)
+            SequenceNr++;
+        if (isDurable ? commit.SequenceNr != SequenceNr : hasHistory)
+            return "a commit does not follow the previous one";
+        if (commit.Snapshot is not null && commit.Entry is null)
+            return "a snapshot has no entry";
+        foreach (OutputChunk chunk in commit.Output)
+        {
+            if (chunk.Offset < _outputEnd || chunk.Offset - _outputEnd > MaxIncrease || chunk.Text.Length == 0)
+                return "output is out of order";
+            _outputEnd = chunk.End;
+        }
+        long maxTime = MaxTime.ToUnixTimeMilliseconds();
+        bool areResultsValid = commit.Results.All(one =>
+            one.Result.At >= 0 && one.Result.At < maxTime && (one.Key.IdempotencyKey is not { } key || IsText(key))
+        );
+        return areResultsValid ? null : "a result has an invalid key or time";
+    }
+
+    private static bool IsText(string name)
+    {
+        try
+        {
+            Names.ValidateNonEmpty(name, "", "");
+            return true;
+        }
+        catch (ArgumentException)
+        {
+            return false;
+        }
+    }
+
+    private static bool IsProgram(string name)
+    {
+        try
+        {
+            return ProgramId.Parse(ProgramId.DefaultTenant, name) is not null;
+        }
+        catch (ArgumentException)
+        {
+            return false;
+        }
+    }
+
+    private static bool IsShort(ProgramFailure failure) =>
+        failure.Function.Length + failure.Type.Length + failure.Message.Length + failure.Traceback.Length <= MaxText;
+
+    private static bool IsPlain(StepEffect.Send send) =>
+        send.Invoke is { Mode: CallMode.Call or CallMode.OneWay, IdempotencyKey: null, DelayMilliseconds: 0 }
+        && IsProgram(send.Program)
+        && IsText(send.Invoke.Function)
+        && (send.Invoke.Caller is null || IsProgram(send.Invoke.Caller));
+
+    private static string? Check(StepNotice notice) =>
+        notice switch
+        {
+            StepNotice.Failed failed when !IsShort(failed.Failure) => "a failure is too long",
+            StepNotice.Raised raised when !IsShort(raised.Failure) => "a failure is too long",
+            StepNotice.Upgraded { Fuel: < 0 or > MaxIncrease } or StepNotice.QueryRan { Fuel: < 0 or > MaxIncrease } =>
+                "it reports an impossible amount of fuel",
+            StepNotice.WentLive { Calls: < 0 } or StepNotice.WentLive { Fuel: < 0 } => "it reports negative counts",
+            StepNotice.Upgraded { Rejection.Length: > MaxText } => "a rejection is too long",
+            StepNotice.TasksChanged { Tasks.Length: > MaxTasks } => "it describes too many tasks",
+            _ => null,
+        };
+
+    private string? Check(Step step, StepResult result)
+    {
+        ProgramState state = result.State;
+        if (result.Handled < 0 || result.Handled > step.Requests.Length)
+            return "it has handled requests that it did not get";
+        if (result.Commit is not null && (step.Commit == CommitRule.Never || !state.IsLive))
+            return "it commits out of turn";
+        if (result.Commit is null && step.Commit > CommitRule.IfNeeded && state.IsLive)
+            return "it does not commit";
+        if (!state.IsLive && _hasCommitted)
+            return "it has returned to its replay";
+        bool areCountsPossible =
+            state is { Fuel: >= 0, Calls: >= 0 and <= MaxIncrease, LiveBytes: >= 0 and <= MaxIncrease, Restarts: >= 0 }
+            && state.Fuel - _fuel <= MaxIncrease;
+        if (!areCountsPossible || state.Detail?.Length > MaxText)
+            return "it reports impossible counts";
+        bool isStatusPossible = state.End is null
+            ? state.Status is ProgramStatus.Running or ProgramStatus.Waiting or ProgramStatus.Restarting
+            : state.Status is ProgramStatus.Completed or ProgramStatus.Failed or ProgramStatus.Terminated;
+        return isStatusPossible ? null : "it reports a status that only a node can give";
+    }
+
+    private string? Check(StepEffect effect) =>
+        effect switch
+        {
+            StepEffect.CallHost or StepEffect.Send or StepEffect.Respond when !_hasCommitted =>
+                "it acts before its first commit",
+            StepEffect.Send send when !IsPlain(send) => "it sends an invalid call",
+            StepEffect.WakeCaller wake when !IsProgram(wake.Program) => "it wakes an invalid program",
+            StepEffect.CallHost { Request: HostCallRequest.Start, Module: null } => "it starts an unknown module",
+            _ => null,
+        };
+}

@@ -1,0 +1,82 @@
+using Akka.Actor;
+using Iridium.Actors.Workers;
+
+namespace Iridium.Actors.Node;
+
+/// <summary>
+/// The place of one activation in its tenant's worker, which it takes with its first step. Whatever the worker or the
+/// pool has to say reaches the activation's actor as a message.
+/// </summary>
+internal sealed class WorkerSeat(Activation activation, WorkerPool pool, IActorRef actor) : IWorkerUser, IDisposable
+{
+    private const long Closed = -1;
+
+    private Worker? _worker;
+    private AnswerHandler? _handler;
+
+    /// <summary>
+    /// The size of the large answers that the activation still holds, or <see cref="Closed"/>. Any thread can change
+    /// it.
+    /// </summary>
+    private long _answerBytes;
+
+    /// <summary>The answer to a step.</summary>
+    public sealed record Answered(WorkerResponse Response);
+
+    public bool IsPinned => !activation.Template.IsDurable;
+
+    /// <summary>Whether the tenant's isolation or memory limit has changed since the activation began.</summary>
+    public bool IsInWrongWorker => _worker is not null && _worker.Key != activation.Tenant.ProgramsWorker;
+
+    public void Send(Step step, bool isAlone)
+    {
+        _worker ??= pool.Acquire(activation.Tenant.ProgramsWorker, this);
+        _handler ??= OnAnswer;
+        // Nothing that runs in the node's own process can be blamed for ending a worker.
+        _worker.Send(activation.Id.Tenant, step, _handler, isAlone && _worker.Key!.IsProcess);
+    }
+
+    public void Distrust(string reason)
+    {
+        if (_worker!.Key!.IsProcess)
+            pool.Fail(_worker, reason);
+        else
+            throw new InvalidOperationException($"The runtime has a bug: {reason}.");
+    }
+
+    /// <summary>Lets the worker send further large answers, because the store has taken the earlier ones.</summary>
+    public void ReleaseAnswers()
+    {
+        if (Volatile.Read(ref _answerBytes) > 0)
+            _worker!.Release(Interlocked.Exchange(ref _answerBytes, 0));
+    }
+
+    public void Evict() => actor.Tell(new VmActor.Passivate(Passivation.Ordinary), ActorRefs.NoSender);
+
+    public void OnLost(WorkerLost lost) => actor.Tell(lost, ActorRefs.NoSender);
+
+    public void Dispose()
+    {
+        if (_worker is null)
+            return;
+        _worker.Release(Math.Max(0, Interlocked.Exchange(ref _answerBytes, Closed)));
+        _worker.Notify(new WorkerNotice.Close(activation.Number));
+        pool.Release(_worker, this);
+    }
+
+    private void OnAnswer(WorkerResponse response, int bytes)
+    {
+        while (bytes > 0)
+        {
+            long held = Volatile.Read(ref _answerBytes);
+            if (held == Closed)
+            {
+                _worker!.Release(bytes);
+                return;
+            }
+            if (Interlocked.CompareExchange(ref _answerBytes, held + bytes, held) == held)
+                break;
+        }
+        actor.Tell(new Answered(response), ActorRefs.NoSender);
+    }
+}

@@ -1,0 +1,111 @@
+using System.Buffers.Binary;
+using Iridium.Runtime.Wire;
+
+namespace Iridium.Actors.Workers;
+
+/// <summary>
+/// Exchanges frames with a worker over its standard input and output. It never blocks a thread on the worker.
+/// </summary>
+internal sealed class PipeTransport(Worker worker, Stream requests, Stream answers)
+    : IWorkerTransport,
+        IThreadPoolWorkItem
+{
+    private readonly WireWriter _frames = new();
+    private readonly BufferedStream _answers = new(answers, 16 << 10);
+    private readonly byte[] _header = new byte[WireWriter.HeaderBytes];
+    private readonly byte[] _smallFrame = new byte[4 << 10];
+    private bool _isWriting;
+
+    public void Send(WorkerMessage message)
+    {
+        try
+        {
+            lock (_frames)
+                _frames.Frame(message);
+        }
+        catch (Exception failure)
+        {
+            // The two ends may now disagree about the shared values. The caller holds the worker's lock.
+            _ = Task.Run(() => worker.End($"the node could not encode a request: {failure.Message}"));
+        }
+    }
+
+    public void Flush(bool isUrgent)
+    {
+        lock (_frames)
+        {
+            if (_isWriting)
+                return;
+            _isWriting = true;
+        }
+        // The actors that are queued before this work item add their requests to the same write.
+        if (isUrgent)
+            _ = WriteAsync();
+        else
+            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+    }
+
+    void IThreadPoolWorkItem.Execute() => _ = WriteAsync();
+
+    /// <summary>Connects the worker when it is ready, and passes on its answers until it closes its output.</summary>
+    /// <param name="accept">Returns why a worker that is ready must not be used; null if it may be.</param>
+    /// <exception cref="InvalidDataException">The worker has broken the protocol.</exception>
+    public async Task ReadAsync(Func<WorkerReady, string?> accept)
+    {
+        while (await ReadLengthAsync().ConfigureAwait(false) is { } length)
+        {
+            bool isFirst = !worker.Ready.IsCompleted;
+            if (length < 0 || length > worker.MaxFrameBytes)
+                throw new InvalidDataException($"It announced a frame of {(uint)length:N0} bytes.");
+            if (!isFirst && !worker.ExpectsAnswer)
+                throw new InvalidDataException("It sent a frame although no request was waiting.");
+            if (length >= Worker.LargeFrameBytes)
+                await worker.WaitForRoomAsync().ConfigureAwait(false);
+            Memory<byte> frame = length <= _smallFrame.Length ? _smallFrame.AsMemory(0, length) : new byte[length];
+            if (
+                await _answers.ReadAtLeastAsync(frame, length, throwOnEndOfStream: false).ConfigureAwait(false) < length
+            )
+                return;
+            Answer answer = WireFormat.Read<Answer>(new WireReader(frame));
+            if (!isFirst)
+                worker.Receive(answer, length);
+            else if (answer.Response is not WorkerReady ready)
+                throw new InvalidDataException("It did not begin by saying that it is ready.");
+            else if (accept(ready) is { } objection)
+                worker.End(objection);
+            else
+                worker.Connect(this, ready);
+        }
+    }
+
+    /// <returns>Null at the end of the stream.</returns>
+    private async ValueTask<int?> ReadLengthAsync()
+    {
+        int read = await _answers
+            .ReadAtLeastAsync(_header, _header.Length, throwOnEndOfStream: false)
+            .ConfigureAwait(false);
+        return read < _header.Length ? null : BinaryPrimitives.ReadInt32LittleEndian(_header);
+    }
+
+    private async Task WriteAsync()
+    {
+        try
+        {
+            while (TakeFrames() is { IsEmpty: false } frames)
+                await requests.WriteAsync(frames).ConfigureAwait(false);
+        }
+        catch (Exception closed) when (closed is IOException or ObjectDisposedException)
+        {
+            // The reader finds out why the worker has ended. One that has only closed its input meets its deadline.
+        }
+    }
+
+    private ReadOnlyMemory<byte> TakeFrames()
+    {
+        lock (_frames)
+        {
+            _isWriting = _frames.Length > 0;
+            return _isWriting ? _frames.Take() : default;
+        }
+    }
+}

@@ -1,0 +1,360 @@
+using System.Collections.Immutable;
+using Iridium.Actors.Diagnostics;
+using Iridium.Runtime;
+using Microsoft.Extensions.Logging;
+
+namespace Iridium.Actors.Workers;
+
+/// <summary>Something that keeps state in a worker. Its methods must not block.</summary>
+internal interface IWorkerUser
+{
+    /// <summary>Whether its state exists only in the worker, which is then never stopped to make room.</summary>
+    bool IsPinned { get; }
+
+    /// <summary>Asks it to release the worker.</summary>
+    void Evict();
+
+    void OnLost(WorkerLost lost);
+}
+
+/// <summary>
+/// The workers of one node. It starts one when a key needs it, keeps a spare ready, and stops those that are idle or
+/// least recently used. A worker never serves a second key. It is thread-safe.
+/// </summary>
+/// <param name="budgetBytes">The node's memory budget for the state of programs.</param>
+internal sealed class WorkerPool(IsolationOptions options, VmOptions vm, long budgetBytes, ILogger logger) : IDisposable
+{
+    /// <summary>
+    /// The real memory of all workers may be this multiple of the budget, because it includes garbage and each
+    /// process's own needs. With the default budget, that leaves three tenths of the machine to the node.
+    /// </summary>
+    private const double BudgetFactor = 1.75;
+
+    private const long TrimAfterMilliseconds = 10_000;
+
+    /// <summary>Tools hold no state worth keeping, and are used in bursts.</summary>
+    private const long ToolsIdleMilliseconds = 60_000;
+
+    /// <summary>A death counts toward the delay of its successors for this long.</summary>
+    private const long DeathMemoryMilliseconds = 30_000;
+
+    private static readonly TimeSpan MaxRestartDelay = TimeSpan.FromSeconds(5);
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<WorkerKey, Entry> _current = [];
+    private readonly Dictionary<Worker, Entry> _all = [];
+    private readonly Dictionary<WorkerKey, Deaths> _deaths = [];
+    private readonly TaskCompletionSource<Action<WorkerActor.Start>> _supervisor = new();
+    private Entry? _spare;
+    private WorkerSettings? _spareSettings;
+    private Deaths _spareDeaths;
+    private bool _hasWarned;
+    private bool _isDisposed;
+
+    private readonly record struct Deaths(int Count, long LatestAt)
+    {
+        /// <summary>The first deaths cost no time, and each further one doubles the delay.</summary>
+        public TimeSpan DelayAt(long now) =>
+            Count < 3 || now - LatestAt > DeathMemoryMilliseconds
+                ? TimeSpan.Zero
+                : TimeSpan.FromMilliseconds(Math.Min(Math.ScaleB(100, Count - 3), MaxRestartDelay.TotalMilliseconds));
+
+        public Deaths Add(long now) => new(now - LatestAt > DeathMemoryMilliseconds ? 1 : Count + 1, now);
+    }
+
+    public IsolationOptions Options => options;
+
+    public WorkerLauncher Launcher { get; } = new(options.WorkerPath);
+
+    /// <summary>Lets a test stand between a worker and the node.</summary>
+    public Func<Worker, Stream, Stream>? Intercept { get; set; }
+
+    /// <summary>What the latest worker has reported; null until one has started.</summary>
+    public WorkerReady? LatestReport { get; private set; }
+
+    /// <summary>Sets who creates the <see cref="WorkerActor"/>s. Workers that were needed earlier start then.</summary>
+    public void SetSupervisor(Action<WorkerActor.Start> start) => _supervisor.TrySetResult(start);
+
+    /// <summary>
+    /// Returns the worker of a key, which may still be starting. It stays until the user has released it.
+    /// </summary>
+    public Worker Acquire(WorkerKey key, IWorkerUser user)
+    {
+        lock (_lock)
+        {
+            if (!_current.TryGetValue(key, out Entry? entry) || entry.Worker.Lost.IsCompleted)
+            {
+                entry = Assign(key);
+                _current[key] = entry;
+            }
+            entry.Users.Add(user);
+            entry.UsedAt = Environment.TickCount64;
+            return entry.Worker;
+        }
+    }
+
+    public void Release(Worker worker, IWorkerUser user)
+    {
+        lock (_lock)
+            _all.GetValueOrDefault(worker)?.Users.Remove(user);
+    }
+
+    /// <summary>Ends a worker that has died or misbehaved.</summary>
+    /// <param name="reason">Completes the sentence "The worker has ended because".</param>
+    public void Fail(Worker worker, string reason)
+    {
+        if (worker.Key is { IsProcess: false } || worker.Lost.IsCompleted)
+            return;
+        lock (_lock)
+        {
+            long now = Environment.TickCount64;
+            if (worker.Key is { } key)
+                _deaths[key] = _deaths.GetValueOrDefault(key).Add(now);
+            else
+                _spareDeaths = _spareDeaths.Add(now);
+        }
+        if (!worker.End(reason) || _isDisposed)
+            return;
+        Telemetry.WorkerFailures.Add(1);
+        logger.WorkerFailed(worker.ProcessId, worker.Key?.ToString() ?? "no tenant yet", reason);
+    }
+
+    /// <summary>Returns why a worker that has started must not be used; null if it may be.</summary>
+    public string? FindObjection(WorkerReady ready)
+    {
+        LatestReport = ready;
+        if (ready.Engine != Engine.Current.ToText())
+            return "it is another build of Iridium than the node. Restart the node after replacing its files";
+        if (ready.Unconfined is not { } reason)
+            return null;
+        if (options.Confinement == Confinement.Required)
+            return $"it cannot be confined, and iridium.isolation.confinement is required: {reason}";
+        if (!Interlocked.Exchange(ref _hasWarned, true))
+            logger.WorkersUnconfined(reason);
+        return null;
+    }
+
+    /// <summary>Lists the workers that are processes, the oldest first.</summary>
+    public ImmutableArray<WorkerDescription> Describe()
+    {
+        lock (_lock)
+            return
+            [
+                .. _all
+                    .Values.Where(entry => entry.Settings is not null)
+                    .OrderBy(entry => entry.StartedAt)
+                    .Select(Describe),
+            ];
+    }
+
+    /// <summary>Returns the CPU time that each tenant's dedicated workers have used since the previous call.</summary>
+    public List<(string Tenant, TimeSpan Used)> TakeCpuTime()
+    {
+        List<(string, TimeSpan)> times = [];
+        lock (_lock)
+        {
+            foreach (Entry entry in _all.Values)
+            {
+                TimeSpan used = entry.Worker.CpuTime - entry.ChargedCpuTime;
+                entry.ChargedCpuTime += used;
+                if (used > TimeSpan.Zero && entry.Worker.Key is { Kind: IsolationKind.Dedicated } key)
+                    times.Add((key.Owner, used));
+            }
+        }
+        return times;
+    }
+
+    /// <summary>Trims and stops workers, and starts a spare. Call it regularly.</summary>
+    public void Maintain()
+    {
+        long now = Environment.TickCount64;
+        lock (_lock)
+        {
+            Entry[] assigned = [.. _all.Values.Where(entry => entry.Settings is not null && entry != _spare)];
+            foreach (Entry entry in assigned)
+                Maintain(entry, now);
+            MakeRoom(assigned);
+            foreach (WorkerKey key in _deaths.Keys.Where(key => now - _deaths[key].LatestAt > DeathMemoryMilliseconds))
+                _deaths.Remove(key);
+            // A spare that starts beside a worker which someone waits for would slow that one down.
+            bool isAnyStarting = assigned.Any(entry => !entry.Worker.Ready.IsCompleted);
+            if (options.KeepsSpare && _spare is null && _spareSettings is { } settings && !isAnyStarting)
+                _spare = Start(settings, _spareDeaths.DelayAt(now));
+        }
+    }
+
+    public void Dispose()
+    {
+        Worker[] workers;
+        lock (_lock)
+        {
+            _isDisposed = true;
+            _spareSettings = null;
+            workers = [.. _all.Keys];
+        }
+        foreach (Worker worker in workers)
+            worker.End("its node has stopped");
+        Launcher.Dispose();
+    }
+
+    private static WorkerDescription Describe(Entry entry)
+    {
+        Worker worker = entry.Worker;
+        WorkerReady? ready = worker.Ready.IsCompleted ? worker.Ready.Result : null;
+        string? owner = worker.Key is { Kind: IsolationKind.Shared } ? $"shared:{worker.Key.Owner}" : worker.Key?.Owner;
+        return new WorkerDescription(worker.ProcessId, owner, worker.PrivateBytes, worker.CpuTime)
+        {
+            RunsTools = worker.Key?.Role == WorkerRole.Tools,
+            Programs = worker.Key?.Role == WorkerRole.Programs ? entry.Users.Count : 0,
+            IsReady = ready is not null,
+            IsConfined = ready is { Unconfined: null },
+        };
+    }
+
+    private WorkerSettings SettingsOf(WorkerKey key) =>
+        new(Environment.ProcessId, vm.Threads, vm.Jit, key.HeapBytes, key.MaxFrameBytes);
+
+    private Entry Assign(WorkerKey key)
+    {
+        Entry entry;
+        TimeSpan delay = _deaths.GetValueOrDefault(key).DelayAt(Environment.TickCount64);
+        if (!key.IsProcess)
+        {
+            entry = Add(DirectTransport.Start(vm.Threads, vm.Jit), settings: null);
+        }
+        else if (
+            _spare is { Worker.Lost.IsCompleted: false } spare
+            && spare.Settings == SettingsOf(key)
+            && delay == TimeSpan.Zero
+        )
+        {
+            entry = spare;
+            _spare = null;
+        }
+        else
+        {
+            entry = Start(SettingsOf(key), delay);
+        }
+        entry.Worker.Key = key;
+        _spareSettings = _isDisposed ? null : entry.Settings ?? _spareSettings;
+        return entry;
+    }
+
+    private Entry Start(WorkerSettings settings, TimeSpan delay)
+    {
+        Entry entry = Add(new Worker(settings.MaxFrameBytes), settings);
+        var start = new WorkerActor.Start(entry.Worker, settings, delay);
+        _supervisor.Task.ContinueWith(
+            supervisor => supervisor.Result(start),
+            CancellationToken.None,
+            TaskContinuationOptions.ExecuteSynchronously,
+            TaskScheduler.Default
+        );
+        return entry;
+    }
+
+    private Entry Add(Worker worker, WorkerSettings? settings)
+    {
+        var entry = new Entry(worker, settings);
+        _all.Add(worker, entry);
+        worker.Lost.ContinueWith(lost => Remove(entry, lost.Result), TaskScheduler.Default);
+        if (_isDisposed)
+            worker.End("its node has stopped");
+        return entry;
+    }
+
+    private void Remove(Entry entry, WorkerLost lost)
+    {
+        IWorkerUser[] users;
+        lock (_lock)
+        {
+            _all.Remove(entry.Worker);
+            Retire(entry);
+            if (_spare == entry)
+                _spare = null;
+            users = [.. entry.Users];
+        }
+        foreach (IWorkerUser user in users)
+            user.OnLost(lost);
+    }
+
+    /// <summary>Gives a worker no further users. It is stopped when it has none.</summary>
+    private void Retire(Entry entry)
+    {
+        entry.IsRetired = true;
+        if (entry.Worker.Key is { } key && _current.GetValueOrDefault(key) == entry)
+            _current.Remove(key);
+    }
+
+    private void Maintain(Entry entry, long now)
+    {
+        Worker.Load load = entry.Worker.ReadLoad();
+        if (load.Requests != entry.Requests || load.Oldest != 0)
+        {
+            entry.Requests = load.Requests;
+            entry.UsedAt = now;
+            entry.IsTrimmed = false;
+        }
+        long idle = now - entry.UsedAt;
+        double maxIdle =
+            entry.Worker.Key!.Role == WorkerRole.Tools
+                ? Math.Min(ToolsIdleMilliseconds, options.IdleTimeout.TotalMilliseconds)
+                : options.IdleTimeout.TotalMilliseconds;
+        if (entry.Users.Count == 0 && (entry.IsRetired || idle > maxIdle))
+        {
+            Retire(entry);
+            entry.Worker.End("it was no longer needed");
+        }
+        else if (!entry.IsTrimmed && idle > TrimAfterMilliseconds)
+        {
+            entry.IsTrimmed = true;
+            entry.Worker.Notify(new WorkerNotice.Trim());
+        }
+    }
+
+    /// <summary>
+    /// Evicts the least recently used workers while there are too many, or they take too much memory.
+    /// </summary>
+    private void MakeRoom(Entry[] assigned)
+    {
+        Entry[] staying = [.. assigned.Where(entry => !entry.IsRetired)];
+        int count = staying.Length;
+        long bytes = staying.Sum(entry => entry.Worker.PrivateBytes);
+        // The latest worker stays even if it alone is too large. Its programs are passivated by their own budget.
+        foreach (Entry victim in staying.OrderBy(entry => entry.UsedAt).SkipLast(1))
+        {
+            if (count <= options.MaxWorkers && bytes <= BudgetFactor * budgetBytes)
+                return;
+            if (!victim.Worker.Ready.IsCompleted || victim.Users.Any(user => user.IsPinned))
+                continue;
+            Retire(victim);
+            count--;
+            bytes -= victim.Worker.PrivateBytes;
+            foreach (IWorkerUser user in victim.Users)
+                user.Evict();
+        }
+    }
+
+    /// <param name="settings">Null in the node's own process.</param>
+    private sealed class Entry(Worker worker, WorkerSettings? settings)
+    {
+        public Worker Worker => worker;
+
+        public WorkerSettings? Settings => settings;
+
+        public HashSet<IWorkerUser> Users { get; } = [];
+
+        public long StartedAt { get; } = Environment.TickCount64;
+
+        public long UsedAt { get; set; } = Environment.TickCount64;
+
+        /// <summary>The number of requests that it had had when it was last looked at.</summary>
+        public long Requests { get; set; }
+
+        public TimeSpan ChargedCpuTime { get; set; }
+
+        public bool IsTrimmed { get; set; }
+
+        public bool IsRetired { get; set; }
+    }
+}

@@ -1,0 +1,101 @@
+namespace Iridium.Actors.Workers;
+
+/// <summary>Sends the requests that concern no active program, and translates their failures to exceptions.</summary>
+internal static class WorkerRequests
+{
+    /// <summary>
+    /// Sends a request, and once more if its worker ends, because another request may have caused that.
+    /// </summary>
+    /// <exception cref="ProgramRejectedException">The request is invalid, or it has ended its worker twice.</exception>
+    /// <exception cref="NodeUnavailableException">No worker could be started.</exception>
+    public static async Task<T> AskAsync<T>(
+        this WorkerPool pool,
+        WorkerKey key,
+        string tenant,
+        WorkerRequest request,
+        CancellationToken cancellationToken
+    )
+        where T : WorkerResponse
+    {
+        WorkerResponse response = await pool.SendAsync<T>(key, tenant, request, cancellationToken)
+            .ConfigureAwait(false);
+        if (response is WorkerLost)
+            response = await pool.SendAsync<T>(key, tenant, request, cancellationToken).ConfigureAwait(false);
+        return response as T ?? throw ToException(response);
+    }
+
+    /// <returns>A <typeparamref name="T"/>, a <see cref="RequestFailed"/> or a <see cref="WorkerLost"/>.</returns>
+    public static async Task<WorkerResponse> SendAsync<T>(
+        this WorkerPool pool,
+        WorkerKey key,
+        string tenant,
+        WorkerRequest request,
+        CancellationToken cancellationToken
+    )
+        where T : WorkerResponse
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        var user = new RequestUser();
+        var answered = new TaskCompletionSource<WorkerResponse>(TaskCreationOptions.RunContinuationsAsynchronously);
+        Worker worker = pool.Acquire(key, user);
+        long id = worker.Send(tenant, request, (response, bytes) =>
+        {
+            worker.Release(bytes);
+            answered.SetResult(response);
+        });
+        WorkerResponse response;
+        // The wait continues after a cancellation, so that the caller's place in any queue lasts as long as its work
+        // does.
+        using (cancellationToken.Register(() => worker.Cancel(id)))
+            response = await answered.Task.ConfigureAwait(false);
+        pool.Release(worker, user);
+        cancellationToken.ThrowIfCancellationRequested();
+        if (response is T or RequestFailed or WorkerLost)
+            return response;
+        string reason = $"it answered {request.GetType().Name} with {response.GetType().Name}";
+        pool.Fail(worker, reason);
+        return new WorkerLost(reason, HadStarted: true);
+    }
+
+    /// <summary>Starts the worker of a key, and waits until it is ready.</summary>
+    /// <returns>Null if it is; otherwise why it has ended.</returns>
+    public static async Task<WorkerLost?> ProbeAsync(this WorkerPool pool, WorkerKey key)
+    {
+        var user = new RequestUser();
+        Worker worker = pool.Acquire(key, user);
+        await Task.WhenAny(worker.Ready, worker.Lost).ConfigureAwait(false);
+        pool.Release(worker, user);
+        return worker.Ready.IsCompleted ? null : await worker.Lost.ConfigureAwait(false);
+    }
+
+    public static Exception ToException(WorkerResponse failure) =>
+        failure switch
+        {
+            WorkerLost { HadStarted: false } lost => new NodeUnavailableException(
+                $"No worker is available: {lost.Reason}."
+            ),
+            WorkerLost lost => new ProgramRejectedException(
+                $"The worker for this request has ended, because {lost.Reason}."
+            ),
+            RequestFailed failed => failed.Kind switch
+            {
+                RequestFailure.InvalidData => new InvalidDataException(failed.Message),
+                RequestFailure.Divergence => new ReplayDivergenceException(failed.Message),
+                RequestFailure.InvalidArgument => new ArgumentException(failed.Message),
+                RequestFailure.Rejected => new ProgramRejectedException(failed.Message),
+                RequestFailure.OutOfMemory => new InsufficientMemoryException(),
+                _ => new InvalidOperationException(failed.Message),
+            },
+            _ => new InvalidOperationException($"A worker has answered with {failure.GetType().Name}."),
+        };
+
+    /// <summary>A request ends by itself, so there is nothing to evict.</summary>
+    private sealed class RequestUser : IWorkerUser
+    {
+        public bool IsPinned => true;
+
+        public void Evict() { }
+
+        public void OnLost(WorkerLost lost) { }
+    }
+}

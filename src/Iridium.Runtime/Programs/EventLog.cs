@@ -1,0 +1,223 @@
+using System.Diagnostics.CodeAnalysis;
+using System.IO.Hashing;
+using System.Text;
+using Google.Protobuf;
+
+namespace Iridium.Runtime.Programs;
+
+/// <summary>
+/// A program's journal in both directions: during recovery it supplies the recorded events, and afterwards it records
+/// new ones.
+/// </summary>
+/// <remarks>
+/// Live, an event can arrive while the machine computes. A replay applies it as early as the order of the events
+/// allows. The two agree because the machine observes state that events change only at a
+/// <see cref="TrySynchronize">synchronization point</see>, which is itself recorded.
+/// </remarks>
+internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long sequenceNr)
+{
+    private readonly Queue<ProgramEvent> _replay = [];
+    private ClockReading? _openReading;
+    private long _recordedSteps = snapshot.Progress?.Steps ?? 0;
+    private int _readsLeft;
+    private bool _needsEntry;
+
+    public ProgramClock Clock { get; } = new(snapshot.Clock);
+
+    public ProgressCheck Progress { get; } = new(snapshot.Progress);
+
+    public IRuntimeObserver? Observer { get; set; }
+
+    /// <summary>The engine that wrote the latest entry.</summary>
+    public Engine Engine { get; private set; } = snapshot.Identity.Engine;
+
+    /// <summary>The <see cref="Identity.Node"/> that wrote the latest entry.</summary>
+    public uint Node { get; private set; } = snapshot.Identity.Node;
+
+    /// <summary>
+    /// The tenant's name as the program reads it. After an import under another tenant, the journal still has to be
+    /// replayed with the old name.
+    /// </summary>
+    public string Tenant { get; set; } =
+        snapshot.Identity.Tenant.Length > 0 ? snapshot.Identity.Tenant : ProgramId.DefaultTenant;
+
+    public long SequenceNr { get; private set; } = sequenceNr;
+
+    /// <summary>Whether recovery has completed, and new events are recorded.</summary>
+    public bool IsLive { get; private set; }
+
+    public bool HasMoreToReplay => _replay.Count > 0 || _readsLeft > 0 || Progress.IsBehind;
+
+    public static uint HashOf(string alias) =>
+        alias.Length == 0 ? 0 : XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(alias));
+
+    public void Load(JournalEntry entry)
+    {
+        SequenceNr++;
+        foreach (ProgramEvent recorded in entry.Events)
+        {
+            if (recorded.EngineChanged is { } engine)
+                Engine = engine;
+            else if (recorded.Moved is { } move)
+                Node = HashOf(move.Node);
+            else if (recorded.Created is null)
+                _replay.Enqueue(recorded);
+        }
+        if (entry.Progress is not { } progress)
+            return;
+        Progress.Expect(progress, checksFuel: Engine.Equals(Engine.Current));
+        _recordedSteps = progress.Steps;
+    }
+
+    /// <summary>Takes the next recorded event.</summary>
+    /// <param name="isBlocked">
+    /// If not, an event that the machine must first reach is left. No other may wait, because a script need never block
+    /// again.
+    /// </param>
+    public bool TryReplay(bool isBlocked, [NotNullWhen(true)] out ProgramEvent? recorded)
+    {
+        bool isDue =
+            _readsLeft == 0
+            && _replay.TryPeek(out ProgramEvent? next)
+            && (
+                isBlocked
+                || next
+                    is not (
+                        { ClockRead.Count: > 0 }
+                        or { HostCallCompleted: not null }
+                        or { Exited: not null }
+                        or { Upgraded: not null }
+                        or { Restored: not null }
+                    )
+            );
+        recorded = isDue ? _replay.Dequeue() : null;
+        if (recorded?.ClockRead is { } reading)
+        {
+            Clock.Replay(reading);
+            _readsLeft = reading.Count;
+        }
+        return isDue;
+    }
+
+    /// <summary>Returns what has not been replayed yet, as one entry.</summary>
+    public JournalEntry Remaining()
+    {
+        var entry = new JournalEntry();
+        if (_readsLeft > 0)
+            entry.Events.Add(new ProgramEvent { ClockRead = new ClockReading(Clock.Reading) { Count = _readsLeft } });
+        entry.Events.AddRange(_replay);
+        return entry;
+    }
+
+    public void GoLive()
+    {
+        IsLive = true;
+        if (!Engine.Equals(Engine.Current))
+            Record(new ProgramEvent { EngineChanged = Engine = Engine.Current });
+    }
+
+    /// <summary>Records a move if the program last ran on another node.</summary>
+    public void NoteOwner(string alias, bool isFailover, long position)
+    {
+        (uint previous, Node) = (Node, HashOf(alias));
+        if (previous != 0 && previous != Node)
+            Record(
+                new ProgramEvent
+                {
+                    Moved = new Move
+                    {
+                        Node = alias,
+                        IsFailover = isFailover,
+                        Steps = Progress.Steps,
+                        Position = position,
+                    },
+                }
+            );
+    }
+
+    /// <summary>
+    /// Sets the time for what follows. The program reads one time until the next call of this method.
+    /// </summary>
+    public void Advance(DateTimeOffset now)
+    {
+        _openReading = null;
+        if (IsLive)
+            Clock.Advance(now);
+    }
+
+    public void Record(ProgramEvent happened)
+    {
+        _openReading = happened.ClockRead;
+        gate.Record(happened);
+    }
+
+    /// <summary>
+    /// Records the time behind a deadline that is set or has passed, so that no later activation's monotonic clock is
+    /// earlier.
+    /// </summary>
+    public void RecordTime() => Record(new ProgramEvent { ClockRead = Clock.Reading });
+
+    /// <summary>
+    /// Reads the clock, which also means that the same events have been applied live and in a replay.
+    /// </summary>
+    /// <returns>False if a replay must first apply more events.</returns>
+    public bool TrySynchronize()
+    {
+        if (!IsLive)
+        {
+            if (_readsLeft == 0)
+                return false;
+            _readsLeft--;
+            return true;
+        }
+        if (_openReading is null)
+            RecordTime();
+        _openReading!.Count++;
+        return true;
+    }
+
+    /// <summary>Makes the next commit record the progress, even without events.</summary>
+    public void RequireEntry()
+    {
+        _needsEntry = true;
+        gate.RequireCommit();
+    }
+
+    /// <summary>Makes the next commit record the steps that no entry proves yet.</summary>
+    public void RecordProgress()
+    {
+        if (Progress.Steps > _recordedSteps)
+            RequireEntry();
+    }
+
+    /// <returns>The serialized entry; null if there is nothing to record.</returns>
+    public byte[]? TakeEntry()
+    {
+        List<ProgramEvent> events = gate.TakeCommit();
+        if (events.Count == 0 && !_needsEntry)
+            return null;
+        (_openReading, _needsEntry, _recordedSteps) = (null, false, Progress.Steps);
+        SequenceNr++;
+        return new JournalEntry { Events = { events }, Progress = Progress.Current }.ToByteArray();
+    }
+
+    /// <summary>Notes a step of the program, and checks it against the journal.</summary>
+    public void Step(ReadOnlySpan<byte> outcome, long fuel)
+    {
+        if (Progress.Step(outcome, fuel) is { } difference)
+            throw Diverged(difference);
+    }
+
+    public ReplayDivergenceException Diverged(string how) =>
+        new(
+            $"The replay diverged after {Progress.Steps:N0} steps: {how}. "
+                + $"Iridium {Engine.ToText()} wrote the journal, and this is "
+                + (
+                    Engine.Equals(Engine.Current)
+                        ? "the same build, so please report it as a bug. "
+                            + "Restore the program to an earlier event, which undoes the later ones, or delete it."
+                        : $"{Engine.Current.ToText()}. Resume the program on the version that wrote it and stop "
+                            + $"that node gracefully, or delete the program."
+                )
+        );
+}

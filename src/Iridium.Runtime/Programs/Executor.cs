@@ -1,0 +1,537 @@
+using Iridium.Palladium;
+using Iridium.Palladium.Exchange;
+using Iridium.Runtime.Protocol;
+using Iridium.Vm.Execution;
+
+namespace Iridium.Runtime.Programs;
+
+/// <summary>
+/// Drives a program's machine: it runs it, replies to its requests, and ends and restarts runs. A service's calls are
+/// left to <see cref="CallRunner"/>.
+/// </summary>
+internal sealed class Executor : IExecutionState
+{
+    /// <summary>What starting or finishing a call counts against a slice's fuel.</summary>
+    private const int StepFuel = 200;
+
+    private readonly ProgramContext _context;
+    private readonly EventLog _log;
+    private readonly OutputGate _gate;
+    private readonly Inbox _inbox;
+    private readonly ScriptInput _input;
+    private readonly ProgramOutput _output;
+    private readonly HostCallBroker _host;
+    private readonly RandomSequence _random;
+    private readonly Guid _id;
+    private Identity _identity;
+    private IReadOnlyList<string> _arguments;
+    private IReadOnlyList<long> _recentRestarts;
+    private RecordedLimits? _newLimits;
+    private DateTimeOffset? _runStarted;
+    private long _finalFuel;
+    private bool _isClosed;
+
+    public Executor(
+        ProgramContext context,
+        EventLog log,
+        OutputGate gate,
+        Inbox inbox,
+        ScriptInput input,
+        ProgramOutput output,
+        HostCallBroker host,
+        ProgramSnapshot snapshot
+    )
+    {
+        (_context, _log, _gate, _inbox, _input, _output, _host, _identity) = (
+            context,
+            log,
+            gate,
+            inbox,
+            input,
+            output,
+            host,
+            snapshot.Identity
+        );
+        _random = new RandomSequence(_identity.Secret.Memory, snapshot.RandomNumbers);
+        _id = _random.ProgramId;
+        Failures = new FailureLog(log, output, snapshot.Failures);
+        Service = new CallRunner(context, log, gate, inbox, output, host, Failures, snapshot);
+        (RunExit, _recentRestarts, Run) = (
+            snapshot.Exit,
+            snapshot.RecentRestarts,
+            Kind == ProgramKind.Interactive ? 0 : Math.Max(1, snapshot.Run)
+        );
+        if (context.Image is not null)
+            Current = Load(snapshot.Machine ?? new MachineState());
+        _finalFuel = Current?.Fuel ?? 0;
+        // Python's first argument is the program's own name.
+        _arguments = Current?.Calls is null
+            ? context.Template.Arguments
+            : [context.Template.File, .. context.Template.Arguments];
+    }
+
+    public CallRunner Service { get; }
+
+    public FailureLog Failures { get; }
+
+    public ProgramMachine? Current { get; private set; }
+
+    public RunExit? RunExit { get; private set; }
+
+    public int Run { get; private set; }
+
+    public long Calls => Service.Calls;
+
+    public RecordedLimits Limits => _identity.Limits;
+
+    /// <inheritdoc cref="Causes.Input"/>
+    public Guid LatestInput => _host.Causes.Input;
+
+    /// <remarks>After an evaluation, a prompt may reset its machine.</remarks>
+    public long Fuel => IsInRun ? Current!.Fuel : _finalFuel;
+
+    public long? RestartDue => RunExit is { RestartDue: > 0 } ? RunExit.RestartDue : null;
+
+    public bool HasEnded => Kind == ProgramKind.Interactive ? _isClosed : RunExit is { RestartDue: 0 };
+
+    public bool HasFailedToInitialize => Service.InitializationFailure is not null;
+
+    public ProgramStatus Status =>
+        HasEnded ? (ProgramStatus)RunExit!.Status
+        : RestartDue is not null ? ProgramStatus.Restarting
+        : CanRun
+        || IsWaitingForCommit
+        || (_host.Pending is not null && !_host.IsSleeping)
+        || _host.Operations.IsCallingHost
+            ? ProgramStatus.Running
+        : ProgramStatus.Waiting;
+
+    public long InputRequest => IsInRun && IsWaitingForLine ? _log.Progress.Steps + 1 : 0;
+
+    public string? Detail =>
+        Kind != ProgramKind.Service || !IsInRun || !Current!.IsRunning
+            ? null
+            : (
+                Current.Function is null
+                    ? ("in its top-level code", _inbox.Count)
+                    : (
+                        Current.Function.Length == 0 ? "in its event loop" : $"in {Current.Function}()",
+                        _inbox.Count - (Current.IsInPlainCall ? 1 : 0)
+                    )
+            ) switch
+            {
+                (var place, 0) => place,
+                (var place, 1) => $"{place}, 1 call queued",
+                var (place, queued) => $"{place}, {queued:N0} calls queued",
+            };
+
+    public bool IsWaitingForCommit => Service.IsWaitingForCommit;
+
+    public bool CanRun =>
+        IsInRun
+        && _host.Pending is null
+        && !IsWaitingForLine
+        && !IsWaitingForCommit
+        && (
+            Current!.IsRunning
+            || _inbox.Count > 0
+            || Service.IsEnding
+            || _newLimits is not null
+            || (Loop is { } loop && Service.CanStep(loop))
+        );
+
+    /// <summary>
+    /// When the event loop's next timer lets the program run, on the monotonic clock; null if it can run already, or is
+    /// busy.
+    /// </summary>
+    public long? LoopDeadline =>
+        IsInRun && !Current!.IsRunning && Loop?.NextTimer is { } due && due > _log.Clock.Monotonic ? due : null;
+
+    /// <summary>Whether a service is between calls and steps, or a script waits for a line or sleeps.</summary>
+    public bool CanUpgrade =>
+        IsInRun
+        && !Service.IsEnding
+        && Current!.Calls is not null
+        && (
+            Kind == ProgramKind.Service
+                ? !Current.IsRunning
+                : _host.IsSleeping || Current.Machine.PendingRequest is { Kind: HostRequestKind.Line }
+        );
+
+    /// <summary>The response to a new call or line if the program has ended; otherwise null.</summary>
+    public IResponse? EndedResponse => HasEnded ? EndedResult().ToResponse() : null;
+
+    private ProgramKind Kind => _context.Template.ProgramKind;
+
+    /// <summary>A script runs its loop itself.</summary>
+    private ProgramLoop? Loop => Kind == ProgramKind.Service ? Current!.Calls!.Loop : null;
+
+    private bool IsInRun => Current is not null && RunExit is null;
+
+    private bool IsWaitingForLine =>
+        Current!.Machine.PendingRequest is { Kind: HostRequestKind.Line } && !_input.CanRead;
+
+    /// <summary>Emits what a new activation must repeat.</summary>
+    public void Resume()
+    {
+        if (Run > 0)
+            StartedRun();
+        if (RunExit is not null)
+            EmitExit();
+        _host.Resume(Current, Limits);
+        Service.Resume();
+    }
+
+    /// <summary>Does the next thing that the program can do.</summary>
+    /// <returns>False if it is blocked.</returns>
+    public bool TryStep(IEngine engine, ref long fuel)
+    {
+        if (!CanRun)
+            return false;
+        ProgramMachine current = Current!;
+        if (!current.IsRunning)
+        {
+            fuel -= StepFuel;
+            return TryContinueService(current);
+        }
+        if (current.HasReturnedCoroutine)
+            current.Begin(LoopStep.Adopt, _inbox.StartTask());
+        if (Kind == ProgramKind.Service && current.TryFinish() is { } result)
+        {
+            Finish(current, result, ref fuel);
+            return true;
+        }
+        RunResult state = current.Machine.State;
+        if (state.Ended)
+            return TryExit(
+                state.Stop is Stop.Halted or Stop.RanOff ? ProgramStatus.Completed : ProgramStatus.Failed,
+                state.Code
+            );
+        if (current.Machine.PendingRequest is { } request)
+        {
+            fuel -= request.Kind == HostRequestKind.Function ? StepFuel : 1;
+            return TryReply(current, request, ref fuel);
+        }
+        bool isBoundedScript = Kind == ProgramKind.Script && Limits.BoundsScripts;
+        if (isBoundedScript && current.CallFuelLeft <= 0)
+        {
+            current.Machine.EndAtFuelLimit();
+            return true;
+        }
+        long slice = Kind == ProgramKind.Service || isBoundedScript ? Math.Clamp(current.CallFuelLeft, 1, fuel) : fuel;
+        fuel -= Math.Max(1, engine.Run(current.Machine, slice, _output.Printed).FuelUsed);
+        if (_output.Printed.Count > 0)
+            _output.LiveTraceParent =
+                !_log.IsLive ? null
+                : current.Calls is null ? ""
+                : _host.TraceParentOf(current) ?? "";
+        // A slice that ends early for its output also ends the turn, so that the output can be delivered and its rate
+        // limited.
+        if (_output.Printed.Count > 0 && current.Machine.State.Stop == Stop.OutOfFuel)
+            fuel = 0;
+        return true;
+    }
+
+    public void SetLimits(RecordedLimits limits)
+    {
+        _newLimits = Kind == ProgramKind.Service && !limits.Equals(Limits) ? limits : null;
+        if (_newLimits is not null && IsInRun && !Current!.IsRunning && _inbox.Count == 0 && !Service.IsEnding)
+            ApplyNewLimits(Current);
+    }
+
+    /// <summary>
+    /// Continues on the machine that an upgrade has made, with the template that the context now has.
+    /// </summary>
+    public void Replace(Machine machine, long hostCalls, long randomNumbers)
+    {
+        ProgramMachine old = Current!;
+        // A history's positions are amounts of fuel, and the states before and after the upgrade need different ones.
+        var state = new MachineState
+        {
+            IsRunning = old.IsRunning,
+            Fuel = old.Fuel + 1,
+            CallBegan = machine.FuelUsed,
+            HostCalls = hostCalls,
+        };
+        Current = new ProgramMachine(machine, Limits, _context.Id.Tenant, old.Module, state);
+        (_identity, _random.Position) = (new Identity(_identity) { Template = _context.Template.Hash }, randomNumbers);
+        _arguments = [_context.Template.File, .. _context.Template.Arguments];
+        Service.RequireSnapshot();
+    }
+
+    public void SetRandomPosition(long position) => _random.Position = position;
+
+    public RandomSequence CopyRandomSequence() => new(_identity.Secret.Memory, _random.Position);
+
+    /// <returns>False if the program had already ended.</returns>
+    public bool Terminate()
+    {
+        if (HasEnded)
+            return false;
+        _isClosed = true;
+        Service.RequireSnapshot();
+        _output.SkipStored();
+        return TryExit(ProgramStatus.Terminated, 0);
+    }
+
+    /// <inheritdoc cref="CallRunner.SkipCall"/>
+    public void SkipCall()
+    {
+        if (IsInRun)
+            Service.SkipCall(Current!);
+    }
+
+    /// <summary>Starts the next run of an interactive session on a machine that its prompt has prepared.</summary>
+    /// <returns>The number of the run.</returns>
+    public int Evaluate(Machine machine, IReadOnlyList<string> arguments)
+    {
+        var state = new MachineState
+        {
+            IsRunning = true,
+            Fuel = Fuel,
+            HostCalls = Current?.HostCalls ?? 0,
+        };
+        (Current, RunExit, _arguments) = (
+            new ProgramMachine(machine, Limits, _context.Id.Tenant, "", state),
+            null,
+            arguments
+        );
+        _input.Reset();
+        Run++;
+        StartedRun();
+        return Run;
+    }
+
+    /// <summary>Ends the current run of an interactive session.</summary>
+    public void Interrupt()
+    {
+        if (IsInRun)
+            TryExit(ProgramStatus.Terminated, 0);
+    }
+
+    /// <summary>Applies the end of a run.</summary>
+    public void Exit(RunExit exit)
+    {
+        _output.Flush(_log.Clock.Now);
+        bool canEnd =
+            IsInRun
+            && (Kind == ProgramKind.Service ? Service.IsEnding && !Current!.IsRunning : Current!.Machine.State.Ended);
+        if (!canEnd && exit.Status != (int)ProgramStatus.Terminated)
+            throw _log.Diverged("it waits where it had ended");
+        _log.Observer?.RunEnded(exit);
+        (_finalFuel, RunExit) = (Fuel, exit);
+        if (exit.RecentRestarts.Count > 0)
+            _recentRestarts = exit.RecentRestarts;
+        _host.Cancel();
+        _host.Operations.Undo(0);
+        if (exit.Status != (int)ProgramStatus.Terminated)
+            _log.Step(BitConverter.GetBytes(Current!.Machine.State.Code), Fuel);
+        if (exit.Status == (int)ProgramStatus.Failed && Kind == ProgramKind.Script)
+            Failures.ReportCrash(Current!.Machine, new LimitFailure(Limits, _context.Id.Tenant));
+        // The timers of a script that completes still fire, and so do a prompt's.
+        bool keepsTimers =
+            Kind == ProgramKind.Interactive
+                ? !_isClosed
+                : Kind == ProgramKind.Script && exit is { Status: (int)ProgramStatus.Completed, RestartDue: 0 };
+        while (!keepsTimers && _host.Schedule.NextTimer is { } timer)
+            _inbox.Complete(_host.Schedule.RemoveTimer(timer.Number)!.Call, EndedResult(), exit.At);
+        foreach (Call task in _inbox.RemoveTasks())
+            Service.Complete(task, EndedResult(), exit.At);
+        while (_inbox.Count > 0)
+            Service.Complete(_inbox.Dequeue(), EndedResult(), exit.At);
+        if (_log.IsLive)
+            EmitExit();
+    }
+
+    public void Restart()
+    {
+        // Host calls keep counting, because the next run must not repeat the idempotency keys of the last.
+        (Current, RunExit) = (Load(new MachineState { Fuel = Fuel, HostCalls = Current!.HostCalls + 1 }), null);
+        Run++;
+        if (_log.IsLive)
+            StartedRun();
+    }
+
+    public CrashReport Report()
+    {
+        Machine machine = Current!.Machine;
+        List<VmEvent> events = _runStarted is { } started ? [VmEvent.Started(machine, started)] : [];
+        if (RunExit is not null && machine.State.Ended)
+            events.Add(VmEvent.Ended(machine, machine.State, DateTimeOffset.FromUnixTimeMilliseconds(RunExit.At)));
+        return CrashReport.Of(machine, events) with { Traceback = PythonTraceback.StateOf(machine) };
+    }
+
+    public void Save(ProgramSnapshot snapshot)
+    {
+        snapshot.Identity = new Identity(_identity)
+        {
+            Engine = _log.Engine,
+            Node = _log.Node,
+            Tenant = Identity.TenantOf(_log.Tenant),
+        };
+        (snapshot.Machine, snapshot.RandomNumbers, snapshot.Exit) = (Current!.Save(), _random.Position, RunExit);
+        (snapshot.Failures, snapshot.Run) = (Failures.Count, Run);
+        snapshot.RecentRestarts.AddRange(_recentRestarts);
+        Service.Save(snapshot);
+    }
+
+    private ProgramMachine Load(MachineState state) => Load(state, Limits);
+
+    private ProgramMachine Load(MachineState state, RecordedLimits limits) =>
+        ProgramMachine.Load(_context, _id, limits, state);
+
+    private void Finish(ProgramMachine current, CallResult result, ref long fuel)
+    {
+        if (result.FailureKind == FailureKind.Limit && current.Calls!.WasUndone)
+            _host.Undo(current);
+        _host.Confirm();
+        Service.Finish(current, result);
+        // Undoing a call takes time but no fuel, so the turn ends.
+        if (result.FailureKind == FailureKind.Limit)
+            fuel = 0;
+    }
+
+    private bool TryContinueService(ProgramMachine current)
+    {
+        if (Service.IsEnding)
+            return Service.InitializationFailure is null
+                ? TryExit(ProgramStatus.Completed, 0)
+                : TryExit(ProgramStatus.Failed, 1);
+        if (_newLimits is not null && !Service.HasInheritedCalls)
+        {
+            ApplyNewLimits(current);
+            return true;
+        }
+        return Service.TryBeginNext(current);
+    }
+
+    /// <remarks>
+    /// This waits for the calls that were queued at activation, because they may already have completed once, under the
+    /// old limits.
+    /// </remarks>
+    private void ApplyNewLimits(ProgramMachine current)
+    {
+        (RecordedLimits limits, _newLimits) = (_newLimits!, null);
+        MachineState state = current.Save();
+        try
+        {
+            Current = Load(state, limits);
+        }
+        catch (InvalidDataException)
+        {
+            // The heap is already larger than the new limit, so it keeps the old one.
+            Current = Load(
+                state,
+                limits = new RecordedLimits(limits) { HeapBytes = Limits.HeapBytes, HeapSource = Limits.HeapSource }
+            );
+        }
+        _identity = new Identity(_identity) { Limits = limits };
+        Service.RequireSnapshot();
+    }
+
+    private bool TryReply(ProgramMachine current, HostRequest request, ref long fuel)
+    {
+        switch (request.Kind)
+        {
+            case HostRequestKind.Function:
+                _output.Flush(_log.Clock.Now);
+                HostCallRequest call = current.Calls!.ReadHostCall(Limits.PayloadBytes);
+                if (call is not (LoopRequest.Returned or LoopRequest.Failed))
+                    return _host.TryStart(current, call, Limits);
+                if (current.AbortIfOutOfMemory(call) is { } aborted)
+                {
+                    Finish(current, aborted, ref fuel);
+                    return true;
+                }
+                Service.EndTask(current, call);
+                current.Calls.CompleteHostCall(HostResultData.None);
+                return true;
+            case HostRequestKind.Clock:
+                if (!_log.TrySynchronize())
+                    return false;
+                current.Machine.Reply(
+                    new HostReply.Milliseconds(
+                        request.Index == 1 ? _log.Clock.MonotonicMilliseconds : _log.Clock.WallMilliseconds
+                    )
+                );
+                return true;
+            case HostRequestKind.Random:
+                current.Machine.Reply(new HostReply.Number(_random.Next(LatestInput)));
+                return true;
+            case HostRequestKind.Line:
+                (string Text, long Id)? line = _input.Read();
+                if (line is { Id: var id })
+                {
+                    _host.Causes.BeginLine(current, id);
+                    current.EndWait(Kind);
+                }
+                _log.Observer?.LineRead(line?.Text);
+                _log.Step([], Fuel);
+                current.Machine.Reply(ReplyOf(line?.Text));
+                return true;
+            default:
+                current.Machine.Reply(
+                    ReplyOf(
+                        request.Index >= 0
+                            ? _arguments.ElementAtOrDefault(request.Index)
+                            : _context.Template.Environment.ElementAtOrDefault(-1 - request.Index)
+                    )
+                );
+                return true;
+        }
+
+        static HostReply ReplyOf(string? text) => text is null ? new HostReply.End() : new HostReply.Text(text);
+    }
+
+    private bool TryExit(ProgramStatus status, int code)
+    {
+        if (!_log.IsLive)
+            return false;
+        var exit = new RunExit
+        {
+            At = _log.Clock.Now.ToUnixTimeMilliseconds(),
+            Status = (int)status,
+            Code = code,
+        };
+        if (status != ProgramStatus.Terminated)
+            _context.Options.Restarts.Decide(
+                exit,
+                (RestartPolicy)_context.Template.Restart,
+                _recentRestarts,
+                _log.Clock.Monotonic
+            );
+        if (exit.RestartDue > 0)
+            _log.RecordTime();
+        _log.Record(new ProgramEvent { Exited = exit });
+        // The catalog must have an in-memory program's end, too, before it is reported.
+        _gate.RequireCommit();
+        Exit(exit);
+        return true;
+    }
+
+    private CallResult EndedResult() =>
+        Service.InitializationFailure?.Clone()
+        ?? CallResult.Failed(FailureKind.Ended, Failed.Ended(_context.Id, (ProgramStatus)RunExit!.Status).Message);
+
+    private void StartedRun()
+    {
+        _runStarted = Fuel == 0 || Run > 1 ? _log.Clock.Now : null;
+        _gate.Emit(new ProgramEffect.Started(Run));
+    }
+
+    private void EmitExit()
+    {
+        var status = (ProgramStatus)RunExit!.Status;
+        _gate.Emit(
+            new ProgramEffect.Exited(
+                new ProgramExit(status, RunExit.Code, Fuel, Math.Max(1, Run))
+                {
+                    Result = Current?.Machine.State,
+                    Crash = status == ProgramStatus.Failed ? Report() : null,
+                    RestartsIn = RunExit.RestartDue > 0 ? TimeSpan.FromMilliseconds(RunExit.Backoff) : null,
+                },
+                HasEnded
+            )
+        );
+    }
+}

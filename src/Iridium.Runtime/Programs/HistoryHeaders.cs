@@ -1,0 +1,23 @@
+using Google.Protobuf;
+
+namespace Iridium.Runtime.Programs;
+
+/// <summary>
+/// Reads which code and limits a part of a history ran with. A program's state and events are skipped, not decoded.
+/// </summary>
+internal static class HistoryHeaders
+{
+    private static readonly MessageParser<SnapshotHeader> Parser = SnapshotHeader.Parser.WithDiscardUnknownFields(true);
+
+    /// <exception cref="InvalidProtocolBufferException">The data is not a snapshot.</exception>
+    public static Identity? OfSnapshot(ReadOnlyMemory<byte> snapshot) => Parser.ParseFrom(snapshot.Span).Identity;
+
+    /// <exception cref="InvalidProtocolBufferException">The data is not a journal entry.</exception>
+    public static Identity? OfFirstEntry(ReadOnlyMemory<byte> entry)
+    {
+        using var input = new CodedInputStream(entry.ToArray());
+        uint eventTag = WireFormat.MakeTag(JournalEntry.EventsFieldNumber, WireFormat.WireType.LengthDelimited);
+        // The event of a creation has the identity in the same field as a snapshot does.
+        return input.ReadTag() == eventTag ? Parser.ParseFrom(input.ReadBytes()).Identity : null;
+    }
+}

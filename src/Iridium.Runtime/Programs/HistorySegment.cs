@@ -1,0 +1,81 @@
+namespace Iridium.Runtime.Programs;
+
+/// <summary>
+/// A snapshot and the journal entries up to the next one. A replay never crosses from one segment to the next.
+/// </summary>
+/// <param name="Snapshot">Null at the program's start.</param>
+/// <param name="Position">The fuel used at its start.</param>
+/// <param name="Steps">The <see cref="Progress.Steps"/> at its start.</param>
+internal sealed record HistorySegment(
+    ProgramContext Context,
+    StoredEntry? Snapshot,
+    IReadOnlyList<StoredEntry> Entries,
+    long Position,
+    long Steps
+)
+{
+    /// <summary>When it starts.</summary>
+    public DateTimeOffset Time => Snapshot?.Timestamp ?? Entries[0].Timestamp;
+
+    /// <summary>The deployment's version that it runs. Reading it restores no machine.</summary>
+    public int Version =>
+        Context
+            .For(
+                Snapshot is { } snapshot
+                    ? SnapshotHeader.Parser.WithDiscardUnknownFields(true).ParseFrom(snapshot.Data.Span).Identity
+                    : JournalEntry.Parser.ParseFrom(Entries[0].Data.Span).Events[0].Created
+            )
+            .Template.Version;
+
+    /// <summary>The restore that ends it; null if none does.</summary>
+    public VersionChange? FinalRestore =>
+        FinalEvents.LastOrDefault(happened => happened.Restored is not null)?.Restored;
+
+    /// <summary>The upgrade that ends it; null if none does, or its entries were pruned.</summary>
+    public VersionChange? FinalUpgrade =>
+        FinalEvents.LastOrDefault(happened => happened.Upgraded is not null)?.Upgraded;
+
+    private IEnumerable<ProgramEvent> FinalEvents =>
+        Entries is [.., var last] ? JournalEntry.Parser.ParseFrom(last.Data.Span).Events : [];
+
+    /// <param name="snapshots">In order.</param>
+    /// <param name="entries">In order. Whole segments may be missing.</param>
+    /// <exception cref="InvalidDataException">There is no history.</exception>
+    public static List<HistorySegment> Split(
+        ProgramContext context,
+        IReadOnlyList<StoredEntry> snapshots,
+        IReadOnlyList<StoredEntry> entries
+    )
+    {
+        List<HistorySegment> segments = [];
+        var remaining = new Queue<StoredEntry>(entries);
+        if (TakeBefore(0) is [{ SequenceNr: 1 }, ..] earliest)
+            segments.Add(new HistorySegment(context, null, earliest, 0, 0));
+        for (int index = 0; index < snapshots.Count; index++)
+        {
+            ProgramSnapshot state = ProgramSnapshot.Parser.ParseFrom(snapshots[index].Data.Span);
+            segments.Add(
+                new HistorySegment(
+                    context,
+                    snapshots[index],
+                    TakeBefore(index + 1),
+                    state.Machine?.Fuel ?? 0,
+                    state.Progress?.Steps ?? 0
+                )
+            );
+        }
+        return segments.Count > 0 ? segments : throw new InvalidDataException("The program has no history.");
+
+        List<StoredEntry> TakeBefore(int snapshot)
+        {
+            List<StoredEntry> taken = [];
+            long last = snapshot < snapshots.Count ? snapshots[snapshot].SequenceNr : long.MaxValue;
+            while (remaining.TryPeek(out StoredEntry entry) && entry.SequenceNr <= last)
+                taken.Add(remaining.Dequeue());
+            return taken;
+        }
+    }
+
+    public ProgramRuntime Restore() =>
+        ProgramRuntime.Recover(Context, Snapshot?.Data, 0, Entries.Select(entry => entry.Data), storedOutputEnd: 0);
+}

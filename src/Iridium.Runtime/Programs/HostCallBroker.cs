@@ -1,0 +1,601 @@
+using Iridium.Palladium.Exchange;
+using Iridium.Runtime.Protocol;
+
+namespace Iridium.Runtime.Programs;
+
+/// <summary>
+/// Serves the host call that a Python program is blocked on. Requests that concern only the program itself complete
+/// here; the others become effects, and their results events.
+/// </summary>
+internal sealed class HostCallBroker(
+    ProgramContext context,
+    EventLog log,
+    OutputGate gate,
+    Inbox inbox,
+    ProgramSnapshot snapshot
+)
+{
+    /// <summary>
+    /// How long <c>send()</c> waits for the recipient to accept the call before it continues and leaves delivery to the
+    /// runtime.
+    /// </summary>
+    private static readonly TimeSpan DeliveryWait = TimeSpan.FromSeconds(1);
+
+    /// <summary>The message of a cancellation that came before the host call left the program.</summary>
+    private const string Unsent = "unsent";
+
+    private readonly ProgramId _id = context.Id;
+    private readonly LoopState? _restoredLoop = snapshot.Loop;
+    private readonly List<ScheduledCall> _cancelledTimers = [.. snapshot.CancelledTimers];
+    private HostCallRequest? _request;
+    private bool _endsInStep = snapshot.EndsInStep;
+    private long _endsAfterTask = snapshot.Loop?.EndsAfterTask ?? 0;
+    private bool _ends = snapshot.EndsAfterCall;
+
+    public static HostResultData Skipped { get; } =
+        HostResultData.Error("HostError", "the call was skipped by an operator");
+
+    public Schedule Schedule { get; } = new(snapshot, log.Clock);
+
+    public Causes Causes { get; } = new(context.Id.Name, snapshot.Identity.Secret.Memory, snapshot.Causes);
+
+    public ProgramTimers Timers => field ??= new ProgramTimers(_id, log.Clock, Schedule, inbox);
+
+    /// <summary>The host calls that tasks await.</summary>
+    public Operations Operations => field ??= new Operations(context, log, gate, Schedule, Causes, _restoredLoop);
+
+    /// <summary>The host call that has started and not completed.</summary>
+    public PendingHostCall? Pending { get; private set; } = snapshot.Pending;
+
+    /// <summary>
+    /// Whether the program has called <c>end(me())</c>, and no async call that did so is still running.
+    /// </summary>
+    public bool EndsAfterCall => _ends && inbox.FindTask(_endsAfterTask) is null;
+
+    /// <summary>Whether the next host function raises an exception instead of being called.</summary>
+    public bool SkipsHostCall { get; set; }
+
+    /// <summary>Whether the blocked code waits only for time or for <see cref="Operations"/>.</summary>
+    public bool IsSleeping => Pending is { Deadline: > 0, Message: 0 } or { AwaitsOperation: true };
+
+    /// <summary>Whether a host function, or an operation on another program, is in flight.</summary>
+    public bool IsCallingHost => Pending is { Deadline: 0, Message: 0, AwaitsOperation: false };
+
+    /// <summary>The lowest number whose result the program may still need.</summary>
+    private long Acknowledged => _request is HostCallRequest.Call ? Pending!.Message : Schedule.Messages + 1;
+
+    public long? Deadline => Pending is { Deadline: > 0 } && !IsWaitingForRoom ? Pending.Deadline : null;
+
+    private bool IsFull => Schedule.Bytes + inbox.OwnBytes >= Schedule.MaxBytes;
+
+    private bool IsWaitingForRoom =>
+        _request is HostCallRequest.Send && IsFull && Schedule.IsUndelivered(Pending!.Message);
+
+    /// <summary>Starts the machine's request.</summary>
+    /// <returns>False if a replay must first apply more events.</returns>
+    public bool TryStart(ProgramMachine machine, HostCallRequest request, RecordedLimits limits)
+    {
+        bool seesEvents =
+            request
+            is HostCallRequest.Sleep
+                or HostCallRequest.Send
+                or HostCallRequest.CancelTimer
+                or HostCallRequest.Call
+                or (LoopRequest and not (LoopRequest.ReadLimit or LoopRequest.Checkpoint));
+        if (seesEvents && !log.TrySynchronize())
+            return false;
+        HostResultData? result = request switch
+        {
+            HostCallRequest.Invalid invalid => invalid.Error,
+            HostCallRequest.Me or HostCallRequest.Info => ResultWithoutEffect(request),
+            HostCallRequest.Sleep sleep => Block(
+                machine,
+                request,
+                new PendingHostCall { Deadline = log.Clock.After(sleep.Duration) }
+            ),
+            HostCallRequest.Send send => Send(machine, send, limits),
+            HostCallRequest.CancelTimer cancel => Timers.Cancel(
+                cancel,
+                CallOf(machine),
+                IsService && cancel.Number <= machine.HostCallsBefore ? _cancelledTimers : null
+            ),
+            HostCallRequest.Call call => Call(machine, call, limits),
+            LoopRequest ofLoop => Serve(machine, ofLoop, limits),
+            HostCallRequest.Watch { Program: null } when !IsService => NotCallable("watch"),
+            HostCallRequest.End end when IsService && end.Program == _id.Name => EndAfterCall(machine),
+            _ => Block(machine, request, new PendingHostCall()),
+        };
+        if (result is not null)
+            machine.Calls!.CompleteHostCall(result);
+        return true;
+    }
+
+    /// <summary>Returns the result of a request that only describes the program; null for any other.</summary>
+    public HostResultData? ResultWithoutEffect(HostCallRequest request) =>
+        request switch
+        {
+            HostCallRequest.Me => _id.Node is null ? HostResultData.OfProgram(_id.Name) : NotCallable("me"),
+            HostCallRequest.Info => HostResultData.OfObject(
+                new
+                {
+                    log.Tenant,
+                    context.Template.Deployment,
+                    _id.Key,
+                    context.Template.Version,
+                }
+            ),
+            _ => null,
+        };
+
+    /// <summary>Emits the effects that were in flight when the previous activation ended.</summary>
+    public void Resume(ProgramMachine? machine, RecordedLimits limits)
+    {
+        if (Pending is not null)
+            _request = machine!.Calls!.ReadHostCall(limits.PayloadBytes);
+        // Messages must leave in the order of their numbers.
+        List<(long Number, Action Emit)> effects =
+        [
+            .. Schedule.Outgoing.Select(message => (message.Number, (Action)(() => Emit(message)))),
+        ];
+        effects.AddRange(
+            Operations.ProgramCalls.Select(call =>
+                (call.Message, (Action)(() => Operations.Emit(call, machine!, Acknowledged)))
+            )
+        );
+        if (Pending is not null)
+            effects.Add(
+                (_request is HostCallRequest.Call ? Pending.Message : long.MaxValue, () => EmitPending(machine!))
+            );
+        foreach ((_, Action emit) in effects.OrderBy(effect => effect.Number))
+            emit();
+        if (machine is not null)
+            Operations.ResumeFunctions(machine);
+    }
+
+    /// <summary>
+    /// Returns the result of the pending call if time, a delivery, a result or a cancellation has decided it, and
+    /// starts the retries that are due.
+    /// </summary>
+    public HostResultData? Poll(ProgramMachine? machine, RecordedLimits limits)
+    {
+        if (machine is null)
+            return null;
+        Operations.RetryDue(machine);
+        if (Pending is null)
+            return null;
+        if (IsCancelled(machine))
+            return HostResultData.Cancelled;
+        if (Pending.AwaitsOperation && Operations.NextResult is { } result)
+            return HostResultData.OfNumber(result.Number);
+        if (_request is HostCallRequest.Send && !Schedule.IsUndelivered(Pending!.Message))
+            return HostResultData.None;
+        if (!(Deadline <= log.Clock.Monotonic))
+            return null;
+        if (Pending.FailedAttempts > 0)
+        {
+            Pending.Deadline = 0;
+            EmitPending(machine);
+            return null;
+        }
+        return _request is HostCallRequest.Call call
+            ? HostResultData.Error(
+                "TimeoutError",
+                $"{call.Program} did not return from {call.Function}() within {limits.CallTimeout / 1000.0} s; "
+                    + $"the call continues"
+            )
+            : HostResultData.None;
+    }
+
+    public bool IsWaitingForReply(long message) => _request is HostCallRequest.Call && Pending!.Message == message;
+
+    public HostResult ToEvent(ProgramMachine machine, HostResultData result) =>
+        HostResult.Of(machine.HostCalls + 1, machine.Calls!.HashHostCall(), result, Pending!.FailedAttempts, log.Clock);
+
+    public void Complete(ProgramMachine? machine, HostResult result)
+    {
+        if (Pending is null || result.Number != machine!.HostCalls + 1)
+            throw log.Diverged("it does not make a host call that it had made");
+        if (result.Request != machine.Calls!.HashHostCall())
+            throw log.Diverged(
+                $"it calls {machine.Machine.PendingRequest!.Value.Call![0].String}() where it had called "
+                    + $"another function or passed other arguments"
+            );
+        if (result.RetryDue > 0)
+        {
+            Pending = new PendingHostCall { Deadline = result.RetryDue, FailedAttempts = Pending.FailedAttempts + 1 };
+            return;
+        }
+        bool isCancelled = result.Type == HostResultData.Cancelled.Type;
+        if (isCancelled && CallOf(machine) is { } cancelled)
+            inbox.ClearCancellation(cancelled);
+        if (isCancelled && log.IsLive && _request is HostCallRequest.HostFunction)
+            gate.Emit(new ProgramEffect.CancelHostCall(result.Number));
+        // The callee may not have accepted a call that timed out, so it is kept until it has, as a send would be.
+        if (
+            (result.Type == "TimeoutError" || (isCancelled && result.Message != Unsent))
+            && Pending.Message != 0
+            && (_request ?? machine.Calls.ReadHostCall(int.MaxValue)) is HostCallRequest.Call call
+        )
+            Schedule.Keep(
+                Pending.Message,
+                call.Program,
+                new Call
+                {
+                    Function = call.Function,
+                    Arguments = call.Arguments.ToByteString(),
+                    Cause = Causes.ToBytes(Causes.OfNextHostCall(machine)),
+                    Mode = (int)CallMode.OneWay,
+                }
+            );
+        Cancel();
+        log.Observer?.HostCallCompleted(result);
+        log.Step([], machine.Fuel);
+        machine.EndWait(context.Template.ProgramKind);
+        machine.Calls.CompleteHostCall(result.ToData());
+    }
+
+    /// <summary>Clears the pending call, because it has completed or the code that made it was dropped.</summary>
+    public void Cancel()
+    {
+        if (log.IsLive && _request is HostCallRequest.Call)
+            gate.Emit(new ProgramEffect.Abandon(Pending!.Message));
+        (Pending, _request) = (null, null);
+    }
+
+    public void Fire(long number)
+    {
+        ScheduledCall timer = Schedule.RemoveTimer(number)
+            ?? throw log.Diverged("it does not set a timer that had fired");
+        Timers.Repeat(timer);
+        if (timer.Call.Sender == 0)
+            timer.Call.Cause = Causes.ToBytes(Causes.OfTimer(timer));
+        if (log.IsLive)
+            log.Observer?.TimerFired(TimeSpan.FromMicroseconds(log.Clock.Monotonic - timer.Due));
+        // The event loop's timers and these take turns in the order of their times.
+        if (timer.Call.Sender == 0 && timer.Program.Length == 0)
+            timer.Call.Due = timer.Due;
+        if (timer.Program.Length == 0)
+            inbox.Enqueue(timer.Call);
+        else
+            Emit(Schedule.Post(timer.Program, timer.Call));
+    }
+
+    /// <summary>
+    /// Takes back the timers and operations of a call or step that was undone. What has left the program cannot be
+    /// taken back.
+    /// </summary>
+    public void Undo(ProgramMachine machine)
+    {
+        Operations.Undo(machine.HostCallsBefore);
+        foreach (
+            ScheduledCall timer in Schedule.Timers.Where(timer => timer.Number > machine.HostCallsBefore).ToArray()
+        )
+            Schedule.RemoveTimer(timer.Number);
+        foreach (Call fired in inbox.Queued.Where(call => call.Timer > machine.HostCallsBefore).ToArray())
+            inbox.Remove(fired);
+        foreach (ScheduledCall timer in _cancelledTimers)
+            Timers.Reinstate(timer);
+        if (_endsInStep)
+            (_ends, _endsAfterTask) = (false, 0);
+        Confirm();
+    }
+
+    /// <summary>The running call or step can no longer be undone.</summary>
+    public void Confirm()
+    {
+        Operations.Confirm();
+        _cancelledTimers.Clear();
+        _endsInStep = false;
+    }
+
+    public void Save(ProgramSnapshot snapshot)
+    {
+        Schedule.Save(snapshot);
+        Operations.Save(snapshot);
+        Causes.Save(snapshot);
+        (snapshot.Pending, snapshot.EndsAfterCall, snapshot.EndsInStep) = (Pending, _ends, _endsInStep);
+        snapshot.CancelledTimers.AddRange(_cancelledTimers);
+        if (_endsAfterTask != 0)
+            (snapshot.Loop ??= new LoopState()).EndsAfterTask = _endsAfterTask;
+    }
+
+    /// <summary>Translates another program's response to what the calling program sees.</summary>
+    public static HostResultData ToResult(IResponse response) =>
+        response switch
+        {
+            Returned returned => new HostResultData(returned.Value, "", ""),
+            Failed { Kind: FailureKind.Raised, Type: CallResult.Cancelled } => HostResultData.Error(
+                "HostError",
+                "the call was cancelled"
+            ),
+            Failed { Kind: FailureKind.Raised } raised => HostResultData.Error(raised.Type, WithoutClass(raised)),
+            Failed { Kind: FailureKind.MissingFunction } missing => HostResultData.Error(
+                "AttributeError",
+                missing.Message
+            ),
+            Failed { Kind: FailureKind.NotFound or FailureKind.Ended } ended => HostResultData.Error(
+                "Ended",
+                ended.Message
+            ),
+            Failed failure => HostResultData.Error("RuntimeError", failure.Message),
+            _ => HostResultData.None,
+        };
+
+    private bool IsService => context.Template.ProgramKind == ProgramKind.Service;
+
+    /// <summary>The call that the running code belongs to; null for top-level code and background tasks.</summary>
+    private Call? CallOf(ProgramMachine machine) =>
+        machine.Calls!.Loop.CurrentCall is not 0 and var task ? inbox.FindTask(task)
+        : machine.IsInPlainCall ? inbox.First
+        : null;
+
+    public string? TraceParentOf(ProgramMachine machine) =>
+        CallOf(machine) is { } call ? log.Observer?.TraceParentOf(call) : null;
+
+    /// <summary>
+    /// Whether the blocked code is that of a cancelled call. A task that the call has created is not interrupted in its
+    /// place.
+    /// </summary>
+    private bool IsCancelled(ProgramMachine machine) =>
+        _request is HostCallRequest.HostFunction or HostCallRequest.Call or HostCallRequest.Sleep or LoopRequest.Wait
+        && inbox.IsCancellationRequested(CallOf(machine))
+        && (machine.Calls!.Loop.CurrentCall == 0 || machine.Calls.Loop.IsInTaskOfCall);
+
+    private HostResultData? Serve(ProgramMachine machine, LoopRequest request, RecordedLimits limits)
+    {
+        switch (request)
+        {
+            case LoopRequest.StartCall call
+                when (Validate(call.Program, call.Function) ?? FindDeadlock(AwaitingChain(machine), call.Program))
+                    is { } invalid:
+                return invalid;
+            case LoopRequest.StartCall or LoopRequest.StartFunction:
+                return Operations.Start(
+                    machine,
+                    request,
+                    limits,
+                    TraceParentOf(machine),
+                    Acknowledged,
+                    AwaitingChain(machine)
+                );
+            case LoopRequest.Wait when Operations.NextResult is { } result:
+                return HostResultData.OfNumber(result.Number);
+            case LoopRequest.Wait { Timeout: null } when Operations.Count == 0:
+                return HostResultData.Error(
+                    "RuntimeError",
+                    "deadlock: every task is waiting, and nothing can wake one"
+                );
+            case LoopRequest.Wait wait when wait.Timeout != TimeSpan.Zero:
+                return Block(
+                    machine,
+                    wait,
+                    new PendingHostCall
+                    {
+                        AwaitsOperation = true,
+                        Deadline = wait.Timeout is { } timeout ? log.Clock.After(timeout) : 0,
+                    }
+                );
+            case LoopRequest.Take take:
+                HostResultData taken = Operations.Take(take.Number, machine);
+                log.Step(BitConverter.GetBytes(take.Number), machine.Fuel);
+                machine.EndWait(context.Template.ProgramKind);
+                return taken;
+            case LoopRequest.ReadLimit read:
+                return HostResultData.OfNumber(read.IsOfTasks ? limits.MaxTasks : limits.MaxTimers);
+            case LoopRequest.Abandon abandon:
+                Operations.Abandon(abandon.Number, machine.HostCallsBefore);
+                break;
+            case LoopRequest.Checkpoint:
+                machine.Checkpoint();
+                Confirm();
+                break;
+        }
+        return HostResultData.None;
+    }
+
+    private static string WithoutClass(Failed raised) =>
+        raised.Message.StartsWith($"{raised.Type}: ", StringComparison.Ordinal)
+            ? raised.Message[(raised.Type.Length + 2)..]
+        : raised.Message == raised.Type ? ""
+        : raised.Message;
+
+    private static HostResultData NotCallable(string function) =>
+        HostResultData.Error(
+            "HostError",
+            $"{function}() needs a service: this program is a script, and its functions cannot be called"
+        );
+
+    private HostResultData? Validate(string? program, string function)
+    {
+        try
+        {
+            if (program is not null)
+                ProgramId.Parse(_id.Tenant, program);
+            Names.ValidateNonEmpty(function, null!, "function's name");
+            return null;
+        }
+        catch (ArgumentException invalid)
+        {
+            return HostResultData.Error("ValueError", invalid.Message);
+        }
+    }
+
+    private HostResultData EndAfterCall(ProgramMachine machine)
+    {
+        (_endsInStep, _ends, _endsAfterTask) = (_endsInStep || !_ends, true, machine.Calls!.Loop.CurrentCall);
+        return HostResultData.None;
+    }
+
+    private HostResultData? Send(ProgramMachine machine, HostCallRequest.Send send, RecordedLimits limits)
+    {
+        if (Validate(send.Program, send.Function) is { } invalid)
+            return invalid;
+        bool isOwn = send.Program is null || (send.Program == _id.Name && _id.Node is null);
+        if (isOwn && !IsService)
+            return NotCallable(send.Cron is null ? "send" : "schedule");
+        var call = new Call
+        {
+            Function = send.Function,
+            Arguments = send.Arguments.ToByteString(),
+            Mode = (int)CallMode.OneWay,
+            TraceParent = TraceParentOf(machine) ?? "",
+        };
+        // A timer gets another cause when it fires.
+        if (!isOwn)
+            call.Cause = Causes.ToBytes(Causes.OfNextHostCall(machine));
+        if (isOwn || send.ReturnsTimer)
+        {
+            if (IsFull)
+                return HostResultData.LimitExceeded(
+                    $"the program's timers and undelivered calls exceed {Schedule.MaxBytes:N0} bytes"
+                );
+            if (!isOwn && send is { Delay.Ticks: 0, At: null, Cron: null })
+            {
+                // As a timer, it could be overtaken by the program's next call to the same recipient.
+                Emit(Schedule.Post(send.Program!, call));
+                return HostResultData.OfTimer(_id.ToString(), machine.HostCalls + 1);
+            }
+            if (Schedule.TimerCount >= limits.MaxTimers)
+                return HostResultData.LimitExceeded(
+                    $"the program has {limits.MaxTimers:N0} timers, which is its limit (iridium.limits.max-timers)"
+                );
+            return Timers.Set(
+                new ScheduledCall
+                {
+                    Number = machine.HostCalls + 1,
+                    Program = isOwn ? "" : send.Program,
+                    Call = call,
+                },
+                send
+            );
+        }
+        // Waiting for the recipient keeps causal order and slows a fast sender. Behind a recipient that is already
+        // late, it would only stall.
+        bool waits = Schedule.Outgoing.Count == 0 || IsFull;
+        ScheduledCall message = Schedule.Post(send.Program!, call);
+        Emit(message);
+        return waits
+            ? Block(
+                machine,
+                send,
+                new PendingHostCall { Deadline = log.Clock.After(DeliveryWait), Message = message.Number }
+            )
+            : HostResultData.None;
+    }
+
+    private HostResultData? Call(ProgramMachine machine, HostCallRequest.Call call, RecordedLimits limits)
+    {
+        if ((Validate(call.Program, call.Function) ?? FindDeadlock(Chain(machine), call.Program)) is { } invalid)
+            return invalid;
+        return Block(
+            machine,
+            call,
+            new PendingHostCall
+            {
+                Deadline = log.Clock.After(TimeSpan.FromMilliseconds(limits.CallTimeout)),
+                Message = Schedule.NextMessageNumber(),
+            }
+        );
+    }
+
+    private static HostResultData? FindDeadlock(string[] chain, string program) =>
+        chain.Contains(program)
+            ? HostResultData.Error(
+                "RuntimeError",
+                $"deadlock: {program} waits for itself: {string.Join(" > ", chain)} > {program}"
+            )
+            : null;
+
+    /// <summary>The programs that cannot continue before a blocking call returns.</summary>
+    private string[] Chain(ProgramMachine machine) => IsService ? [.. BlockedCallers(machine), _id.Name] : [];
+
+    /// <summary>
+    /// The same for an awaited call, which blocks this program only if <c>asyncio.run</c> waits for it.
+    /// </summary>
+    private string[] AwaitingChain(ProgramMachine machine) =>
+        machine.Calls!.Loop.IsInMainTask ? Chain(machine)
+        : machine.Calls.Loop.IsInTaskOfCall ? BlockedCallers(machine)
+        : [];
+
+    /// <remarks>A task can outlive the timeout of its caller, who then no longer waits for it.</remarks>
+    private string[] BlockedCallers(ProgramMachine machine) =>
+        CallOf(machine) is { Chain.Count: > 0 } call
+        && (machine.IsInPlainCall || log.Clock.Now.ToUnixTimeMilliseconds() - call.At < machine.CallTimeout)
+            ? [.. call.Chain]
+            : [];
+
+    private HostResultData? Block(ProgramMachine machine, HostCallRequest request, PendingHostCall pending)
+    {
+        (Pending, _request) = (pending, request);
+        log.Observer?.HostCallStarted(machine.HostCalls + 1);
+        if (log.IsLive && IsCancelled(machine))
+            CompleteNow(machine, HostResultData.Cancelled with { Message = Unsent });
+        else
+            EmitPending(machine);
+        return null;
+    }
+
+    private void EmitPending(ProgramMachine machine)
+    {
+        if (!log.IsLive)
+            return;
+        if (_request is HostCallRequest.Call call)
+            gate.Emit(
+                new ProgramEffect.Send(
+                    Pending!.Message,
+                    call.Program,
+                    new Invoke(call.Function, call.Arguments, CallMode.Call)
+                    {
+                        Cause = Causes.OfNextHostCall(machine),
+                        Chain = Chain(machine),
+                        TraceParent = TraceParentOf(machine),
+                    },
+                    AcknowledgedBy(call.Program)
+                )
+            );
+        else if (SkipsHostCall && _request is HostCallRequest.HostFunction)
+            Skip(machine);
+        else if (IsCallingHost)
+            gate.Emit(
+                new ProgramEffect.CallHost(machine.HostCalls + 1, _request!, machine.Machine.Image)
+                {
+                    Key = Causes.KeyOf(Causes.OfNextHostCall(machine), machine.Calls!.HashHostCall()),
+                    TraceParent = TraceParentOf(machine) ?? "",
+                }
+            );
+    }
+
+    private void Skip(ProgramMachine machine)
+    {
+        SkipsHostCall = false;
+        CompleteNow(machine, Skipped);
+    }
+
+    private void CompleteNow(ProgramMachine machine, HostResultData result)
+    {
+        HostResult completed = ToEvent(machine, result);
+        log.Record(new ProgramEvent { HostCallCompleted = completed });
+        Complete(machine, completed);
+    }
+
+    private long AcknowledgedBy(string program) => Math.Min(Acknowledged, Operations.OldestMessageTo(program));
+
+    private void Emit(ScheduledCall message)
+    {
+        if (!log.IsLive)
+            return;
+        var invoke = new Invoke(message.Call.Function, message.Call.Arguments.ToArrayWithoutCopy(), CallMode.OneWay)
+        {
+            Cause = Causes.FromBytes(message.Call.Cause),
+            TraceParent = message.Call.TraceParent is "" ? null : message.Call.TraceParent,
+        };
+        gate.Emit(
+            new ProgramEffect.Send(
+                message.Number,
+                message.Program,
+                invoke,
+                Math.Min(AcknowledgedBy(message.Program), message.Number)
+            )
+        );
+    }
+}

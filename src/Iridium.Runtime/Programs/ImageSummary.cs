@@ -1,0 +1,33 @@
+using System.Collections.Immutable;
+using Iridium.Palladium.Exchange;
+using Iridium.Vm.Image;
+using Iridium.Vm.Isa;
+
+namespace Iridium.Runtime.Programs;
+
+/// <summary>What a node needs to know about one module of an image, which it does not decode itself.</summary>
+/// <param name="SourceHash">Stays the same when another compiler makes another image of the source.</param>
+internal sealed record ImageSummary(
+    string SourceHash,
+    bool IsPython,
+    ImmutableArray<string> HostFunctions,
+    ImmutableArray<string> Migrations
+)
+{
+    /// <param name="module">Empty for the first module.</param>
+    public static ImageSummary Of(VerifiedImage image, string module = "")
+    {
+        bool isPython = image.Version == InstructionSet.ValueVersion;
+        // A started module is identified by its own source alone, because its image also contains the module that
+        // started it.
+        string sourceHash = Convert.ToHexString(image.SourceHash(module).Span);
+        if (module.Length == 0)
+            sourceHash += Convert.ToHexString(image.SourceHash().Span);
+        return new ImageSummary(
+            sourceHash,
+            isPython,
+            isPython ? HostImports.Of(image) : [],
+            [.. ProgramUpgrades.MigrationsOf(image)]
+        );
+    }
+}

@@ -1,0 +1,314 @@
+using Google.Protobuf;
+using Iridium.Runtime.Protocol;
+
+namespace Iridium.Runtime.Programs;
+
+/// <summary>
+/// The calls that a program has accepted, from their arrival until their results are acknowledged or stored.
+/// </summary>
+internal sealed class Inbox
+{
+    /// <summary>The bytes that queued calls may take, beyond one call of any size.</summary>
+    private const int MaxBytes = 16 << 20;
+
+    private readonly OutputGate _gate;
+    private readonly Queue<Call> _queue = [];
+    private readonly Dictionary<long, Call> _queuedByTimer = [];
+    private readonly Dictionary<CallKey, PendingCall> _pending = [];
+    private readonly Dictionary<CallKey, CallResult> _unstored = [];
+    private readonly List<(Requester Requester, PendingCall Call)> _unconfirmed = [];
+    private readonly Dictionary<long, Call> _tasks = [];
+    private readonly List<CallKey> _cancellations = [];
+    private List<(CallKey Key, CallResult Result)> _untaken = [];
+    private long _tasksStarted;
+
+    public Inbox(OutputGate gate, ProgramSnapshot snapshot)
+    {
+        _gate = gate;
+        Deduplication = new DeduplicationTable(snapshot.Senders, () =>
+            _pending.Values.Select(pending => pending.Call.Sender)
+        );
+        foreach (Call call in snapshot.Queue.Concat(snapshot.Timers.Select(timer => timer.Call)))
+            Track(call);
+        foreach (Call call in snapshot.Queue)
+            Enqueue(call);
+        if (snapshot.Loop is not { } loop)
+            return;
+        foreach ((long number, Call call) in loop.Tasks)
+            AddTask(number, call);
+        _cancellations.AddRange(loop.Cancellations.Select(CallKey.Parse));
+        _tasksStarted = loop.TasksStarted;
+    }
+
+    private sealed class PendingCall(Call call)
+    {
+        public Call Call { get; set; } = call;
+
+        /// <summary>Its number among the tasks; 0 until it is one.</summary>
+        public long Number { get; set; }
+
+        public Requester[] Waiters { get; set; } = [];
+
+        public bool IsCompleted { get; set; }
+    }
+
+    public DeduplicationTable Deduplication { get; }
+
+    /// <summary>The calls that are queued, and the plain call that is running.</summary>
+    public int Count => _queue.Count;
+
+    /// <summary>The async calls that have started and have no result.</summary>
+    public int TaskCount => _tasks.Count;
+
+    public bool HasCancellations => _cancellations.Count > 0;
+
+    /// <summary>The number of the first task that has yet to be cancelled; 0 if there is none.</summary>
+    public long NextCancelledTask =>
+        _cancellations.Count == 0
+            ? 0
+            : _cancellations.Select(key => _pending[key].Number).FirstOrDefault(number => number != 0);
+
+    public Call? First => _queue.TryPeek(out Call? first) ? first : null;
+
+    public IEnumerable<Call> Queued => _queue;
+
+    public long Bytes { get; private set; }
+
+    /// <summary>The part of <see cref="Bytes"/> that the program's own timers take.</summary>
+    public long OwnBytes { get; private set; }
+
+    public IEnumerable<Requester> Waiters => _pending.Values.SelectMany(pending => pending.Waiters);
+
+    public bool HasUntakenResults => _untaken.Count > 0;
+
+    /// <summary>
+    /// Far more one-way calls may queue than others, so that two programs that send to each other do not block each
+    /// other.
+    /// </summary>
+    public bool IsFull(CallMode mode, int maxCalls) =>
+        Bytes - OwnBytes >= MaxBytes || (mode != CallMode.OneWay && Count >= maxCalls);
+
+    public bool Knows(CallKey key) => _pending.ContainsKey(key) || FindResult(key) is not null;
+
+    public Call? FindPending(CallKey key) => _pending.GetValueOrDefault(key)?.Call;
+
+    /// <summary>Returns the call in the queue that one of the program's own timers has made.</summary>
+    public Call? FindCallOfTimer(long number) => _queuedByTimer.GetValueOrDefault(number);
+
+    public CallResult? FindResult(CallKey key) =>
+        _unstored.GetValueOrDefault(key) ?? Deduplication.Find(key.Sender, key.Number);
+
+    /// <summary>Registers an accepted call, which is queued separately because it may be delayed.</summary>
+    public void Accept(Call call)
+    {
+        Deduplication.Accept(call.Sender, call.Number, call.Acknowledged, call.At, call.IsFromNamedProgram);
+        while (Deduplication.TakeUnacknowledged(call.Sender) is { } old)
+            Store(CallKey.Of(call.Sender, old.Number, null), old);
+        Track(call);
+    }
+
+    public void Enqueue(Call call)
+    {
+        _queue.Enqueue(call);
+        Account(call, 1);
+    }
+
+    public Call Dequeue()
+    {
+        Call call = _queue.Dequeue();
+        Account(call, -1);
+        return call;
+    }
+
+    /// <summary>Removes a call that has not started from the queue.</summary>
+    public void Remove(Call call)
+    {
+        for (int left = _queue.Count; left > 0; left--)
+        {
+            Call next = _queue.Dequeue();
+            if (ReferenceEquals(next, call))
+                Account(call, -1);
+            else
+                _queue.Enqueue(next);
+        }
+    }
+
+    /// <summary>Moves the running call out of the queue, because it continues as a task.</summary>
+    /// <returns>Its number among the tasks.</returns>
+    public long StartTask()
+    {
+        Call queued = Dequeue();
+        // The task has its own copy of the arguments, and may wait for days. The original may still be in an event that
+        // is not serialized.
+        var call = new Call(queued)
+        {
+            Arguments = ByteString.Empty,
+            Request = queued.IdempotencyKey.Length > 0 ? queued.RequestHash : 0,
+        };
+        if (_pending.TryGetValue(call.Key, out PendingCall? pending) && ReferenceEquals(pending.Call, queued))
+            (pending.Call, pending.Number) = (call, _tasksStarted + 1);
+        _tasks.Add(++_tasksStarted, call);
+        return _tasksStarted;
+    }
+
+    public Call? FindTask(long number) => _tasks.GetValueOrDefault(number);
+
+    public bool IsTask(Call call) => _pending.GetValueOrDefault(call.Key) is { Number: not 0 };
+
+    public Call? RemoveTask(long number) => _tasks.Remove(number, out Call? call) ? call : null;
+
+    /// <summary>Removes all tasks, and returns their calls in the order of their start.</summary>
+    public Call[] RemoveTasks()
+    {
+        Call[] calls = [.. _tasks.OrderBy(task => task.Key).Select(task => task.Value)];
+        _tasks.Clear();
+        return calls;
+    }
+
+    /// <summary>Notes that a call that has started is to get a <c>CancelledError</c>.</summary>
+    public void RequestCancellation(CallKey key)
+    {
+        if (_pending.ContainsKey(key) && !_cancellations.Contains(key))
+            _cancellations.Add(key);
+    }
+
+    public bool IsCancellationRequested(Call? call) =>
+        _cancellations.Count > 0 && call is not null && _cancellations.Contains(call.Key);
+
+    public void ClearCancellation(Call call) => _cancellations.Remove(call.Key);
+
+    /// <summary>Has the requester told the result of a pending call.</summary>
+    public void Await(CallKey key, Requester requester)
+    {
+        PendingCall pending = _pending[key];
+        pending.Waiters = pending.Waiters.Length == 0 ? [requester] : Replace(pending.Waiters, requester);
+        _unconfirmed.Add((requester, pending));
+
+        static Requester[] Replace(Requester[] waiters, Requester repeated) =>
+            [
+                .. waiters.Where(waiter =>
+                    waiter.Request.Correlation != repeated.Request.Correlation
+                    || !Equals(waiter.Address, repeated.Address)
+                ),
+                repeated,
+            ];
+    }
+
+    /// <summary>
+    /// Confirms the calls that have not completed in the turn in which they arrived. For the others, the result is
+    /// confirmation enough.
+    /// </summary>
+    public void ConfirmAccepted()
+    {
+        foreach ((Requester requester, PendingCall call) in _unconfirmed)
+        {
+            if (!call.IsCompleted)
+                _gate.Emit(new ProgramEffect.Respond(requester, new Accepted()));
+        }
+        _unconfirmed.Clear();
+    }
+
+    /// <summary>Keeps a call's result in the store, because its caller has stopped waiting.</summary>
+    public void Retain(CallKey key)
+    {
+        if (FindPending(key) is { } call)
+            call.IsRetained = true;
+        else if (!_unstored.ContainsKey(key) && FindResult(key) is { } result)
+            Store(key, result);
+    }
+
+    /// <param name="now">Unix milliseconds, from which the result's retention is counted.</param>
+    public void Complete(Call call, CallResult result, long now)
+    {
+        // During a replay, the key may already belong to a later call.
+        if (!_pending.TryGetValue(call.Key, out PendingCall? pending) || !ReferenceEquals(pending.Call, call))
+            return;
+        _pending.Remove(call.Key);
+        pending.IsCompleted = true;
+        ClearCancellation(call);
+        (result.Number, result.At) = (
+            call.Number,
+            Math.Max(Math.Max(call.At, call.Due / TimeSpan.MicrosecondsPerMillisecond), now)
+        );
+        if (call.IdempotencyKey.Length > 0)
+            result.Request = call.RequestHash;
+        if (call.IsRetained)
+            Store(call.Key, result);
+        else
+            Deduplication.Keep(call.Sender, result, now);
+        foreach (Requester waiter in pending.Waiters)
+            _gate.Emit(new ProgramEffect.Respond(waiter, result.ToResponse()));
+    }
+
+    /// <summary>Returns the results for the next commit. They stay in memory until <see cref="Stored"/>.</summary>
+    public IReadOnlyList<(CallKey Key, CallResult Result)> TakeResults()
+    {
+        if (_untaken.Count == 0)
+            return [];
+        List<(CallKey, CallResult)> results = _untaken;
+        _untaken = [];
+        return results;
+    }
+
+    /// <summary>Drops the results that a replay has derived again although they have expired.</summary>
+    /// <param name="time">Unix milliseconds.</param>
+    public void DropResultsBefore(long time)
+    {
+        Stored([.. _untaken.Where(one => one.Result.At < time && _unstored[one.Key] == one.Result)]);
+        _untaken.RemoveAll(one => one.Result.At < time);
+    }
+
+    public void Stored(IReadOnlyList<(CallKey Key, CallResult Result)> results)
+    {
+        foreach ((CallKey key, _) in results)
+            _unstored.Remove(key);
+    }
+
+    /// <remarks>
+    /// Results that are not stored yet are omitted: they are written in the same commit as the snapshot, or in an
+    /// earlier one.
+    /// </remarks>
+    public void Save(ProgramSnapshot snapshot)
+    {
+        snapshot.Queue.AddRange(_queue);
+        snapshot.Senders.AddRange(Deduplication.Save());
+        if (_tasksStarted == 0 && _cancellations.Count == 0)
+            return;
+        LoopState loop = snapshot.Loop ??= new LoopState();
+        loop.Tasks.Add(_tasks);
+        loop.Cancellations.AddRange(_cancellations.Select(key => key.ToString()));
+        loop.TasksStarted = _tasksStarted;
+    }
+
+    private void AddTask(long number, Call call)
+    {
+        _tasks.Add(number, call);
+        Track(call);
+        if (_pending.TryGetValue(call.Key, out PendingCall? pending))
+            pending.Number = number;
+    }
+
+    private void Track(Call call)
+    {
+        // During a replay, a key can recur after its result had expired.
+        if (call.Sender != 0 && (call.IsRetained || call.CallMode != CallMode.OneWay))
+            _pending[call.Key] = new PendingCall(call);
+    }
+
+    private void Store(CallKey key, CallResult result)
+    {
+        _unstored[key] = result;
+        _untaken.Add((key, result));
+    }
+
+    private void Account(Call call, int sign)
+    {
+        Bytes += sign * call.Size;
+        if (call.Timer != 0 && sign > 0)
+            _queuedByTimer[call.Timer] = call;
+        else if (call.Timer != 0 && ReferenceEquals(FindCallOfTimer(call.Timer), call))
+            _queuedByTimer.Remove(call.Timer);
+        if (call.Sender == 0)
+            OwnBytes += sign * call.Size;
+    }
+}

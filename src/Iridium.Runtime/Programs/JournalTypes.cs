@@ -1,0 +1,244 @@
+using System.IO.Hashing;
+using System.Runtime.InteropServices;
+using System.Security.Cryptography;
+using System.Text;
+using Google.Protobuf;
+using Iridium.Palladium;
+using Iridium.Palladium.Exchange;
+using Iridium.Runtime.Protocol;
+using Iridium.Vm.Execution;
+using Iridium.Vm.Image;
+
+namespace Iridium.Runtime.Programs;
+
+internal sealed partial class Template
+{
+    public ProgramKind ProgramKind => (ProgramKind)Kind;
+
+    /// <summary>The hash under which the template is stored. The template must not change after this is read.</summary>
+    public string Hash
+    {
+        get => field ??= HashOf(this.ToByteArray());
+        set;
+    }
+
+    /// <summary>What all versions of a started module have in common.</summary>
+    public string Lineage => $"{Deployment}/{Module}";
+
+    public static string HashOf(ReadOnlySpan<byte> blob) => Convert.ToHexStringLower(SHA256.HashData(blob));
+
+    /// <summary>Returns a template for one module of an image.</summary>
+    /// <param name="hash">The hash under which the image is stored.</param>
+    /// <param name="module">Empty for the first module.</param>
+    public static Template For(VerifiedImage image, string hash, string file, ProgramKind kind, string module = "") =>
+        For(ImageSummary.Of(image, module), hash, file, kind, module);
+
+    /// <inheritdoc cref="For(VerifiedImage, string, string, ProgramKind, string)"/>
+    public static Template For(ImageSummary image, string hash, string file, ProgramKind kind, string module = "") =>
+        new()
+        {
+            File = file,
+            Image = hash,
+            Module = module,
+            Kind = (int)kind,
+            SourceHash = image.SourceHash,
+            HostFunctions = { image.HostFunctions },
+            Migrations = { image.Migrations },
+        };
+
+    /// <summary>
+    /// Returns the template that a program with this one has after an upgrade. It is often the target itself.
+    /// </summary>
+    /// <param name="linkedImage">The hash of the program's new image, if that is not the target's.</param>
+    /// <param name="sourceHash">For a started module, its source hash in the target.</param>
+    public Template UpgradedTo(Template target, string? linkedImage, string sourceHash)
+    {
+        Template upgraded = linkedImage is null ? target : new Template(target) { Image = linkedImage };
+        if (Module.Length == 0)
+            return upgraded;
+        upgraded = new Template(upgraded)
+        {
+            File = File,
+            Module = Module,
+            Kind = Kind,
+            IsDurable = IsDurable,
+            Restart = Restart,
+            IsInputClosed = IsInputClosed,
+            SourceHash = sourceHash,
+        };
+        upgraded.Arguments.Clear();
+        upgraded.Environment.Clear();
+        return upgraded;
+    }
+
+    /// <summary>
+    /// Returns whether two templates have the same source and settings, whichever compiler made their images.
+    /// </summary>
+    public bool IsEquivalentTo(Template other) =>
+        (SourceHash, Kind, IsDurable, Restart, IsInputClosed, Grants)
+            == (other.SourceHash, other.Kind, other.IsDurable, other.Restart, other.IsInputClosed, other.Grants)
+        && Arguments.Equals(other.Arguments)
+        && Environment.Equals(other.Environment);
+
+    public bool HasSource(string hash) =>
+        SourceHash.StartsWith(hash, StringComparison.Ordinal) || hash.StartsWith(SourceHash, StringComparison.Ordinal);
+}
+
+internal sealed partial class Engine
+{
+    /// <summary>
+    /// This process's engine. Any change to the VM or its library can change prices, so the build is part of it.
+    /// </summary>
+    public static Engine Current { get; } =
+        new()
+        {
+            Version = typeof(Engine).Assembly.GetName().Version!.ToString(3),
+            Build = Crc32.HashToUInt32([
+                .. typeof(Machine).Module.ModuleVersionId.ToByteArray(),
+                .. typeof(PythonScript).Module.ModuleVersionId.ToByteArray(),
+            ]),
+        };
+
+    public string ToText() => $"{Version}+{Build:x8}";
+}
+
+internal sealed partial class Identity
+{
+    /// <summary>Returns the stored form of a tenant's name, which takes no room for the default tenant.</summary>
+    public static string TenantOf(string tenant) => tenant == ProgramId.DefaultTenant ? "" : tenant;
+}
+
+internal sealed partial class RecordedLimits
+{
+    /// <summary>What a stored 0 stands for. Recorded limits must keep their meaning, so these never change.</summary>
+    public const int DefaultTasks = 20_000,
+        DefaultTimers = 20_000,
+        DefaultHostCalls = 10_000;
+
+    public int MaxTasks
+    {
+        get => Tasks == 0 ? DefaultTasks : Tasks;
+        set => Tasks = value == DefaultTasks ? 0 : value;
+    }
+
+    public int MaxTimers
+    {
+        get => Timers == 0 ? DefaultTimers : Timers;
+        set => Timers = value == DefaultTimers ? 0 : value;
+    }
+
+    public int MaxHostCalls
+    {
+        get => HostCalls == 0 ? DefaultHostCalls : HostCalls;
+        set => HostCalls = value == DefaultHostCalls ? 0 : value;
+    }
+}
+
+internal sealed partial class HostResult
+{
+    /// <param name="request">The checksum of the function's name and arguments.</param>
+    /// <param name="failedAttempts">Before this one.</param>
+    public static HostResult Of(
+        long number,
+        uint request,
+        HostResultData result,
+        int failedAttempts,
+        ProgramClock clock
+    ) =>
+        new()
+        {
+            Number = number,
+            Request = request,
+            Value = result.Value?.ToByteString() ?? ByteString.Empty,
+            Type = result.Type,
+            Message = result.Message.AsStored(),
+            RetryDue = result.Retry?.DelayAfter(failedAttempts + 1) is { } delay ? clock.After(delay) : 0,
+        };
+
+    public HostResultData ToData() => new(Type.Length == 0 ? Value.ToArrayWithoutCopy() : null, Type, Message);
+}
+
+internal sealed partial class Operation
+{
+    public uint Checksum => (uint)Call.HashOf(Function, Arguments.Span);
+}
+
+internal sealed partial class Call
+{
+    public CallMode CallMode => (CallMode)Mode;
+
+    public CallKey Key => CallKey.Of(Sender, Number, IdempotencyKey);
+
+    /// <summary>About what the call takes in memory, in bytes.</summary>
+    public int Size => 500 + 2 * Function.Length + Arguments.Length;
+
+    /// <summary>Identifies the function and its arguments, for a call that has an idempotency key.</summary>
+    public ulong RequestHash => Request != 0 ? Request : HashOf(Function, Arguments.Span);
+
+    public static ulong HashOf(string function, ReadOnlySpan<byte> arguments) =>
+        XxHash3.HashToUInt64(arguments, (long)XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(function)));
+}
+
+internal sealed partial class CallResult
+{
+    /// <summary>The <see cref="Type"/> of a call that was cancelled.</summary>
+    public const string Cancelled = "CancelledError";
+
+    /// <summary>The characters kept of an exception's message and of its traceback.</summary>
+    private const int MaxText = 10_000;
+
+    public FailureKind FailureKind => (FailureKind)Failure;
+
+    public int Size => 200 + Value.Length + 2 * (Message.Length + Traceback.Length);
+
+    public static CallResult Failed(FailureKind kind, string message, string type = "", string traceback = "") =>
+        new()
+        {
+            Failure = (int)kind,
+            Message = Shorten(message),
+            Type = Shorten(type),
+            Traceback = Shorten(traceback),
+        };
+
+    /// <summary>Whether it stands in for a corrupt result, so that the call's arguments are unknown too.</summary>
+    public bool IsCorrupt => FailureKind == FailureKind.Rejected && Type == nameof(Corrupt);
+
+    public static CallResult Corrupt() =>
+        Failed(
+            FailureKind.Rejected,
+            "The call has run, but its result is corrupt in the store. Do not repeat it under another key without "
+                + "checking the program's history.",
+            nameof(Corrupt)
+        );
+
+    public IResponse ToResponse() =>
+        Failure == 0 ? new Returned(Value.ToArrayWithoutCopy()) : new Failed(FailureKind, Message, Type, Traceback);
+
+    private static string Shorten(string text) => text.Length <= MaxText ? text : $"{text[..MaxText]}…";
+}
+
+internal static class ByteStrings
+{
+    /// <summary>The caller must not change the array.</summary>
+    public static byte[] ToArrayWithoutCopy(this ByteString bytes) =>
+        MemoryMarshal.TryGetArray(bytes.Memory, out ArraySegment<byte> segment)
+        && segment.Count == segment.Array!.Length
+            ? segment.Array
+            : bytes.ToByteArray();
+
+    public static ByteString ToByteString(this byte[] bytes) => UnsafeByteOperations.UnsafeWrap(bytes);
+
+    /// <summary>
+    /// Replaces unpaired surrogates as protobuf does, so that live execution sees what a replay will.
+    /// </summary>
+    public static string AsStored(this string text) =>
+        text.AsSpan().ContainsAnyInRange('\uD800', '\uDFFF')
+            ? Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(text))
+            : text;
+}
+
+internal sealed partial class ProgramEvent
+{
+    /// <summary>The result of a host call, if that is what the event records.</summary>
+    public HostResult? HostResult => HostCallCompleted ?? OperationCompleted;
+}

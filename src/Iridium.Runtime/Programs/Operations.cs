@@ -1,0 +1,364 @@
+using Iridium.Palladium.Exchange;
+using Iridium.Runtime.Protocol;
+
+namespace Iridium.Runtime.Programs;
+
+/// <summary>
+/// The host calls that a program's tasks await, from their start until the event loop takes their results. An operation
+/// has the number of the host call that started it, and its cause, from which its idempotency key comes. Results are
+/// taken in the order in which they were recorded.
+/// </summary>
+/// <remarks>
+/// Results arrive while the machine computes, so it must look at this table only at a
+/// <see cref="EventLog.TrySynchronize">synchronization point</see>.
+/// </remarks>
+internal sealed class Operations
+{
+    private readonly ProgramContext _context;
+    private readonly EventLog _log;
+    private readonly OutputGate _gate;
+    private readonly Schedule _schedule;
+    private readonly Causes _causes;
+    private readonly Dictionary<long, Operation> _inFlight = [];
+    private readonly Dictionary<long, Operation> _byMessage = [];
+    private readonly Dictionary<string, SortedSet<long>> _messagesTo = [];
+    private readonly SortedSet<(long Due, long Number)> _retries = [];
+    private readonly LinkedList<HostResult> _results = [];
+    private readonly List<HostResult> _taken = [];
+    private long _argumentBytes;
+    private long _resultBytes;
+
+    public Operations(
+        ProgramContext context,
+        EventLog log,
+        OutputGate gate,
+        Schedule schedule,
+        Causes causes,
+        LoopState? restored
+    )
+    {
+        (_context, _log, _gate, _schedule) = (context, log, gate, schedule);
+        _causes = causes;
+        if (restored is null)
+            return;
+        foreach (Operation operation in restored.Operations)
+            Add(operation);
+        foreach (HostResult result in restored.Results)
+            AddResult(result);
+        _taken.AddRange(restored.Taken);
+    }
+
+    /// <summary>The operations that are in flight or have an unclaimed result. No event changes it.</summary>
+    public int Count => _inFlight.Count + _results.Count;
+
+    public long Bytes => _argumentBytes + _resultBytes;
+
+    /// <summary>The oldest unclaimed result.</summary>
+    public HostResult? NextResult => _results.First?.Value;
+
+    /// <summary>Whether a host function is running, which another activation would have to call again.</summary>
+    public bool IsCallingHost => _inFlight.Count > _byMessage.Count + _retries.Count;
+
+    /// <summary>The calls to other programs, in no order.</summary>
+    public IReadOnlyCollection<Operation> ProgramCalls => _byMessage.Values;
+
+    /// <summary>When the earliest retry is due, on the monotonic clock.</summary>
+    public long? NextRetry => _retries.Count == 0 ? null : _retries.Min.Due;
+
+    public Operation? Find(long number) => _inFlight.GetValueOrDefault(number);
+
+    public Operation? FindByMessage(long message) => _byMessage.GetValueOrDefault(message);
+
+    /// <summary>The lowest number of a message to that program whose result is still needed.</summary>
+    public long OldestMessageTo(string program) => _messagesTo.GetValueOrDefault(program)?.Min ?? long.MaxValue;
+
+    /// <summary>Starts a host function or a call to another program.</summary>
+    /// <param name="acknowledged">The lowest number whose result a blocking call may still need.</param>
+    /// <param name="chain">The programs that are blocked on it.</param>
+    /// <returns>The reply to the machine: the operation's number, or an error.</returns>
+    public HostResultData Start(
+        ProgramMachine machine,
+        LoopRequest request,
+        RecordedLimits limits,
+        string? traceParent,
+        long acknowledged,
+        string[] chain
+    )
+    {
+        if (Count >= limits.MaxHostCalls)
+            return HostResultData.LimitExceeded(
+                $"the program has {limits.MaxHostCalls:N0} host calls in flight, which is its limit "
+                    + $"(iridium.limits.max-host-calls-in-flight)"
+            );
+        if (_argumentBytes >= Schedule.MaxBytes)
+            return HostResultData.LimitExceeded(
+                $"the arguments of the program's host calls in flight exceed {Schedule.MaxBytes:N0} bytes"
+            );
+        var operation = new Operation
+        {
+            Number = machine.HostCalls + 1,
+            StartedAt = _log.Clock.Monotonic,
+            TraceParent = traceParent ?? "",
+            Cause = Causes.ToBytes(_causes.OfNextHostCall(machine)),
+        };
+        if (request is LoopRequest.StartCall call)
+        {
+            (operation.Program, operation.Function, operation.Arguments) = (
+                call.Program,
+                call.Function,
+                call.Arguments.ToByteString()
+            );
+            operation.Message = _schedule.NextMessageNumber();
+            operation.Chain.AddRange(chain);
+        }
+        else if (request is LoopRequest.StartFunction function)
+        {
+            if (function.TrySerialize(limits.PayloadBytes, out byte[] arguments) is { } unsendable)
+                return unsendable;
+            (operation.Function, operation.Arguments) = (function.Name, arguments.ToByteString());
+        }
+        Add(operation);
+        _log.Observer?.OperationStarted(operation);
+        Emit(operation, machine, acknowledged);
+        return HostResultData.OfNumber(operation.Number);
+    }
+
+    /// <summary>Repeats the host functions that an earlier activation had in flight.</summary>
+    public void ResumeFunctions(ProgramMachine machine)
+    {
+        foreach (Operation operation in Functions)
+            Emit(operation, machine, 0);
+    }
+
+    /// <summary>
+    /// Repeats the host functions whose delay has elapsed. No event records that, because a new activation repeats them
+    /// anyway.
+    /// </summary>
+    public void RetryDue(ProgramMachine machine)
+    {
+        while (NextRetry <= _log.Clock.Monotonic)
+        {
+            Operation operation = _inFlight[_retries.Min.Number];
+            SetRetry(operation, 0);
+            Emit(operation, machine, 0);
+        }
+    }
+
+    /// <summary>The host functions that are running, in the order of their start.</summary>
+    public Operation[] Functions =>
+        [
+            .. _inFlight
+                .Values.Where(operation => operation is { Message: 0, RetryDue: 0 })
+                .OrderBy(operation => operation.Number),
+        ];
+
+    public void Emit(Operation operation, ProgramMachine machine, long acknowledged)
+    {
+        if (!_log.IsLive)
+            return;
+        if (operation.Message == 0)
+        {
+            var request = new HostCallRequest.HostFunction(
+                operation.Function,
+                operation.Arguments.ToArrayWithoutCopy()
+            );
+            _gate.Emit(
+                new ProgramEffect.CallHost(operation.Number, request, machine.Machine.Image)
+                {
+                    TraceParent = operation.TraceParent,
+                    Key = Causes.KeyOf(Causes.FromBytes(operation.Cause), operation.Checksum),
+                }
+            );
+            return;
+        }
+        var invoke = new Invoke(operation.Function, operation.Arguments.ToArrayWithoutCopy(), CallMode.Call)
+        {
+            TraceParent = operation.TraceParent is "" ? null : operation.TraceParent,
+            Cause = Causes.FromBytes(operation.Cause),
+            Chain = operation.Chain.Count > 0 ? [.. operation.Chain] : null,
+            Caller = _context.Template.IsDurable && _context.Id.Node is null ? _context.Id.Name : null,
+        };
+        _gate.Emit(
+            new ProgramEffect.Send(
+                operation.Message,
+                operation.Program,
+                invoke,
+                Math.Min(acknowledged, OldestMessageTo(operation.Program))
+            )
+        );
+    }
+
+    /// <summary>Returns the event for the outcome of one attempt.</summary>
+    public HostResult ToEvent(Operation operation, HostResultData result)
+    {
+        long maxBytes = _context.Options.MaxUnclaimedResultBytes;
+        if (_results.Count > 0 && result.Value?.Length + _resultBytes > maxBytes)
+        {
+            result = HostResultData.LimitExceeded(
+                $"{operation.Function}() returned, but the program's unclaimed results exceed {maxBytes:N0} "
+                    + $"bytes (iridium.limits.max-unclaimed-result-bytes)"
+            );
+        }
+        HostResult completed = HostResult.Of(
+            operation.Number,
+            operation.Checksum,
+            result,
+            operation.FailedAttempts,
+            _log.Clock
+        );
+        completed.At = _log.Clock.Monotonic;
+        return completed;
+    }
+
+    /// <summary>Applies the outcome of one attempt.</summary>
+    public void Complete(HostResult result)
+    {
+        Operation operation = Find(result.Number)
+            ?? throw _log.Diverged("it does not start a host call that it had started");
+        if (operation.Checksum != result.Request)
+            throw _log.Diverged(
+                $"it calls {operation.Function}() where it had called another function or passed other arguments"
+            );
+        if (result.RetryDue > 0)
+        {
+            operation.FailedAttempts++;
+            SetRetry(operation, result.RetryDue);
+            return;
+        }
+        Remove(operation);
+        // The original is an event, which may not have been serialized yet and does not need the cause.
+        AddResult(new HostResult(result) { Cause = operation.Cause });
+    }
+
+    /// <summary>Hands a result to the event loop.</summary>
+    public HostResultData Take(long number, ProgramMachine machine)
+    {
+        if (RemoveResult(number) is not { } result)
+            return HostResultData.Cancelled;
+        if (number <= machine.HostCallsBefore)
+            _taken.Add(result);
+        _causes.BeginResult(machine, result);
+        _log.Observer?.HostCallCompleted(result);
+        return result.ToData();
+    }
+
+    /// <summary>Stops waiting. A host function is told to cancel; another program's call continues.</summary>
+    /// <param name="undoneTo">The latest host call that an undo of the running step would keep.</param>
+    public void Abandon(long number, long undoneTo)
+    {
+        HostResult? result = RemoveResult(number);
+        _log.Observer?.HostCallCompleted(result ?? HostResult.Of(number, 0, HostResultData.Cancelled, 0, _log.Clock));
+        if (number <= undoneTo)
+            _taken.Add(result ?? HostResult.Of(number, 0, HostResultData.Cancelled, 0, _log.Clock));
+        if (Find(number) is not { } operation)
+            return;
+        Remove(operation);
+        // The callee may not have accepted the call, so it is kept until it has, as a send would be.
+        if (operation.Message != 0)
+            _schedule.Keep(
+                operation.Message,
+                operation.Program,
+                new Call
+                {
+                    Function = operation.Function,
+                    Arguments = operation.Arguments,
+                    Cause = operation.Cause,
+                    Mode = (int)CallMode.OneWay,
+                }
+            );
+        if (_log.IsLive)
+            _gate.Emit(
+                operation.Message != 0
+                    ? new ProgramEffect.Abandon(operation.Message)
+                    : new ProgramEffect.CancelHostCall(number)
+            );
+    }
+
+    /// <summary>The running step can no longer be undone.</summary>
+    public void Confirm() => _taken.Clear();
+
+    /// <summary>Abandons what an undone step has started, and offers the results that it has taken again.</summary>
+    /// <param name="undoneTo">The latest host call that is kept; 0 to abandon everything.</param>
+    public void Undo(long undoneTo)
+    {
+        for (int index = _taken.Count - 1; index >= 0; index--)
+            AddResult(Causes.OfferAgain(_taken[index]), isFirst: true);
+        _taken.Clear();
+        foreach (
+            long number in _inFlight
+                .Keys.Concat(_results.Select(result => result.Number))
+                .Where(number => number > undoneTo)
+                .Order()
+                .ToArray()
+        )
+            Abandon(number, 0);
+    }
+
+    public void Save(ProgramSnapshot snapshot)
+    {
+        if (Count + _taken.Count == 0)
+            return;
+        LoopState state = snapshot.Loop ??= new LoopState();
+        state.Operations.AddRange(_inFlight.Values.OrderBy(operation => operation.Number));
+        state.Results.AddRange(_results);
+        state.Taken.AddRange(_taken);
+    }
+
+    private void Add(Operation operation)
+    {
+        _inFlight.Add(operation.Number, operation);
+        _argumentBytes += operation.Arguments.Length;
+        if (operation.RetryDue > 0)
+            _retries.Add((operation.RetryDue, operation.Number));
+        if (operation.Message == 0)
+            return;
+        _byMessage.Add(operation.Message, operation);
+        if (!_messagesTo.TryGetValue(operation.Program, out SortedSet<long>? messages))
+            _messagesTo.Add(operation.Program, messages = []);
+        messages.Add(operation.Message);
+    }
+
+    private void Remove(Operation operation)
+    {
+        _inFlight.Remove(operation.Number);
+        _argumentBytes -= operation.Arguments.Length;
+        SetRetry(operation, 0);
+        if (!_byMessage.Remove(operation.Message))
+            return;
+        SortedSet<long> messages = _messagesTo[operation.Program];
+        if (messages.Remove(operation.Message) && messages.Count == 0)
+            _messagesTo.Remove(operation.Program);
+    }
+
+    private void SetRetry(Operation operation, long due)
+    {
+        _retries.Remove((operation.RetryDue, operation.Number));
+        if ((operation.RetryDue = due) > 0)
+            _retries.Add((due, operation.Number));
+    }
+
+    private void AddResult(HostResult result, bool isFirst = false)
+    {
+        if (isFirst)
+            _results.AddFirst(result);
+        else
+            _results.AddLast(result);
+        _resultBytes += result.Value.Length;
+    }
+
+    /// <remarks>It is nearly always the first.</remarks>
+    private HostResult? RemoveResult(long number)
+    {
+        if (_inFlight.ContainsKey(number))
+            return null;
+        for (LinkedListNode<HostResult>? node = _results.First; node is not null; node = node.Next)
+        {
+            if (node.Value.Number != number)
+                continue;
+            _results.Remove(node);
+            _resultBytes -= node.Value.Value.Length;
+            return node.Value;
+        }
+        return null;
+    }
+}

@@ -1,0 +1,75 @@
+using Iridium.Palladium.Exchange;
+using Iridium.Runtime.Protocol;
+using Iridium.Vm.Image;
+
+namespace Iridium.Runtime.Programs;
+
+/// <summary>
+/// Something that a program does to the outside. The runtime releases it only after its causes are committed.
+/// </summary>
+internal abstract record ProgramEffect
+{
+    public sealed record Respond(Requester To, IResponse Response) : ProgramEffect;
+
+    public sealed record Print(OutputChunk Chunk) : ProgramEffect;
+
+    /// <param name="TraceParent">Of the call that the program is in; empty if that is not traced.</param>
+    public sealed record Log(Vm.Execution.VmEffect.Log Record, string TraceParent) : ProgramEffect;
+
+    /// <summary>
+    /// Performs a host function, or a request of the module <c>iridium</c> that needs the store or another program.
+    /// </summary>
+    /// <param name="Number">
+    /// Identifies the host call in <see cref="ProgramRuntime.CompleteHostCall(long, HostResultData, DateTimeOffset)"/>.
+    /// It is the same after a replay.
+    /// </param>
+    /// <param name="Image">The image of the requesting machine, from which <c>start()</c> creates programs.</param>
+    public sealed record CallHost(long Number, HostCallRequest Request, VerifiedImage Image) : ProgramEffect
+    {
+        /// <summary>Of the call that the program is in; empty if that is not traced.</summary>
+        public string TraceParent { get; init; } = "";
+
+        /// <summary>The call's idempotency key; empty for a request that an upgrade has deferred.</summary>
+        public Guid Key { get; init; }
+    }
+
+    /// <summary>
+    /// Delivers a call to another program. The outcome goes to <see cref="ProgramRuntime.CompleteMessage"/>.
+    /// </summary>
+    /// <param name="Acknowledged">
+    /// The program needs no result below this number, as of the commit that releases the effect.
+    /// </param>
+    public sealed record Send(long Number, string Program, Invoke Invoke, long Acknowledged) : ProgramEffect;
+
+    /// <summary>The program no longer waits for the result of a <see cref="Send"/>.</summary>
+    public sealed record Abandon(long Number) : ProgramEffect;
+
+    /// <summary>The program no longer waits for the result of a <see cref="CallHost"/>.</summary>
+    public sealed record CancelHostCall(long Number) : ProgramEffect;
+
+    /// <summary>
+    /// Activates a program that awaits a result. It asks again by itself if this is lost, but much later.
+    /// </summary>
+    public sealed record WakeCaller(string Program) : ProgramEffect;
+
+    public sealed record Started(int Run) : ProgramEffect;
+
+    /// <param name="IsFinal">Whether the program has ended.</param>
+    public sealed record Exited(ProgramExit Exit, bool IsFinal) : ProgramEffect;
+}
+
+/// <summary>A request and the address for its reply, which the runtime does not interpret.</summary>
+internal sealed record Requester(Request Request, object? Address);
+
+/// <summary>What must be written in one transaction before <see cref="ProgramRuntime.Committed"/> is called.</summary>
+/// <param name="SequenceNr">Of <paramref name="Entry"/>, or of the latest entry if there is none.</param>
+internal sealed record RuntimeCommit(
+    long SequenceNr,
+    byte[]? Entry,
+    byte[]? Snapshot,
+    IReadOnlyList<(CallKey Key, CallResult Result)> Results,
+    IReadOnlyList<OutputChunk> Output
+);
+
+/// <summary>A replay did not do what the journal records. The program must not continue on this engine.</summary>
+internal sealed class ReplayDivergenceException(string message) : Exception(message);

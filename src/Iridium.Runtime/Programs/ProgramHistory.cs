@@ -1,0 +1,158 @@
+using System.Collections.Immutable;
+using Iridium.Palladium.Debugging;
+using Iridium.Vm.Assembly;
+using Iridium.Vm.Execution;
+
+namespace Iridium.Runtime.Programs;
+
+/// <inheritdoc cref="IProgramHistory"/>
+internal sealed class ProgramHistory : IProgramHistory
+{
+    private const int MaxTimers = 100;
+
+    private readonly HistoryCursor _cursor;
+    private readonly Timeline _timeline;
+
+    /// <param name="reached">The fuel that the program is known to have used.</param>
+    /// <param name="instance">The program's number in the store.</param>
+    public ProgramHistory(
+        IReadOnlyList<HistorySegment> segments,
+        IEngine engine,
+        long reached,
+        TimelineCache cache,
+        long instance
+    )
+    {
+        _cursor = new HistoryCursor(segments, engine, reached);
+        _timeline = new Timeline(segments, engine, End, cache, instance);
+    }
+
+    public long Start => _cursor.Start;
+
+    public long End => _cursor.End;
+
+    public long Position => _cursor.Position;
+
+    public int Version => _cursor.Version;
+
+    /// <summary>The machine at the current position, for reading only. Moving may replace it.</summary>
+    public Machine Machine => _cursor.Machine;
+
+    public bool IsWaitingForInput => Machine.PendingRequest is { Kind: HostRequestKind.Line };
+
+    public AssemblyState? Assembly =>
+        Machine.Values is null
+            ? new AssemblyState(
+                Machine.State,
+                Machine.State.Ended ? "" : Disassembler.ToText(Machine.Image, Machine.ProgramCounter),
+                [.. Machine.Registers],
+                [.. Machine.FloatRegisters]
+            )
+            : null;
+
+    public string Output => _cursor.Output;
+
+    public ImmutableArray<ProgramFrame> Frames =>
+        [
+            .. Stack.Select(point => new ProgramFrame(
+                point.Function,
+                point.File,
+                point.Line,
+                point.Source,
+                point.IsTopLevel
+            )),
+        ];
+
+    public ImmutableArray<ProgramTimer> Timers => [.. _cursor.Runtime.Timers.Take(MaxTimers)];
+
+    private IEnumerable<SourcePoint> Stack => Machine.Values is { } values ? SourcePoint.OfStack(values) : [];
+
+    public void GoTo(long position) => _cursor.GoTo(position);
+
+    public void GoTo(TimelineEntry entry, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(entry);
+        var stepper = new HistoryStepper(_cursor, cancellationToken);
+        bool isWait = entry.Kind is TimelineEntryKind.HostCall or TimelineEntryKind.Input;
+        if (Machine.Values is null)
+            GoTo(entry.Failure is null ? entry.Start : entry.End!.Value);
+        else if (entry is { Failure: { } failure, End: { } end } && !isWait)
+            stepper.BackToRaise(entry.Start, end, failure.Type);
+        else
+        {
+            // The return that ends a call is free, so it has the position at which the next call starts. Passing the
+            // arguments is not.
+            GoTo(entry.Kind is TimelineEntryKind.Call or TimelineEntryKind.Timer ? entry.Start + 1 : entry.Start);
+            // A wait begins in the middle of its line, and a call can begin in the library.
+            if (isWait)
+                stepper.Back(_ => true);
+            else if (
+                entry.Kind is TimelineEntryKind.TopLevel or TimelineEntryKind.Call or TimelineEntryKind.Timer
+                && Frames.IsEmpty
+            )
+                stepper.Forward(_ => true);
+        }
+    }
+
+    public bool Step(StepKind kind, int count = 1, CancellationToken cancellationToken = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfEqual(count, int.MinValue);
+        var stepper = new HistoryStepper(_cursor, cancellationToken);
+        if (count == 0)
+            return true;
+        if (kind == StepKind.Instruction || Machine.Values is null)
+            return stepper.StepInstructions(count);
+        if (count < 0)
+            return stepper.StepBack(kind, -count);
+        while (count > 0 && stepper.StepForward(kind))
+            count--;
+        return count == 0;
+    }
+
+    public bool RunToBreakpoint(
+        IReadOnlyCollection<Breakpoint> breakpoints,
+        bool backward = false,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(breakpoints);
+        if (breakpoints.Count == 0 || Machine.Values is null)
+        {
+            GoTo(backward ? Start : End);
+            return false;
+        }
+        HashSet<(string, int)> lines = [.. breakpoints.Select(breakpoint => (breakpoint.File, breakpoint.Line))];
+        var stepper = new HistoryStepper(_cursor, cancellationToken);
+        return backward ? stepper.Back(IsBreakpoint) : stepper.Forward(IsBreakpoint);
+
+        bool IsBreakpoint(LineStop stop) => !stop.IsMidLine && lines.Contains((stop.Point.File, stop.Point.Line));
+    }
+
+    public VariableChange? RunBackToChange(
+        string path,
+        int? frame = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(path);
+        if (VariableTree.Parse(path) is not { Length: > 0 } steps)
+            throw new ArgumentException(
+                "This is not a variable. Give a name, followed by any of .attribute, [index] and ['key'].",
+                nameof(path)
+            );
+        return Machine.Values is null
+            ? null
+            : new ChangeSearch(_cursor, new HistoryStepper(_cursor, cancellationToken), steps, FrameAt(frame)).Run();
+    }
+
+    public VariablePage GetVariables(VariableQuery? query = null, int? frame = null) =>
+        VariableReader.Read(Machine, FrameAt(frame)?.Depth ?? 0, query ?? new VariableQuery());
+
+    public IEnumerable<TimelineEntry> GetTimeline(CancellationToken cancellationToken = default) =>
+        _timeline.Read(cancellationToken);
+
+    private SourcePoint? FrameAt(int? frame) =>
+        frame is not { } index ? null
+        : index >= 0 && Stack.Skip(index).Take(1).ToArray() is [var point] ? point
+        : throw new ArgumentException($"There is no frame {index} at this position.", nameof(frame));
+}

@@ -1,0 +1,359 @@
+using Google.Protobuf;
+using Iridium.Palladium;
+using Iridium.Palladium.Exchange;
+using Iridium.Runtime.Protocol;
+using Iridium.Vm.Execution;
+using Iridium.Vm.Image;
+
+namespace Iridium.Runtime.Programs;
+
+/// <summary>
+/// One run of a program on the VM: its top-level code, then for a service one call after another, each within its
+/// limits.
+/// </summary>
+internal sealed class ProgramMachine
+{
+    private const long MinMeasureInterval = 64 << 10;
+
+    private const long MaxMeasureInterval = 1 << 20;
+
+    /// <summary>
+    /// The most fuel that rebuilding a parked program may take. A small workflow takes a fraction of it.
+    /// </summary>
+    private const long MaxParkedFuel = 100_000;
+
+    private const long MaxUnmeasuredWorkflow = 2 * MinMeasureInterval;
+
+    private readonly RecordedLimits _limits;
+    private readonly string _tenant;
+    private readonly long _fuelOffset;
+    private long _callBegan;
+    private long _liveBytes;
+    private bool _mayPark = true;
+
+    /// <summary>
+    /// What has become unreachable since the machine last dropped its stale references, which may still keep it alive.
+    /// </summary>
+    private long _garbageBytes;
+
+    private long _chargedWhenMeasured;
+    private long _usedWhenMeasured;
+    private long _measureInterval = MinMeasureInterval;
+
+    /// <summary>Wraps a machine that is new, restored or prepared by a prompt.</summary>
+    /// <param name="state">Its <see cref="MachineState.Machine"/> is not read.</param>
+    public ProgramMachine(Machine machine, RecordedLimits limits, string tenant, string module, MachineState state)
+    {
+        (Machine, Module, _limits, _tenant, _fuelOffset) = (
+            machine,
+            module,
+            limits,
+            tenant,
+            state.Fuel - machine.FuelUsed
+        );
+        (IsRunning, Function, _callBegan) = (
+            state.IsRunning,
+            state.HasFunction ? state.Function : null,
+            // An imported state is untrusted, and a call that began in the future would never run out of fuel.
+            Math.Max(Math.Min(state.CallBegan, machine.FuelUsed), long.MinValue / 2)
+        );
+        if (machine.Values is null)
+            return;
+        Calls = new ProgramCalls(machine, Limits.Default, Naming.Default, host: null);
+        Calls.ResumeAt(module);
+        (Calls.HostCallCount, Calls.Step, StepArgument, HostCallsBefore) = (
+            state.HostCalls,
+            (LoopStep)state.Step,
+            state.StepArgument,
+            state.HostCallsBefore
+        );
+        if (!state.BeforeCall.IsEmpty)
+            Calls.ResumeInCall(state.BeforeCall.ToArrayWithoutCopy());
+    }
+
+    public Machine Machine { get; }
+
+    /// <summary>The module whose functions are called; empty for the first.</summary>
+    public string Module { get; }
+
+    /// <summary>Null for assembly.</summary>
+    public ProgramCalls? Calls { get; }
+
+    /// <summary>Whether top-level code, a function or a step of the event loop is running.</summary>
+    public bool IsRunning { get; private set; }
+
+    /// <summary>
+    /// The function that is running or ran last; null for top-level code, and empty for the event loop's own steps.
+    /// </summary>
+    public string? Function { get; private set; }
+
+    /// <summary>The step of the event loop that is running or ran last.</summary>
+    public LoopStep Step => Calls?.Step ?? LoopStep.None;
+
+    public long StepArgument { get; private set; }
+
+    /// <summary>The host calls that an undo of the running call or step would keep.</summary>
+    public long HostCallsBefore { get; private set; }
+
+    /// <summary>Whether the first call of the queue is running, and has not become a task.</summary>
+    public bool IsInPlainCall => IsRunning && Function is not null && Step == LoopStep.None;
+
+    /// <summary>Whether that call has returned a coroutine.</summary>
+    public bool HasReturnedCoroutine =>
+        IsInPlainCall && Machine.State.Stop == Stop.Halted && Calls!.HasReturnedCoroutine;
+
+    /// <summary>The fuel used by this and all earlier runs.</summary>
+    public long Fuel => _fuelOffset + Machine.FuelUsed;
+
+    public long HostCalls => Calls?.HostCallCount ?? 0;
+
+    /// <summary>How long a blocking call to another program waits, in milliseconds.</summary>
+    public long CallTimeout => _limits.CallTimeout;
+
+    public long CallFuelLeft => _limits.CallFuel - (Machine.FuelUsed - _callBegan);
+
+    /// <summary>Creates a machine at the start of its top-level code, or restores one.</summary>
+    /// <exception cref="InvalidDataException">
+    /// The snapshot does not fit the image, the limits or this engine.
+    /// </exception>
+    public static ProgramMachine Load(ProgramContext context, Guid id, RecordedLimits limits, MachineState state)
+    {
+        Template template = context.Template;
+        VerifiedImage image = context.Image!;
+        string tenant = context.Id.Tenant;
+        bool isEndless = template is { IsDurable: true, ProgramKind: ProgramKind.Script };
+        var machineLimits = new Vm.Isa.Limits
+        {
+            HeapBytes = limits.HeapBytes,
+            StackSlots = limits.StackSlots,
+            OutputBytes = isEndless ? long.MaxValue : limits.OutputBytes,
+        };
+        if (!state.Machine.IsEmpty)
+        {
+            RestoreResult restored = Snapshot.Restore(state.Machine.Span, image, machineLimits);
+            return new ProgramMachine(
+                restored.Machine ?? throw new InvalidDataException(restored.ToText()),
+                limits,
+                tenant,
+                template.Module,
+                state
+            );
+        }
+        var created = new ProgramMachine(
+            new Machine(image, machineLimits) { Id = id },
+            limits,
+            tenant,
+            template.Module,
+            state
+        )
+        {
+            IsRunning = true,
+        };
+        if (template.ProgramKind == ProgramKind.Service)
+            created.Calls!.StartAt(template.Module, Path.GetFileNameWithoutExtension(template.File));
+        return created;
+    }
+
+    /// <summary>Starts a call.</summary>
+    /// <returns>Its result if it could not be started.</returns>
+    public CallResult? Begin(Call call)
+    {
+        (Function, _callBegan, HostCallsBefore) = (call.Function, Machine.FuelUsed, HostCalls);
+        try
+        {
+            Calls!.Begin(call.Function, call.Arguments.Memory, isInternal: call.Sender == 0);
+            IsRunning = true;
+            return null;
+        }
+        catch (MissingFunctionException missing)
+        {
+            return CallResult.Failed(FailureKind.MissingFunction, missing.Message, call.Function);
+        }
+        catch (InvalidDataException invalid)
+        {
+            return CallResult.Failed(FailureKind.Raised, $"TypeError: {invalid.Message}", "TypeError");
+        }
+        catch (LimitException limit)
+        {
+            return Failed(limit);
+        }
+    }
+
+    /// <summary>Starts a step of the event loop, with its own fuel and output.</summary>
+    public void Begin(LoopStep step, long argument)
+    {
+        if (step != LoopStep.Adopt)
+            (Function, _callBegan, HostCallsBefore) = (
+                step == LoopStep.Run ? Calls!.Loop.FirstReady.Function : "",
+                Machine.FuelUsed,
+                HostCalls
+            );
+        (IsRunning, StepArgument) = (true, argument);
+        Calls!.BeginStep(step, argument);
+    }
+
+    /// <summary>
+    /// Lets the few instructions that are left of a step run, because it must not be undone after its call has a
+    /// result.
+    /// </summary>
+    public void RenewFuel() => _callBegan = Machine.FuelUsed;
+
+    /// <summary>Renews the fuel of a script, which has the fuel of a call between two waits.</summary>
+    public void EndWait(ProgramKind kind)
+    {
+        if (kind == ProgramKind.Script)
+            RenewFuel();
+    }
+
+    /// <inheritdoc cref="ProgramCalls.Checkpoint"/>
+    public void Checkpoint()
+    {
+        Calls!.Checkpoint();
+        HostCallsBefore = HostCalls;
+    }
+
+    /// <summary>Checks a service after a slice.</summary>
+    /// <returns>The result of the top-level code, the call or the step; null if it is still running.</returns>
+    public CallResult? TryFinish()
+    {
+        RunResult state = Machine.State;
+        if (!state.Ended)
+            return CallFuelLeft > 0 ? null : Failed(Calls!.Abort(Fault.None));
+        if (state.Stop == Stop.Crashed)
+            return Failed(Calls!.Abort(state.Fault));
+        if (state.Stop != Stop.Halted)
+            return Failed(Calls!.Failure());
+        if ((Function is not null || state.Code != 0) && Calls!.Exit() is { } exit)
+            return Failed(exit);
+        if (IsInPlainCall && Calls!.BeginCollecting())
+            return null;
+        IsRunning = false;
+        return Function is null || Step != LoopStep.None ? new CallResult() : ResultOf(Function, task: null);
+    }
+
+    /// <inheritdoc cref="ProgramCalls.AbortIfOutOfMemory"/>
+    public CallResult? AbortIfOutOfMemory(HostCallRequest request) =>
+        Calls!.AbortIfOutOfMemory(request) is { } exceeded ? Failed(exceeded) : null;
+
+    /// <summary>Serializes what a function has returned.</summary>
+    /// <param name="task">Null for a plain call.</param>
+    public CallResult ResultOf(string function, LoopRequest.Returned? task)
+    {
+        try
+        {
+            return new CallResult
+            {
+                Value = (task?.Serialize(_limits.PayloadBytes) ?? Calls!.Result(_limits.PayloadBytes)).ToByteString(),
+            };
+        }
+        catch (InvalidCastException invalid)
+        {
+            return CallResult.Failed(
+                FailureKind.Raised,
+                $"TypeError: the result of {function}() cannot be sent: {invalid.Message}",
+                "TypeError"
+            );
+        }
+    }
+
+    /// <summary>Drops the call that is running or next. No handler runs, and the variables stay as they are.</summary>
+    public void Skip()
+    {
+        if (IsRunning)
+            Calls!.Abandon();
+        IsRunning = false;
+        // An earlier activation got further into the call than the journal shows, and its idempotency keys must not be
+        // used again.
+        Calls!.HostCallCount += 1L << 32;
+    }
+
+    /// <summary>Drops the objects of a workflow that has just completed, because most are never called again.</summary>
+    /// <remarks>
+    /// Until its passivation each would keep its own copy of <c>asyncio</c>, which the garbage collector moves through
+    /// every generation (benchmark <c>workflows --filter steps</c>). A program that is used again is rebuilt once, and
+    /// then stays.
+    /// </remarks>
+    public void ParkOnce()
+    {
+        if (_mayPark && Step != LoopStep.None && Machine.FuelUsed <= MaxParkedFuel)
+            Calls!.Park();
+        _mayPark = false;
+    }
+
+    /// <summary>
+    /// Estimates the heap's live bytes. The heap is traversed only after enough allocation to pay for it.
+    /// </summary>
+    public long EstimateLiveBytes()
+    {
+        if (Calls is null)
+            return Machine.HeapBytes + (long)sizeof(int) * Machine.Stack.Length;
+        if (Calls.IsParked)
+            return 0;
+        (long used, long charged) = (Machine.Values!.Meter.Used, Calls.ChargedBytes);
+        // Little of what a new workflow has allocated is garbage, and it may be parked in a moment.
+        if (_mayPark && charged < MaxUnmeasuredWorkflow && Calls.Loop.Exists)
+            return used;
+        // One instruction can replace garbage by as many live bytes, which only the total shows.
+        long change = Math.Max(Math.Abs(used - _usedWhenMeasured), Math.Abs(charged - _chargedWhenMeasured));
+        if (change >= Math.Max(_measureInterval, _liveBytes / 2))
+        {
+            long before = _liveBytes;
+            (_liveBytes, _usedWhenMeasured, _chargedWhenMeasured) = (Calls.MeasureLiveBytes(), used, charged);
+            _measureInterval =
+                _liveBytes - before > _measureInterval / 4
+                    ? MinMeasureInterval
+                    : Math.Min(2 * _measureInterval, MaxMeasureInterval);
+            _garbageBytes += Math.Max(0, change - (_liveBytes - before));
+        }
+        if (_garbageBytes >= MaxMeasureInterval)
+        {
+            Calls.ReleaseGarbage();
+            _garbageBytes = 0;
+        }
+        // The node reserves twice the estimate, and the second half is for a snapshot.
+        return Math.Max(_liveBytes, Calls.UndoBytes / 2)
+            + (Calls.StackBytes > MinMeasureInterval ? Calls.StackBytes : 0);
+    }
+
+    public MachineState Save()
+    {
+        var state = new MachineState
+        {
+            Machine = Snapshot.Take(Machine).ToByteString(),
+            IsRunning = IsRunning,
+            CallBegan = _callBegan,
+            HostCalls = HostCalls,
+            Fuel = Fuel,
+        };
+        if (Function is not null)
+            state.Function = Function;
+        if (!IsRunning || Function is null)
+            return state;
+        (state.Step, state.StepArgument, state.HostCallsBefore) = ((int)Step, StepArgument, HostCallsBefore);
+        state.BeforeCall = (Calls!.BeforeCall() ?? []).ToByteString();
+        return state;
+    }
+
+    private CallResult Failed(PythonException failure)
+    {
+        IsRunning = false;
+        if (failure is UncaughtException uncaught)
+        {
+            // Failed top-level code keeps its frames, so that it can be inspected.
+            if (Function is not null)
+                Calls!.Abandon();
+            return CallResult.Failed(FailureKind.Raised, uncaught.Message, uncaught.Type, uncaught.Traceback);
+        }
+        string subject = Function switch
+        {
+            null => "The top-level code",
+            "" => "The event loop",
+            _ => $"{Function}()",
+        };
+        return new LimitFailure(_limits, _tenant).Of(
+            subject,
+            (LimitException)failure,
+            keepsChanges: Function is { Length: > 0 } && !Calls!.WasUndone
+        );
+    }
+}

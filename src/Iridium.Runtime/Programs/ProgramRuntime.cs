@@ -1,0 +1,683 @@
+using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
+using Google.Protobuf;
+using Iridium.Palladium.Exchange;
+using Iridium.Runtime.Protocol;
+using Iridium.Vm.Execution;
+
+namespace Iridium.Runtime.Programs;
+
+/// <summary>
+/// One program as a state machine without I/O, clock or threads. It runs scripts, services and prompts, durable or in
+/// memory, in assembly or Python. The VM is deterministic, so the program's inputs are all that it journals.
+/// </summary>
+/// <remarks>
+/// <code>
+/// Create, or Recover and RunSlice while IsRecovering; then Activate
+///
+/// Handle, Tick, RunSlice, Complete…  --events-->  TakeCommit  --store-->  Committed  --output gate-->  TryTakeEffect
+/// </code>
+/// An exception from any method is a failure of the host or of the replay, never the program's result. The runtime must
+/// then be discarded.
+/// </remarks>
+internal sealed class ProgramRuntime
+{
+    /// <summary>A program that reads the clock in a loop must not run away from a slow store.</summary>
+    private const int MaxUntakenEvents = 64;
+
+    private const int MaxUntakenOutput = 1 << 20;
+
+    private const int MaxDescribedTasks = 100;
+
+    /// <summary>
+    /// What applying one event counts against a slice's fuel, so that a long replay yields its thread too.
+    /// </summary>
+    private const int EventFuel = 100;
+
+    /// <summary>About what the runtime keeps for an async call or an awaited host call, without its data.</summary>
+    private const int TaskBytes = 500;
+
+    private readonly ProgramContext _context;
+    private readonly OutputGate _gate;
+    private readonly EventLog _log;
+    private readonly Inbox _inbox;
+    private readonly ScriptInput _input;
+    private readonly ProgramOutput _output;
+    private readonly HostCallBroker _host;
+    private readonly RequestHandler _requests;
+    private readonly Executor _executor;
+    private RuntimeCommit? _inFlight;
+
+    private ProgramRuntime(ProgramContext context, ProgramSnapshot snapshot, long sequenceNr, long storedOutputEnd)
+    {
+        Template template = context.Template;
+        _context = context;
+        _gate = new OutputGate(template.IsDurable);
+        _log = new EventLog(_gate, snapshot, sequenceNr);
+        _inbox = new Inbox(_gate, snapshot);
+        _input = new ScriptInput(snapshot, template.IsInputClosed || template.ProgramKind == ProgramKind.Service);
+        _output = new ProgramOutput(_gate, template.IsDurable, snapshot.OutputEnd, storedOutputEnd);
+        _host = new HostCallBroker(context, _log, _gate, _inbox, snapshot);
+        _requests = new RequestHandler(context, _inbox, _host.Schedule, _log.Clock);
+        _executor = new Executor(context, _log, _gate, _inbox, _input, _output, _host, snapshot);
+        Upgrades = new ProgramUpgrades(context, _log, _gate, _inbox, _input, _host, _executor, snapshot);
+    }
+
+    /// <summary>The state of the program's runs, for reading.</summary>
+    public IExecutionState Execution => _executor;
+
+    public ProgramUpgrades Upgrades { get; }
+
+    /// <summary>Whether <see cref="Activate"/> has been called.</summary>
+    public bool IsLive => _log.IsLive;
+
+    public bool IsRecovering => !_log.IsLive && _log.HasMoreToReplay;
+
+    /// <summary>Whether <see cref="RunSlice"/> would make progress.</summary>
+    public bool CanRun =>
+        _log.IsLive
+            ? (_executor.CanRun || Upgrades.IsDue)
+                && !Upgrades.IsUntaken
+                && _gate.UntakenEvents < MaxUntakenEvents
+                && _output.UntakenCharacters < MaxUntakenOutput
+            : _log.HasMoreToReplay;
+
+    /// <summary>Whether effects or results wait for a commit that has not been taken.</summary>
+    public bool NeedsCommit => _gate.NeedsCommit || _inbox.HasUntakenResults;
+
+    /// <summary>
+    /// The characters of output that have not been taken by a commit. They do not hold back any effect.
+    /// </summary>
+    public long UnstoredOutput => _output.UntakenCharacters;
+
+    /// <summary>Whether every event is committed and every effect has been taken.</summary>
+    public bool IsSettled => _gate.IsEmpty && !_inbox.HasUntakenResults;
+
+    /// <summary>
+    /// Whether only a request, a timer or an awaited call to another program can give the program something to do.
+    /// </summary>
+    public bool IsIdle =>
+        !_executor.CanRun
+        && !_executor.IsWaitingForCommit
+        && (_host.Pending is null || _host.IsSleeping)
+        && _host.Schedule.Outgoing.Count == 0
+        && !_host.Operations.IsCallingHost
+        && !Upgrades.IsDue
+        && !Upgrades.HasDeferredRequests;
+
+    /// <summary>
+    /// What the program remembers of its callers. Forgetting one is not an event, and changes no replay.
+    /// </summary>
+    public DeduplicationTable Callers => _inbox.Deduplication;
+
+    /// <summary>Whether a host function is in flight, which another activation would have to call again.</summary>
+    public bool IsCallingHost => _host.IsCallingHost || _host.Operations.IsCallingHost;
+
+    /// <summary>
+    /// When the latest of the calls to other programs that tasks await was started; null if there is none.
+    /// </summary>
+    public DateTimeOffset? AwaitsProgramSince =>
+        _host.Operations.ProgramCalls is { Count: > 0 } calls
+            ? _log.Clock.ToWall(calls.Max(call => call.StartedAt))
+            : null;
+
+    /// <summary>
+    /// The calls and lines that are accepted and not completed, and the sends that are not delivered.
+    /// </summary>
+    public int Pending => _inbox.Count + _inbox.TaskCount + _input.Count + _host.Schedule.Outgoing.Count;
+
+    /// <summary>Whether the program continues only when a commit has been confirmed.</summary>
+    public bool IsWaitingForCommit => _executor.IsWaitingForCommit;
+
+    /// <summary>Whether the program is blocked on another program.</summary>
+    public bool IsWaitingForProgram => _host.Pending is { Message: > 0 };
+
+    /// <summary>Whether the program has done all that it can without a new event.</summary>
+    public bool IsBlocked => !_executor.CanRun && !Upgrades.IsDue && !_executor.IsWaitingForCommit;
+
+    /// <summary>
+    /// Whether the state is one that a query may see although the program could continue. A script has no calls to wait
+    /// for.
+    /// </summary>
+    public bool IsBetweenSteps =>
+        !Upgrades.IsDue && (_context.Template.ProgramKind != ProgramKind.Service || !_executor.Current!.IsRunning);
+
+    /// <summary>The results that the commit in flight stores. <see cref="Committed"/> drops them from memory.</summary>
+    public IReadOnlyList<(CallKey Key, CallResult Result)> ResultsInFlight => _inFlight?.Results ?? [];
+
+    public RecordedLimits Limits => _executor.Limits;
+
+    public long OutputEnd => _output.End;
+
+    /// <summary>The program's time. In a replay, it is the latest that the journal has recorded.</summary>
+    public DateTimeOffset Now => _log.Clock.Now;
+
+    /// <inheritdoc cref="Progress.Steps"/>
+    public long Steps => _log.Progress.Steps;
+
+    /// <summary>The deployment's version that the program runs.</summary>
+    public int Version => _context.Template.Version;
+
+    public IRuntimeObserver? Observer
+    {
+        set => _log.Observer = value;
+    }
+
+    /// <summary>When <see cref="Tick"/> next has something to do.</summary>
+    public DateTimeOffset? NextWakeUp => NextDeadline is var next and < long.MaxValue ? _log.Clock.ToWall(next) : null;
+
+    /// <summary>The oldest tasks of a service that wait for something.</summary>
+    public ImmutableArray<ProgramTask> Tasks =>
+        _executor is { RunExit: null, Current: { Calls.Loop: { TaskCount: > 0 } loop } current }
+            ?
+            [
+                .. new WaitingTasks(current.Machine, loop)
+                    .Read(MaxDescribedTasks)
+                    .Select(task => new ProgramTask(
+                        task.Name,
+                        _inbox.FindTask(task.Call) is { Sender: not 0 } call
+                            ? new CallId(_context.Id.Name, call.Key.ToString()).ToString()
+                            : null,
+                        task.Function,
+                        task.File,
+                        task.Line,
+                        task.Source,
+                        task.WaitsFor,
+                        task.Deadline is { } due ? _log.Clock.ToWall(due) : null
+                    )
+                    {
+                        Id = task.Id,
+                    }),
+            ]
+            : [];
+
+    public IEnumerable<ProgramTimer> Timers =>
+        _host.Schedule.Timers.Select(timer => new ProgramTimer(
+            _log.Clock.ToWall(timer.Due),
+            timer.Program.Length > 0 ? timer.Program : _context.Id.Name,
+            timer.Call.Function
+        ));
+
+    /// <summary>
+    /// Whether the progress is committed before each call starts, so that a call that crashes the node can be
+    /// identified.
+    /// </summary>
+    public bool IsCautious
+    {
+        set => _executor.Service.IsCautious = value && _context.Template.IsDurable;
+    }
+
+    private long NextDeadline =>
+        Math.Min(
+            Math.Min(
+                _host.Schedule.NextTimer?.Due ?? long.MaxValue,
+                Math.Min(_host.Deadline ?? long.MaxValue, _executor.RestartDue ?? long.MaxValue)
+            ),
+            Math.Min(_host.Operations.NextRetry ?? long.MaxValue, _executor.LoopDeadline ?? long.MaxValue)
+        );
+
+    /// <summary>Starts a new program.</summary>
+    /// <param name="secret">At least 16 bytes from a cryptographic generator.</param>
+    public static ProgramRuntime Create(ProgramContext context, byte[] secret, RecordedLimits limits)
+    {
+        var identity = new Identity
+        {
+            Secret = secret.ToByteString(),
+            Limits = limits,
+            Engine = Engine.Current,
+            Template = context.Template.Hash,
+            Node = EventLog.HashOf(context.Node),
+            Tenant = Identity.TenantOf(context.Id.Tenant),
+        };
+        var runtime = new ProgramRuntime(context.For(identity), new ProgramSnapshot { Identity = identity }, 0, 0);
+        runtime._log.Record(new ProgramEvent { Created = identity });
+        return runtime;
+    }
+
+    /// <summary>Restores a program, which then replays its entries in <see cref="RunSlice"/>.</summary>
+    /// <param name="snapshot">Null to start from the first entry.</param>
+    /// <param name="sequenceNr">The snapshot's; 0 without one.</param>
+    /// <param name="storedOutputEnd">Output before this offset is not emitted again.</param>
+    /// <exception cref="InvalidDataException">
+    /// The data is corrupt, or this engine cannot restore the snapshot.
+    /// </exception>
+    public static ProgramRuntime Recover(
+        ProgramContext context,
+        ReadOnlyMemory<byte>? snapshot,
+        long sequenceNr,
+        IEnumerable<ReadOnlyMemory<byte>> entries,
+        long storedOutputEnd
+    )
+    {
+        try
+        {
+            JournalEntry[] parsed = [.. entries.Select(entry => JournalEntry.Parser.ParseFrom(entry.Span))];
+            ProgramSnapshot state = snapshot is { } bytes
+                ? ProgramSnapshot.Parser.ParseFrom(bytes.Span)
+                : new ProgramSnapshot { Identity = parsed.FirstOrDefault()?.Events.FirstOrDefault()?.Created };
+            if (state.Identity is not { Limits: not null, Engine: not null })
+                throw new InvalidDataException("The journal does not start with the program's creation.");
+            var runtime = new ProgramRuntime(context.For(state.Identity), state, sequenceNr, storedOutputEnd);
+            foreach (JournalEntry entry in parsed)
+                runtime._log.Load(entry);
+            return runtime;
+        }
+        catch (InvalidProtocolBufferException corrupt)
+        {
+            throw new InvalidDataException($"The journal or snapshot is corrupt: {corrupt.Message}", corrupt);
+        }
+    }
+
+    /// <summary>
+    /// Ends recovery. Nothing leaves the program until the first commit, which claims it for this activation.
+    /// </summary>
+    /// <param name="skipsCall">
+    /// Whether to fail the call that is running or next, or a host call of top-level code, without running it.
+    /// </param>
+    public void Activate(DateTimeOffset now, bool skipsCall = false)
+    {
+        _gate.RequireCommit();
+        _log.GoLive();
+        if (_context.Node.Length > 0)
+            _log.NoteOwner(_context.Node, _context.IsFailover, _executor.Fuel);
+        if (_context.Node.Length > 0 && _log.Tenant != _context.Id.Tenant)
+        {
+            // No replay should have to cross the point at which the name changes.
+            _log.Tenant = _context.Id.Tenant;
+            _executor.Service.RequireSnapshot();
+        }
+        _log.Advance(now);
+        _inbox.DropResultsBefore((now - _context.Options.ResultRetention).ToUnixTimeMilliseconds());
+        if (skipsCall)
+            _executor.SkipCall();
+        _executor.Resume();
+        Upgrades.Resume();
+    }
+
+    /// <summary>Changes a service's limits as soon as it is between calls.</summary>
+    public void SetLimits(RecordedLimits limits) => _executor.SetLimits(limits);
+
+    /// <inheritdoc cref="RequestHandler.KeyToLookUp"/>
+    public CallKey? KeyToLookUp(Request request) => _requests.KeyToLookUp(request);
+
+    /// <summary>
+    /// Handles an <see cref="Invoke"/>, <see cref="WriteLine"/>, <see cref="GetResult"/>, <see cref="CancelCall"/> or
+    /// <see cref="Terminate"/>.
+    /// </summary>
+    /// <param name="stored">The stored result for <see cref="KeyToLookUp"/>, if there is one.</param>
+    public void Handle(Requester requester, DateTimeOffset now, CallResult? stored = null)
+    {
+        _log.Advance(now);
+        Request request = requester.Request;
+        IResponse? ended = _executor.EndedResponse;
+        RequestHandler.Decision decision = request.Body switch
+        {
+            _ when ended is null && _requests.IsOutOfOrder(request) => new(null, new Resend()),
+            Invoke invoke => _requests.OnInvoke(requester, invoke, stored, ended),
+            WriteLine line => _requests.OnLine(request, line, _input, ended),
+            GetResult get => _requests.OnGetResult(requester, get, stored),
+            CancelCall cancel => _requests.OnCancel(cancel, stored, _executor),
+            Terminate => new(null, _executor.Terminate() || request.Attempt > 1 ? new Done() : ended),
+            _ => throw new ArgumentException(
+                $"The runtime does not handle {request.Body.GetType().Name}.",
+                nameof(requester)
+            ),
+        };
+        if (decision.Event is { CallAccepted.Due: > 0 })
+            _log.RecordTime();
+        decision.Event?.CallAccepted?.AwaitsVersion = Upgrades.AwaitedVersion;
+        if (decision.Event is { } accepted)
+            Record(accepted);
+        if (decision.Response is { } response)
+            Respond(requester, response);
+        else if (decision.Event?.CallAccepted is { } call)
+            _inbox.Await(call.Key, requester);
+        if (_inbox.HasCancellations)
+            Tick(now);
+    }
+
+    /// <summary>Sends a response once everything that has happened so far is committed.</summary>
+    public void Respond(Requester requester, IResponse response) =>
+        _gate.Emit(new ProgramEffect.Respond(requester, response));
+
+    /// <inheritdoc cref="HostCallBroker.ResultWithoutEffect"/>
+    public HostResultData? ResultWithoutEffect(HostCallRequest request) => _host.ResultWithoutEffect(request);
+
+    /// <summary>Returns what a clock of the program would show, in milliseconds, without recording it.</summary>
+    public double PeekClock(DateTimeOffset now, bool isMonotonic)
+    {
+        var clock = new ProgramClock(_log.Clock.Reading);
+        clock.Advance(now);
+        return isMonotonic ? clock.MonotonicMilliseconds : clock.WallMilliseconds;
+    }
+
+    /// <summary>Fires the timers and deadlines that are due.</summary>
+    public void Tick(DateTimeOffset now)
+    {
+        _log.Advance(now);
+        if (NextDeadline <= _log.Clock.Monotonic)
+            _log.RecordTime();
+        while (_host.Schedule.NextTimer is { } timer && timer.Due <= _log.Clock.Monotonic)
+            Record(_host.Timers.EventFor(timer));
+        // A script can be upgraded only while it waits, so its sleep must not end first.
+        if (Upgrades.IsDue && _context.Template.ProgramKind == ProgramKind.Script)
+            return;
+        Poll();
+        if (_executor.RestartDue <= _log.Clock.Monotonic)
+            Record(new ProgramEvent { Restarted = true });
+    }
+
+    /// <summary>Runs the program, or its replay, for about this much fuel.</summary>
+    /// <exception cref="ReplayDivergenceException">The replay differs from the journal.</exception>
+    public void RunSlice(IEngine engine, long fuel, DateTimeOffset now, bool pausesBetweenSteps = false)
+    {
+        _log.Advance(now);
+        for (long granted = fuel; fuel > 0 && !Upgrades.IsUntaken; )
+        {
+            if (pausesBetweenSteps && fuel < granted && IsBetweenSteps)
+                break;
+            if (Upgrades.TryUpgrade(engine))
+                break;
+            if (!_log.IsLive && _log.TryReplay(isBlocked: false, out ProgramEvent? input))
+                Apply(input);
+            else if (!_log.IsLive && !_log.HasMoreToReplay)
+                break;
+            else if (_executor.TryStep(engine, ref fuel))
+                continue;
+            else if (_log.IsLive)
+                break;
+            else if (_log.TryReplay(isBlocked: true, out ProgramEvent? recorded))
+                Apply(recorded);
+            else
+                throw _log.Diverged("it waits where it had continued");
+            fuel -= EventFuel;
+        }
+        _output.Flush(_log.IsLive ? now : _log.Clock.Now);
+        if (
+            _log.IsLive
+            && _executor is { Calls: 1, CanRun: false, Current: { IsRunning: false } current }
+            && _host.Operations.Count == 0
+        )
+            current.ParkOnce();
+    }
+
+    /// <summary>
+    /// Delivers the result of a <see cref="ProgramEffect.CallHost"/>, unless the program no longer waits for it.
+    /// </summary>
+    public void CompleteHostCall(long number, HostResultData result, DateTimeOffset now)
+    {
+        _log.Advance(now);
+        // A deadline must not be later than any time that the journal knows by more than its delay.
+        if (result.Retry is not null)
+            _log.RecordTime();
+        if (number < 0)
+            Record(new ProgramEvent { DeferredCompleted = number });
+        else if (_host.IsCallingHost && number == _executor.Current!.HostCalls + 1)
+            CompleteHostCall(result);
+        else if (_host.Operations.Find(number) is { Message: 0, RetryDue: 0 } operation)
+            CompleteOperation(operation, result);
+    }
+
+    /// <summary>Delivers the outcome of a <see cref="ProgramEffect.Send"/>.</summary>
+    public void CompleteMessage(long number, IResponse response, DateTimeOffset now)
+    {
+        if (_host.IsWaitingForReply(number))
+            CompleteHostCall(HostCallBroker.ToResult(response));
+        if (_host.Operations.FindByMessage(number) is { } operation)
+        {
+            _log.Advance(now);
+            CompleteOperation(operation, HostCallBroker.ToResult(response));
+        }
+        if (!_host.Schedule.IsUndelivered(number))
+            return;
+        Record(new ProgramEvent { MessageDelivered = number });
+        Tick(now);
+    }
+
+    /// <inheritdoc cref="Executor.Evaluate"/>
+    public int Evaluate(Machine machine, IReadOnlyList<string> arguments) => _executor.Evaluate(machine, arguments);
+
+    /// <inheritdoc cref="Executor.Interrupt"/>
+    public void Interrupt() => _executor.Interrupt();
+
+    /// <summary>Returns a snapshot that is not committed, together with the events that it has yet to apply.</summary>
+    public (byte[] Snapshot, byte[] Entry) Fork() => (TakeSnapshot(), _log.Remaining().ToByteArray());
+
+    /// <summary>Runs a copy beyond the end of its journal, as far as it gets without new events.</summary>
+    /// <returns>False if it is blocked.</returns>
+    public bool RunCopy(IEngine engine, long fuel)
+    {
+        if (_log.HasMoreToReplay)
+        {
+            RunSlice(engine, fuel, default);
+            return true;
+        }
+        bool progressed = _executor.TryStep(engine, ref fuel);
+        _output.Flush(_log.Clock.Now);
+        return progressed;
+    }
+
+    /// <summary>Estimates the memory that the program holds, in bytes.</summary>
+    public long EstimateBytes() =>
+        (_executor.Current?.EstimateLiveBytes() ?? 0)
+        + _inbox.Bytes
+        + _inbox.Deduplication.Bytes
+        + _input.Bytes
+        + _host.Schedule.Bytes
+        + _host.Operations.Bytes
+        + (long)TaskBytes * (_inbox.TaskCount + _host.Operations.Count);
+
+    /// <summary>Takes everything that has to be stored. Only one commit may be in flight.</summary>
+    /// <param name="withSnapshot">
+    /// A snapshot is also taken, regardless of this, when a replay could not reproduce the state.
+    /// </param>
+    public RuntimeCommit TakeCommit(bool withSnapshot)
+    {
+        _inbox.ConfirmAccepted();
+        Upgrades.CommitTaken();
+        withSnapshot = _context.Template.IsDurable && (_executor.Service.TakeSnapshotRequest() || withSnapshot);
+        byte[]? snapshot = withSnapshot ? TakeSnapshot() : null;
+        if (withSnapshot)
+            _log.RequireEntry();
+        // A termination must not overtake a call whose result or output this commit stores.
+        else if (_context.Template.IsDurable)
+            _log.RecordProgress();
+        byte[]? entry = _log.TakeEntry();
+        // An in-memory program has no journal.
+        if (!_context.Template.IsDurable)
+            entry = null;
+        return _inFlight = new RuntimeCommit(_log.SequenceNr, entry, snapshot, _inbox.TakeResults(), _output.Take());
+    }
+
+    /// <summary>
+    /// Ends a recovered program's present: its pending calls fail, and the commit replaces its state. The runtime must
+    /// then be discarded.
+    /// </summary>
+    public RuntimeCommit RestoreTo(ProgramSnapshot past, VersionChange change, DateTimeOffset now)
+    {
+        foreach (
+            ProgramEvent unreached in _log.Remaining()
+                .Events.Where(one => one is { CallAccepted: not null } or { LineAccepted: not null })
+        )
+            Apply(unreached);
+        _log.GoLive();
+        _log.Advance(now);
+        change.At = now.ToUnixTimeMilliseconds();
+        _executor.Service.FailPendingCalls(
+            CallResult.Failed(
+                FailureKind.Rejected,
+                $"'{_context.Id}' was restored to an earlier point before the call completed."
+            ),
+            change.At
+        );
+        _output.SkipStored();
+        _log.Record(new ProgramEvent { Restored = change });
+        RuntimeCommit commit = TakeCommit(withSnapshot: true);
+        Restoration.Combine(past, ProgramSnapshot.Parser.ParseFrom(commit.Snapshot));
+        return commit with { Snapshot = past.ToByteArray() };
+    }
+
+    /// <summary>Lets a copy draw the same random numbers as another one.</summary>
+    public void SetRandomPosition(long position) => _executor.SetRandomPosition(position);
+
+    /// <summary>Lets a copy continue as if everything so far had been committed.</summary>
+    public void DiscardCommit()
+    {
+        _executor.Service.TakeSnapshotRequest();
+        TakeCommit(withSnapshot: false);
+        Committed();
+    }
+
+    /// <summary>
+    /// Returns the name and the serialized tuple of arguments of a host call that has just been started.
+    /// </summary>
+    public (string Name, byte[] Arguments) Describe(ProgramEffect.CallHost call) =>
+        _host.Operations.Find(call.Number) is { } operation ? (operation.Function, operation.Arguments.ToByteArray())
+        : _host.IsCallingHost
+        && _executor.Current!.Machine.PendingRequest?.Call is { } request
+        && call.Number == _executor.Current.HostCalls + 1
+            ? (request[0].String!, DataWriter.TryToBytes(request[1]) ?? [])
+        : ((call.Request as HostCallRequest.HostFunction)?.Name ?? "", []);
+
+    /// <summary>
+    /// Returns the number of the host call that waits for the result of a call to another program; 0 if none does.
+    /// </summary>
+    public long HostCallOf(ProgramEffect.Send send) =>
+        _host.IsWaitingForReply(send.Number)
+            ? _executor.Current!.HostCalls + 1
+            : _host.Operations.FindByMessage(send.Number)?.Number ?? 0;
+
+    /// <summary>Opens the output gate for everything before the commit in flight.</summary>
+    public void Committed()
+    {
+        _gate.Committed();
+        _inbox.Stored(_inFlight!.Results);
+        _inFlight = null;
+    }
+
+    /// <inheritdoc cref="OutputGate.TryRelease"/>
+    public bool TryTakeEffect([NotNullWhen(true)] out ProgramEffect? effect, bool includesInFlight = false)
+    {
+        _inbox.ConfirmAccepted();
+        return _gate.TryRelease(out effect, includesInFlight);
+    }
+
+    /// <summary>Returns everyone who has not had a response, because the program will never commit again.</summary>
+    public List<Requester> TakeRequesters() => [.. _gate.TakeRequesters(), .. _inbox.Waiters];
+
+    /// <inheritdoc cref="FailureLog.Take"/>
+    public IReadOnlyList<(long Count, ProgramFailure Failure)> TakeFailures() => _executor.Failures.Take();
+
+    private byte[] TakeSnapshot()
+    {
+        var snapshot = new ProgramSnapshot
+        {
+            Progress = _log.Progress.Current,
+            Clock = _log.Clock.Reading,
+            OutputEnd = _output.End,
+        };
+        _executor.Save(snapshot);
+        _inbox.Save(snapshot);
+        _input.Save(snapshot);
+        _host.Save(snapshot);
+        Upgrades.Save(snapshot);
+        return snapshot.ToByteArray();
+    }
+
+    private void CompleteHostCall(HostResultData result) =>
+        Record(new ProgramEvent { HostCallCompleted = _host.ToEvent(_executor.Current!, result) });
+
+    private void CompleteOperation(Operation operation, HostResultData result)
+    {
+        Record(new ProgramEvent { OperationCompleted = _host.Operations.ToEvent(operation, result) });
+        Poll();
+    }
+
+    private void Poll()
+    {
+        if (_host.Poll(_executor.Current, _executor.Limits) is { } result)
+            CompleteHostCall(result);
+    }
+
+    private void Withdraw(Withdrawal withdrawn)
+    {
+        Call call = _inbox.FindPending(CallKey.Parse(withdrawn.Key))
+            ?? throw _log.Diverged("it has run a call that was cancelled before it started");
+        if (!_host.Schedule.RemoveDelayed(call))
+            _inbox.Remove(call);
+        // The result's retention would otherwise count from the time at which the call was due.
+        call.Due = 0;
+        _inbox.Complete(
+            call,
+            CallResult.Failed(
+                FailureKind.Raised,
+                $"{CallResult.Cancelled}: {call.Function}() was cancelled before it started",
+                CallResult.Cancelled
+            ),
+            withdrawn.At
+        );
+    }
+
+    private void Record(ProgramEvent happened)
+    {
+        _log.Record(happened);
+        Apply(happened);
+    }
+
+    /// <summary>The one path by which events change the program, live and in a replay.</summary>
+    private void Apply(ProgramEvent happened)
+    {
+        switch (happened)
+        {
+            case { CallAccepted: { } call }:
+                _inbox.Accept(call);
+                if (call.Due > 0)
+                    _host.Schedule.AddDelayed(call);
+                else
+                    _inbox.Enqueue(call);
+                break;
+            case { LineAccepted: { } line }:
+                _inbox.Deduplication.Accept(line.Sender, line.Number, acknowledged: 0, line.At);
+                _input.Add(line);
+                break;
+            case { ResultRetained: { } retained }:
+                _inbox.Retain(CallKey.Of(retained.Sender, retained.Number, null));
+                break;
+            case { CallWithdrawn: { } withdrawn }:
+                Withdraw(withdrawn);
+                break;
+            case { HostCallCompleted: { } result }:
+                _host.Complete(_executor.Current, result);
+                break;
+            case { OperationCompleted: { } result }:
+                _host.Operations.Complete(result);
+                break;
+            case { HasCancellationRequested: true }:
+                _inbox.RequestCancellation(CallKey.Parse(happened.CancellationRequested));
+                break;
+            case { HasOccurrenceSkipped: true }:
+                _host.Timers.Repeat(
+                    _host.Schedule.RemoveTimer(happened.OccurrenceSkipped)
+                        ?? throw _log.Diverged("it does not set a schedule that had fired")
+                );
+                break;
+            case { HasTimerFired: true }:
+                _host.Fire(happened.TimerFired);
+                break;
+            case { HasMessageDelivered: true }:
+                _host.Schedule.Delivered(happened.MessageDelivered);
+                break;
+            case { Exited: { } exit }:
+                _executor.Exit(exit);
+                break;
+            case { HasDeferredCompleted: true }:
+                Upgrades.Complete(happened.DeferredCompleted);
+                break;
+            case { Upgraded: not null } or { Restored: not null }:
+                throw _log.Diverged("the snapshot of an upgrade or restore is missing");
+            case { Restarted: true }:
+                _executor.Restart();
+                break;
+        }
+    }
+}

@@ -1,0 +1,251 @@
+using System.Runtime.CompilerServices;
+using Google.Protobuf;
+using Iridium.Palladium;
+using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Upgrades;
+using Iridium.Vm.Execution;
+using Iridium.Vm.Image;
+
+namespace Iridium.Runtime.Programs;
+
+/// <summary>A version that a program should be upgraded to.</summary>
+/// <param name="Watches">
+/// The calls that the program's watches will make. The store holds them, and the new version must accept them.
+/// </param>
+internal sealed record UpgradeOffer(ProgramVersion Target, IReadOnlyList<Call> Watches)
+{
+    public int Version => Target.Template.Version;
+
+    /// <summary>A host function that the version needs and the node lacks; otherwise null.</summary>
+    public string? MissingFunction { get; init; }
+}
+
+/// <summary>How an upgrade went. Either <see cref="Code"/> or <see cref="Rejection"/> is set.</summary>
+internal sealed record UpgradeOutcome(int Version, long Fuel)
+{
+    public ProgramVersion? Code { get; init; }
+
+    /// <summary>The image of <see cref="Code"/>, if it differs from the deployed one.</summary>
+    public byte[]? LinkedImage { get; init; }
+
+    public UpgradeReport Report { get; init; } = new();
+
+    public string? Rejection { get; init; }
+}
+
+/// <summary>
+/// Upgrades a program at the first point where that is allowed. The upgrade is one event, which is committed together
+/// with a snapshot and the program's new origin, so a crash leaves the program wholly on one version.
+/// </summary>
+internal sealed class ProgramUpgrades(
+    ProgramContext context,
+    EventLog log,
+    OutputGate gate,
+    Inbox inbox,
+    ScriptInput input,
+    HostCallBroker host,
+    Executor executor,
+    ProgramSnapshot snapshot
+)
+{
+    private const int MaxReason = 4000;
+
+    private static readonly ConditionalWeakTable<VerifiedImage, Tuple<string, byte[]>> LinkedImages = [];
+
+    private readonly List<DeferredRequest> _deferred = [.. snapshot.Deferred];
+    private UpgradeOffer? _offer;
+    private UpgradeOutcome? _outcome;
+    private HashSet<Call>? _queuedAtOffer;
+    private Call? _inheritedCall;
+    private long _inheritedReads;
+
+    public bool IsPending => _offer is not null && !executor.HasEnded;
+
+    /// <summary>The version that a call which is accepted now will wait for; 0 if there is none.</summary>
+    public int AwaitedVersion => _offer?.Version ?? 0;
+
+    public bool IsDue => _offer is not null && IsPossible;
+
+    /// <summary>Whether the program is at a point where it may be upgraded.</summary>
+    public bool IsPossible => log.IsLive && !IsUntaken && executor.CanUpgrade && !HasInheritedWork;
+
+    /// <summary>
+    /// Whether the program waits for the commit of its upgrade to be taken, whose snapshot must be the state right
+    /// after it.
+    /// </summary>
+    public bool IsUntaken { get; private set; }
+
+    /// <summary>Whether an upgrade's watches or starts are in flight.</summary>
+    public bool HasDeferredRequests => _deferred.Count > 0;
+
+    /// <remarks>
+    /// The previous activation may have started its next call, or read its lines, and called a host function. That work
+    /// must make the same call under the same idempotency key, so it runs on the same code. A call that was accepted
+    /// while this upgrade was pending has not started.
+    /// </remarks>
+    private bool HasInheritedWork =>
+        input.Reads < _inheritedReads
+        || (
+            _inheritedCall is not null
+            && _inheritedCall.AwaitsVersion != _offer?.Version
+            && inbox.Queued.Contains(_inheritedCall)
+        );
+
+    public static IEnumerable<string> MigrationsOf(VerifiedImage image) =>
+        image.Version == Vm.Isa.InstructionSet.ValueVersion ? Upgrader.MigrationsOf(image) : [];
+
+    public void Offer(UpgradeOffer offer)
+    {
+        if (offer.Version <= context.Template.Version)
+            return;
+        // Later calls were meant for the new version. If it lacks their functions, they fail, and the upgrade does not.
+        (_offer, _queuedAtOffer) = (
+            offer,
+            new HashSet<Call>(
+                inbox.Queued.Where(call => call.AwaitsVersion != offer.Version),
+                ReferenceEqualityComparer.Instance
+            )
+        );
+    }
+
+    /// <summary>
+    /// Lets a copy upgrade before its queued calls, which have had no effect that a repetition must match.
+    /// </summary>
+    public void ClearInheritedCall() => _inheritedCall = null;
+
+    /// <summary>Notes what the previous activation has left, and repeats its deferred requests.</summary>
+    public void Resume()
+    {
+        _inheritedCall = inbox.Queued.FirstOrDefault(call => call.Function.Length > 0);
+        _inheritedReads = input.Reads + input.Count;
+        foreach (DeferredRequest request in _deferred)
+            Emit(request);
+    }
+
+    /// <returns>False if no upgrade is due. Otherwise <see cref="TakeOutcome"/> says how it went.</returns>
+    public bool TryUpgrade(IEngine engine)
+    {
+        if (!IsDue)
+            return false;
+        (UpgradeOffer offer, HashSet<Call> queued) = (_offer!, _queuedAtOffer!);
+        (_offer, _queuedAtOffer, _inheritedCall) = (null, null, null);
+        // The calls that have waited for the upgrade must not reach the host before a rejection is stored, or a crash
+        // could let them run on both versions.
+        log.RequireEntry();
+        (Template target, VerifiedImage image) = offer.Target;
+        Template current = context.Template;
+        if (offer.MissingFunction is { } missing)
+        {
+            _outcome = new UpgradeOutcome(offer.Version, 0)
+            {
+                Rejection =
+                    $"Its node lacks the host function {missing}(). "
+                    + $"Add it there, and run `iridium upgrade {target.Deployment}`.",
+            };
+            return true;
+        }
+        var staging = new UpgradeHost(context, target, log.Clock, host.Schedule, inbox, executor)
+        {
+            Watches = offer.Watches,
+            Queued =
+            [
+                .. inbox.Queued.Where(call =>
+                    call.Function.Length > 0 && (call.Sender == 0 || call.Due > 0 || queued.Contains(call))
+                ),
+            ],
+        };
+        UpgradeResult result = Upgrader.Run(
+            new UpgradeRequest(executor.Current!.Machine, image, staging)
+            {
+                Module = current.Module,
+                OldVersionNumber = current.Version,
+                Fuel = executor.Limits.CallFuel,
+                Prune = target.Prunes,
+                MaxPayloadBytes = executor.Limits.PayloadBytes,
+            }
+        );
+        _outcome = result is UpgradeResult.Upgraded upgraded
+            ? Commit(upgraded, offer.Target, staging)
+            : new UpgradeOutcome(offer.Version, result.FuelUsed)
+            {
+                Rejection = ReasonOf((UpgradeResult.Rejected)result),
+            };
+        return true;
+    }
+
+    public UpgradeOutcome? TakeOutcome()
+    {
+        (UpgradeOutcome? outcome, _outcome) = (_outcome, null);
+        return outcome;
+    }
+
+    public void CommitTaken() => IsUntaken = false;
+
+    public void Complete(long number) => _deferred.RemoveAll(request => request.Number == number);
+
+    public void Save(ProgramSnapshot snapshot) => snapshot.Deferred.AddRange(_deferred);
+
+    private static Tuple<string, byte[]> Serialize(VerifiedImage image)
+    {
+        byte[] bytes = image.ToBytes();
+        return Tuple.Create(Template.HashOf(bytes), bytes);
+    }
+
+    private static string ReasonOf(UpgradeResult.Rejected rejected)
+    {
+        string reason = $"{rejected.Reason}\n{rejected.Traceback}".TrimEnd();
+        return (reason.Length <= MaxReason ? reason : $"{reason[..MaxReason]}…").AsStored();
+    }
+
+    private UpgradeOutcome Commit(UpgradeResult.Upgraded upgraded, ProgramVersion target, UpgradeHost staging)
+    {
+        VerifiedImage image = upgraded.Machine.Image;
+        Tuple<string, byte[]>? linked = image == target.Image ? null : LinkedImages.GetValue(image, Serialize);
+        string module = context.Template.Module;
+        string sourceHash = module.Length == 0 ? "" : Convert.ToHexString(target.Image.SourceHash(module).Span);
+        Template template = context.Template.UpgradedTo(target.Template, linked?.Item1, sourceHash);
+        // The timers that migrations have set count from this time.
+        log.RecordTime();
+        log.Record(
+            new ProgramEvent
+            {
+                Upgraded = new VersionChange
+                {
+                    From = context.Template.Version,
+                    To = template.Version,
+                    At = log.Clock.Now.ToUnixTimeMilliseconds(),
+                    Migrations = { upgraded.Report.Migrations },
+                },
+            }
+        );
+        gate.RequireCommit();
+        (context.Template, context.Image, IsUntaken) = (template, image, true);
+        executor.Replace(upgraded.Machine, staging.HostCalls, staging.RandomNumbers);
+        staging.ApplyTimers();
+        _deferred.AddRange(staging.Deferred);
+        foreach (DeferredRequest request in staging.Deferred)
+            Emit(request);
+        return new UpgradeOutcome(template.Version, upgraded.FuelUsed)
+        {
+            Code = new ProgramVersion(template, image),
+            LinkedImage = linked?.Item2,
+            Report = upgraded.Report,
+        };
+    }
+
+    private void Emit(DeferredRequest deferred) =>
+        gate.Emit(
+            new ProgramEffect.CallHost(
+                deferred.Number,
+                deferred.Module.Length > 0
+                    ? new HostCallRequest.Start(deferred.Module, deferred.Program, deferred.Node, deferred.IsDurable)
+                    : new HostCallRequest.Watch(
+                        deferred.Watched,
+                        deferred.Program is "" ? null : deferred.Program,
+                        deferred.Call.Function,
+                        deferred.Call.Arguments.ToByteArray()
+                    ),
+                context.Image!
+            )
+        );
+}

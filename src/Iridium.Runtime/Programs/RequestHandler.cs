@@ -1,0 +1,218 @@
+using Iridium.Runtime.Protocol;
+
+namespace Iridium.Runtime.Programs;
+
+/// <summary>
+/// Decides what becomes of a call, a line or a query for a result: it is new, a duplicate, out of order, or rejected.
+/// </summary>
+internal sealed class RequestHandler(ProgramContext context, Inbox inbox, Schedule schedule, ProgramClock clock)
+{
+    /// <summary>Three hundred years. A longer delay would not be a valid date.</summary>
+    private const long MaxDelayMilliseconds = 10_000_000_000_000;
+
+    private const int MaxRetryingSenders = 1000;
+
+    /// <summary>
+    /// For each sender, the number of its latest call that repeated an idempotency key. Such a call is not journaled,
+    /// but the sender's next request follows it. Forgetting a number only makes the sender transmit that request again.
+    /// </summary>
+    private Dictionary<long, long>? _latestRetries;
+
+    /// <summary>
+    /// Either an event that accepts the request, or a response, or neither if the requester now waits for a pending
+    /// call.
+    /// </summary>
+    public readonly record struct Decision(ProgramEvent? Event, IResponse? Response);
+
+    /// <summary>Returns the key to look up among the stored results before the request can be handled.</summary>
+    public CallKey? KeyToLookUp(Request request)
+    {
+        CallKey? key = request.ResultKey(mayBeRepeated: IsDuplicate(request));
+        return key is { } wanted && !inbox.Knows(wanted) ? key : null;
+    }
+
+    public bool IsOutOfOrder(Request request) =>
+        request.Previous > inbox.Deduplication.Latest(request.Sender)
+        && request.Previous > (_latestRetries?.GetValueOrDefault(request.Sender) ?? 0);
+
+    /// <param name="stored">The stored result for <see cref="KeyToLookUp"/>, if there is one.</param>
+    /// <param name="ended">The response to new calls if the program has ended.</param>
+    public Decision OnInvoke(Requester requester, Invoke invoke, CallResult? stored, IResponse? ended)
+    {
+        Request request = requester.Request;
+        var key = CallKey.Of(request.Sender, request.Number, invoke.IdempotencyKey);
+        if (invoke.IdempotencyKey is null ? IsDuplicate(request) : stored is not null || inbox.Knows(key))
+            return OnDuplicate(requester, invoke, key, stored);
+        if (
+            request.Creation?.SourceHash is { } source
+            && !context.Template.HasSource(source)
+            && request.Creation.Lineage != context.Template.Lineage
+        )
+            return Respond(
+                new Failed(FailureKind.Rejected, $"The name '{context.Id}' is taken by a program with other source.")
+            );
+        if (context.Template.ProgramKind != ProgramKind.Service)
+        {
+            return Respond(
+                invoke.Function.Length == 0
+                    ? new Done()
+                    : new Failed(
+                        FailureKind.MissingFunction,
+                        $"'{context.Id}' is a script, and has no functions to call. Deploy it as a service.",
+                        invoke.Function
+                    )
+            );
+        }
+        if (ended is not null)
+            return Respond(ended);
+        if (inbox.IsFull(invoke.Mode, context.Options.MaxQueuedCalls))
+            return Respond(new Busy($"{inbox.Count:N0} calls are queued"));
+        // Room for a delayed call may be days away, so Busy would hold up everything behind it.
+        if (invoke.DelayMilliseconds > 0 && schedule.Bytes >= Schedule.MaxBytes)
+            return Respond(
+                new Failed(
+                    FailureKind.Rejected,
+                    $"The timers and delayed calls of '{context.Id}' exceed {Schedule.MaxBytes:N0} bytes. "
+                        + $"Send the call again when some have fired."
+                )
+            );
+        var call = new Call
+        {
+            Sender = request.Sender,
+            Number = request.Number,
+            Acknowledged = request.Acknowledged,
+            IsFromNamedProgram = invoke.IsFromNamedProgram,
+            At = clock.Now.ToUnixTimeMilliseconds(),
+            Function = invoke.Function,
+            Arguments = invoke.Arguments.ToByteString(),
+            Mode = (int)invoke.Mode,
+            TraceParent = invoke.TraceParent ?? "",
+            IdempotencyKey = invoke.IdempotencyKey ?? "",
+            Cause = Causes.ToBytes(invoke.Cause),
+            IsRetained = invoke.Mode == CallMode.Send || invoke.IdempotencyKey is not null,
+            Due =
+                invoke.DelayMilliseconds > 0
+                    ? clock.After(TimeSpan.FromMilliseconds(Math.Min(invoke.DelayMilliseconds, MaxDelayMilliseconds)))
+                    : 0,
+        };
+        if (invoke.Caller is { } caller)
+            call.Caller = caller;
+        if (invoke.Chain is { } chain)
+            call.Chain.AddRange(chain);
+        return new Decision(
+            new ProgramEvent { CallAccepted = call },
+            invoke.Mode == CallMode.Call ? null : new Accepted()
+        );
+    }
+
+    public Decision OnLine(Request request, WriteLine write, ScriptInput input, IResponse? ended)
+    {
+        if (IsDuplicate(request))
+            return Respond(new Accepted());
+        if (context.Template.ProgramKind == ProgramKind.Service)
+            return Respond(
+                new Failed(
+                    FailureKind.Rejected,
+                    $"'{context.Id}' is a service, and reads no input. Call one of its functions."
+                )
+            );
+        if (ended is not null)
+            return Respond(ended);
+        if (input.IsClosed && write.Line is not null)
+            return Respond(new Failed(FailureKind.Rejected, $"The input of '{context.Id}' is closed."));
+        if (input.IsFull(context.Options.MaxQueuedCalls))
+            return Respond(new Busy($"{input.Count:N0} lines are queued"));
+        var line = new Line
+        {
+            Sender = request.Sender,
+            Number = request.Number,
+            At = clock.Now.ToUnixTimeMilliseconds(),
+        };
+        if (write.Line is not null)
+            line.Text = write.Line.AsStored();
+        return new Decision(new ProgramEvent { LineAccepted = line }, new Accepted());
+    }
+
+    public Decision OnGetResult(Requester requester, GetResult get, CallResult? stored)
+    {
+        var key = CallKey.Parse(get.Key);
+        if (inbox.FindPending(key) is null)
+            return Respond((inbox.FindResult(key) ?? stored)?.ToResponse() ?? NotFound());
+        if (!get.Waits)
+            return Respond(new Accepted());
+        inbox.Await(key, requester);
+        return default;
+    }
+
+    public Decision OnCancel(CancelCall cancel, CallResult? stored, Executor executor)
+    {
+        var key = CallKey.Parse(cancel.Key);
+        if (inbox.FindPending(key) is not { } call)
+            return Respond((inbox.FindResult(key) ?? stored)?.ToResponse() ?? NotFound());
+        if (executor.Service.HasStarted(call, executor.Current!))
+            return Respond(executor.Service.RequestCancel(call));
+        return new Decision(
+            new ProgramEvent
+            {
+                CallWithdrawn = new Withdrawal { Key = cancel.Key, At = clock.Now.ToUnixTimeMilliseconds() },
+            },
+            new Accepted()
+        );
+    }
+
+    private static Decision Respond(IResponse response) => new(null, response);
+
+    private bool IsDuplicate(Request request) => request.Number <= inbox.Deduplication.Latest(request.Sender);
+
+    private Decision OnDuplicate(Requester requester, Invoke invoke, CallKey key, CallResult? stored)
+    {
+        Call? pending = inbox.FindPending(key);
+        CallResult? result = inbox.FindResult(key) ?? stored;
+        if (key.IdempotencyKey is not null)
+            NoteRetry(requester.Request);
+        if (
+            key.IdempotencyKey is not null
+            && result is not { IsCorrupt: true }
+            && Call.HashOf(invoke.Function, invoke.Arguments)
+                != (pending is null ? result!.Request : pending.RequestHash)
+        )
+        {
+            return Respond(
+                new Failed(
+                    FailureKind.IdempotencyConflict,
+                    $"The idempotency key '{key.IdempotencyKey}' was already used on '{context.Id}' for "
+                        + $"another function or other arguments. Use a new key for a new request."
+                )
+            );
+        }
+        if (invoke.Mode == CallMode.Call)
+            return OnGetResult(requester, new GetResult(key.ToString(), Waits: true), stored);
+        // A call that is repeated as a send has timed out, and its caller holds the call id.
+        bool retains =
+            invoke.Mode == CallMode.Send
+            && key.IdempotencyKey is null
+            && (pending is null ? result is not null : !pending.IsRetained);
+        return new Decision(
+            retains
+                ? new ProgramEvent
+                {
+                    ResultRetained = new CallNumber { Sender = key.Sender, Number = key.Number },
+                }
+                : null,
+            new Accepted()
+        );
+    }
+
+    private void NoteRetry(Request request)
+    {
+        if (_latestRetries is null || _latestRetries.Count > MaxRetryingSenders)
+            _latestRetries = [];
+        _latestRetries[request.Sender] = Math.Max(_latestRetries.GetValueOrDefault(request.Sender), request.Number);
+    }
+
+    private Failed NotFound() =>
+        new(
+            FailureKind.CallNotFound,
+            $"'{context.Id}' has no such call, or its result has expired (iridium.store.result-retention)."
+        );
+}

@@ -1,0 +1,107 @@
+using Google.Protobuf.Collections;
+using Iridium.Runtime.Protocol;
+
+namespace Iridium.Runtime.Programs;
+
+/// <summary>
+/// Combines an earlier state of a program with the parts of its present that the outside has seen, and that must not go
+/// back.
+/// </summary>
+internal static class Restoration
+{
+    /// <summary>
+    /// An activation may have made more host calls than the journal shows, and their numbers must not be used
+    /// again.
+    /// </summary>
+    private const long NumberGap = 1L << 32;
+
+    /// <summary>
+    /// The same for the numbers of messages, which must not get far ahead of the clock's microseconds.
+    /// </summary>
+    private const long MessageGap = 1L << 20;
+
+    /// <summary>
+    /// Returns a service to the state before the plain call or step that it is in, and drops that call.
+    /// </summary>
+    public static void UndoRunningCall(ProgramSnapshot state)
+    {
+        if (state.Machine is not { IsRunning: true, HasFunction: true } running)
+            return;
+        if (running.Step == 0)
+            state.Queue.RemoveAt(0);
+        Replace(
+            state.Timers,
+            state
+                .Timers.Where(timer => timer.Number <= running.HostCallsBefore)
+                .Concat(state.CancelledTimers.Where(timer => timer.Number != 0))
+        );
+        Replace(state.Queue, state.Queue.Where(call => call.Timer <= running.HostCallsBefore));
+        state.CancelledTimers.Clear();
+        if (state.EndsInStep)
+            (state.EndsAfterCall, state.EndsInStep) = (false, false);
+        (state.Machine, state.Pending) = (
+            new MachineState
+            {
+                Machine = running.BeforeCall,
+                Fuel = running.Fuel,
+                HostCalls = running.HostCalls,
+            },
+            null
+        );
+        if (state.Loop is not { } loop)
+            return;
+        Replace(
+            loop.Results,
+            loop.Taken.Concat(loop.Results).Where(result => result.Number <= running.HostCallsBefore)
+        );
+        Replace(loop.Operations, loop.Operations.Where(operation => operation.Number <= running.HostCallsBefore));
+        loop.Taken.Clear();
+    }
+
+    /// <param name="past">It is changed into the result.</param>
+    /// <param name="present">The present state, after its pending calls have failed.</param>
+    public static void Combine(ProgramSnapshot past, ProgramSnapshot present)
+    {
+        UndoRunningCall(past);
+        // Clients' delayed calls and lines were pending, and have either run or failed since.
+        Replace(past.Timers, past.Timers.Where(timer => timer.Call.Sender == 0));
+        past.Queue.Clear();
+        past.Lines.Clear();
+        past.LineIds.Clear();
+        Replace(past.Senders, present.Senders);
+        Replace(past.Outgoing, present.Outgoing);
+        (past.Machine.HostCalls, past.Machine.Fuel) = (present.Machine.HostCalls + NumberGap, present.Machine.Fuel + 1);
+        (past.Messages, past.DelayedCalls, past.RandomNumbers) = (
+            Math.Max(present.Messages, present.Clock.Wall + present.Clock.Skew) + MessageGap,
+            present.DelayedCalls,
+            present.RandomNumbers + NumberGap
+        );
+        (past.Progress, past.Clock, past.OutputEnd, past.Identity.Engine) = (
+            present.Progress,
+            present.Clock,
+            present.OutputEnd,
+            present.Identity.Engine
+        );
+        past.Identity.Node = present.Identity.Node;
+        // The timers of the past fire again, and are new causes.
+        past.Causes.Salt = present.Causes.Salt + NumberGap;
+        (past.Calls, past.Failures, past.Run) = (present.Calls, present.Failures, present.Run);
+        if (past.Pending is { Message: > 0 })
+            past.Pending.Message = ++past.Messages;
+        if (past.Loop is not { } loop)
+            return;
+        // The tasks continue, but their callers have had their results or failures.
+        foreach (long task in loop.Tasks.Keys.ToArray())
+            loop.Tasks[task] = new Call { Function = loop.Tasks[task].Function, Mode = (int)CallMode.OneWay };
+        loop.Cancellations.Clear();
+        foreach (Operation call in loop.Operations.Where(operation => operation.Message > 0))
+            call.Message = ++past.Messages;
+    }
+
+    private static void Replace<T>(RepeatedField<T> field, IEnumerable<T> items)
+    {
+        T[] kept = [.. items];
+        field.Clear();
+        field.AddRange(kept);
+    }
+}

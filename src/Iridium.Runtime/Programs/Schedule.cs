@@ -1,0 +1,134 @@
+namespace Iridium.Runtime.Programs;
+
+/// <summary>A program's timers, and the one-way calls to other programs that have not been delivered yet.</summary>
+internal sealed class Schedule
+{
+    /// <summary>The bytes that timers and undelivered calls may take, beyond one call of any size.</summary>
+    public const int MaxBytes = 16 << 20;
+
+    private readonly Dictionary<long, ScheduledCall> _timers = [];
+    private readonly SortedSet<(long Due, long Order, long Number)> _byDue = [];
+    private readonly SortedDictionary<long, ScheduledCall> _outgoing = [];
+    private readonly ProgramClock _clock;
+    private long _delayedCalls;
+
+    public Schedule(ProgramSnapshot snapshot, ProgramClock clock)
+    {
+        _clock = clock;
+        foreach (ScheduledCall timer in snapshot.Timers)
+            AddTimer(timer);
+        foreach (ScheduledCall message in snapshot.Outgoing)
+            AddOutgoing(message);
+        (Messages, _delayedCalls) = (snapshot.Messages, snapshot.DelayedCalls);
+    }
+
+    /// <summary>The number of the latest call or send to another program.</summary>
+    public long Messages { get; private set; }
+
+    public int TimerCount => _timers.Count;
+
+    public long Bytes { get; private set; }
+
+    public IEnumerable<ScheduledCall> Timers => _byDue.Select(entry => _timers[entry.Number]);
+
+    public ScheduledCall? NextTimer => _byDue.Count == 0 ? null : _timers[_byDue.Min.Number];
+
+    /// <summary>In the order in which they must arrive.</summary>
+    public IReadOnlyCollection<ScheduledCall> Outgoing => _outgoing.Values;
+
+    /// <summary>Numbers a call or send. The journal must have recorded the current time.</summary>
+    /// <remarks>
+    /// Numbers follow the clock, because a count would repeat after the program has been restored from a backup, and a
+    /// recipient that remembers the lost messages would drop the new ones as duplicates.
+    /// </remarks>
+    public long NextMessageNumber()
+    {
+        Messages = Math.Max(Messages + 1, _clock.Monotonic);
+        return Messages;
+    }
+
+    public bool IsUndelivered(long number) => _outgoing.ContainsKey(number);
+
+    public void AddTimer(ScheduledCall timer)
+    {
+        _timers.Add(timer.Number, timer);
+        _byDue.Add(OrderOf(timer));
+        Bytes += timer.Call.Size;
+    }
+
+    /// <summary>
+    /// Adds a client's delayed call. Those are numbered downward, because the program numbers its own timers upward.
+    /// </summary>
+    public void AddDelayed(Call call) =>
+        AddTimer(
+            new ScheduledCall
+            {
+                Number = -++_delayedCalls,
+                Due = call.Due,
+                Call = call,
+            }
+        );
+
+    /// <returns>False if the call is not delayed, or has become due.</returns>
+    public bool RemoveDelayed(Call call) =>
+        _byDue
+            .GetViewBetween((call.Due, 0, 0), (call.Due, long.MaxValue, 0))
+            .Select(entry => _timers[entry.Number])
+            .FirstOrDefault(timer => ReferenceEquals(timer.Call, call))
+            is { } found
+        && RemoveTimer(found.Number) is not null;
+
+    public ScheduledCall? RemoveTimer(long number)
+    {
+        if (!_timers.Remove(number, out ScheduledCall? timer))
+            return null;
+        _byDue.Remove(OrderOf(timer));
+        Bytes -= timer.Call.Size;
+        return timer;
+    }
+
+    /// <returns>The message, with its number.</returns>
+    public ScheduledCall Post(string program, Call call)
+    {
+        var message = new ScheduledCall
+        {
+            Number = NextMessageNumber(),
+            Program = program,
+            Call = call,
+        };
+        AddOutgoing(message);
+        return message;
+    }
+
+    /// <summary>Adds a message that already has its number.</summary>
+    public void Keep(long number, string program, Call call) =>
+        AddOutgoing(
+            new ScheduledCall
+            {
+                Number = number,
+                Program = program,
+                Call = call,
+            }
+        );
+
+    public void Delivered(long number)
+    {
+        if (_outgoing.Remove(number, out ScheduledCall? message))
+            Bytes -= message.Call.Size;
+    }
+
+    public void Save(ProgramSnapshot snapshot)
+    {
+        snapshot.Timers.AddRange(Timers);
+        snapshot.Outgoing.AddRange(Outgoing);
+        (snapshot.Messages, snapshot.DelayedCalls) = (Messages, _delayedCalls);
+    }
+
+    private static (long, long, long) OrderOf(ScheduledCall timer) => (timer.Due, Math.Abs(timer.Number), timer.Number);
+
+    private void AddOutgoing(ScheduledCall message)
+    {
+        _outgoing.Add(message.Number, message);
+        Bytes += message.Call.Size;
+    }
+}

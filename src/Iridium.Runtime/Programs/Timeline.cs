@@ -1,0 +1,411 @@
+using Iridium.Palladium;
+using Iridium.Palladium.Debugging;
+using Iridium.Vm.Execution;
+
+namespace Iridium.Runtime.Programs;
+
+/// <summary>
+/// Lists what a program did. The journal has only its inputs, so results come from replaying one segment after another,
+/// latest first.
+/// </summary>
+/// <param name="end">The latest known position.</param>
+/// <param name="instance">The program's number in the store.</param>
+internal sealed class Timeline(
+    IReadOnlyList<HistorySegment> segments,
+    IEngine engine,
+    long end,
+    TimelineCache cache,
+    long instance
+)
+{
+    private const int Slice = 1_000_000;
+
+    /// <summary>How many earlier segments are searched for the start of an entry.</summary>
+    private const int MaxLookBack = 3;
+
+    private readonly List<Mark>?[] _marks = new List<Mark>?[segments.Count];
+    private readonly int?[] _versions = new int?[segments.Count];
+
+    /// <summary>The start or the end of an entry.</summary>
+    /// <param name="Key">Equal for both.</param>
+    /// <param name="Describe">Formats the entry, which most readers never ask for.</param>
+    /// <param name="Time">For a start, when the entry began; for an end, when it was committed.</param>
+    public sealed record Mark(object Key, bool IsEnd, DateTimeOffset? Time, Func<TimelineEntry> Describe);
+
+    /// <remarks>The event loop's own waits are left out.</remarks>
+    public IEnumerable<TimelineEntry> Read(CancellationToken cancellationToken) =>
+        ReadAll(cancellationToken)
+            .Where(entry =>
+                entry.Kind != TimelineEntryKind.HostCall || !entry.Name.StartsWith("_tasks.", StringComparison.Ordinal)
+            );
+
+    private IEnumerable<TimelineEntry> ReadAll(CancellationToken cancellationToken)
+    {
+        Dictionary<object, int> ended = [];
+        for (int segment = segments.Count - 1; segment >= 0; segment--)
+        {
+            List<Mark> marks = MarksOf(segment, cancellationToken);
+            for (int index = marks.Count - 1; index >= 0; index--)
+            {
+                Mark mark = marks[index];
+                int open = ended.GetValueOrDefault(mark.Key);
+                if (mark.IsEnd || open > 0)
+                    ended[mark.Key] = open + (mark.IsEnd ? 1 : -1);
+                if (mark.IsEnd)
+                    yield return Complete(mark, FindStart(segment, index, cancellationToken));
+                else if (open == 0 && !HasGapAfter(segment))
+                    yield return mark.Describe();
+            }
+            if (segment > 0 && ChangeBefore(segment) is { } change)
+                yield return change;
+        }
+    }
+
+    /// <summary>Returns the upgrade or restore whose snapshot starts a segment; null if there is none.</summary>
+    private TimelineEntry? ChangeBefore(int segment)
+    {
+        (int from, int to, HistorySegment next) = (VersionOf(segment - 1), VersionOf(segment), segments[segment]);
+        VersionChange? restore = segments[segment - 1].FinalRestore;
+        if (restore is null && from == to)
+            return null;
+        string migrations = string.Join(
+            ", ",
+            segments[segment - 1].FinalUpgrade?.Migrations.Select(name => $"{name}()") ?? []
+        );
+        string upgrade = $"version {from} to {to}{(migrations.Length == 0 ? "" : $", migrated by {migrations}")}";
+        return new TimelineEntry(
+            restore is null ? TimelineEntryKind.Upgrade : TimelineEntryKind.Restore,
+            restore is null ? upgrade : $"restored to event {restore.Point}, on version {to}",
+            next.Position,
+            next.Position
+        )
+        {
+            Time = next.Time,
+            Version = to,
+            SequenceNr = next.Snapshot!.Value.SequenceNr,
+        };
+    }
+
+    private int VersionOf(int segment) => _versions[segment] ??= segments[segment].Version;
+
+    /// <summary>
+    /// Whether entries were pruned after a segment, so that what started in it may have ended unseen.
+    /// </summary>
+    private bool HasGapAfter(int segment) => segments.Skip(segment).SkipLast(1).Any(later => later.Entries.Count == 0);
+
+    private static TimelineEntry Complete(Mark last, Mark? first)
+    {
+        TimelineEntry outcome = last.Describe();
+        TimelineEntry begun = first?.Describe() ?? outcome;
+        TimeSpan? duration =
+            last.Time - (first?.Time ?? (outcome.Kind == TimelineEntryKind.Call ? outcome.Time : null));
+        return outcome with
+        {
+            Name = begun.Name,
+            Arguments = begun.Arguments,
+            Start = begun.Start,
+            Time = begun.Time,
+            Duration = duration is { } known
+                ? TimeSpan.FromMilliseconds(Math.Max(0, Math.Floor(known.TotalMilliseconds)))
+                : null,
+            Failure = outcome.Failure is { } failure ? failure with { Time = last.Time ?? begun.Time } : null,
+        };
+    }
+
+    private Mark? FindStart(int segment, int before, CancellationToken cancellationToken)
+    {
+        Mark last = _marks[segment]![before];
+        if (last.Key is Recorder.Unpaired)
+            return null;
+        for (int earlier = segment; earlier >= Math.Max(0, segment - MaxLookBack); earlier--)
+        {
+            List<Mark> marks = MarksOf(earlier, cancellationToken);
+            for (int index = (earlier == segment ? before : marks.Count) - 1; index >= 0; index--)
+            {
+                if (!marks[index].IsEnd && marks[index].Key.Equals(last.Key))
+                    return marks[index];
+            }
+        }
+        return null;
+    }
+
+    private List<Mark> MarksOf(int index, CancellationToken cancellationToken)
+    {
+        if (_marks[index] is { } known)
+            return known;
+        HistorySegment? next = segments.ElementAtOrDefault(index + 1);
+        // Without entries there is nothing to find, and a script would compute its way through everything that was
+        // pruned.
+        if (next is not null && segments[index].Entries.Count == 0)
+            return _marks[index] = [];
+        // An upgrade takes one position, so that a call which has waited for it starts in the next segment.
+        long last = next is null
+            ? end
+            : next.Position - (ChangeBefore(index + 1) is { Kind: TimelineEntryKind.Upgrade } ? 1 : 0);
+        (HistorySegment segment, long steps) = (segments[index], next?.Steps ?? long.MaxValue);
+        var key = new TimelineCache.Key(
+            instance,
+            segment.Time,
+            segment.Snapshot?.SequenceNr ?? 0,
+            segment.Entries.Count,
+            segment.Position,
+            last,
+            steps
+        );
+        return _marks[index] = cache.GetOrAdd(key, () =>
+        {
+            var recorder = new Recorder(segment, last, steps);
+            recorder.Run(engine, cancellationToken);
+            return recorder.Marks;
+        });
+    }
+
+    /// <summary>Replays one segment. The replay can run past its end, where the next segment's marks begin.</summary>
+    private sealed class Recorder : IRuntimeObserver
+    {
+        private readonly HistorySegment _segment;
+        private readonly ProgramRuntime _runtime;
+        private readonly Queue<(long Steps, StoredEntry Entry)> _commits;
+        private readonly Queue<(Move Move, DateTimeOffset Time)> _moves;
+        private readonly (long Position, long Steps) _limit;
+        private readonly DataPreview _preview;
+        private DateTimeOffset _now;
+
+        public Recorder(HistorySegment segment, long endPosition, long endSteps)
+        {
+            (_segment, _runtime, _limit, _now) = (segment, segment.Restore(), (endPosition, endSteps), segment.Time);
+            (_commits, _moves) = ([], []);
+            foreach (StoredEntry item in segment.Entries)
+            {
+                JournalEntry entry = JournalEntry.Parser.ParseFrom(item.Data.Span);
+                _commits.Enqueue((entry.Progress?.Steps ?? 0, item));
+                foreach (ProgramEvent happened in entry.Events.Where(happened => happened.Moved is not null))
+                    _moves.Enqueue((happened.Moved, item.Timestamp));
+            }
+            (_runtime.Observer, _preview) = (this, new DataPreview(new Machine(Machine.Image)));
+            if (segment.Snapshot is null)
+                Begin(TopLevelKey, _now, Entry(TimelineEntryKind.TopLevel, segment.Context.Template.File));
+        }
+
+        /// <summary>The key of an entry that has no separate start.</summary>
+        public sealed class Unpaired;
+
+        public List<Mark> Marks { get; } = [];
+
+        private Machine Machine => _runtime.Execution.Current!.Machine;
+
+        private long Position => Math.Min(_runtime.Execution.Fuel, _limit.Position);
+
+        private object TopLevelKey => ("run", _runtime.Execution.Run);
+
+        public void Run(IEngine engine, CancellationToken cancellationToken)
+        {
+            try
+            {
+                while (_runtime.Execution.Fuel <= _limit.Position || _runtime.IsRecovering)
+                {
+                    cancellationToken.ThrowIfCancellationRequested();
+                    if (!_runtime.RunCopy(engine, Slice))
+                        break;
+                    while (_runtime.TryTakeEffect(out _))
+                        continue;
+                }
+            }
+            catch (ReplayDivergenceException)
+            {
+                // A call that reaches a limit need not do so at the same instruction again. The next segment continues
+                // after it.
+            }
+            AddMoves(long.MaxValue, long.MaxValue);
+        }
+
+        public void CallStarted(Call call)
+        {
+            TimelineEntry entry = Entry(call);
+            _now = Latest(_now, entry.Time);
+            Begin(KeyOf(call), entry.Time, entry, () =>
+                entry with
+                {
+                    Arguments = _preview.Arguments(call.Arguments.Memory),
+                }
+            );
+        }
+
+        public void CallFinished(Call? call, CallResult result)
+        {
+            TimelineEntry entry = (
+                call is null ? Entry(TimelineEntryKind.TopLevel, _segment.Context.Template.File) : Entry(call)
+            ) with
+            {
+                Start = _segment.Position,
+            };
+            Finish(call is null ? TopLevelKey : KeyOf(call), entry, ended =>
+                ended with
+                {
+                    Arguments = call is null ? "" : _preview.Arguments(call.Arguments.Memory),
+                    Result = result.Failure == 0 && call is not null ? _preview.Value(result.Value.Memory) : null,
+                    Failure =
+                        result.Failure == 0
+                            ? null
+                            : new ProgramFailure(
+                                default,
+                                call?.Function ?? "",
+                                result.Type,
+                                result.Message,
+                                result.Traceback
+                            ),
+                }
+            );
+        }
+
+        public void HostCallStarted(long number)
+        {
+            (string function, string arguments) = new DataPreview(Machine).HostCall(
+                Machine.PendingRequest!.Value.Call!
+            );
+            TimelineEntry entry = Entry(TimelineEntryKind.HostCall, function) with { Arguments = arguments };
+            Begin(number, entry.Time, entry);
+        }
+
+        public void OperationStarted(Operation operation)
+        {
+            TimelineEntry entry = Entry(
+                TimelineEntryKind.HostCall,
+                operation.Message == 0 ? operation.Function : $"{operation.Program}.{operation.Function}"
+            );
+            Begin(operation.Number, entry.Time, entry, () =>
+                entry with
+                {
+                    Arguments = _preview.Arguments(operation.Arguments.Memory),
+                }
+            );
+        }
+
+        public void HostCallCompleted(HostResult result) =>
+            Finish(result.Number, Entry(TimelineEntryKind.HostCall, "host call"), ended =>
+                result.Type.Length == 0
+                    ? ended with
+                    {
+                        Result = _preview.Value(result.Value.Memory),
+                    }
+                    : ended with
+                    {
+                        Failure = new ProgramFailure(default, "", result.Type, $"{result.Type}: {result.Message}", ""),
+                    }
+            );
+
+        public void LineRead(string? line)
+        {
+            _now = Latest(_now, Commit()?.Timestamp ?? _now);
+            Finish(new Unpaired(), Entry(TimelineEntryKind.Input, "input"), ended =>
+                ended with
+                {
+                    Result = line is null ? "end of input" : line[..Math.Min(line.Length, 200)],
+                }
+            );
+        }
+
+        public void RunEnded(RunExit exit)
+        {
+            if (_segment.Context.Template.ProgramKind != ProgramKind.Script)
+                return;
+            string message =
+                Machine.State.Stop == Stop.Raised
+                    ? PythonTraceback.MessageOf(Machine)
+                    : $"Crash: The program {Machine.State.ToText()}.";
+            ProgramFailure? failure =
+                exit.Status == (int)ProgramStatus.Failed
+                    ? new(default, "", message.Split(':')[0], message, PythonTraceback.Of(Machine) ?? "")
+                    : null;
+            TimelineEntry entry = Entry(TimelineEntryKind.TopLevel, _segment.Context.Template.File) with
+            {
+                Start = _segment.Position,
+            };
+            Finish(TopLevelKey, entry, ended =>
+                ended with
+                {
+                    Failure = failure,
+                    Result = failure is null ? $"exit code {exit.Code}" : null,
+                }
+            );
+        }
+
+        /// <remarks>A call that has become a task no longer has its arguments.</remarks>
+        private static object KeyOf(Call call) => (call.Sender, call.Number, call.Function);
+
+        private static DateTimeOffset Latest(DateTimeOffset one, DateTimeOffset other) => one > other ? one : other;
+
+        private TimelineEntry Entry(TimelineEntryKind kind, string name) =>
+            new(kind, name, Position, null) { Time = Latest(_now, _runtime.Now), Version = _runtime.Version };
+
+        private TimelineEntry Entry(Call call) =>
+            call switch
+            {
+                { Sender: 0 } => Entry(TimelineEntryKind.Timer, call.Function),
+                { Due: > 0 } => Entry(TimelineEntryKind.Call, call.Function),
+                _ => Entry(TimelineEntryKind.Call, call.Function) with
+                {
+                    Time = DateTimeOffset.FromUnixTimeMilliseconds(call.At),
+                },
+            };
+
+        private void Begin(object key, DateTimeOffset time, TimelineEntry entry, Func<TimelineEntry>? describe = null)
+        {
+            // A snapshot at the position of a host call was taken while it was in flight, and one at the position of a
+            // call before it started.
+            long fuel = _runtime.Execution.Fuel;
+            AddMoves(_runtime.Steps, fuel - 1);
+            if (
+                fuel < _limit.Position
+                || _limit.Steps == long.MaxValue
+                || (fuel == _limit.Position && entry.Kind == TimelineEntryKind.HostCall)
+            )
+                Marks.Add(new Mark(key, IsEnd: false, time, describe ?? (() => entry)));
+        }
+
+        private void Finish(object key, TimelineEntry entry, Func<TimelineEntry, TimelineEntry> describe)
+        {
+            if (_runtime.Steps >= _limit.Steps)
+                return;
+            AddMoves(_runtime.Steps, long.MaxValue);
+            (long position, StoredEntry? commit) = (Position, Commit());
+            _now = Latest(_now, commit?.Timestamp ?? _now);
+            Marks.Add(
+                new Mark(key, IsEnd: true, commit?.Timestamp, () =>
+                    describe(entry with { End = position, SequenceNr = commit?.SequenceNr })
+                )
+            );
+        }
+
+        /// <summary>Marks the moves that happened by this point.</summary>
+        private void AddMoves(long steps, long position)
+        {
+            while (
+                _moves.TryPeek(out (Move Move, DateTimeOffset Time) next)
+                && next.Move.Steps <= steps
+                && next.Move.Position <= position
+            )
+            {
+                (Move move, DateTimeOffset time) = _moves.Dequeue();
+                long at = Math.Min(move.Position, _limit.Position);
+                var entry = new TimelineEntry(TimelineEntryKind.Move, move.IsFailover ? "recovered" : "moved", at, at)
+                {
+                    Node = move.Node,
+                    Time = time,
+                    Version = _runtime.Version,
+                };
+                Marks.Add(new Mark(new Unpaired(), IsEnd: true, time, () => entry));
+            }
+        }
+
+        /// <summary>
+        /// Returns the journal entry that includes the step that is being taken; null if there is none yet.
+        /// </summary>
+        private StoredEntry? Commit()
+        {
+            while (_commits.TryPeek(out (long Steps, StoredEntry) commit) && commit.Steps <= _runtime.Steps)
+                _commits.Dequeue();
+            return _commits.Count > 0 ? _commits.Peek().Entry : null;
+        }
+    }
+}

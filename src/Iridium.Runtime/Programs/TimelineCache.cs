@@ -1,0 +1,62 @@
+using BitFaster.Caching;
+using BitFaster.Caching.Lru;
+
+namespace Iridium.Runtime.Programs;
+
+/// <summary>
+/// Keeps what a <see cref="Timeline"/> has found in segments with few entries. After long calls, one page of a timeline
+/// spans hundreds of those, and each takes a second to replay. It is thread-safe.
+/// </summary>
+internal sealed class TimelineCache
+{
+    private const int MaxSegments = 2048;
+
+    private const int MaxCharactersPerSegment = 16_000;
+
+    /// <summary>The size of a mark without its texts.</summary>
+    private const int MarkCharacters = 200;
+
+    private readonly ICache<Key, List<Timeline.Mark>> _marks = new ConcurrentLruBuilder<Key, List<Timeline.Mark>>()
+        .WithCapacity(MaxSegments)
+        .WithExpireAfterAccess(TimeSpan.FromHours(1))
+        .Build();
+
+    /// <summary>Identifies a replay. The last segment of a history grows, so its end is part of the key.</summary>
+    /// <param name="Instance">The program's number in the store.</param>
+    public readonly record struct Key(
+        long Instance,
+        DateTimeOffset Time,
+        long Snapshot,
+        int Entries,
+        long Start,
+        long End,
+        long EndSteps
+    );
+
+    public List<Timeline.Mark> GetOrAdd(Key key, Func<List<Timeline.Mark>> replay)
+    {
+        if (_marks.TryGet(key, out List<Timeline.Mark>? known))
+            return known;
+        List<Timeline.Mark> marks = replay();
+        if (marks.Count > MaxCharactersPerSegment / MarkCharacters)
+            return marks;
+        // A mark that has not been formatted refers to the replayed machine.
+        marks = marks.ConvertAll(Format);
+        if (marks.Sum(mark => SizeOf(mark.Describe())) <= MaxCharactersPerSegment)
+            _marks.AddOrUpdate(key, marks);
+        return marks;
+    }
+
+    private static Timeline.Mark Format(Timeline.Mark mark)
+    {
+        TimelineEntry entry = mark.Describe();
+        return mark with { Describe = () => entry };
+    }
+
+    private static long SizeOf(TimelineEntry entry) =>
+        MarkCharacters
+        + entry.Name.Length
+        + entry.Arguments.Length
+        + (entry.Result?.Length ?? 0)
+        + (entry.Failure is { } failure ? failure.Type.Length + failure.Message.Length + failure.Traceback.Length : 0);
+}

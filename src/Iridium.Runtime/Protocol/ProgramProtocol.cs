@@ -1,0 +1,257 @@
+using System.Collections.Immutable;
+using Iridium.Vm.Execution;
+
+namespace Iridium.Runtime.Protocol;
+
+/// <summary>
+/// The envelope of every request to a program or a node. Its sender repeats it until it gets a final
+/// <see cref="Reply"/>.
+/// </summary>
+/// <param name="Program">The recipient. For an <c>INodeRequest</c> its name is empty.</param>
+internal sealed record Request(ProgramId Program, IRequest Body) : IIridiumMessage
+{
+    /// <summary>Identifies the request within its outbox.</summary>
+    public long Correlation { get; init; }
+
+    /// <summary>Counts transmissions, from 1.</summary>
+    public int Attempt { get; init; }
+
+    /// <summary>The node or program instance that numbers the request.</summary>
+    public long Sender { get; init; }
+
+    /// <summary>Ascends for each sender, with gaps. The recipient deduplicates calls and lines by it.</summary>
+    public long Number { get; init; }
+
+    /// <summary>
+    /// The number that the recipient must have accepted before this request; 0 for none. This keeps pipelined requests
+    /// in order.
+    /// </summary>
+    public long Previous { get; init; }
+
+    /// <summary>The sender needs no result of a call below this number.</summary>
+    public long Acknowledged { get; init; }
+
+    /// <summary>
+    /// The instance that has accepted the request, so that a successor of the same name does not run it again;
+    /// otherwise 0.
+    /// </summary>
+    public long Instance { get; init; }
+
+    /// <summary>
+    /// For a durable program's request: the generation of the store that has the request's causes. If the store has
+    /// gone back in time since, they may be lost, and the request must have no effect.
+    /// </summary>
+    public long? Generation { get; init; }
+
+    /// <summary>How to create the program if it does not exist; null if it must not be created.</summary>
+    public Creation? Creation { get; init; }
+
+    /// <summary>
+    /// Returns the key under which the store may have this request's result; null if it cannot have one.
+    /// </summary>
+    /// <param name="mayBeRepeated">Whether the program may have accepted the request before.</param>
+    public CallKey? ResultKey(bool mayBeRepeated) =>
+        Body switch
+        {
+            Invoke { IdempotencyKey: { } key } => CallKey.Of(0, 0, key),
+            Invoke { Mode: CallMode.Call } when mayBeRepeated => CallKey.Of(Sender, Number, null),
+            GetResult get => CallKey.Parse(get.Key),
+            CancelCall cancel => CallKey.Parse(cancel.Key),
+            _ => null,
+        };
+
+    /// <summary>Whether it comes from <c>start()</c>, which takes over the name of a service that has ended.</summary>
+    public bool ReplacesEnded(ProgramKind ended) =>
+        Body is Invoke && Creation?.Template is not null && ended == ProgramKind.Service;
+
+    public Reply ReplyWith(IResponse body, long instance = 0) => new(Correlation, Attempt, body, instance);
+}
+
+/// <param name="Instance">
+/// Not 0 if the sender is the program's VmActor, which later requests can then address directly.
+/// </param>
+internal sealed record Reply(long Correlation, int Attempt, IResponse Body, long Instance) : IIridiumMessage;
+
+internal interface IRequest : IIridiumMessage;
+
+internal interface IResponse : IIridiumMessage;
+
+/// <summary>Who needs a call's result.</summary>
+internal enum CallMode
+{
+    /// <summary>The sender waits for it.</summary>
+    Call,
+
+    /// <summary>The sender waits until the call is committed. The result is retained under its call id.</summary>
+    Send,
+
+    /// <summary>The sender waits until the call is committed. The result is discarded.</summary>
+    OneWay,
+}
+
+/// <summary>
+/// Calls a function, creating the instance if necessary. The reply is <see cref="Returned"/>, <see cref="Accepted"/> or
+/// <see cref="Failed"/>.
+/// </summary>
+/// <param name="Function">Empty to wait only for the top-level code.</param>
+internal sealed record Invoke(string Function, byte[] Arguments, CallMode Mode) : IRequest
+{
+    public string? IdempotencyKey { get; init; }
+
+    /// <summary>The programs that are blocked on this call, for deadlock detection.</summary>
+    public string[]? Chain { get; init; }
+
+    /// <summary>A program that may be passivated while it awaits the result, and must then be woken for it.</summary>
+    public string? Caller { get; init; }
+
+    /// <summary>Whether the sender has a catalog row, which shows whether it can still repeat the request.</summary>
+    public bool IsFromNamedProgram { get; init; }
+
+    public long DelayMilliseconds { get; init; }
+
+    /// <summary>
+    /// Identifies the host call or timer of another program that has made this call; empty for a client's call. The
+    /// idempotency keys of the callee's host calls come from it.
+    /// </summary>
+    public Guid Cause { get; init; }
+
+    /// <summary>The W3C <c>traceparent</c> of the call, if it is sampled.</summary>
+    public string? TraceParent { get; init; }
+}
+
+/// <summary>How to create a program that does not exist.</summary>
+/// <param name="Template">The hash of its template; null to use the deployment of its name.</param>
+/// <param name="Node">The alias of its preferred node.</param>
+/// <param name="SourceHash">With a template: an existing program must have the same source.</param>
+internal sealed record Creation(string? Template, string? Node, string? SourceHash = null)
+{
+    public static Creation FromDeployment { get; } = new(null, null);
+
+    /// <summary>
+    /// With a template: an existing program may also be any version of this module of a deployment, as
+    /// <c>deployment/module</c>.
+    /// </summary>
+    public string? Lineage { get; init; }
+}
+
+/// <param name="Line">Null closes the input.</param>
+internal sealed record WriteLine(string? Line) : IRequest;
+
+/// <summary>
+/// The reply is the call's result, <see cref="Accepted"/> while it is pending, or a <see cref="Failed"/>.
+/// </summary>
+/// <param name="Key">A <see cref="CallId.Key"/>.</param>
+/// <param name="Waits">Whether the result follows <see cref="Accepted"/> when there is one.</param>
+internal sealed record GetResult(string Key, bool Waits) : IRequest;
+
+/// <summary>
+/// The reply is <see cref="Accepted"/> if the call was pending, its result if it had one, or a <see cref="Failed"/>.
+/// </summary>
+/// <param name="Key">A <see cref="CallId.Key"/>.</param>
+internal sealed record CancelCall(string Key) : IRequest;
+
+/// <summary>
+/// Evaluates a Python expression on a copy of the program. The reply is <see cref="Returned"/> or <see cref="Failed"/>.
+/// </summary>
+internal sealed record Query(string Expression) : IRequest;
+
+internal sealed record Inspect(int TraceInstructions) : IRequest
+{
+    public const int MaxTrace = 100;
+}
+
+/// <summary>The reply is <see cref="Variables"/>.</summary>
+internal sealed record ReadVariables(VariableQuery Query) : IRequest;
+
+internal sealed record Terminate : IRequest;
+
+/// <summary>Activates a passivated program. The reply is <see cref="Done"/> when its owner is committed.</summary>
+internal sealed record Wake : IRequest;
+
+/// <summary>
+/// Upgrades a program now if it can be, even to a version that it has rejected. The reply is its
+/// <c>Descriptions</c> afterward.
+/// </summary>
+internal sealed record Upgrade : IRequest;
+
+/// <summary>Copies an in-memory program for a plan. The reply is <see cref="StateCopied"/>.</summary>
+internal sealed record CopyState : IRequest;
+
+internal sealed record StateCopied(byte[] Snapshot) : IResponse;
+
+/// <summary>The request is committed. It is final unless the sender waits for a result.</summary>
+internal sealed record Accepted : IResponse;
+
+internal sealed record Done : IResponse;
+
+/// <summary>The request was not accepted, and should be repeated after a delay.</summary>
+internal sealed record Busy(string Reason) : IResponse
+{
+    /// <summary>
+    /// Whether the program waits for an operator to resume it. A client is told so, and another program keeps waiting.
+    /// </summary>
+    public bool IsSuspended { get; init; }
+}
+
+/// <summary>
+/// The request arrived before its <see cref="Request.Previous"/> one, or the activation is gone. It should be repeated
+/// at once.
+/// </summary>
+internal sealed record Resend : IResponse;
+
+internal sealed record Returned(byte[] Value) : IResponse;
+
+/// <param name="Type">The Python exception's class, the limit's name, or the missing function.</param>
+internal sealed record Failed(FailureKind Kind, string Message, string Type = "", string Traceback = "") : IResponse
+{
+    /// <summary>Tells a caller how a program has ended.</summary>
+    public static Failed Ended(ProgramId program, ProgramStatus status)
+    {
+        string how = status switch
+        {
+            ProgramStatus.Completed => "has completed",
+            ProgramStatus.Failed => "has failed",
+            ProgramStatus.Lost => "was in memory only, and was lost with its node or its worker",
+            _ => "was terminated",
+        };
+        return new(
+            FailureKind.Ended,
+            $"The program '{program}' {how}.{(program.Node is null ? " Delete it to use its name again." : "")}"
+        );
+    }
+
+    public static Failed CannotHandle(ProgramId program, IRequest request) =>
+        new(FailureKind.Rejected, $"'{program}' cannot handle the request {request.GetType().Name}.");
+
+    public static Failed Deleted(ProgramId program) =>
+        new(FailureKind.Ended, $"The program '{program}' was deleted before the call completed.");
+}
+
+/// <remarks>The numbers are stored.</remarks>
+internal enum FailureKind
+{
+    Raised = 1,
+    Limit = 2,
+    MissingFunction = 3,
+    Ended = 4,
+    NotFound = 5,
+    Faulted = 6,
+    Rejected = 7,
+    IdempotencyConflict = 8,
+    CallNotFound = 9,
+    Quota = 10,
+    NodeUnavailable = 11,
+    StoreUnavailable = 12,
+    Suspended = 20,
+}
+
+internal sealed record Variables(VariablePage Page) : IResponse;
+
+/// <summary>The parts of a <c>ProgramInspection</c> that only the worker knows.</summary>
+internal sealed record StateInspected(
+    ImmutableArray<string> Functions,
+    ImmutableArray<ProgramTimer> Timers,
+    ImmutableArray<ProgramVariable> Variables,
+    ImmutableArray<string> Trace,
+    CrashReport Machine
+) : IResponse, ILocalMessage;

@@ -1,0 +1,229 @@
+using System.Security.Cryptography;
+using Iridium.Palladium;
+using Iridium.Palladium.Exchange;
+using Iridium.Runtime.Programs;
+using Iridium.Runtime.Protocol;
+using Iridium.Vm.Execution;
+using Iridium.Vm.Image;
+
+namespace Iridium.Runtime.Testing;
+
+/// <summary>
+/// The programs of one test: each is a <see cref="ProgramRuntime"/> in memory, and all run on the test's thread and its
+/// virtual clock. Every module that the test imports is a deployment of the same name.
+/// </summary>
+internal sealed class VirtualCluster(
+    VerifiedImage image,
+    Limits limits,
+    DateTimeOffset start,
+    Action<string> output,
+    CancellationToken cancellationToken
+)
+{
+    private const int SliceFuel = 100_000;
+
+    /// <summary>
+    /// How many timers may fire while the test waits for one result. A schedule would otherwise keep a deadlock going
+    /// for ever.
+    /// </summary>
+    private const int MaxWakeUps = 1_000_000;
+
+    private readonly OrderedDictionary<string, ProgramRuntime> _programs = [];
+    private readonly List<(string Watcher, HostCallRequest.Watch Watch)> _watches = [];
+    private long _requests;
+    private long _fuel;
+
+    /// <summary>In whole seconds at first, so that the program's floats are exact.</summary>
+    public DateTimeOffset Now { get; private set; } = DateTimeOffset.FromUnixTimeSeconds(start.ToUnixTimeSeconds());
+
+    private DateTimeOffset? NextWakeUp => _programs.Values.Min(program => program.NextWakeUp);
+
+    public void Advance(TimeSpan time)
+    {
+        DateTimeOffset end = Now.AddTicks(
+            (time.Ticks + 9) / TimeSpan.TicksPerMicrosecond * TimeSpan.TicksPerMicrosecond
+        );
+        while (NextWakeUp is { } next && next <= end)
+            RunAt(next);
+        Now = end;
+    }
+
+    /// <summary>
+    /// Starts an operation, and runs the programs until it completes. Time passes if nothing else can complete it.
+    /// </summary>
+    public HostResultData Wait(Action<Action<HostResultData>> begin)
+    {
+        HostResultData? result = null;
+        begin(outcome => result = outcome);
+        RunAt(Now);
+        for (int left = MaxWakeUps; result is null && left > 0 && NextWakeUp is { } next; left--)
+            RunAt(next);
+        return result
+            ?? HostResultData.Error(
+                "RuntimeError",
+                "deadlock: the call waits for something that never happens; use send() to continue without its result"
+            );
+    }
+
+    public void Invoke(string program, Invoke invoke, Action<HostResultData> done) =>
+        Deliver(program, invoke, sender: 1, ++_requests, response => done(HostCallBroker.ToResult(response)));
+
+    /// <summary>Performs what a node does outside the runtime.</summary>
+    public void Perform(string caller, HostCallRequest request, Action<HostResultData> done)
+    {
+        switch (request)
+        {
+            case HostCallRequest.Start started:
+                string name = started.Name.Length > 0 ? started.Name : $"{started.Module}-{++_requests}";
+                if (!IsRunning(name))
+                    Create(name, started.Module);
+                Invoke(name, new Invoke("", [], CallMode.Call), result =>
+                    done(result.Value is null ? result : HostResultData.OfProgram(name))
+                );
+                break;
+            case HostCallRequest.Find find:
+                done(IsRunning(find.Program) ? HostResultData.OfProgram(find.Program) : HostResultData.None);
+                break;
+            case HostCallRequest.End end:
+                Deliver(end.Program, new Terminate(), sender: 1, ++_requests, _ => done(HostResultData.None));
+                break;
+            case HostCallRequest.Watch watch when watch.Program is not null || _programs.ContainsKey(caller):
+                _watches.Add((watch.Program ?? caller, watch));
+                done(HostResultData.None);
+                break;
+            default:
+                done(
+                    HostResultData.Error(
+                        "HostError",
+                        "a test has no host functions and cannot watch a program itself; put fakes into a "
+                            + "module such as host.py"
+                    )
+                );
+                break;
+        }
+    }
+
+    private bool IsRunning(string name) => _programs.GetValueOrDefault(name) is { Execution.HasEnded: false };
+
+    private ProgramRuntime Create(string name, string module)
+    {
+        var id = ProgramId.Parse(ProgramId.DefaultTenant, name);
+        var template = new Template
+        {
+            File = $"{module}.py",
+            Module = module,
+            Kind = (int)ProgramKind.Service,
+            Deployment = module,
+            Version = 1,
+        };
+        var recorded = new RecordedLimits
+        {
+            HeapSource = LimitSource.Test,
+            FuelSource = LimitSource.Test,
+            HeapBytes = RuntimeOptions.DefaultHeapBytes,
+            StackSlots = Vm.Isa.Limits.Default.StackSlots,
+            CallFuel = limits.Fuel,
+            OutputBytes = int.MaxValue,
+            PayloadBytes = RuntimeOptions.DefaultPayloadBytes,
+            CallTimeout = (long)RuntimeOptions.DefaultCallTimeout.TotalMilliseconds,
+        };
+        var program = ProgramRuntime.Create(
+            new ProgramContext(id, template, image, RuntimeOptions.Default),
+            RandomNumberGenerator.GetBytes(16),
+            recorded
+        );
+        program.Activate(Now);
+        return _programs[name] = program;
+    }
+
+    private void Deliver(string name, IRequest body, long sender, long number, Action<IResponse> done)
+    {
+        string deployment = name.Split('/')[0];
+        ProgramRuntime? program = _programs.GetValueOrDefault(name)
+            ?? (body is Invoke && PythonListing.HasOwnModule(image, deployment) ? Create(name, deployment) : null);
+        var request = new Request(new ProgramId(ProgramId.DefaultTenant, name), body)
+        {
+            Sender = sender,
+            Number = number,
+            Correlation = ++_requests,
+        };
+        if (program is null)
+            done(
+                new Failed(
+                    FailureKind.NotFound,
+                    $"there is no program '{name}'; import the module {deployment} in the test to deploy it"
+                )
+            );
+        else
+            program.Handle(new Requester(request, done), Now);
+    }
+
+    private void RunAt(DateTimeOffset time)
+    {
+        if (time > Now)
+            Now = time;
+        for (bool isBusy = true; isBusy; )
+        {
+            isBusy = _watches.Count > 0 && NotifyWatchers();
+            for (int index = 0; index < _programs.Count; index++)
+                isBusy |= Run(index);
+        }
+    }
+
+    private bool NotifyWatchers()
+    {
+        (string Watcher, HostCallRequest.Watch Watch)[] due = [.. _watches.Where(one => !IsRunning(one.Watch.Watched))];
+        _watches.RemoveAll(due.Contains);
+        foreach ((string watcher, HostCallRequest.Watch watch) in due)
+            Invoke(watcher, new Invoke(watch.Function, watch.Arguments, CallMode.OneWay), _ => { });
+        return due.Length > 0;
+    }
+
+    /// <returns>Whether the program did anything.</returns>
+    private bool Run(int index)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        (string name, ProgramRuntime program) = _programs.GetAt(index);
+        if (program.NextWakeUp <= Now)
+            program.Tick(Now);
+        (bool isBusy, long before) = (program.CanRun, program.Execution.Fuel);
+        if (isBusy)
+            program.RunSlice(Interpreter.Instance, SliceFuel, Now);
+        if ((_fuel += program.Execution.Fuel - before) > limits.Fuel)
+            throw new LimitException(
+                nameof(Limits.Fuel),
+                $"The programs of the test were ended after {limits.Fuel} instructions: see Limits.Fuel."
+            );
+        program.TakeFailures();
+        if (program.NeedsCommit)
+        {
+            program.TakeCommit(withSnapshot: false);
+            program.Committed();
+        }
+        for (; program.TryTakeEffect(out ProgramEffect? effect); isBusy = true)
+            Perform(name, program, sender: index + 2, effect);
+        return isBusy;
+    }
+
+    private void Perform(string name, ProgramRuntime program, long sender, ProgramEffect effect)
+    {
+        switch (effect)
+        {
+            case ProgramEffect.Respond respond
+                when respond is not { Response: Accepted, To.Request.Body: Invoke { Mode: CallMode.Call } }:
+                ((Action<IResponse>)respond.To.Address!)(respond.Response);
+                break;
+            case ProgramEffect.Print print:
+                output(print.Chunk.Text);
+                break;
+            case ProgramEffect.Send send:
+                Deliver(send.Program, send.Invoke, sender, ++_requests, response =>
+                    program.CompleteMessage(send.Number, response, Now)
+                );
+                break;
+            case ProgramEffect.CallHost call:
+                Perform(name, call.Request, result => program.CompleteHostCall(call.Number, result, Now));
+                break;
+        }
+    }
+}

@@ -1,0 +1,41 @@
+namespace Iridium.Runtime.Wire;
+
+/// <summary>
+/// The images and templates that a worker has received most recently. The writer and the reader of a connection each
+/// have one, and make the same calls in the same order, so the writer always knows what the reader has.
+/// </summary>
+internal sealed class SharedValues
+{
+    /// <summary>A decoded image takes several times its size.</summary>
+    private const long MaxBytes = 32 << 20;
+
+    private const int MaxCount = 256;
+
+    /// <summary>
+    /// The latest values are kept whatever their size, so that one large version is not sent for each instance.
+    /// </summary>
+    private const int MinCount = 4;
+
+    /// <summary>The least recently used comes first.</summary>
+    private readonly OrderedDictionary<string, (object Value, int Bytes)> _values = [];
+    private long _bytes;
+
+    public object? Find(string key)
+    {
+        if (!_values.Remove(key, out (object Value, int Bytes) entry))
+            return null;
+        _values.Add(key, entry);
+        return entry.Value;
+    }
+
+    public void Add(string key, object value, int bytes)
+    {
+        _values.Add(key, (value, bytes));
+        _bytes += bytes;
+        while (_values.Count > MaxCount || (_bytes > MaxBytes && _values.Count > MinCount))
+        {
+            _bytes -= _values.GetAt(0).Value.Bytes;
+            _values.RemoveAt(0);
+        }
+    }
+}

@@ -1,0 +1,53 @@
+using System.Globalization;
+
+namespace Iridium.Runtime;
+
+/// <summary>What a node tells a worker when it starts it. It passes this in the worker's environment.</summary>
+/// <param name="Parent">The node's process id.</param>
+/// <param name="Threads">How many programs compute at once.</param>
+/// <param name="HeapBytes">The limit of the worker's .NET heap.</param>
+/// <param name="MaxFrameBytes">The size of the largest answer that the node accepts.</param>
+internal sealed record WorkerSettings(int Parent, int Threads, bool UsesJit, long HeapBytes, int MaxFrameBytes)
+{
+    /// <summary>The variable that holds the settings.</summary>
+    public const string Variable = "IRIDIUM_WORKER";
+
+    /// <summary>The address space that .NET reserves for its heap. The heap needs gaps, to compact itself.</summary>
+    private long HeapRangeBytes => HeapBytes + HeapBytes / 2;
+
+    /// <summary>
+    /// The limit of the worker's address space, which bounds its memory even if its code is hostile. Beside the heap
+    /// there are libraries, compiled code and stacks, and .NET reserves a fifth of the limit for code.
+    /// </summary>
+    public long AddressSpaceBytes => (HeapRangeBytes + (512L << 20) + Threads * (16L << 20)) * 4 / 3;
+
+    public static WorkerSettings Parse(string text)
+    {
+        long[] values = Array.ConvertAll(text.Split(','), value => long.Parse(value, CultureInfo.InvariantCulture));
+        return new WorkerSettings((int)values[0], (int)values[1], values[2] != 0, values[3], (int)values[4]);
+    }
+
+    /// <summary>Returns these settings and those of .NET, which reads numbers in hexadecimal.</summary>
+    public Dictionary<string, string> ToEnvironment() =>
+        new()
+        {
+            [Variable] = string.Create(
+                CultureInfo.InvariantCulture,
+                $"{Parent},{Threads},{(UsesJit ? 1 : 0)},{HeapBytes},{MaxFrameBytes}"
+            ),
+            ["DOTNET_GCHeapHardLimit"] = $"{HeapBytes:X}",
+            ["DOTNET_GCRegionRange"] = $"{HeapRangeBytes:X}",
+            ["DOTNET_GCgen0size"] = $"{16 << 20:X}",
+            ["DOTNET_GCLOHThreshold"] = $"{1 << 20:X}",
+            ["DOTNET_SYSTEM_GLOBALIZATION_INVARIANT"] = "1",
+            ["MALLOC_ARENA_MAX"] = "1",
+            // These features need files, shared memory or further threads.
+            ["DOTNET_EnableDiagnostics"] = "0",
+            ["DOTNET_EnableWriteXorExecute"] = "0",
+            ["DOTNET_gcServer"] = "0",
+            ["DOTNET_gcConcurrent"] = "0",
+            // The thread that optimizes hot methods must not end when it is idle, because it could not be started
+            // again.
+            ["DOTNET_TC_BackgroundWorkerTimeoutMs"] = "7FFFFFFF",
+        };
+}

@@ -1,0 +1,105 @@
+using System.Diagnostics;
+using System.IO.Compression;
+using System.Reflection;
+using System.Security.Cryptography;
+using Iridium.Palladium;
+using Iridium.Palladium.Exchange;
+using Iridium.Runtime.Programs;
+using Iridium.Runtime.Protocol;
+using Iridium.Runtime.Wire;
+using Iridium.Runtime.Workers;
+using Iridium.Vm.Execution;
+
+namespace Iridium.Runtime;
+
+/// <summary>
+/// Loads everything that a worker can ever need, because a confined process cannot open a file. It also runs the code
+/// of a call once, so that a spare worker answers its first call quickly.
+/// </summary>
+internal static class WorkerWarmUp
+{
+    private const string Source = """
+        total = 0
+
+        def add(number):
+            global total
+            total += number
+            return total
+        """;
+
+    public static void Run()
+    {
+        LoadReferences(typeof(WorkerWarmUp).Assembly, []);
+        LoadNativeLibraries();
+        RunCall();
+    }
+
+    private static void LoadReferences(Assembly assembly, HashSet<string> seen)
+    {
+        foreach (AssemblyName name in assembly.GetReferencedAssemblies().Where(name => seen.Add(name.Name!)))
+        {
+            try
+            {
+                LoadReferences(Assembly.Load(name), seen);
+            }
+            catch (FileNotFoundException)
+            {
+                // A facade can refer to an assembly that the application does not have, and therefore does not use.
+            }
+        }
+    }
+
+    private static void LoadNativeLibraries()
+    {
+        _ = SHA256.HashData([0]);
+        _ = RandomNumberGenerator.GetBytes(1);
+        _ = Guid.NewGuid();
+        _ = new StackTrace(fNeedFileInfo: true).ToString();
+        _ = new NullabilityInfoContext();
+        using var compressor = new DeflateStream(Stream.Null, CompressionLevel.Fastest);
+        compressor.WriteByte(0);
+    }
+
+    private static void RunCall()
+    {
+        var images = new ImageCache();
+        var image = Blob.Of(PythonScript.Compile(Source, "warm_up.py").Image);
+        var template = Template.For(images.Verify(image), image.Hash, "warm_up.py", ProgramKind.Service);
+        template.IsDurable = true;
+        var id = new ProgramId(ProgramId.DefaultTenant, "warm-up");
+        var limits = new RecordedLimits
+        {
+            HeapBytes = RuntimeOptions.DefaultHeapBytes,
+            StackSlots = Vm.Isa.Limits.Default.StackSlots,
+            CallFuel = int.MaxValue,
+            PayloadBytes = RuntimeOptions.DefaultPayloadBytes,
+        };
+        byte[] arguments = ProgramCalls.Arguments(ValueReader.For(Naming.Default), [1]);
+        var call = new Request(id, new Invoke("add", arguments, CallMode.Call)) { Sender = 1, Number = 1 };
+        var first = new Step(Program: 1, DateTimeOffset.UtcNow)
+        {
+            Opening = new Opening(
+                id,
+                new(template, image),
+                RuntimeOptions.Default,
+                limits,
+                "node",
+                false,
+                null,
+                new byte[16]
+            ),
+            MayGoLive = true,
+            Requests = [new DeliveredRequest(Requester: 1, call, IsLookedUp: false, Stored: null)],
+            Pace = Pace.Running,
+            Commit = CommitRule.Shutdown,
+        };
+        var frames = new WireWriter();
+        frames.Frame(new WorkerMessage(1, id.Tenant, first));
+        var reader = new WireReader(frames.Take()[WireWriter.HeaderBytes..], new SharedValues());
+        var step = (Step)WireFormat.Read<WorkerMessage>(reader).Request;
+        StepResult result = new HostedProgram(step.Opening!, step.Now, images, Interpreter.Instance).Run(step);
+        frames.Frame(new Answer(1, result));
+        var stored = new StoredProgram(new StoredEntry(1, step.Now, result.Commit!.Snapshot), [], OutputEnd: 0);
+        _ = new HostedProgram(step.Opening! with { Stored = stored }, step.Now, images, Interpreter.Instance);
+    }
+}

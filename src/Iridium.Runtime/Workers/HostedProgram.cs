@@ -1,0 +1,383 @@
+using System.Collections.Immutable;
+using System.Diagnostics;
+using Iridium.Palladium.Exchange;
+using Iridium.Runtime.Programs;
+using Iridium.Runtime.Prompt;
+using Iridium.Runtime.Protocol;
+using Iridium.Vm.Execution;
+
+namespace Iridium.Runtime.Workers;
+
+/// <summary>
+/// The worker's side of one activation. It applies each <see cref="Step"/> to a <see cref="ProgramRuntime"/>.
+/// </summary>
+internal sealed class HostedProgram
+{
+    /// <summary>Output holds back no effect, so it causes a commit only at this many characters.</summary>
+    private const int OutputBatch = 64 << 10;
+
+    /// <summary>
+    /// Results stay in memory until their commit is confirmed. Beyond this many bytes, that is worth a step.
+    /// </summary>
+    private const int MaxUnconfirmedResultBytes = 16 << 10;
+
+    private readonly ProgramContext _context;
+    private readonly ProgramRuntime _runtime;
+    private readonly ImageCache _images;
+    private readonly IEngine _engine;
+    private readonly SnapshotPolicy _snapshots;
+    private readonly StepObserver _observer;
+    private readonly List<StepEffect> _effects = [];
+    private QueryRunner? _queries;
+    private PromptHandler? _prompt;
+    private RecordedLimits? _newLimits;
+    private OfferedVersion? _newOffer;
+    private long _liveBytes;
+    private long _tasksDescribedAt = -1;
+    private bool _hasTasks = true;
+
+    /// <exception cref="InvalidDataException">The image, the snapshot or the journal is invalid.</exception>
+    public HostedProgram(Opening opening, DateTimeOffset now, ImageCache images, IEngine engine)
+    {
+        _images = images;
+        _engine = engine;
+        _newLimits = opening.Limits;
+        _context = new ProgramContext(opening.Id, opening.Code.Template, images.Find(opening.Code), opening.Options)
+        {
+            Node = opening.Node,
+            IsFailover = opening.IsFailover,
+        };
+        _snapshots = new SnapshotPolicy(opening.Options.SnapshotInterval, now);
+        _runtime = opening.Stored is { } stored
+            ? Recover(stored, now)
+            : ProgramRuntime.Create(_context, opening.Secret, opening.Limits);
+        _observer = new StepObserver(_runtime);
+        _runtime.Observer = _observer;
+    }
+
+    private bool CanRun => _runtime.CanRun || _queries is { CanRun: true };
+
+    /// <exception cref="ReplayDivergenceException">The replay differs from the journal.</exception>
+    public StepResult Run(Step step)
+    {
+        _observer.IsTracing = step.IsTracing;
+        _runtime.IsCautious = step.IsCautious;
+        _newLimits = step.Limits ?? _newLimits;
+        _newOffer = step.Offer ?? _newOffer;
+        if (step.IsCommitted)
+            _runtime.Committed();
+        if (!_runtime.IsLive)
+            Replay(step);
+        int handled = 0;
+        if (_runtime.IsLive)
+        {
+            Apply(step);
+            handled = step.Requests.TakeWhile(delivery => TryHandle(delivery, step.Now)).Count();
+            FireTimers(step);
+            if (step.Pace == Pace.Running)
+                RunSlices(step);
+        }
+        _liveBytes = _runtime.EstimateBytes();
+        RuntimeCommit? commit = _runtime.IsLive ? TakeCommit(step.Commit, step.Now) : null;
+        TakeEffects();
+        NoteChanges();
+        var result = new StepResult(handled, commit, [.. _effects], _observer.TakeNotices(), StateAt(step.Now));
+        _effects.Clear();
+        return result;
+    }
+
+    private ProgramRuntime Recover(StoredProgram stored, DateTimeOffset now)
+    {
+        ProgramRuntime runtime = ProgramRuntime.Recover(
+            _context,
+            stored.Snapshot?.Data,
+            stored.Snapshot?.SequenceNr ?? 0,
+            stored.Entries.Select(entry => entry.Data),
+            stored.OutputEnd
+        );
+        _snapshots.Snapshot(runtime.Execution.Fuel, stored.Snapshot?.Data.Length ?? 0, now);
+        foreach (StoredEntry entry in stored.Entries)
+            _snapshots.Entry(entry.Data.Length);
+        return runtime;
+    }
+
+    private void Replay(Step step)
+    {
+        if (step.Pace != Pace.Paused)
+            RunSlices(step);
+        if (_runtime.IsRecovering || !step.MayGoLive)
+            return;
+        _observer.Note(new StepNotice.WentLive(_runtime.Execution.Calls, _runtime.Execution.Fuel));
+        _runtime.Activate(step.Now, step.SkipsCall);
+        ApplySettings();
+        // Missed timers come before the requests that activated the program.
+        if (step.FiresTimers)
+            _runtime.Tick(step.Now);
+    }
+
+    /// <summary>Applies what must come before the step's requests.</summary>
+    private void Apply(Step step)
+    {
+        ApplySettings();
+        foreach (StepInput input in step.Inputs)
+            Apply(input, step.Now);
+        FireTimers(step);
+    }
+
+    private void ApplySettings()
+    {
+        if (_newOffer is { } offer)
+            _runtime.Upgrades.Offer(_images.Load(offer));
+        if (_newLimits is { } limits)
+            _runtime.SetLimits(limits);
+        _newOffer = null;
+        _newLimits = null;
+    }
+
+    private void Apply(StepInput input, DateTimeOffset now)
+    {
+        switch (input)
+        {
+            case StepInput.HostCallCompleted call:
+                _runtime.CompleteHostCall(call.Number, call.Result, now);
+                break;
+            case StepInput.MessageCompleted message:
+                _runtime.CompleteMessage(message.Number, message.Response, now);
+                break;
+            case StepInput.FindSilentCallers find:
+                _observer.Note(new StepNotice.CallersFound(_runtime.Callers.FindSilent(find.Since)));
+                break;
+            case StepInput.ForgetCallers forget:
+                _runtime.Callers.Forget(forget.Callers);
+                break;
+        }
+    }
+
+    private void FireTimers(Step step)
+    {
+        if (step.FiresTimers && _runtime.NextWakeUp <= step.Now)
+            _runtime.Tick(step.Now);
+    }
+
+    /// <returns>False if the node must look at the request again.</returns>
+    private bool TryHandle(DeliveredRequest delivery, DateTimeOffset now)
+    {
+        Request request = delivery.Request;
+        bool needsResult = _runtime.KeyToLookUp(request) is not null;
+        if (needsResult && !delivery.IsLookedUp)
+            return false;
+        if (_runtime.Execution.HasEnded && request.ReplacesEnded(_context.Template.ProgramKind))
+            return false;
+        var requester = new Requester(request, delivery.Requester);
+        switch (request.Body)
+        {
+            case Invoke or WriteLine or GetResult or CancelCall or Terminate:
+                _runtime.Handle(requester, now, needsResult ? delivery.Stored : null);
+                break;
+            case Query:
+                _queries ??= new QueryRunner(_runtime, _context, _images, _engine);
+                _queries.Add(requester);
+                break;
+            default:
+                _runtime.Respond(requester, Answer(request.Body, now));
+                break;
+        }
+        return true;
+    }
+
+    private IResponse Answer(IRequest request, DateTimeOffset now)
+    {
+        switch (request)
+        {
+            case Wake:
+                return new Done();
+            case Upgrade:
+                return UpgradeNow(now);
+            case CopyState:
+                return new StateCopied(_runtime.Fork().Snapshot);
+            case Inspect inspect when _runtime.Execution.Current is not null:
+                return ProgramInspector.Inspect(
+                    _runtime,
+                    _context.Template.ProgramKind,
+                    inspect.TraceInstructions,
+                    now
+                );
+            case ReadVariables read when _runtime.Execution.Current is { } current:
+                return new Variables(VariableReader.Read(current.Machine, 0, read.Query));
+            case PromptRequest prompt when _context.Template.ProgramKind == ProgramKind.Interactive:
+                _prompt ??= new PromptHandler(_runtime, Guid.NewGuid());
+                return _prompt.Handle(prompt);
+            default:
+                return Failed.CannotHandle(_context.Id, request);
+        }
+    }
+
+    /// <returns>
+    /// <see cref="Done"/> if the program has been upgraded, has rejected the version, or waits for something outside.
+    /// </returns>
+    private IResponse UpgradeNow(DateTimeOffset now)
+    {
+        if (_runtime.Upgrades.IsDue)
+            RunSlice(fuel: 1, now);
+        bool isLate = _runtime.Upgrades.IsPending && (_runtime.CanRun || _runtime.Upgrades.IsUntaken);
+        return isLate ? new Busy("it is running") : new Done();
+    }
+
+    /// <summary>Runs until the program blocks, has used its slices, or has something for the node.</summary>
+    private void RunSlices(Step step)
+    {
+        for (int slice = 0; slice < step.Slices && CanRun; slice++)
+        {
+            long outputEnd = _runtime.OutputEnd;
+            if (_runtime.CanRun)
+                _queries?.CountSlice();
+            RunSlice(_context.Options.SliceFuel, step.Now);
+            if (_queries?.RunSlice(step.Now) is > 0 and var fuel)
+                _observer.Note(new StepNotice.QueryRan(fuel));
+            TakeEffects();
+            bool isCommitDue = _runtime.IsLive && _runtime.NeedsCommit && step.Commit != CommitRule.Never;
+            if (isCommitDue || _effects.Count > 0 || _runtime.OutputEnd > outputEnd)
+                return;
+        }
+    }
+
+    private void RunSlice(long fuel, DateTimeOffset now)
+    {
+        long began = Stopwatch.GetTimestamp();
+        _runtime.RunSlice(_engine, fuel, now, pausesBetweenSteps: _queries is { IsStarved: true });
+        if (_runtime.Upgrades.TakeOutcome() is not { } outcome)
+            return;
+        _observer.Note(
+            new StepNotice.Upgraded(
+                outcome.Fuel,
+                Stopwatch.GetElapsedTime(began),
+                outcome.Rejection,
+                outcome.LinkedImage,
+                outcome.Code?.Template.SourceHash ?? ""
+            )
+        );
+    }
+
+    private RuntimeCommit? TakeCommit(CommitRule rule, DateTimeOffset now)
+    {
+        if (rule == CommitRule.Never || (rule == CommitRule.IfNeeded && !NeedsCommit(now)))
+            return null;
+        long fuel = _runtime.Execution.Fuel;
+        bool withSnapshot = rule switch
+        {
+            CommitRule.Passivation => _snapshots.IsWorthItAtPassivation(fuel, _liveBytes),
+            CommitRule.Shutdown => _snapshots.HasChanged(fuel) || _runtime.NeedsCommit,
+            _ => IsSnapshotDue(now),
+        };
+        RuntimeCommit commit = _runtime.TakeCommit(withSnapshot);
+        if (commit.Snapshot is not null)
+            _snapshots.Snapshot(fuel, commit.Snapshot.Length, now);
+        else if (commit.Entry is not null)
+            _snapshots.Entry(commit.Entry.Length);
+        return commit;
+    }
+
+    private bool NeedsCommit(DateTimeOffset now) =>
+        _runtime.NeedsCommit || IsSnapshotDue(now) || _runtime.UnstoredOutput >= OutputBatch;
+
+    private bool IsSnapshotDue(DateTimeOffset now) =>
+        _context.Template.IsDurable && _snapshots.IsDue(_runtime.Execution.Fuel, _liveBytes, now);
+
+    /// <summary>
+    /// Takes the effects whose causes are in commits that the node has, because the node holds them from here on.
+    /// </summary>
+    private void TakeEffects()
+    {
+        while (_runtime.TryTakeEffect(out ProgramEffect? effect, includesInFlight: true))
+            _effects.Add(ToData(effect));
+    }
+
+    private StepEffect ToData(ProgramEffect effect) =>
+        effect switch
+        {
+            ProgramEffect.Respond respond => new StepEffect.Respond(
+                (long)respond.To.Address!,
+                respond.To.Request.Attempt,
+                respond.Response
+            ),
+            ProgramEffect.Print print => new StepEffect.Print(print.Chunk),
+            ProgramEffect.Log log => new StepEffect.Log(
+                log.Record.Level,
+                log.Record.Logger,
+                log.Record.Message,
+                log.TraceParent
+            ),
+            ProgramEffect.CallHost call => ToData(call),
+            ProgramEffect.Send send => new StepEffect.Send(send.Number, send.Program, send.Invoke, send.Acknowledged),
+            ProgramEffect.Abandon abandon => new StepEffect.Abandon(abandon.Number),
+            ProgramEffect.CancelHostCall cancel => new StepEffect.CancelHostCall(cancel.Number),
+            ProgramEffect.WakeCaller wake => new StepEffect.WakeCaller(wake.Program),
+            ProgramEffect.Started started => new StepEffect.Started(started.Run),
+            ProgramEffect.Exited exited => new StepEffect.Exited(exited.Exit, exited.IsFinal),
+            _ => throw new UnreachableException(),
+        };
+
+    private StepEffect.CallHost ToData(ProgramEffect.CallHost call)
+    {
+        var data = new StepEffect.CallHost(call.Number, call.Request, call.Key, call.TraceParent);
+        if (call.Request is not HostCallRequest.Start start)
+            return data;
+        return data with
+        {
+            Module = _images.Summarize(call.Image, start.Module),
+            Image = _context.Template.ProgramKind == ProgramKind.Interactive ? call.Image.ToBytes() : null,
+        };
+    }
+
+    private void NoteChanges()
+    {
+        foreach ((long count, ProgramFailure failure) in _runtime.TakeFailures())
+            _observer.Note(new StepNotice.Failed(count, failure));
+        // Tasks change only while the program runs, or when it ends.
+        if (_runtime.Execution.Fuel == _tasksDescribedAt && !_runtime.Execution.HasEnded)
+            return;
+        _tasksDescribedAt = _runtime.Execution.Fuel;
+        ImmutableArray<ProgramTask> tasks = _runtime.Tasks;
+        if (_hasTasks || !tasks.IsEmpty)
+            _observer.Note(new StepNotice.TasksChanged(tasks));
+        _hasTasks = !tasks.IsEmpty;
+    }
+
+    private ProgramState StateAt(DateTimeOffset now)
+    {
+        IExecutionState execution = _runtime.Execution;
+        bool holdsLargeResults = _runtime.ResultsInFlight.Sum(one => (long)one.Result.Size) > MaxUnconfirmedResultBytes;
+        return new ProgramState
+        {
+            IsLive = _runtime.IsLive,
+            IsRecovering = _runtime.IsRecovering,
+            CanRun = CanRun,
+            NeedsCommit = _runtime.IsLive && NeedsCommit(now),
+            AwaitsConfirmation = _runtime.IsWaitingForCommit || holdsLargeResults,
+            IsIdle = _runtime.IsIdle,
+            IsCallingHost = _runtime.IsCallingHost,
+            IsWaitingForProgram = _runtime.IsWaitingForProgram,
+            HasQueries = _queries is { IsEmpty: false },
+            Status = execution.Status,
+            Detail = execution.Detail,
+            End = execution is { HasEnded: true, RunExit: { } exit }
+                ? new ProgramEnd(
+                    exit.Code,
+                    DateTimeOffset.FromUnixTimeMilliseconds(exit.At),
+                    execution.HasFailedToInitialize
+                )
+                : null,
+            Restarts = Math.Max(0, execution.Run - 1),
+            Fuel = execution.Fuel,
+            Calls = execution.Calls,
+            Pending = _runtime.Pending,
+            Callers = _runtime.Callers.Count,
+            InputRequest = execution.InputRequest,
+            NextWakeUp = _runtime.IsLive ? _runtime.NextWakeUp : null,
+            AwaitsProgramSince = _runtime.AwaitsProgramSince,
+            LiveBytes = _liveBytes,
+            OutputEnd = _runtime.OutputEnd,
+            HasUnstoredOutput = _runtime.UnstoredOutput > 0,
+        };
+    }
+}

@@ -1,0 +1,83 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using BitFaster.Caching.Lru;
+using Iridium.Palladium.Library;
+using Iridium.Palladium.Queries;
+using Iridium.Runtime.Programs;
+using Iridium.Vm.Image;
+
+namespace Iridium.Runtime.Workers;
+
+/// <summary>Verifies images, and keeps what has been derived from them. It is thread-safe.</summary>
+internal sealed class ImageCache
+{
+    /// <summary>
+    /// The node decides how long a blob is kept, and with it the decoded image. A program keeps its own.
+    /// </summary>
+    private readonly ConditionalWeakTable<Blob, Lazy<VerificationResult>> _images = [];
+
+    private readonly ConditionalWeakTable<VerifiedImage, ConcurrentDictionary<string, ImageSummary>> _summaries = [];
+
+    /// <summary>Each entry holds a decoded image.</summary>
+    private readonly ConcurrentLru<(VerifiedImage Image, string Module, string Expression), CompiledQuery> _queries =
+        new(96);
+
+    /// <exception cref="RequestRejectedException">The image is invalid.</exception>
+    public VerifiedImage Verify(Blob image)
+    {
+        VerificationResult result = ResultOf(image);
+        return result.Image ?? throw new RequestRejectedException($"The image is invalid: {result.Error!.Message}");
+    }
+
+    /// <returns>Null for a prompt.</returns>
+    /// <exception cref="InvalidDataException">This release cannot run the image.</exception>
+    public VerifiedImage? Find(StoredVersion version)
+    {
+        if (version.Image is null)
+            return null;
+        VerificationResult result = ResultOf(version.Image);
+        return result.Image
+            ?? throw new InvalidDataException(
+                $"This version of Iridium cannot run the stored image: {result.Error!.Message}"
+            );
+    }
+
+    public UpgradeOffer Load(OfferedVersion offer) =>
+        new(Load(offer.Target), offer.Watches) { MissingFunction = offer.MissingFunction };
+
+    /// <summary>Returns what a replay of a history needs.</summary>
+    public ProgramContext ContextOf(RecordedHistory history)
+    {
+        ProgramVersion current = Load(history.Versions[0]);
+        return new ProgramContext(history.Id, current.Template, current.Image, history.Options)
+        {
+            OtherVersions = history.Versions.ToDictionary(version => version.Template.Hash, Load),
+        };
+    }
+
+    public ImageSummary Summarize(VerifiedImage image, string module) =>
+        _summaries.GetOrCreateValue(image).GetOrAdd(module, name => ImageSummary.Of(image, name));
+
+    /// <param name="isNew">Whether it had to be compiled.</param>
+    /// <exception cref="Palladium.InvalidScriptException">The expression is invalid.</exception>
+    public CompiledQuery Compile(VerifiedImage image, string module, string expression, out bool isNew)
+    {
+        isNew = !_queries.TryGet((image, module, expression), out CompiledQuery? query);
+        query ??= QueryCompiler.Compile(image, module, expression);
+        if (isNew)
+            _queries.AddOrUpdate((image, module, expression), query);
+        return query;
+    }
+
+    private ProgramVersion Load(StoredVersion version) => new(version.Template, Find(version)!);
+
+    private VerificationResult ResultOf(Blob image) =>
+        _images
+            .GetValue(image, static blob =>
+                new(() => Verifier.Verify(blob.Bytes, Vm.Isa.Limits.Default, StandardLibrary.Instance))
+            )
+            .Value;
+}
+
+/// <summary>A request cannot be carried out. The message is for the user who made it.</summary>
+internal sealed class RequestRejectedException(string message) : Exception(message);

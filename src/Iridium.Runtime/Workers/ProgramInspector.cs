@@ -1,0 +1,34 @@
+using Iridium.Runtime.Programs;
+using Iridium.Runtime.Protocol;
+using Iridium.Vm.Execution;
+
+namespace Iridium.Runtime.Workers;
+
+/// <summary>Inspects a program without changing its behavior.</summary>
+internal static class ProgramInspector
+{
+    private const int MaxTrace = Protocol.Inspect.MaxTrace;
+
+    private const int MaxTimers = 100;
+
+    /// <param name="steps">The instructions to run and trace first.</param>
+    public static StateInspected Inspect(ProgramRuntime runtime, ProgramKind kind, int steps, DateTimeOffset now)
+    {
+        var debugger = new Debugger(Math.Clamp(steps, 0, MaxTrace));
+        // Some slices only reply to a request, and add nothing to the trace.
+        for (
+            int slice = 0;
+            slice < 4 * MaxTrace && debugger.Trace.Length < Math.Min(steps, MaxTrace) && runtime.CanRun;
+            slice++
+        )
+            runtime.RunSlice(debugger, 1, now);
+        ProgramMachine current = runtime.Execution.Current!;
+        return new StateInspected(
+            kind == ProgramKind.Service ? [.. current.Calls!.Functions] : [],
+            [.. runtime.Timers.Take(MaxTimers)],
+            VariableReader.Read(current.Machine, 0, new VariableQuery(Count: VariableQuery.MaxCount)).Variables,
+            [.. debugger.Trace.Select(entry => entry.ToText())],
+            runtime.Execution.Report()
+        );
+    }
+}

@@ -1,0 +1,147 @@
+using Iridium.Palladium;
+using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Queries;
+using Iridium.Runtime.Programs;
+using Iridium.Runtime.Protocol;
+using Iridium.Vm.Execution;
+
+namespace Iridium.Runtime.Workers;
+
+/// <summary>
+/// Evaluates one program's queries, in order, within its steps. Only one copy of the
+/// program exists at a time. A response passes the output gate, so it never shows state that is not committed.
+/// </summary>
+internal sealed class QueryRunner(ProgramRuntime runtime, ProgramContext context, ImageCache images, IEngine engine)
+{
+    private const int MaxQueued = 1000;
+
+    /// <summary>
+    /// For this many slices a query waits until the program has nothing to do, so that it sees the calls that were sent
+    /// before it.
+    /// </summary>
+    private const int PatientSlices = 100;
+
+    private readonly Queue<(Requester Requester, long Slice)> _queue = [];
+    private readonly HashSet<(long Correlation, object? Address)> _known = [];
+    private QueryEvaluation? _evaluation;
+    private DateTimeOffset _now;
+    private long _slices;
+
+    /// <summary>Whether <see cref="RunSlice"/> would make progress.</summary>
+    public bool CanRun =>
+        _evaluation is not null || (_queue.Count > 0 && (runtime.IsBlocked || (IsStarved && runtime.IsBetweenSteps)));
+
+    /// <summary>Whether the program should pause between two calls, because a query has waited long enough.</summary>
+    public bool IsStarved =>
+        _evaluation is null
+        && _queue.TryPeek(out (Requester, long Slice) first)
+        && _slices - first.Slice >= PatientSlices;
+
+    public bool IsEmpty => _queue.Count == 0;
+
+    public void Add(Requester requester)
+    {
+        if (runtime.Execution.Current?.Calls is null)
+            runtime.Respond(
+                requester,
+                new Failed(
+                    FailureKind.Rejected,
+                    $"'{context.Id}' is not a Python program, so it has no variables to query."
+                )
+            );
+        else if (_queue.Count >= MaxQueued)
+            runtime.Respond(requester, new Busy($"{MaxQueued:N0} queries are queued"));
+        // A sender repeats a query that takes long.
+        else if (_known.Add(KeyOf(requester)))
+            _queue.Enqueue((requester, _slices));
+    }
+
+    /// <summary>Notes that the program itself has run.</summary>
+    public void CountSlice() => _slices++;
+
+    /// <returns>The fuel that was used.</returns>
+    public long RunSlice(DateTimeOffset now)
+    {
+        _now = now;
+        long used = 0;
+        while (CanRun && used < context.Options.SliceFuel)
+        {
+            long before = _evaluation?.Fuel ?? 0;
+            IResponse? response = TryEvaluate(
+                ((Query)_queue.Peek().Requester.Request.Body).Expression,
+                out bool hasCompiled
+            );
+            used += (_evaluation?.Fuel ?? 0) - before;
+            if (response is null)
+                break;
+            (Requester requester, _evaluation) = (_queue.Dequeue().Requester, null);
+            _known.Remove(KeyOf(requester));
+            runtime.Respond(requester, response);
+            // Compiling takes as long as a slice, but no fuel.
+            if (hasCompiled)
+                break;
+        }
+        return used;
+    }
+
+    private static (long, object?) KeyOf(Requester requester) => (requester.Request.Correlation, requester.Address);
+
+    private IResponse? TryEvaluate(string expression, out bool hasCompiled)
+    {
+        hasCompiled = false;
+        try
+        {
+            if (_evaluation is null)
+            {
+                ProgramMachine current = runtime.Execution.Current!;
+                CompiledQuery query = images.Compile(
+                    current.Machine.Image,
+                    current.Module,
+                    expression,
+                    out hasCompiled
+                );
+                var host = new QueryHost(
+                    runtime.ResultWithoutEffect,
+                    Reply,
+                    runtime.Limits.CallFuel,
+                    runtime.Limits.PayloadBytes
+                );
+                _evaluation = new QueryEvaluation(query, current.Machine, host);
+            }
+            return _evaluation.Run(engine, context.Options.SliceFuel) is { } result ? new Returned(result) : null;
+        }
+        catch (InvalidScriptException invalid)
+        {
+            return new Failed(
+                FailureKind.Raised,
+                $"{invalid.Errors[0].Kind}: {invalid.Errors[0].Message}",
+                $"{invalid.Errors[0].Kind}",
+                $"{invalid.Message}\n"
+            );
+        }
+        catch (UncaughtException raised)
+        {
+            return CallResult.Failed(FailureKind.Raised, raised.Message, raised.Type, raised.Traceback).ToResponse();
+        }
+        catch (LimitException exceeded)
+        {
+            return new LimitFailure(runtime.Limits, context.Id.Tenant).Of("The query", exceeded).ToResponse();
+        }
+        // Only the copy is affected, so a reader cannot use this to fault the program.
+        catch (HostFailureException failure)
+        {
+            return new Failed(FailureKind.Rejected, $"The query was aborted: {failure.Message}");
+        }
+    }
+
+    /// <remarks>The program's own random numbers are not used, because a query must not predict them.</remarks>
+    private HostReply Reply(HostRequest request) =>
+        request.Kind switch
+        {
+            HostRequestKind.Clock => new HostReply.Milliseconds(
+                runtime.PeekClock(_now, isMonotonic: request.Index == 1)
+            ),
+            HostRequestKind.Random => new HostReply.Number((int)Random.Shared.NextInt64()),
+            _ => new HostReply.End(),
+        };
+}

@@ -1,0 +1,111 @@
+using Iridium.Palladium;
+using Iridium.Palladium.Upgrades;
+using Iridium.Runtime.Programs;
+using Iridium.Vm.Execution;
+using Iridium.Vm.Image;
+
+namespace Iridium.Runtime.Workers;
+
+/// <summary>
+/// Answers the requests that concern no active program: those of deploys, plans, restores and the debugger.
+/// </summary>
+internal sealed class RuntimeTools(ImageCache images, IEngine engine)
+{
+    private const int MaxUndefinedNames = 100;
+
+    private readonly HistorySessions _histories = new(images, engine);
+
+    public WorkerResponse Handle(WorkerRequest request, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        return request switch
+        {
+            Compile compile => Compile(compile, cancellationToken),
+            Examine examine => new Examined(images.Summarize(images.Verify(examine.Image), "")),
+            FindUndefinedNames find => FindUndefinedNames(find),
+            ReadInterface read => new InterfaceRead(PythonInterface.Of(images.Verify(read.Image)).ToData()),
+            ReadSource read => ReadSource(images.Verify(read.Image)),
+            TryUpgrade trial => TryUpgrade(trial, cancellationToken),
+            TryStart trial => TryStart(trial, cancellationToken),
+            FindPast find => RestorerOf(find.History).FindPast(find.Point, cancellationToken),
+            RestorePast restore => RestorerOf(restore.History).Restore(restore.Snapshot, restore.Change, restore.Now),
+            OpenHistory open => _histories.Open(open),
+            UseHistory use => _histories.Use(use, cancellationToken),
+            _ => throw new InvalidOperationException($"A worker does not handle {request.GetType().Name}."),
+        };
+    }
+
+    private static Compiled Compile(Compile request, CancellationToken cancellationToken)
+    {
+        SourceData source = request.Source;
+        Dictionary<string, PythonModule> modules = source.Modules.ToDictionary();
+        PythonScript script = PythonScript.Compile(
+            source.Main,
+            modules.GetValueOrDefault,
+            request.Host,
+            new ProgramFiles(source.Bundles.Select(bundle => FileBundle.FromBytes(bundle.Bytes))),
+            cancellationToken
+        );
+        return new Compiled(script.Image, script.Errors, script.Warnings);
+    }
+
+    private static SourceRead ReadSource(VerifiedImage image) =>
+        new([.. PythonInterface.SourcesOf(image)], [.. image.Files.Bundles.Select(bundle => bundle.Bytes)]);
+
+    private static ReplayResult ReplayCalls(UpgradeTrial trial, HistorySpans history, int calls)
+    {
+        HistorySpans.Span recent = history.Recent(calls)!;
+        ReplayResult replay = trial.ReplayCalls(recent.Snapshot, recent.Entries, calls);
+        // Without the earlier calls, a deploy that closely follows another would not be checked at all.
+        if (replay.Calls > 0 || history.BeforeUpgrade(calls) is not { } earlier)
+            return replay;
+        try
+        {
+            return trial.ReplayEarlierCalls(earlier.Snapshot, earlier.Entries, calls);
+        }
+        catch (Exception unreadable) when (unreadable is InvalidDataException or ReplayDivergenceException)
+        {
+            // Another release may have written that history. The instance itself has been tried.
+            return ReplayResult.None;
+        }
+    }
+
+    private NamesFound FindUndefinedNames(FindUndefinedNames request)
+    {
+        VerifiedImage? previous = request.Previous is null ? null : images.Verify(request.Previous);
+        return new NamesFound([.. UndefinedNames.Find(images.Verify(request.Image), previous).Take(MaxUndefinedNames)]);
+    }
+
+    private UpgradeTried TryUpgrade(TryUpgrade request, CancellationToken cancellationToken)
+    {
+        ProgramContext context = images.ContextOf(request.History);
+        var history = new HistorySpans(request.History.Stored);
+        if (history.Latest is not { } latest)
+            return new UpgradeTried(Fuel: 0);
+        var trial = new UpgradeTrial(context, images.Load(request.Offer), engine, request.Now, cancellationToken);
+        UpgradeOutcome? outcome = trial.Upgrade(latest.Snapshot, latest.Entries);
+        if (outcome is not { Rejection: null })
+            return new UpgradeTried(trial.Fuel) { Rejection = outcome?.Rejection, UpgradeFuel = outcome?.Fuel ?? 0 };
+        bool replays = request.Calls > 0 && context.Template.ProgramKind == ProgramKind.Service;
+        ReplayResult? replay = replays ? ReplayCalls(trial, history, request.Calls) : null;
+        return new UpgradeTried(trial.Fuel)
+        {
+            Report = outcome.Report,
+            UpgradeFuel = outcome.Fuel,
+            Replay = replay,
+            Warnings = [.. trial.Warnings],
+        };
+    }
+
+    private StartTried TryStart(TryStart request, CancellationToken cancellationToken)
+    {
+        UpgradeOffer offer = images.Load(new OfferedVersion(request.Code, [], MissingFunction: null));
+        var context = new ProgramContext(request.Id, offer.Target.Template, offer.Target.Image, request.Options);
+        var trial = new UpgradeTrial(context, offer, engine, request.Now, cancellationToken);
+        string? failure = trial.Initialize(request.Limits);
+        return new StartTried(trial.Fuel, failure);
+    }
+
+    private HistoryRestorer RestorerOf(RecordedHistory history) =>
+        new(images.ContextOf(history), history.Stored, engine);
+}

@@ -1,0 +1,93 @@
+using System.Collections.Immutable;
+using Iridium.Runtime.Programs;
+using Iridium.Runtime.Protocol;
+
+namespace Iridium.Runtime.Workers;
+
+/// <summary>Collects the notices of one program's step.</summary>
+internal sealed class StepObserver(ProgramRuntime runtime) : IRuntimeObserver
+{
+    private readonly List<StepNotice> _notices = [];
+
+    /// <summary>
+    /// The aliases of the running calls' spans. An async call continues as a copy of its message, so a reference cannot
+    /// identify it.
+    /// </summary>
+    private Dictionary<(long Sender, long Number, long Timer, long Due), string>? _spans;
+
+    /// <inheritdoc cref="Step.IsTracing"/>
+    public bool IsTracing { get; set; }
+
+    public void Note(StepNotice notice) => _notices.Add(notice);
+
+    public ImmutableArray<StepNotice> TakeNotices()
+    {
+        ImmutableArray<StepNotice> notices = [.. _notices];
+        _notices.Clear();
+        return notices;
+    }
+
+    public void CallDequeued(TimeSpan waited) => Note(new StepNotice.CallDequeued(waited));
+
+    public void TimerFired(TimeSpan lateness) => Note(new StepNotice.TimerFired(lateness));
+
+    public void CallStarted(Call call) => SpanOf(call);
+
+    /// <remarks>
+    /// A replay rebuilds timers, whose spans are gone. The cause of such a span is the nearest that is known.
+    /// </remarks>
+    public string? TraceParentOf(Call call)
+    {
+        if (SpanOf(call) is { } span)
+            return span;
+        bool inheritsCause = call.CallMode == CallMode.Call || !runtime.IsLive;
+        return inheritsCause && call.TraceParent.Length > 0 ? call.TraceParent : null;
+    }
+
+    public void CallFinished(Call? call, CallResult result)
+    {
+        if (call is null)
+            return;
+        if (_spans is not null && _spans.Remove(KeyOf(call), out string? span))
+            Note(new StepNotice.SpanEnded(span, ErrorOf(result), DateTimeOffset.UtcNow));
+        // The runtime reports all other failures itself.
+        if (call.CallMode != CallMode.Call || result.FailureKind != FailureKind.Raised)
+            return;
+        var failure = new ProgramFailure(runtime.Now, call.Function, result.Type, result.Message, result.Traceback);
+        Note(new StepNotice.Raised(failure, runtime.IsLive));
+    }
+
+    private static string ErrorOf(CallResult result) =>
+        result.Failure == 0 ? ""
+        : result.Type.Length > 0 ? result.Type
+        : $"{result.FailureKind}";
+
+    private static (long, long, long, long) KeyOf(Call call) => (call.Sender, call.Number, call.Timer, call.Due);
+
+    /// <summary>
+    /// Returns the alias of a running call's span, and starts the span if necessary. A caller that waits decides
+    /// whether there is one. A timer or a send starts a trace of its own.
+    /// </summary>
+    private string? SpanOf(Call call)
+    {
+        bool isLinked = call.CallMode != CallMode.Call;
+        if (!IsTracing || !runtime.IsLive || (!isLinked && call.TraceParent.Length == 0))
+            return null;
+        _spans ??= [];
+        if (_spans.TryGetValue(KeyOf(call), out string? known))
+            return known;
+        string span = SpanAlias.Create($"{Random.Shared.NextInt64():x}", call.TraceParent);
+        _spans.Add(KeyOf(call), span);
+        Note(
+            new StepNotice.SpanStarted(
+                span,
+                call.Function,
+                call.TraceParent,
+                isLinked,
+                call.Timer,
+                DateTimeOffset.UtcNow
+            )
+        );
+        return span;
+    }
+}

@@ -1,0 +1,316 @@
+using System.Collections.Immutable;
+using Iridium.Palladium.Exchange;
+using Iridium.Runtime.Programs;
+using Iridium.Runtime.Protocol;
+
+namespace Iridium.Runtime.Workers;
+
+/// <summary>
+/// Gives a program its inputs and the time, and lets it run briefly. The answer is a <see cref="StepResult"/>. A
+/// program has at most one step in flight.
+/// </summary>
+/// <param name="Program">The number that the node has given to the activation.</param>
+internal sealed record Step(long Program, DateTimeOffset Now) : WorkerRequest
+{
+    /// <summary>What the program starts from. Only its first step has it.</summary>
+    public Opening? Opening { get; init; }
+
+    /// <summary>Whether the store has confirmed the latest commit since the previous step.</summary>
+    public bool IsCommitted { get; init; }
+
+    /// <summary>Whether the program may take new inputs once its replay has ended.</summary>
+    public bool MayGoLive { get; init; }
+
+    /// <summary>Whether it then fails its running or next call, as an operator has asked.</summary>
+    public bool SkipsCall { get; init; }
+
+    /// <summary>The tenant's limits, if they have changed.</summary>
+    public RecordedLimits? Limits { get; init; }
+
+    public OfferedVersion? Offer { get; init; }
+
+    /// <summary>Only a live program gets inputs.</summary>
+    public ImmutableArray<StepInput> Inputs { get; init; } = [];
+
+    /// <summary>The requests to handle, in order. See <see cref="StepResult.Handled"/>.</summary>
+    public ImmutableArray<DeliveredRequest> Requests { get; init; } = [];
+
+    public Pace Pace { get; init; }
+
+    /// <summary>The most slices of fuel to run.</summary>
+    public int Slices { get; init; } = 1;
+
+    public bool FiresTimers { get; init; }
+
+    /// <inheritdoc cref="ProgramRuntime.IsCautious"/>
+    public bool IsCautious { get; init; }
+
+    /// <summary>Whether the node records spans, and so wants to know when calls start and end.</summary>
+    public bool IsTracing { get; init; }
+
+    public CommitRule Commit { get; init; }
+
+    /// <summary>
+    /// Whether the step only continues a computation. Other steps go first, because a caller waits for them.
+    /// </summary>
+    public bool IsContinuation { get; init; }
+}
+
+/// <param name="Node">The alias of the owner node.</param>
+/// <param name="IsFailover">Whether the previous owner did not release the program.</param>
+/// <param name="Stored">Null for a new program.</param>
+/// <param name="Secret">For a new program, the key of its random numbers.</param>
+internal sealed record Opening(
+    ProgramId Id,
+    StoredVersion Code,
+    RuntimeOptions Options,
+    RecordedLimits Limits,
+    string Node,
+    bool IsFailover,
+    StoredProgram? Stored,
+    byte[] Secret
+);
+
+/// <summary>How much a program may compute in a step.</summary>
+internal enum Pace
+{
+    Paused,
+    ReplayOnly,
+    Running,
+}
+
+/// <summary>When a step ends with a commit.</summary>
+internal enum CommitRule
+{
+    Never,
+
+    /// <summary>If an effect waits for it, a snapshot is due, or much output has gathered.</summary>
+    IfNeeded,
+    Always,
+
+    /// <summary>Always, and with a snapshot if that is cheaper than the replay.</summary>
+    Passivation,
+
+    /// <summary>Always, and with a snapshot if anything has changed, because another release may continue.</summary>
+    Shutdown,
+}
+
+/// <summary>The outcome of something that the node has done for a program.</summary>
+internal abstract record StepInput
+{
+    public sealed record HostCallCompleted(long Number, HostResultData Result) : StepInput;
+
+    public sealed record MessageCompleted(long Number, IResponse Response) : StepInput;
+
+    /// <summary>Asks for a <see cref="StepNotice.CallersFound"/>.</summary>
+    /// <param name="Since">Unix milliseconds.</param>
+    public sealed record FindSilentCallers(long Since) : StepInput;
+
+    /// <summary>These callers cannot repeat their requests any more.</summary>
+    public sealed record ForgetCallers(IReadOnlyList<SilentCaller> Callers) : StepInput;
+}
+
+/// <param name="Requester">The node's number for the sender and its request.</param>
+/// <param name="IsLookedUp">Whether the node has looked for a stored result of the request.</param>
+/// <param name="Stored">That result, if there is one.</param>
+internal sealed record DeliveredRequest(long Requester, Request Request, bool IsLookedUp, CallResult? Stored);
+
+/// <param name="Handled">
+/// How many of the step's requests were handled. The others must be delivered again: the program is not live yet, has
+/// ended, or needs a stored result for the first of them.
+/// </param>
+/// <param name="Commit">What must be written in one transaction; null if nothing.</param>
+/// <param name="Effects">
+/// What the program does to the outside. The node holds these until the latest commit, of this step or an earlier one,
+/// has succeeded.
+/// </param>
+internal sealed record StepResult(
+    int Handled,
+    RuntimeCommit? Commit,
+    ImmutableArray<StepEffect> Effects,
+    ImmutableArray<StepNotice> Notices,
+    ProgramState State
+) : WorkerResponse;
+
+/// <summary>All that the node knows about a program after a step.</summary>
+internal sealed record ProgramState
+{
+    /// <summary>Whether it takes new inputs.</summary>
+    public bool IsLive { get; init; }
+
+    public bool IsRecovering { get; init; }
+
+    /// <summary>Whether another step would make progress without an input.</summary>
+    public bool CanRun { get; init; }
+
+    /// <summary>Whether <see cref="CommitRule.IfNeeded"/> would commit.</summary>
+    public bool NeedsCommit { get; init; }
+
+    /// <summary>Whether it needs a step as soon as its latest commit has succeeded.</summary>
+    public bool AwaitsConfirmation { get; init; }
+
+    /// <inheritdoc cref="ProgramRuntime.IsIdle"/>
+    public bool IsIdle { get; init; }
+
+    /// <inheritdoc cref="ProgramRuntime.IsCallingHost"/>
+    public bool IsCallingHost { get; init; }
+
+    /// <inheritdoc cref="ProgramRuntime.IsWaitingForProgram"/>
+    public bool IsWaitingForProgram { get; init; }
+
+    public bool HasQueries { get; init; }
+
+    public ProgramStatus Status { get; init; }
+
+    public string? Detail { get; init; }
+
+    /// <summary>How it has ended; null if it has not.</summary>
+    public ProgramEnd? End { get; init; }
+
+    public int Restarts { get; init; }
+
+    public long Fuel { get; init; }
+
+    public long Calls { get; init; }
+
+    /// <inheritdoc cref="ProgramRuntime.Pending"/>
+    public int Pending { get; init; }
+
+    /// <summary>The number of senders that it remembers.</summary>
+    public int Callers { get; init; }
+
+    /// <inheritdoc cref="IExecutionState.InputRequest"/>
+    public long InputRequest { get; init; }
+
+    /// <summary>When its next timer or deadline is due.</summary>
+    public DateTimeOffset? NextWakeUp { get; init; }
+
+    /// <inheritdoc cref="ProgramRuntime.AwaitsProgramSince"/>
+    public DateTimeOffset? AwaitsProgramSince { get; init; }
+
+    /// <summary>An estimate of the memory that it holds.</summary>
+    public long LiveBytes { get; init; }
+
+    /// <summary>The offset after all that it has printed.</summary>
+    public long OutputEnd { get; init; }
+
+    /// <summary>Whether it has output that no commit has taken.</summary>
+    public bool HasUnstoredOutput { get; init; }
+}
+
+/// <param name="HasFailedToInitialize">Whether it is a service whose top-level code failed.</param>
+internal sealed record ProgramEnd(int Code, DateTimeOffset At, bool HasFailedToInitialize);
+
+/// <summary>A <see cref="ProgramEffect"/> as plain data.</summary>
+internal abstract record StepEffect
+{
+    /// <param name="Requester">As in <see cref="DeliveredRequest"/>.</param>
+    /// <param name="Attempt">The transmission of the request that this answers.</param>
+    public sealed record Respond(long Requester, int Attempt, IResponse Response) : StepEffect;
+
+    public sealed record Print(OutputChunk Chunk) : StepEffect;
+
+    /// <param name="Level">As in Python's <c>logging</c>.</param>
+    public sealed record Log(int Level, string Logger, string Message, string TraceParent) : StepEffect;
+
+    /// <param name="Cause">What the node derives the call's idempotency key from.</param>
+    /// <param name="Module">For <c>start()</c>, the module to start.</param>
+    /// <param name="Image">For <c>start()</c> at a prompt, the image, which the node does not have.</param>
+    public sealed record CallHost(
+        long Number,
+        HostCallRequest Request,
+        Guid Cause,
+        string TraceParent,
+        ImageSummary? Module = null,
+        byte[]? Image = null
+    ) : StepEffect;
+
+    /// <inheritdoc cref="ProgramEffect.Send"/>
+    public sealed record Send(long Number, string Program, Invoke Invoke, long Acknowledged) : StepEffect;
+
+    /// <inheritdoc cref="ProgramEffect.Abandon"/>
+    public sealed record Abandon(long Number) : StepEffect;
+
+    /// <inheritdoc cref="ProgramEffect.CancelHostCall"/>
+    public sealed record CancelHostCall(long Number) : StepEffect;
+
+    /// <inheritdoc cref="ProgramEffect.WakeCaller"/>
+    public sealed record WakeCaller(string Program) : StepEffect;
+
+    public sealed record Started(int Run) : StepEffect;
+
+    /// <param name="IsFinal">Whether the program has ended.</param>
+    public sealed record Exited(ProgramExit Exit, bool IsFinal) : StepEffect;
+}
+
+/// <summary>Something that the node records. It does not leave the node, so it waits for no commit.</summary>
+internal abstract record StepNotice
+{
+    /// <summary>The replay has ended with these counts.</summary>
+    public sealed record WentLive(long Calls, long Fuel) : StepNotice;
+
+    /// <summary>A call or run has failed while no caller was waiting, or has exceeded a limit.</summary>
+    /// <param name="Count">How many have, including this one.</param>
+    public sealed record Failed(long Count, ProgramFailure Failure) : StepNotice;
+
+    /// <summary>A call has raised an exception, which its caller receives.</summary>
+    public sealed record Raised(ProgramFailure Failure, bool IsLive) : StepNotice;
+
+    /// <summary>The program has tried the version that it was offered last.</summary>
+    /// <param name="Rejection">Null if it runs that version now.</param>
+    /// <param name="LinkedImage">The new image, if it also has old code that suspended calls still run.</param>
+    /// <param name="SourceHash">The source hash of the program's module in that version.</param>
+    public sealed record Upgraded(
+        long Fuel,
+        TimeSpan Duration,
+        string? Rejection,
+        byte[]? LinkedImage,
+        string SourceHash
+    ) : StepNotice;
+
+    /// <summary>The waiting tasks have changed.</summary>
+    public sealed record TasksChanged(ImmutableArray<ProgramTask> Tasks) : StepNotice;
+
+    public sealed record CallersFound(IReadOnlyList<SilentCaller> Callers) : StepNotice;
+
+    /// <summary>A call has left the queue after this time.</summary>
+    public sealed record CallDequeued(TimeSpan Waited) : StepNotice;
+
+    public sealed record TimerFired(TimeSpan Lateness) : StepNotice;
+
+    /// <summary>Queries have used this fuel, which is not part of the program's.</summary>
+    public sealed record QueryRan(long Fuel) : StepNotice;
+
+    /// <summary>A traced call has started to run.</summary>
+    /// <param name="Span">
+    /// Stands for the span in the trace parents of what the call causes; see <see cref="SpanAlias"/>.
+    /// </param>
+    /// <param name="Cause">The trace parent of what made the call; empty if that is not traced.</param>
+    /// <param name="IsLinked">Whether no caller waits for the call.</param>
+    /// <param name="Timer">The number of the timer that made it; otherwise 0.</param>
+    public sealed record SpanStarted(
+        string Span,
+        string Function,
+        string Cause,
+        bool IsLinked,
+        long Timer,
+        DateTimeOffset At
+    ) : StepNotice;
+
+    /// <param name="Error">The type of the failure; empty if the call returned.</param>
+    public sealed record SpanEnded(string Span, string Error, DateTimeOffset At) : StepNotice;
+}
+
+/// <summary>
+/// The trace parent that a worker uses for a span, whose real id only the node knows. A timer can outlive the node's
+/// memory of that id, so the alias includes the nearest real cause.
+/// </summary>
+internal static class SpanAlias
+{
+    private const char Separator = '|';
+
+    public static string Create(string name, string cause) => $"{name}{Separator}{CauseOf(cause)}";
+
+    /// <summary>Returns the nearest real trace parent; empty if there is none.</summary>
+    public static string CauseOf(string traceParent) => traceParent[(traceParent.IndexOf(Separator) + 1)..];
+}

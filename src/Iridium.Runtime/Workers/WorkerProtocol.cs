@@ -1,0 +1,230 @@
+using System.Collections.Immutable;
+using Iridium.Palladium;
+using Iridium.Palladium.Errors;
+using Iridium.Palladium.Signatures;
+using Iridium.Runtime.Programs;
+
+namespace Iridium.Runtime.Workers;
+
+// This file and StepProtocol.cs list everything that crosses between a node and a worker. The node distrusts every
+// answer.
+
+/// <summary>A message from a node.</summary>
+/// <param name="Id">Identifies the <see cref="Answer"/>; 0 for a <see cref="WorkerNotice"/>, which gets none.</param>
+/// <param name="Tenant">The tenants of a shared worker take turns.</param>
+internal sealed record WorkerMessage(long Id, string Tenant, WorkerRequest Request);
+
+/// <summary>A message from a worker.</summary>
+/// <param name="Id">That of the <see cref="WorkerMessage"/>; 0 for <see cref="WorkerReady"/>.</param>
+internal sealed record Answer(long Id, WorkerResponse Response);
+
+internal abstract record WorkerRequest;
+
+internal abstract record WorkerResponse;
+
+/// <summary>Bytes that the node has stored, and does not decode.</summary>
+/// <param name="Hash">Their SHA-256, in hexadecimal.</param>
+internal sealed record Blob(string Hash, ReadOnlyMemory<byte> Bytes)
+{
+    public static Blob Of(ReadOnlyMemory<byte> bytes) => new(Template.HashOf(bytes.Span), bytes);
+}
+
+/// <summary>The code that a program runs, as the node holds it.</summary>
+/// <param name="Image">Null for a prompt.</param>
+internal sealed record StoredVersion(Template Template, Blob? Image);
+
+/// <summary>A version that a program should be upgraded to.</summary>
+/// <param name="Watches">The calls that the program's watches will make, which the new version must accept.</param>
+/// <param name="MissingFunction">A host function that the version needs and the node lacks; otherwise null.</param>
+internal sealed record OfferedVersion(StoredVersion Target, IReadOnlyList<Call> Watches, string? MissingFunction)
+{
+    public int Version => Target.Template.Version;
+}
+
+/// <summary>A program's retained history, with the code of every version that it ran on.</summary>
+/// <param name="Versions">The current version comes first.</param>
+internal sealed record RecordedHistory(
+    ProgramId Id,
+    ImmutableArray<StoredVersion> Versions,
+    StoredHistory Stored,
+    RuntimeOptions Options
+);
+
+/// <summary>The first message of a worker. It is sent before the worker has seen any tenant's data.</summary>
+/// <param name="Engine">The build of the VM and its library, which must be the node's.</param>
+/// <param name="Unconfined">Why the operating system does not confine the worker; null if it does.</param>
+internal sealed record WorkerReady(string Engine, string? Unconfined) : WorkerResponse;
+
+/// <summary>The answer to a request that has failed. After a failed step, the worker has dropped the program.</summary>
+internal sealed record RequestFailed(RequestFailure Kind, string Message) : WorkerResponse;
+
+internal enum RequestFailure
+{
+    /// <summary>An image, a journal or a snapshot is invalid.</summary>
+    InvalidData,
+    Divergence,
+    InvalidArgument,
+
+    /// <summary>The request cannot be carried out, and the message tells the user why.</summary>
+    Rejected,
+
+    /// <summary>The worker no longer has the history that the request names.</summary>
+    UnknownHistory,
+    Cancelled,
+    OutOfMemory,
+    Bug,
+}
+
+/// <summary>A message that gets no answer.</summary>
+internal abstract record WorkerNotice : WorkerRequest
+{
+    /// <summary>Drops a program.</summary>
+    public sealed record Close(long Program) : WorkerNotice;
+
+    /// <summary>Asks to end a request early. It is still answered.</summary>
+    public sealed record Cancel(long Request) : WorkerNotice;
+
+    /// <summary>Asks an idle worker to return its free memory to the operating system.</summary>
+    public sealed record Trim : WorkerNotice;
+}
+
+/// <summary>A program's source.</summary>
+/// <param name="Bundles">The bytes of each <c>FileBundle</c>.</param>
+internal sealed record SourceData(
+    PythonModule Main,
+    ImmutableArray<(string Name, PythonModule Module)> Modules,
+    ImmutableArray<Blob> Bundles
+);
+
+/// <summary>Compiles Python. The answer is <see cref="Compiled"/>.</summary>
+internal sealed record Compile(SourceData Source, HostInterface Host) : WorkerRequest;
+
+/// <param name="Image">Null if there are errors.</param>
+internal sealed record Compiled(byte[]? Image, ImmutableArray<SourceError> Errors, ImmutableArray<SourceError> Warnings)
+    : WorkerResponse;
+
+/// <summary>Verifies an image. The answer is <see cref="Examined"/>.</summary>
+internal sealed record Examine(Blob Image) : WorkerRequest;
+
+internal sealed record Examined(ImageSummary Summary) : WorkerResponse;
+
+/// <summary>Finds the names that a version certainly does not define. The answer is <see cref="NamesFound"/>.</summary>
+/// <param name="Previous">The version before it, whose variables instances keep.</param>
+internal sealed record FindUndefinedNames(Blob Image, Blob? Previous) : WorkerRequest;
+
+internal sealed record NamesFound(ImmutableArray<SourceError> Errors) : WorkerResponse;
+
+/// <summary>Reads the signatures and the modules of an image. The answer is <see cref="InterfaceRead"/>.</summary>
+internal sealed record ReadInterface(Blob Image) : WorkerRequest;
+
+internal sealed record InterfaceRead(InterfaceData Interface) : WorkerResponse;
+
+/// <summary>Reads what an image was compiled from. The answer is <see cref="SourceRead"/>.</summary>
+internal sealed record ReadSource(Blob Image) : WorkerRequest;
+
+/// <param name="Modules">The main module comes first. There are none in assembly.</param>
+internal sealed record SourceRead(
+    ImmutableArray<(string Name, PythonModule Module)> Modules,
+    ImmutableArray<ReadOnlyMemory<byte>> Bundles
+) : WorkerResponse;
+
+/// <summary>Tries an upgrade on copies of one program. The answer is <see cref="UpgradeTried"/>.</summary>
+/// <param name="Calls">How many of its latest calls to replay.</param>
+internal sealed record TryUpgrade(RecordedHistory History, OfferedVersion Offer, int Calls, DateTimeOffset Now)
+    : WorkerRequest;
+
+/// <param name="Fuel">The fuel that all copies have used.</param>
+internal sealed record UpgradeTried(long Fuel) : WorkerResponse
+{
+    /// <summary>Null if the program is not at a point where it can be upgraded, or rejects the upgrade.</summary>
+    public UpgradeReport? Report { get; init; }
+
+    public string? Rejection { get; init; }
+
+    /// <summary>The part of the fuel that the upgrade itself has used.</summary>
+    public long UpgradeFuel { get; init; }
+
+    /// <summary>Null if no replay was attempted.</summary>
+    public ReplayResult? Replay { get; init; }
+
+    public ImmutableArray<string> Warnings { get; init; } = [];
+}
+
+/// <summary>Runs the top-level code as a new instance would. The answer is <see cref="StartTried"/>.</summary>
+internal sealed record TryStart(
+    ProgramId Id,
+    StoredVersion Code,
+    RecordedLimits Limits,
+    RuntimeOptions Options,
+    DateTimeOffset Now
+) : WorkerRequest;
+
+/// <param name="Failure">Null if the code does not certainly fail.</param>
+internal sealed record StartTried(long Fuel, string? Failure) : WorkerResponse;
+
+/// <summary>Computes a program's state at a point in its history. The answer is <see cref="PastFound"/>.</summary>
+internal sealed record FindPast(RecordedHistory History, RestorePoint Point) : WorkerRequest;
+
+/// <param name="Number">The sequence number of the point.</param>
+/// <param name="Template">The hash of the template that the state belongs to.</param>
+internal sealed record PastFound(byte[] Snapshot, long Number, string Template) : WorkerResponse;
+
+/// <summary>Replaces a program's present by a past state. The answer is <see cref="PastRestored"/>.</summary>
+internal sealed record RestorePast(RecordedHistory History, byte[] Snapshot, VersionChange Change, DateTimeOffset Now)
+    : WorkerRequest;
+
+/// <param name="HasLostEvents">Whether the latest events of the history were damaged.</param>
+internal sealed record PastRestored(RuntimeCommit Commit, bool HasLostEvents) : WorkerResponse;
+
+/// <summary>Opens a history for the debugger. The answer is <see cref="HistoryMoved"/>.</summary>
+/// <param name="Session">Identifies it in later requests. A worker keeps only the latest few.</param>
+/// <param name="Reached">The fuel that the program is known to have used.</param>
+/// <param name="Instance">The program's number in the store.</param>
+/// <param name="Position">Null for the end.</param>
+internal sealed record OpenHistory(long Session, RecordedHistory History, long Reached, long Instance, long? Position)
+    : WorkerRequest;
+
+/// <summary>Calls a method of an open <see cref="IProgramHistory"/>.</summary>
+internal sealed record UseHistory(long Session, HistoryCommand Command) : WorkerRequest;
+
+/// <summary>The answer is <see cref="HistoryMoved"/>, unless a command names another.</summary>
+internal abstract record HistoryCommand
+{
+    public sealed record GoTo(long Position) : HistoryCommand;
+
+    public sealed record GoToEntry(TimelineEntry Entry) : HistoryCommand;
+
+    public sealed record Move(StepKind Kind, int Count) : HistoryCommand;
+
+    public sealed record RunToBreakpoint(ImmutableArray<Breakpoint> Breakpoints, bool IsBackward) : HistoryCommand;
+
+    public sealed record RunBackToChange(string Path, int? Frame) : HistoryCommand;
+
+    /// <summary>The answer is <see cref="VariablesRead"/>.</summary>
+    public sealed record ReadVariables(VariableQuery Query, int? Frame) : HistoryCommand;
+
+    /// <summary>The answer is <see cref="TimelineRead"/>, which has fewer entries only at the end.</summary>
+    public sealed record ReadTimeline(int Skip, int Count) : HistoryCommand;
+}
+
+/// <summary>The properties of an <see cref="IProgramHistory"/> after a move.</summary>
+internal sealed record HistoryMoved(
+    long Start,
+    long End,
+    long Position,
+    int Version,
+    string Output,
+    ImmutableArray<ProgramFrame> Frames,
+    ImmutableArray<ProgramTimer> Timers,
+    bool IsWaitingForInput,
+    AssemblyState? Assembly
+) : WorkerResponse
+{
+    public bool HasArrived { get; init; }
+
+    public VariableChange? Change { get; init; }
+}
+
+internal sealed record VariablesRead(VariablePage Page) : WorkerResponse;
+
+internal sealed record TimelineRead(ImmutableArray<TimelineEntry> Entries) : WorkerResponse;

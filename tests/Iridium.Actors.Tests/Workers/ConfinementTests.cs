@@ -1,0 +1,114 @@
+using System.Diagnostics;
+using System.Runtime.InteropServices;
+using System.Text.RegularExpressions;
+using Iridium.Actors.Workers;
+using Iridium.Runtime;
+using Iridium.Runtime.Confinement;
+
+namespace Iridium.Actors.Tests.Workers;
+
+public sealed class ConfinementTests
+{
+    private const uint OwnProcess = 1234;
+
+    [LinuxFact]
+    public async Task Native_code_in_a_worker_reaches_no_file_socket_process_or_unbounded_memory()
+    {
+        using var launcher = new WorkerLauncher("");
+        launcher.Starting = start => start.Environment["DOTNET_STARTUP_HOOKS"] = typeof(NativeAttacks).Assembly.Location;
+        using Process worker = await launcher.StartAsync(new WorkerSettings(Environment.ProcessId, 1, true, 256 << 20, 1 << 20));
+        List<string> outcomes = [];
+        while (await worker.StandardError.ReadLineAsync().WaitAsync(TestNode.Patience) is { } line and not NativeAttacks.End)
+            outcomes.Add(line);
+        string status = await File.ReadAllTextAsync($"/proc/{worker.Id}/status");
+        string environment = await File.ReadAllTextAsync($"/proc/{worker.Id}/environ");
+        worker.StandardInput.Close();
+        await worker.WaitForExitAsync().WaitAsync(TestNode.Patience);
+
+        Assert.Equal(NativeAttacks.All(parent: 1).Select(attack => $"{attack.Name}: failed").Prepend("getpid: succeeded"), outcomes);
+        Assert.Matches(@"NoNewPrivs:\s+1\nSeccomp:\s+2", status);
+        Assert.DoesNotContain("HOME=", environment, StringComparison.Ordinal);
+        Assert.Equal(0, worker.ExitCode);
+    }
+
+    [LinuxFact]
+    public async Task A_worker_is_killed_when_the_thread_that_started_it_ends_although_its_input_is_open()
+    {
+        var launcher = new WorkerLauncher("");
+        using Process worker = await launcher.StartAsync(new WorkerSettings(Environment.ProcessId, 1, true, 256 << 20, 1 << 20));
+        await worker.StandardOutput.BaseStream.ReadExactlyAsync(new byte[1]).AsTask().WaitAsync(TestNode.Patience);
+
+        launcher.Dispose();
+
+        await worker.WaitForExitAsync().WaitAsync(TestNode.Patience);
+        Assert.Equal(128 + 9, worker.ExitCode);
+    }
+
+    [Theory]
+    [InlineData(Architecture.X64, Architecture.Arm64)]
+    [InlineData(Architecture.Arm64, Architecture.X64)]
+    public void The_filter_allows_exactly_the_listed_calls_of_its_own_architecture(Architecture own, Architecture other)
+    {
+        Dictionary<string, uint> numbers = SystemCallFilter.Calls.ToDictionary(call => call.Name, call => own == Architecture.X64 ? call.X64 : call.Arm64);
+        IEnumerable<uint> all = Enumerable.Range(0, 1000).Select(number => (uint)number);
+
+        Assert.Equal(numbers.Values.Order(), all.Where(number => Allows(own, number, number == numbers["tgkill"] ? OwnProcess : 1)));
+        Assert.DoesNotContain(all, number => Allows(other, number, 1));
+        Assert.DoesNotContain(all, number => Allows(own, number | 0x4000_0000, 1));
+        Assert.Equal([1u, 2u], all.Where(descriptor => Allows(own, numbers["write"], descriptor)));
+        Assert.False(Allows(own, numbers["tgkill"], OwnProcess + 1));
+        Assert.True(Allows(own, numbers["mmap"], 0, flags: 0x22));
+        Assert.False(Allows(own, numbers["mmap"], 0, flags: 0x21));
+
+        bool Allows(Architecture caller, uint number, uint first, uint flags = 0)
+        {
+            uint[] data = [number, SystemCallFilter.AuditValueOf(caller)!.Value, 0, 0, first, 0, 0, 0, 0, 0, flags];
+            return Run(SystemCallFilter.Build(own, (int)OwnProcess), data) == SystemCallFilter.Allow;
+        }
+    }
+
+    [KernelHeadersFact]
+    public void The_numbers_of_both_architectures_are_those_of_the_kernel()
+    {
+        string x64 = File.ReadAllText(KernelHeadersFactAttribute.X64);
+        string generic = File.ReadAllText(KernelHeadersFactAttribute.Generic);
+
+        Assert.All(SystemCallFilter.Calls, call => Assert.Equal((call.X64, call.Arm64), (NumberIn(x64, call.Name), NumberIn(generic, call.Name))));
+
+        static uint NumberIn(string header, string name) =>
+            uint.Parse(Regex.Match(header, $@"#define __NR(?:3264)?_{name}\s+(\d+)").Groups[1].Value, null);
+    }
+
+    /// <summary>Interprets the instructions that the filter uses, as the kernel does.</summary>
+    private static uint Run(FilterInstruction[] program, uint[] data)
+    {
+        uint accumulator = 0;
+        for (int next = 0; ; next++)
+        {
+            (ushort code, byte ifTrue, byte ifFalse, uint operand) = program[next];
+            if (code == SystemCallFilter.Return)
+                return operand;
+            if (code == SystemCallFilter.Load)
+                accumulator = data[operand / sizeof(uint)];
+            else if (code == SystemCallFilter.JumpIfEqual)
+                next += accumulator == operand ? ifTrue : ifFalse;
+            else
+                next += (accumulator & operand) != 0 ? ifTrue : ifFalse;
+        }
+    }
+
+    private sealed class LinuxFactAttribute : FactAttribute
+    {
+        public LinuxFactAttribute() => Skip = LinuxConfinement.Obstacle;
+    }
+
+    private sealed class KernelHeadersFactAttribute : FactAttribute
+    {
+        public const string X64 = "/usr/include/x86_64-linux-gnu/asm/unistd_64.h";
+
+        /// <summary>ARM64 uses the generic table.</summary>
+        public const string Generic = "/usr/include/asm-generic/unistd.h";
+
+        public KernelHeadersFactAttribute() => Skip = File.Exists(X64) && File.Exists(Generic) ? null : "It needs linux-libc-dev on x86-64.";
+    }
+}

@@ -1,0 +1,77 @@
+using Iridium.Actors.Workers;
+
+namespace Iridium.Actors.Tests.Workers;
+
+/// <summary>The decisions about what a worker runs next, and about when it is ended.</summary>
+public sealed class SchedulingTests
+{
+    private const long Heap = 256 << 20;
+
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+
+    [Fact]
+    public void Tenants_get_equal_time_however_much_work_each_has()
+    {
+        var queue = new FairQueue<string>(maxContinuations: 1);
+        for (int item = 0; item < 1000; item++)
+        {
+            queue.Add("slow", "", isContinuation: false);
+            queue.Add("quick", "", isContinuation: false);
+        }
+
+        List<string> order = [];
+        while (order.Count < 110 && queue.Take() is { } turn)
+        {
+            order.Add(turn.Tenant);
+            queue.Complete(turn, TimeSpan.FromMilliseconds(turn.Tenant == "slow" ? 10 : 1));
+        }
+
+        Assert.Equal(10, order.Count(tenant => tenant == "slow"));
+    }
+
+    [Fact]
+    public void New_work_goes_before_computations_without_starving_them_and_always_has_a_thread()
+    {
+        var queue = new FairQueue<string>(maxContinuations: 1);
+        queue.Add("a", "first", isContinuation: true);
+        queue.Add("a", "second", isContinuation: true);
+        FairQueue<string>.Turn running = queue.Take()!.Value;
+        Assert.Null(queue.Take());
+        queue.Complete(running, TimeSpan.Zero);
+        for (int call = 0; call < 100; call++)
+            queue.Add("a", "call", isContinuation: false);
+
+        string[] order = [.. Enumerable.Range(0, 101).Select(_ => queue.Take()!.Value.Item)];
+
+        Assert.InRange(Array.IndexOf(order, "second"), 1, 20);
+    }
+
+    [Theory]
+    [InlineData(1, false, false, "iridium.isolation.deadline", 31)]
+    [InlineData(1, false, true, "iridium.isolation.deadline", 301)]
+    [InlineData(1, true, true, "was cancelled", 3)]
+    [InlineData(0, false, true, "without a request", 31)]
+    public void A_worker_is_ended_after_the_CPU_time_for_what_it_is_doing(long oldest, bool isCancelled, bool isTools, string reason, int seconds)
+    {
+        var watch = new WorkerWatch(30 * Second);
+        var load = new Worker.Load(oldest, isCancelled, Requests: 1, IsHeldUp: false);
+        WorkerRole role = isTools ? WorkerRole.Tools : WorkerRole.Programs;
+
+        Assert.All(Enumerable.Range(0, seconds), second => Assert.Null(watch.Inspect(role, Heap, load, second * Second, 0)));
+        Assert.Contains(reason, watch.Inspect(role, Heap, load, seconds * Second, 0), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_worker_that_answers_or_is_starved_or_held_up_by_the_node_continues_unless_it_is_too_large()
+    {
+        var watch = new WorkerWatch(Second);
+        for (int tick = 1; tick < 500; tick++)
+            Assert.Null(watch.Inspect(WorkerRole.Programs, Heap, new(tick, false, tick, false), tick * Second, 0));
+        for (int tick = 0; tick < 500; tick++)
+            Assert.Null(watch.Inspect(WorkerRole.Programs, Heap, new(500, false, 500, false), 500 * Second + tick * Second / 1000, 0));
+        for (int tick = 0; tick < 500; tick++)
+            Assert.Null(watch.Inspect(WorkerRole.Programs, Heap, new(500, false, 500, IsHeldUp: true), 600 * Second, 0));
+
+        Assert.Contains("MiB of memory", watch.Inspect(WorkerRole.Programs, Heap, default, 600 * Second, 3 * Heap), StringComparison.Ordinal);
+    }
+}
