@@ -11,7 +11,12 @@ namespace Iridium.Tests;
 internal static class ClusterTurn
 {
     [ModuleInitializer]
-    internal static void Take() => Take(NameOf());
+    internal static void Take()
+    {
+        // A test can load its assembly into a worker, whose node has the turn already.
+        if (Environment.GetEnvironmentVariable("IRIDIUM_WORKER") is null)
+            Take(NameOf());
+    }
 
     /// <summary>Only the tests of one checkout take turns.</summary>
     private static string NameOf([CallerFilePath] string here = "") =>

@@ -12,13 +12,23 @@ public static class IridiumWorkers
     /// <param name="options">The node's options.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>Why the operating system does not confine the worker; <see langword="null"/> if it does.</returns>
-    /// <exception cref="NodeUnavailableException">No worker can be started, or it is not confined although that is required.</exception>
+    /// <exception cref="NodeUnavailableException">
+    /// No worker can be started, or it is not confined although that is required.
+    /// </exception>
     public static async Task<string?> CheckAsync(IridiumOptions options, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(options);
-        using var pool = new WorkerPool(options.Isolation, options.Vm, options.Node.EffectiveMemoryBudgetBytes, NullLogger.Instance);
+        using var pool = new WorkerPool(
+            options.Isolation,
+            options.Vm,
+            options.Node.EffectiveMemoryBudgetBytes,
+            NullLogger.Instance
+        );
         pool.SetSupervisor(start => _ = WorkerActor.RunAsync(start, pool, ActorRefs.Nobody));
-        WorkerKey key = new Tenant(ProgramId.DefaultTenant, options).WorkerFor(TenantIsolation.Dedicated, WorkerRole.Programs);
+        WorkerKey key = new Tenant(ProgramId.DefaultTenant, options).WorkerFor(
+            TenantIsolation.Dedicated,
+            WorkerRole.Programs
+        );
         return await pool.ProbeAsync(key).WaitAsync(cancellationToken).ConfigureAwait(false) is { } lost
             ? throw WorkerRequests.ToException(lost)
             : pool.LatestReport!.Unconfined;

@@ -61,7 +61,7 @@ internal sealed class TestNode : IAsyncDisposable, ILoggerProvider, ILogger
             );
             options.Node.ListTimeout = Patience;
             options.Isolation.Default = TestIsolation.Default;
-options.Isolation.KeepsSpare = false;
+            options.Isolation.KeepsSpare = false;
             configure?.Invoke(options);
         });
         build?.Invoke(iridium);

@@ -3,7 +3,9 @@ using System.Reflection.PortableExecutable;
 
 namespace Iridium.Node.Tests;
 
-/// <summary>The node never holds a program's heap, parses Python, or loads an image or a snapshot. Only its workers do.</summary>
+/// <summary>
+/// The node never holds a program's heap, parses Python, or loads an image or a snapshot. Only its workers do.
+/// </summary>
 public sealed class BoundaryTests
 {
     private static readonly string[] Forbidden =
@@ -37,7 +39,10 @@ public sealed class BoundaryTests
 
     [Fact]
     public void The_check_finds_what_the_runtime_refers_to() =>
-        Assert.Subset(ReferencesOf("Iridium.Runtime"), new HashSet<string> { "Machine", "Verifier", "PythonScript", "Verifier.Verify" });
+        Assert.Subset(
+            ReferencesOf("Iridium.Runtime"),
+            new HashSet<string> { "Machine", "Verifier", "PythonScript", "Verifier.Verify" }
+        );
 
     /// <summary>Returns the types of Iridium that an assembly uses, and their members as <c>Type.Member</c>.</summary>
     private static HashSet<string> ReferencesOf(string assembly)

@@ -34,12 +34,8 @@ internal sealed class KvModule(NodeAccessor accessor)
         var kv = new KvModule(accessor);
         host.Add(
                 "kv.get",
-                (
-                    string key,
-                    object? @default = null,
-                    HostCallContext call = null!,
-                    CancellationToken stop = default
-                ) => kv.CallAsync(call, "get", [key, @default], stop)
+                (string key, object? @default = null, HostCallContext call = null!, CancellationToken stop = default) =>
+                    kv.CallAsync(call, "get", [key, @default], stop)
             )
             .Add("kv.set", (string key, object? value, HostCallContext call, CancellationToken stop) =>
                 kv.CallAsync(call, "put", [key, value], stop)

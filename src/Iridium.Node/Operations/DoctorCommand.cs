@@ -50,7 +50,7 @@ internal sealed class DoctorCommand(
                     : $"http://{settings.Http.Endpoint}"
             );
             await CheckWorkersAsync(RuntimeOptions.From(config));
-RegisteredNode[] nodes = await CheckStoreAsync();
+            RegisteredNode[] nodes = await CheckStoreAsync();
             await CheckPeersAsync(config, nodes);
             CheckNodes(nodes);
         }
@@ -112,7 +112,11 @@ RegisteredNode[] nodes = await CheckStoreAsync();
         try
         {
             if (options.Isolation.Default == $"{TenantIsolation.InProcess}")
-                Write("warning", Subject, "programs run in the node's process, unless their tenant has another isolation");
+                Write(
+                    "warning",
+                    Subject,
+                    "programs run in the node's process, unless their tenant has another isolation"
+                );
             else if (await IridiumWorkers.CheckAsync(options, interrupted) is { } reason)
                 Write("warning", Subject, $"they start, but are not confined: {reason}");
             else

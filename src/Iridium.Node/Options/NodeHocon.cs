@@ -34,7 +34,7 @@ internal static class NodeHocon
             ["iridium.node.alias"] = alias,
             ["iridium.node.insecure"] = options.Insecure ? "on" : "off",
             ["iridium.isolation.default"] = options.DefaultIsolation,
-["iridium.vm.threads"] = $"{options.Threads}",
+            ["iridium.vm.threads"] = $"{options.Threads}",
         };
         if (options.Tls is not null || file.GetBoolean("akka.remote.dot-netty.tcp.enable-ssl", false))
         {

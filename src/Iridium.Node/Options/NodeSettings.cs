@@ -26,7 +26,7 @@ public sealed record NodeSettings
 
     public string DefaultIsolation { get; init; } = new IsolationOptions().Default;
 
-public ListenOptions Server { get; init; } = ListenOptions.Default(2254);
+    public ListenOptions Server { get; init; } = ListenOptions.Default(2254);
 
     /// <summary>
     /// The host name at which other nodes reach <see cref="Server"/>; <see langword="null"/> if it is the listening

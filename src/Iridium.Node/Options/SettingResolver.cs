@@ -60,7 +60,7 @@ public sealed class SettingResolver(
                 Server = Listen(SettingTable.ServerBindHost, SettingTable.ServerBindPort),
                 PublicHost = Optional(SettingTable.PublicHost),
                 Tls = Optional(SettingTable.Tls),
-DefaultIsolation = Optional(SettingTable.DefaultIsolation) ?? SettingTable.DefaultIsolation.Default,
+                DefaultIsolation = Optional(SettingTable.DefaultIsolation) ?? SettingTable.DefaultIsolation.Default,
                 Insecure = Flag(SettingTable.Insecure),
                 RemoteAccess = Flag(SettingTable.RemoteAccess),
                 RemoteShell = Listen(SettingTable.BindHost, SettingTable.BindPort),

@@ -71,7 +71,12 @@ internal sealed class HostedScript(ConsoleHost console, Config config, long maxF
     /// Runs the script as a durable one, until it ends or is interrupted, and lends its whole history to a function.
     /// </summary>
     /// <param name="use">Receives the history, and the exit unless the script was interrupted.</param>
-    public async Task<T> RecordAsync<T>(ProgramImage image, IReadOnlyList<string> arguments, Func<IProgramHistory, ProgramExit?, T> use, CancellationToken interrupted)
+    public async Task<T> RecordAsync<T>(
+        ProgramImage image,
+        IReadOnlyList<string> arguments,
+        Func<IProgramHistory, ProgramExit?, T> use,
+        CancellationToken interrupted
+    )
     {
         using IHost host = BuildHost(options => options.Store.MaxHistoryBytes = MaxRecordedBytes);
         await host.StartAsync(CancellationToken.None);
@@ -84,9 +89,9 @@ internal sealed class HostedScript(ConsoleHost console, Config config, long maxF
             await ((Task)exiting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             ProgramExit? exit = exiting.IsCanceled ? null : await exiting;
             IProgramHistory history = await script.OpenHistoryAsync(CancellationToken.None);
-if (exit is null)
-await script.DeleteAsync(CancellationToken.None);
-return use(history, exit);
+            if (exit is null)
+                await script.DeleteAsync(CancellationToken.None);
+            return use(history, exit);
         }
         finally
         {

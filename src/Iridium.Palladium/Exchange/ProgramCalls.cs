@@ -403,21 +403,6 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
             _undo.BeginCall();
     }
 
-    /// <summary>
-    /// Whether <see cref="Park"/> has dropped the program's objects, and nothing has needed them since.
-    /// </summary>
-    public bool IsParked => machine.IsParked;
-
-    /// <summary>
-    /// Drops the objects of a program that is between calls and whose loop has nothing to do, if its whole run can be
-    /// replayed. Whatever next needs them replays it.
-    /// </summary>
-    public void Park()
-    {
-        if (_undo is { IsComplete: true } && Loop.IsEmpty)
-            _undo.Park(CallsOfCopy);
-    }
-
     /// <inheritdoc cref="ProgramLoop.DropAll"/>
     public void DropTasks()
     {
@@ -527,9 +512,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     {
         if (_undo is not { CanUndo: true })
             return;
-        long discarded = Values.Meter.Used;
         Values.Discard();
-        LargeGarbage.Expect(discarded);
         machine.RollBackTo(_undo.Rebuild(CallsOfCopy));
         ResumeAt(_module);
         _undo.Close();

@@ -60,12 +60,7 @@ internal sealed class ProgramLoop
     }
 
     /// <summary>Whether the program has a loop that its host runs.</summary>
-    public bool Exists => _machine.IsParked || Instance is not null;
-
-    /// <summary>
-    /// Whether the loop exists and has no task, callback or timer. It stays so while the program is parked.
-    /// </summary>
-    public bool IsEmpty => Exists && TaskCount == 0 && !HasReady && Timers is not { Count: > 0 };
+    public bool Exists => Instance is not null;
 
     /// <summary>Whether <see cref="LoopStep.Run"/> has something to do.</summary>
     public bool HasReady => Ready is { Count: > 0 };
@@ -137,9 +132,7 @@ internal sealed class ProgramLoop
 
     /// <summary>If the image lacks the loop's module, the program can still load it at run time.</summary>
     private int ProgramSlot =>
-        _programSlot >= 0 || _machine.IsParked || Values.Program.Loaded is null
-            ? _programSlot
-            : SlotOf(TasksModule.LoopModule, "program");
+        _programSlot >= 0 || Values.Program.Loaded is null ? _programSlot : SlotOf(TasksModule.LoopModule, "program");
 
     private ValueMachine Values => _machine.Values!;
 
@@ -251,8 +244,7 @@ internal sealed class ProgramLoop
             owner.SetAttribute(Meter.Unlimited(), name, value);
     }
 
-    /// <summary>A parked program has none, and asking must not rebuild it.</summary>
-    private object? PendingWork(string attribute) => _machine.IsParked ? null : Instance?.GetAttribute(attribute).Ref;
+    private object? PendingWork(string attribute) => Instance?.GetAttribute(attribute).Ref;
 
     private void Call(string function, params ReadOnlySpan<Value> arguments)
     {

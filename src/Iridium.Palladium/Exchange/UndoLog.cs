@@ -53,9 +53,6 @@ internal sealed class UndoLog(Machine machine, long callFuel)
     /// <summary>Whether a call has begun. Top-level code cannot be undone.</summary>
     public bool CanUndo { get; private set; }
 
-    /// <summary>Whether the log has every input since the program's start.</summary>
-    public bool IsComplete => IsOpen && _snapshot is null;
-
     public int SnapshotBytes => _snapshot?.Length ?? 0;
 
     /// <summary>Starts recording for a machine that has not run yet.</summary>
@@ -134,23 +131,6 @@ internal sealed class UndoLog(Machine machine, long callFuel)
     /// <summary>Returns a new machine in the state before the latest call.</summary>
     /// <param name="callsOf">Creates the object through which steps are applied to that machine.</param>
     public Machine Rebuild(Func<Machine, ProgramCalls> callsOf) => Replay(_stepsBeforeCall, callsOf);
-
-    /// <summary>
-    /// Drops the machine's values, which a replay of the steps so far rebuilds when they are next read. The log must be
-    /// open.
-    /// </summary>
-    /// <param name="callsOf">Creates the object through which steps are applied to the new values.</param>
-    public void Park(Func<Machine, ProgramCalls> callsOf)
-    {
-        (int steps, long fuel) = (_steps.Count, machine.FuelUsed);
-        machine.Park(() =>
-            Replay(steps, callsOf) is var copy && copy.FuelUsed == fuel
-                ? copy.Values!
-                : throw new InvalidDataException(
-                    $"Rebuilding a parked program took {copy.FuelUsed:N0} fuel instead of {fuel:N0}."
-                )
-        );
-    }
 
     private void Open()
     {

@@ -17,19 +17,11 @@ internal sealed class ProgramMachine
 
     private const long MaxMeasureInterval = 1 << 20;
 
-    /// <summary>
-    /// The most fuel that rebuilding a parked program may take. A small workflow takes a fraction of it.
-    /// </summary>
-    private const long MaxParkedFuel = 100_000;
-
-    private const long MaxUnmeasuredWorkflow = 2 * MinMeasureInterval;
-
     private readonly RecordedLimits _limits;
     private readonly string _tenant;
     private readonly long _fuelOffset;
     private long _callBegan;
     private long _liveBytes;
-    private bool _mayPark = true;
 
     /// <summary>
     /// What has become unreachable since the machine last dropped its stale references, which may still keep it alive.
@@ -267,19 +259,6 @@ internal sealed class ProgramMachine
         Calls!.HostCallCount += 1L << 32;
     }
 
-    /// <summary>Drops the objects of a workflow that has just completed, because most are never called again.</summary>
-    /// <remarks>
-    /// Until its passivation each would keep its own copy of <c>asyncio</c>, which the garbage collector moves through
-    /// every generation (benchmark <c>workflows --filter steps</c>). A program that is used again is rebuilt once, and
-    /// then stays.
-    /// </remarks>
-    public void ParkOnce()
-    {
-        if (_mayPark && Step != LoopStep.None && Machine.FuelUsed <= MaxParkedFuel)
-            Calls!.Park();
-        _mayPark = false;
-    }
-
     /// <summary>
     /// Estimates the heap's live bytes. The heap is traversed only after enough allocation to pay for it.
     /// </summary>
@@ -287,12 +266,8 @@ internal sealed class ProgramMachine
     {
         if (Calls is null)
             return Machine.HeapBytes + (long)sizeof(int) * Machine.Stack.Length;
-        if (Calls.IsParked)
-            return 0;
+
         (long used, long charged) = (Machine.Values!.Meter.Used, Calls.ChargedBytes);
-        // Little of what a new workflow has allocated is garbage, and it may be parked in a moment.
-        if (_mayPark && charged < MaxUnmeasuredWorkflow && Calls.Loop.Exists)
-            return used;
         // One instruction can replace garbage by as many live bytes, which only the total shows.
         long change = Math.Max(Math.Abs(used - _usedWhenMeasured), Math.Abs(charged - _chargedWhenMeasured));
         if (change >= Math.Max(_measureInterval, _liveBytes / 2))

@@ -393,12 +393,6 @@ internal sealed class ProgramRuntime
             fuel -= EventFuel;
         }
         _output.Flush(_log.IsLive ? now : _log.Clock.Now);
-        if (
-            _log.IsLive
-            && _executor is { Calls: 1, CanRun: false, Current: { IsRunning: false } current }
-            && _host.Operations.Count == 0
-        )
-            current.ParkOnce();
     }
 
     /// <summary>

@@ -5,6 +5,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Google.Protobuf;
 using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Signatures;
 using Iridium.Runtime.Programs;
 using Iridium.Runtime.Workers;
 
@@ -31,6 +32,7 @@ internal static class WireFormat
     private static readonly Dictionary<Type, Type[]> ListedCases = new()
     {
         [typeof(object)] = [typeof(string), typeof(long), typeof(double), typeof(bool)],
+        [typeof(TypeHint)] = [.. typeof(TypeHint).GetNestedTypes().Except([typeof(TypeHint.Class)])],
         [typeof(HostCallRequest)] =
         [
             typeof(HostCallRequest.HostFunction),

@@ -39,7 +39,6 @@ public sealed class Machine
 
     private readonly Func<VerifiedImage>? _takeImage;
     private VerifiedImage? _image;
-    private Func<ValueMachine>? _rebuildValues;
 
     /// <summary>Creates a machine at the start of a program.</summary>
     /// <param name="image">The program to run.</param>
@@ -72,14 +71,7 @@ public sealed class Machine
     /// <summary>
     /// The state of a version 2 program, which uses neither the registers nor the byte heap. Null for other versions.
     /// </summary>
-    public ValueMachine? Values
-    {
-        get => field ?? (_rebuildValues is null ? null : Unpark());
-        private set;
-    }
-
-    /// <summary>Whether reading <see cref="Values"/> would have to rebuild them; see <see cref="Park"/>.</summary>
-    internal bool IsParked => _rebuildValues is not null;
+    public ValueMachine? Values { get; private set; }
 
     /// <summary>Observes each reply to a version 2 program before it is delivered.</summary>
     internal Action<HostReply>? Replying { get; set; }
@@ -243,17 +235,6 @@ public sealed class Machine
 
     /// <summary>Restores the values of an earlier copy. Fuel used since then stays used.</summary>
     internal void RollBackTo(Machine earlier) => (Values, Last) = (earlier.Values, earlier.Last);
-
-    /// <summary>Drops the values until they are next read.</summary>
-    /// <param name="rebuild">Returns values that the program cannot tell from the dropped ones.</param>
-    internal void Park(Func<ValueMachine> rebuild) => (Values, _rebuildValues) = (null, rebuild);
-
-    private ValueMachine Unpark()
-    {
-        ValueMachine values = Values = _rebuildValues!();
-        _rebuildValues = null;
-        return values;
-    }
 
     /// <summary>Empties the stack and the heap.</summary>
     internal void ClearMemory()

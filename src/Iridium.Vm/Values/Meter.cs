@@ -278,15 +278,14 @@ public sealed class Meter
         TotalBytes += bytes;
         _unpaidBytes += (bytes < LargeBytes ? bytes : 2 * bytes) + BytesPerFuel;
         if (_unpaidBytes >= FreeBytes)
-            PayForAllocation(bytes);
+            PayForAllocation();
     }
 
-    private void PayForAllocation(long bytes)
+    private void PayForAllocation()
     {
         long units = _unpaidBytes / BytesPerFuel;
         _unpaidBytes = 0;
         Work(units);
-        LargeGarbage.Expect(bytes);
     }
 
     /// <summary>Reserves memory for a large allocation before it is made.</summary>
@@ -335,9 +334,6 @@ public sealed class Meter
         }
         _nextCheck = Math.Min(MaxWork, Debt + CheckInterval);
         CheckBackstop?.Invoke();
-        // Shared tables are built with an unlimited meter under a lock, where waiting could deadlock.
-        if (_limit != UnlimitedBytes)
-            LongWork.Announce();
     }
 
     /// <summary>
@@ -492,7 +488,6 @@ public sealed class Meter
         long held = Used - _before;
         // The recount can exceed the work limit, and a snapshot of the aborted program must be restorable.
         Used = Math.Min(Used, _limit);
-        LargeGarbage.CheckPromoted();
         _before = Recount();
         Used = _before + held;
         Audit.Reset();

@@ -69,7 +69,6 @@ internal static class Metered
         public void Grow<T>(ref T[] array, long length)
         {
             meter.Reserve(SizeOf<T>(length) - SizeOf<T>(array.Length));
-            LargeGarbage.Expect(SizeOf<T>(array.Length));
             Array.Resize(ref array, (int)length);
         }
 

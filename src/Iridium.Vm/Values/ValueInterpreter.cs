@@ -44,8 +44,6 @@ internal static unsafe partial class ValueInterpreter
             values.Meter.CheckBackstop?.Invoke();
             if (machine.Backstop is { } backstop)
                 values.Meter.Audit.Check(values, backstop);
-            if (values.Meter.Used > LargeGarbage.MinProgramBytes)
-                LargeGarbage.CheckPromoted();
             // A host request ends a part early. Compiling is paid for only by fuel that was used.
             hot?.Sample(
                 values,

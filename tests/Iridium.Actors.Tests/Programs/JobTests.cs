@@ -125,7 +125,7 @@ public sealed class JobTests : IAsyncLifetime
         TestNode node = await StartAsync(build: iridium => faults.Install(iridium, _store.Location));
         await PopulateAsync(node, "sleeper", 40);
         await UntilPassivatedAsync();
-        await node.Client.DeployAsync("sleeper", node.Compile(Migrating, "sleeper.py"), new() { SkipPlan = true });
+        await node.Client.DeployAsync("sleeper", TestNode.Source(Migrating, "sleeper.py"), new() { SkipPlan = true });
         faults.Before = operation => operation.Commit is null ? Task.CompletedTask : new TaskCompletionSource().Task;
         node.Services.Options.Limits.CallTimeout = TimeSpan.FromMilliseconds(300);
         JobRecord started = JobRecord.New(

@@ -163,7 +163,7 @@ public sealed class MultiNodeSpec : IAsyncLifetime
                 .Where(entry => entry.Kind != TimelineEntryKind.TopLevel)
                 .Select(entry => $"{entry.Name} {entry.Node ?? entry.Result}"),
         ];
-        Assert.True(timeline[2] == "recovered a", string.Join("\n", nodes.SelectMany(n => n.Log)));
+        Assert.Equal(["input ", "input 2", "recovered a", "input 1"], timeline);
         await counter.Call("add", 0);
         string[] moves =
         [

@@ -102,28 +102,8 @@ public class WorkflowCrashTests
         def count(): return len(seen)
         """;
 
-    [Fact]
-    public void A_completed_workflow_is_parked_once_and_continues_as_it_was()
-    {
-        var world = new CrashingWorld(0, CrashingWorld.Faults.None);
-        (SimulatedProgram order, SimulatedSender client) = (world.Add("order", Checkout), world.AddClient());
-        SimulatedSender.Exchange paid = client.Call("order", "pay");
-        // Running to the end would take a snapshot, which rebuilds the program.
-        world.Run(until: () => paid.Response is not null);
-        ProgramRuntime runtime = order.Runtime!;
-
-        Assert.Equal(
-            (ProgramStatus.Waiting, true, null, 0),
-            (runtime.Execution.Status, runtime.IsIdle, runtime.NextWakeUp, runtime.Tasks.Length)
-        );
-        Assert.True(runtime.Execution.Current!.Calls!.IsParked);
-        SimulatedSender.Exchange same = client.Call("order", "is_same", paid.ToString());
-        world.Run();
-        Assert.Equal(("True", false), (same.ToString(), runtime.Execution.Current.Calls.IsParked));
-    }
-
     [Fact, Trait("Category", "Long")]
-    public void A_parked_workflow_agrees_with_its_journal() =>
+    public void A_completed_workflow_that_is_called_again_agrees_with_its_journal() =>
         CrashingWorld.CheckEveryStep(10, "Limit Fuel, 6, a b c deposit", world =>
         {
             (SimulatedProgram order, SimulatedSender client) = (world.Add("order", Checkout), world.AddClient());

@@ -15,17 +15,27 @@ public sealed class ConfinementTests
     public async Task Native_code_in_a_worker_reaches_no_file_socket_process_or_unbounded_memory()
     {
         using var launcher = new WorkerLauncher("");
-        launcher.Starting = start => start.Environment["DOTNET_STARTUP_HOOKS"] = typeof(NativeAttacks).Assembly.Location;
-        using Process worker = await launcher.StartAsync(new WorkerSettings(Environment.ProcessId, 1, true, 256 << 20, 1 << 20));
+        launcher.Starting = start =>
+            start.Environment["DOTNET_STARTUP_HOOKS"] = typeof(NativeAttacks).Assembly.Location;
+        using Process worker = await launcher.StartAsync(
+            new WorkerSettings(Environment.ProcessId, 1, true, 256 << 20, 1 << 20)
+        );
         List<string> outcomes = [];
-        while (await worker.StandardError.ReadLineAsync().WaitAsync(TestNode.Patience) is { } line and not NativeAttacks.End)
+        while (
+            await worker.StandardError.ReadLineAsync().WaitAsync(TestNode.Patience)
+                is { } line
+                    and not NativeAttacks.End
+        )
             outcomes.Add(line);
         string status = await File.ReadAllTextAsync($"/proc/{worker.Id}/status");
         string environment = await File.ReadAllTextAsync($"/proc/{worker.Id}/environ");
         worker.StandardInput.Close();
         await worker.WaitForExitAsync().WaitAsync(TestNode.Patience);
 
-        Assert.Equal(NativeAttacks.All(parent: 1).Select(attack => $"{attack.Name}: failed").Prepend("getpid: succeeded"), outcomes);
+        Assert.Equal(
+            NativeAttacks.All(parent: 1).Select(attack => $"{attack.Name}: failed").Prepend("getpid: succeeded"),
+            outcomes
+        );
         Assert.Matches(@"NoNewPrivs:\s+1\nSeccomp:\s+2", status);
         Assert.DoesNotContain("HOME=", environment, StringComparison.Ordinal);
         Assert.Equal(0, worker.ExitCode);
@@ -35,7 +45,9 @@ public sealed class ConfinementTests
     public async Task A_worker_is_killed_when_the_thread_that_started_it_ends_although_its_input_is_open()
     {
         var launcher = new WorkerLauncher("");
-        using Process worker = await launcher.StartAsync(new WorkerSettings(Environment.ProcessId, 1, true, 256 << 20, 1 << 20));
+        using Process worker = await launcher.StartAsync(
+            new WorkerSettings(Environment.ProcessId, 1, true, 256 << 20, 1 << 20)
+        );
         await worker.StandardOutput.BaseStream.ReadExactlyAsync(new byte[1]).AsTask().WaitAsync(TestNode.Patience);
 
         launcher.Dispose();
@@ -49,10 +61,16 @@ public sealed class ConfinementTests
     [InlineData(Architecture.Arm64, Architecture.X64)]
     public void The_filter_allows_exactly_the_listed_calls_of_its_own_architecture(Architecture own, Architecture other)
     {
-        Dictionary<string, uint> numbers = SystemCallFilter.Calls.ToDictionary(call => call.Name, call => own == Architecture.X64 ? call.X64 : call.Arm64);
+        Dictionary<string, uint> numbers = SystemCallFilter.Calls.ToDictionary(
+            call => call.Name,
+            call => own == Architecture.X64 ? call.X64 : call.Arm64
+        );
         IEnumerable<uint> all = Enumerable.Range(0, 1000).Select(number => (uint)number);
 
-        Assert.Equal(numbers.Values.Order(), all.Where(number => Allows(own, number, number == numbers["tgkill"] ? OwnProcess : 1)));
+        Assert.Equal(
+            numbers.Values.Order(),
+            all.Where(number => Allows(own, number, number == numbers["tgkill"] ? OwnProcess : 1))
+        );
         Assert.DoesNotContain(all, number => Allows(other, number, 1));
         Assert.DoesNotContain(all, number => Allows(own, number | 0x4000_0000, 1));
         Assert.Equal([1u, 2u], all.Where(descriptor => Allows(own, numbers["write"], descriptor)));
@@ -73,7 +91,9 @@ public sealed class ConfinementTests
         string x64 = File.ReadAllText(KernelHeadersFactAttribute.X64);
         string generic = File.ReadAllText(KernelHeadersFactAttribute.Generic);
 
-        Assert.All(SystemCallFilter.Calls, call => Assert.Equal((call.X64, call.Arm64), (NumberIn(x64, call.Name), NumberIn(generic, call.Name))));
+        Assert.All(SystemCallFilter.Calls, call =>
+            Assert.Equal((call.X64, call.Arm64), (NumberIn(x64, call.Name), NumberIn(generic, call.Name)))
+        );
 
         static uint NumberIn(string header, string name) =>
             uint.Parse(Regex.Match(header, $@"#define __NR(?:3264)?_{name}\s+(\d+)").Groups[1].Value, null);
@@ -109,6 +129,7 @@ public sealed class ConfinementTests
         /// <summary>ARM64 uses the generic table.</summary>
         public const string Generic = "/usr/include/asm-generic/unistd.h";
 
-        public KernelHeadersFactAttribute() => Skip = File.Exists(X64) && File.Exists(Generic) ? null : "It needs linux-libc-dev on x86-64.";
+        public KernelHeadersFactAttribute() =>
+            Skip = File.Exists(X64) && File.Exists(Generic) ? null : "It needs linux-libc-dev on x86-64.";
     }
 }

@@ -20,20 +20,29 @@ public sealed class HostileWorkerTests
             ("announced a frame", _ => [0xFF, 0xFF, 0xFF, 0x7F]),
             ("malformed", _ => [3, 0, 0, 0, 0xFF, 0xFF, 0xFF]),
             ("had not received", answer => WorkerNode.Encode(answer with { Id = answer.Id + 1000 })),
-            ("broke the protocol", answer => [.. Enumerable.Repeat(WorkerNode.Encode(answer), 10_000).SelectMany(frame => frame)]),
+            ("broke the protocol", answer =>
+                [.. Enumerable.Repeat(WorkerNode.Encode(answer), 10_000).SelectMany(frame => frame)]
+            ),
             ("answered a step with", answer => WorkerNode.Encode(answer with { Response = new NamesFound([]) })),
             ("does not follow", Change(result => result with { Commit = result.Commit! with { SequenceNr = 99 } })),
             ("impossible counts", Change(result => result with { State = result.State with { Fuel = long.MaxValue } })),
             ("invalid call", Add(new StepEffect.Send(1, "a\0b", new Invoke("add", One, CallMode.OneWay), 0))),
-            ("had not been offered", Change(result => result with { Notices = [new StepNotice.Upgraded(0, default, null, [1], "")] })),
+            (
+                "had not been offered",
+                Change(result => result with { Notices = [new StepNotice.Upgraded(0, default, null, [1], "")] })
+            ),
         ];
-        await using TestNode node = await WorkerNode.StartAsync(options => options.Isolation.Deadline = TimeSpan.FromSeconds(2));
+        await using TestNode node = await WorkerNode.StartAsync(options =>
+            options.Isolation.Deadline = TimeSpan.FromSeconds(2)
+        );
         IProgramHandle victim = await node.DeployAsync("counter", Sources.Counter);
         await node.DeployIsolatedAsync("counter", Sources.Counter);
         Func<Answer, byte[]>? next = null;
-        node.Tamper((_, answer) =>
-            (answer.Response is StepResult { Commit: not null } ? Interlocked.Exchange(ref next, null) : null)?.Invoke(answer)
-            ?? WorkerNode.Encode(answer)
+        node.Tamper(
+            (_, answer) =>
+                (
+                    answer.Response is StepResult { Commit: not null } ? Interlocked.Exchange(ref next, null) : null
+                )?.Invoke(answer) ?? WorkerNode.Encode(answer)
         );
 
         foreach ((int index, (string reason, Func<Answer, byte[]> bytes)) in attacks.Index())
@@ -64,7 +73,10 @@ public sealed class HostileWorkerTests
                     .Add("vault.wait", (IdempotencyKey key) => entered.TrySetResult(key) ? release.Task : release.Task)
             )
         );
-        IProgramHandle victim = await node.DeployAsync("counter", $"{Sources.Counter}\nimport vault\ndef wait(): return vault.wait()");
+        IProgramHandle victim = await node.DeployAsync(
+            "counter",
+            $"{Sources.Counter}\nimport vault\ndef wait(): return vault.wait()"
+        );
         IProgramHandle guest = await node.DeployIsolatedAsync("counter", Sources.Counter);
         await node.Tenants.SetGrantsAsync(WorkerNode.Tenant, new Grants { HostModules = ["open"] });
         Task<int> waiting = victim.Call<int>("wait");
@@ -73,12 +85,24 @@ public sealed class HostileWorkerTests
         [
             new StepEffect.CallHost(101, new HostCallRequest.HostFunction("vault.read", One), Guid.NewGuid(), ""),
             new StepEffect.CallHost(102, new HostCallRequest.HostFunction("open.ping", One), stolen.Id, ""),
-            new StepEffect.CallHost(103, new HostCallRequest.HostFunction("open.ping", [0xFF, 0xFF]), Guid.NewGuid(), ""),
+            new StepEffect.CallHost(
+                103,
+                new HostCallRequest.HostFunction("open.ping", [0xFF, 0xFF]),
+                Guid.NewGuid(),
+                ""
+            ),
             new StepEffect.Send(1, "counter/other", new Invoke("add", One, CallMode.OneWay), 0),
-            .. Enumerable.Range(2, 1000).Select(number => new StepEffect.Respond(number, 1, new Returned(HostResultData.OfNumber(666).Value!))),
+            .. Enumerable
+                .Range(2, 1000)
+                .Select(number => new StepEffect.Respond(number, 1, new Returned(HostResultData.OfNumber(666).Value!))),
         ];
         int answers = 0;
-        node.Tamper((_, answer) => answer.Response is StepResult && Interlocked.Increment(ref answers) == 1 ? Add(lies)(answer) : WorkerNode.Encode(answer));
+        node.Tamper(
+            (_, answer) =>
+                answer.Response is StepResult && Interlocked.Increment(ref answers) == 1
+                    ? Add(lies)(answer)
+                    : WorkerNode.Encode(answer)
+        );
 
         await guest.Call("add", 1);
         IProgramHandle other = node.Client.ForTenant(WorkerNode.Tenant).GetProgram("counter", "other");
@@ -86,7 +110,9 @@ public sealed class HostileWorkerTests
         release.SetResult(5);
 
         Assert.Equal(5, await waiting);
-        await Assert.ThrowsAsync<ProgramNotFoundException>(() => node.Client.GetProgram("counter", "other").DescribeAsync());
+        await Assert.ThrowsAsync<ProgramNotFoundException>(() =>
+            node.Client.GetProgram("counter", "other").DescribeAsync()
+        );
         (string function, HostCallContext context) = Assert.Single(calls);
         Assert.Equal(("ping", WorkerNode.Tenant, "counter"), (function, context.Tenant, context.Program));
         Assert.NotEqual(stolen.Id, context.IdempotencyKey.Id);

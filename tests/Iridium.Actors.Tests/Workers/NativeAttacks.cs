@@ -10,8 +10,8 @@ internal static class StartupHook
 namespace Iridium.Actors.Tests.Workers
 {
     /// <summary>
-    /// Stands in for an attacker who has corrupted a worker's memory: a thread that waits until the worker is confined, and then
-    /// calls the C library as it pleases. It writes each outcome to standard error.
+    /// Stands in for an attacker who has corrupted a worker's memory: a thread that waits until the worker is confined,
+    /// and then calls the C library as it pleases. It writes each outcome to standard error.
     /// </summary>
     internal static class NativeAttacks
     {
@@ -124,6 +124,13 @@ namespace Iridium.Actors.Tests.Workers
         private static extern int setpriority(int which, int who, int priority);
 
         [DllImport("libc")]
-        private static extern long mmap(long address, long length, int protection, int flags, int descriptor, long offset);
+        private static extern long mmap(
+            long address,
+            long length,
+            int protection,
+            int flags,
+            int descriptor,
+            long offset
+        );
     }
 }

@@ -51,13 +51,21 @@ public sealed class SchedulingTests
     [InlineData(1, false, true, "iridium.isolation.deadline", 301)]
     [InlineData(1, true, true, "was cancelled", 3)]
     [InlineData(0, false, true, "without a request", 31)]
-    public void A_worker_is_ended_after_the_CPU_time_for_what_it_is_doing(long oldest, bool isCancelled, bool isTools, string reason, int seconds)
+    public void A_worker_is_ended_after_the_CPU_time_for_what_it_is_doing(
+        long oldest,
+        bool isCancelled,
+        bool isTools,
+        string reason,
+        int seconds
+    )
     {
         var watch = new WorkerWatch(30 * Second);
         var load = new Worker.Load(oldest, isCancelled, Requests: 1, IsHeldUp: false);
         WorkerRole role = isTools ? WorkerRole.Tools : WorkerRole.Programs;
 
-        Assert.All(Enumerable.Range(0, seconds), second => Assert.Null(watch.Inspect(role, Heap, load, second * Second, 0)));
+        Assert.All(Enumerable.Range(0, seconds), second =>
+            Assert.Null(watch.Inspect(role, Heap, load, second * Second, 0))
+        );
         Assert.Contains(reason, watch.Inspect(role, Heap, load, seconds * Second, 0), StringComparison.Ordinal);
     }
 
@@ -68,10 +76,24 @@ public sealed class SchedulingTests
         for (int tick = 1; tick < 500; tick++)
             Assert.Null(watch.Inspect(WorkerRole.Programs, Heap, new(tick, false, tick, false), tick * Second, 0));
         for (int tick = 0; tick < 500; tick++)
-            Assert.Null(watch.Inspect(WorkerRole.Programs, Heap, new(500, false, 500, false), 500 * Second + tick * Second / 1000, 0));
+            Assert.Null(
+                watch.Inspect(
+                    WorkerRole.Programs,
+                    Heap,
+                    new(500, false, 500, false),
+                    500 * Second + tick * Second / 1000,
+                    0
+                )
+            );
         for (int tick = 0; tick < 500; tick++)
-            Assert.Null(watch.Inspect(WorkerRole.Programs, Heap, new(500, false, 500, IsHeldUp: true), 600 * Second, 0));
+            Assert.Null(
+                watch.Inspect(WorkerRole.Programs, Heap, new(500, false, 500, IsHeldUp: true), 600 * Second, 0)
+            );
 
-        Assert.Contains("MiB of memory", watch.Inspect(WorkerRole.Programs, Heap, default, 600 * Second, 3 * Heap), StringComparison.Ordinal);
+        Assert.Contains(
+            "MiB of memory",
+            watch.Inspect(WorkerRole.Programs, Heap, default, 600 * Second, 3 * Heap),
+            StringComparison.Ordinal
+        );
     }
 }

@@ -8,8 +8,17 @@ public sealed class WireFormatTests
         7,
         new StepResult(
             Handled: 1,
-            new RuntimeCommit(3, [1, 2], null, [(CallKey.Of(0, 0, "key"), new CallResult { At = 5 })], [new(0, DateTimeOffset.UnixEpoch, "\ud800", true)]),
-            [new StepEffect.Respond(1, 1, new Failed(FailureKind.Raised, "no")), new StepEffect.Send(1, "a", new("f", [3], CallMode.Call) { Chain = ["b"] }, 0)],
+            new RuntimeCommit(
+                3,
+                [1, 2],
+                null,
+                [(CallKey.Of(0, 0, "key"), new CallResult { At = 5 })],
+                [new(0, DateTimeOffset.UnixEpoch, "\ud800", true)]
+            ),
+            [
+                new StepEffect.Respond(1, 1, new Failed(FailureKind.Raised, "no")),
+                new StepEffect.Send(1, "a", new("f", [3], CallMode.Call) { Chain = ["b"] }, 0),
+            ],
             [new StepNotice.TimerFired(TimeSpan.FromTicks(-1))],
             new ProgramState { Status = ProgramStatus.Waiting, NextWakeUp = DateTimeOffset.UnixEpoch }
         )
@@ -22,7 +31,14 @@ public sealed class WireFormatTests
 
         Assert.Contains(typeof(Blob), WireFormat.TypesIn(typeof(WorkerMessage)));
         Assert.Contains(typeof(StepEffect.CallHost), answers);
-        Assert.Empty(answers.Intersect([typeof(Blob), typeof(Template), typeof(Actors.Protocol.LargeBody), typeof(Actors.Workers.WorkerLost)]));
+        Assert.Empty(
+            answers.Intersect([
+                typeof(Blob),
+                typeof(Template),
+                typeof(Actors.Protocol.LargeBody),
+                typeof(Actors.Workers.WorkerLost),
+            ])
+        );
     }
 
     [Fact]
@@ -66,7 +82,10 @@ public sealed class WireFormatTests
         {
             writer.Frame(new WorkerMessage(1, "", new Examine(blob)));
             ReadOnlyMemory<byte> frame = writer.Take()[WireWriter.HeaderBytes..];
-            return (((Examine)WireFormat.Read<WorkerMessage>(new WireReader(frame, shared)).Request).Image, frame.Length);
+            return (
+                ((Examine)WireFormat.Read<WorkerMessage>(new WireReader(frame, shared)).Request).Image,
+                frame.Length
+            );
         }
     }
 

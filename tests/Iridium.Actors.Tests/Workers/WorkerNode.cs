@@ -6,18 +6,27 @@ using Iridium.Runtime.Wire;
 
 namespace Iridium.Actors.Tests.Workers;
 
-/// <summary>Starts nodes whose tenant <see cref="Tenant"/> has a real worker, and lets a test speak for that worker.</summary>
+/// <summary>
+/// Starts nodes whose tenant <see cref="Tenant"/> has a real worker, and lets a test speak for that worker.
+/// </summary>
 internal static class WorkerNode
 {
     public const string Tenant = "guest";
 
     /// <summary>Code is compiled in process first, so that a test starts only the workers that it is about.</summary>
-    public static async Task<TestNode> StartAsync(Action<IridiumOptions>? configure = null, Action<IIridiumBuilder>? build = null) =>
-        await TestNode.StartAsync(":memory:", configure: options =>
-        {
-            options.Isolation.Default = "in-process";
-            configure?.Invoke(options);
-        }, build: build);
+    public static async Task<TestNode> StartAsync(
+        Action<IridiumOptions>? configure = null,
+        Action<IIridiumBuilder>? build = null
+    ) =>
+        await TestNode.StartAsync(
+            ":memory:",
+            configure: options =>
+            {
+                options.Isolation.Default = "in-process";
+                configure?.Invoke(options);
+            },
+            build: build
+        );
 
     public static async Task<IProgramHandle> DeployIsolatedAsync(
         this TestNode node,
@@ -35,7 +44,9 @@ internal static class WorkerNode
     }
 
     public static WorkerDescription? WorkerOf(this TestNode node, string owner = Tenant) =>
-        node.Cluster.Status.Workers.LastOrDefault(worker => worker is { RunsTools: false, IsReady: true } && worker.Owner == owner);
+        node.Cluster.Status.Workers.LastOrDefault(worker =>
+            worker is { RunsTools: false, IsReady: true } && worker.Owner == owner
+        );
 
     public static async Task KillAsync(int processId)
     {
@@ -57,7 +68,10 @@ internal static class WorkerNode
         }
     }
 
-    /// <summary>Passes each answer of every later worker through a function, which returns the bytes that the node reads instead.</summary>
+    /// <summary>
+    /// Passes each answer of every later worker through a function, which returns the bytes that the node reads
+    /// instead.
+    /// </summary>
     public static void Tamper(this TestNode node, Func<Worker, Answer, byte[]> replace) =>
         node.Services.Workers.Intercept = (worker, answers) =>
         {

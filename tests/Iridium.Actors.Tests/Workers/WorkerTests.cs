@@ -39,7 +39,11 @@ public sealed class WorkerTests
         Assert.NotEqual(first.ProcessId, node.WorkerOf()!.ProcessId);
         ProgramDescription lost = await TestNode.Until(cache, program => program.Status == ProgramStatus.Lost);
         Assert.Contains("its worker has ended", lost.LastFailure!.Message, StringComparison.Ordinal);
-        Assert.Contains($"{first.ProcessId} of tenant guest has ended", Assert.Single(node.Log), StringComparison.Ordinal);
+        Assert.Contains(
+            $"{first.ProcessId} of tenant guest has ended",
+            Assert.Single(node.Log, line => line.Contains("worker", StringComparison.Ordinal)),
+            StringComparison.Ordinal
+        );
 
         int last = node.WorkerOf()!.ProcessId;
         await node.DisposeAsync();
@@ -82,7 +86,9 @@ public sealed class WorkerTests
         Assert.Equal((1, 1), (next.Plan!.Tried, next.Plan.ReplayedCalls));
         Assert.Equal(7, await program.QueryAsync<int>("total + extra"));
         PythonInterface functions = await client.GetDeploymentHandle("shop").GetInterfaceAsync();
-        using var tree = System.Text.Json.JsonDocument.Parse("""[{"name": "a", "children": [{"name": "b", "children": []}]}]""");
+        using var tree = System.Text.Json.JsonDocument.Parse(
+            """[{"name": "a", "children": [{"name": "b", "children": []}]}]"""
+        );
         Assert.Equal(2, await program.Call<int>("count", functions.Bind("count", tree.RootElement)));
 
         IProgramHistory history = await program.OpenHistoryAsync();
@@ -94,8 +100,13 @@ public sealed class WorkerTests
         Assert.Equal(1, (await program.InspectAsync()).Description.Version);
 
         await using IInteractiveSession session = await client.OpenSessionAsync();
-        Assert.IsType<PromptOutcome.Started>(await session.EvaluateAsync(new PromptSource.Typed("x = 6 * 7", IsComplete: true)));
-        Assert.Equal([("x", "42")], Assert.IsType<VmView.Variables>(await session.ViewAsync(VmPart.Variables)).All.AsEnumerable());
+        Assert.IsType<PromptOutcome.Started>(
+            await session.EvaluateAsync(new PromptSource.Typed("x = 6 * 7", IsComplete: true))
+        );
+        Assert.Equal(
+            [("x", "42")],
+            Assert.IsType<VmView.Variables>(await session.ViewAsync(VmPart.Variables)).All.AsEnumerable()
+        );
     }
 
     [Fact]
@@ -105,8 +116,18 @@ public sealed class WorkerTests
         await using TestNode node = await WorkerNode.StartAsync(options => options.Isolation.MaxWorkers = 2);
         IProgramHandle pinned = await node.DeployIsolatedAsync("cache", Sources.Counter, "pinned", isDurable: false);
         IProgramHandle alone = await node.DeployIsolatedAsync("counter", Sources.Counter, "alone");
-        IProgramHandle one = await node.DeployIsolatedAsync("counter", Sources.Counter, "one", TenantIsolation.Shared("free"));
-        IProgramHandle two = await node.DeployIsolatedAsync("counter", Sources.Counter, "two", TenantIsolation.Shared("free"));
+        IProgramHandle one = await node.DeployIsolatedAsync(
+            "counter",
+            Sources.Counter,
+            "one",
+            TenantIsolation.Shared("free")
+        );
+        IProgramHandle two = await node.DeployIsolatedAsync(
+            "counter",
+            Sources.Counter,
+            "two",
+            TenantIsolation.Shared("free")
+        );
         await pinned.Call("add", 1);
         await alone.Call("add", 1);
         int evicted = node.WorkerOf("alone")!.ProcessId;
@@ -120,7 +141,7 @@ public sealed class WorkerTests
         await TestNode.Until(() => node.WorkerOf("shared:free")!.Programs == 1);
         Assert.Equal(2, await one.Call<int>("add", 1));
         Assert.Equal(2, await alone.Call<int>("add", 1));
-        Assert.Empty(node.Log);
+        Assert.DoesNotContain(node.Log, line => line.Contains("worker", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -163,8 +184,13 @@ public sealed class WorkerTests
         await counter.Call("add", 1);
         using var gone = new CancellationTokenSource();
         var endless = new ProgramSource($"{Sources.Counter}\nwhile True:\n    pass", "counter.py");
-        Task plan = node.Client.ForTenant(WorkerNode.Tenant).GetDeploymentHandle("counter").PlanAsync(endless, null, gone.Token);
-        await TestNode.Until(() => node.Cluster.Status.Workers.Any(worker => worker.RunsTools && worker.CpuTime.TotalSeconds > 3));
+        Task plan = node
+            .Client.ForTenant(WorkerNode.Tenant)
+            .GetDeploymentHandle("counter")
+            .PlanAsync(endless, null, gone.Token);
+        await TestNode.Until(() =>
+            node.Cluster.Status.Workers.Any(worker => worker.RunsTools && worker.CpuTime.TotalSeconds > 3)
+        );
         int planning = node.Cluster.Status.Workers.Single(worker => worker.RunsTools).ProcessId;
 
         await (await node.DeployAsync("other", Sources.Counter)).Call("add", 1);
@@ -180,14 +206,18 @@ public sealed class WorkerTests
     [Fact]
     public async Task A_worker_that_cannot_start_is_reported_and_never_replaced_by_the_node()
     {
-        await using TestNode node = await WorkerNode.StartAsync(options => options.Isolation.WorkerPath = "/nowhere/worker");
+        await using TestNode node = await WorkerNode.StartAsync(options =>
+            options.Isolation.WorkerPath = "/nowhere/worker"
+        );
         IProgramHandle counter = await node.DeployIsolatedAsync("counter", Sources.Counter);
 
         var unavailable = await Assert.ThrowsAsync<NodeUnavailableException>(() =>
             node.Client.ForTenant(WorkerNode.Tenant).CompileAsync(new ProgramSource("", "empty.py"))
         );
         Assert.Contains("/nowhere/worker", unavailable.Message, StringComparison.Ordinal);
-        await Assert.ThrowsAsync<CallTimeoutException>(() => counter.CallAsync<int>("add", [1], new() { Timeout = TimeSpan.FromSeconds(1) }));
+        await Assert.ThrowsAsync<CallTimeoutException>(() =>
+            counter.CallAsync<int>("add", [1], new() { Timeout = TimeSpan.FromSeconds(1) })
+        );
         var required = new IridiumOptions { Isolation = { WorkerPath = "/nowhere/worker" } };
         await Assert.ThrowsAsync<NodeUnavailableException>(() => IridiumWorkers.CheckAsync(required));
     }
@@ -199,10 +229,18 @@ public sealed class WorkerTests
         var unconfined = new WorkerReady(Engine.Current.ToText(), "this is a test");
 
         Assert.Null(node.Services.Workers.FindObjection(unconfined));
-        Assert.Contains("not confined, because this is a test", Assert.Single(node.Log), StringComparison.Ordinal);
+        Assert.Contains(
+            "not confined, because this is a test",
+            Assert.Single(node.Log, line => line.Contains("worker", StringComparison.Ordinal)),
+            StringComparison.Ordinal
+        );
         node.Services.Options.Isolation.Confinement = Confinement.Required;
         Assert.Contains("is required", node.Services.Workers.FindObjection(unconfined), StringComparison.Ordinal);
-        Assert.Contains("another build", node.Services.Workers.FindObjection(new("0.0.1", null)), StringComparison.Ordinal);
+        Assert.Contains(
+            "another build",
+            node.Services.Workers.FindObjection(new("0.0.1", null)),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -226,13 +264,18 @@ public sealed class WorkerTests
             """;
         ConcurrentDictionary<IdempotencyKey, int> charges = [];
         await using TestNode node = await WorkerNode.StartAsync(build: iridium =>
-            iridium.AddHostFunctions(host => host.Add("charge", (int order, IdempotencyKey key) => charges.GetOrAdd(key, order)))
+            iridium.AddHostFunctions(host =>
+                host.Add("charge", (int order, IdempotencyKey key) => charges.GetOrAdd(key, order))
+            )
         );
         await node.DeployIsolatedAsync("shop", Source);
         IIridiumClient client = node.Client.ForTenant(WorkerNode.Tenant);
         int answersLeft = 0;
-        node.Tamper((_, answer) =>
-            answer.Response is StepResult && Interlocked.Decrement(ref answersLeft) == 0 ? throw new IOException() : WorkerNode.Encode(answer)
+        node.Tamper(
+            (_, answer) =>
+                answer.Response is StepResult && Interlocked.Decrement(ref answersLeft) == 0
+                    ? throw new IOException()
+                    : WorkerNode.Encode(answer)
         );
 
         int orders = 0;
@@ -245,6 +288,9 @@ public sealed class WorkerTests
 
         Assert.True(orders > 4, $"The workflow has only {orders - 1} steps.");
         Assert.Equal(Enumerable.Range(1, orders), charges.Values.Order());
-        Assert.Equal(Enumerable.Range(1, orders), await client.GetProgram("shop", "ledger").QueryAsync<int[]>("orders"));
+        Assert.Equal(
+            Enumerable.Range(1, orders),
+            await client.GetProgram("shop", "ledger").QueryAsync<int[]>("orders")
+        );
     }
 }

@@ -71,7 +71,11 @@ public sealed class DashboardHost : IAsyncLifetime
         builder.Logging.SetMinimumLevel(LogLevel.Error);
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder
-            .Services.AddIridium(options => { options.Vm.Output.Rate = options.Vm.Output.Burst = int.MaxValue; options.Isolation.Default = TestIsolation.Default; })
+            .Services.AddIridium(options =>
+            {
+                options.Vm.Output.Rate = options.Vm.Output.Burst = int.MaxValue;
+                options.Isolation.Default = TestIsolation.Default;
+            })
             .UseInMemoryStore();
         builder.Services.AddAkka("host", akka =>
             akka.ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory()).WithIridium()

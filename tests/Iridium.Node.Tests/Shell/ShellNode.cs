@@ -42,7 +42,11 @@ internal sealed class ShellNode : IAsyncDisposable
     {
         Config config = ConfigurationFactory.ParseString($"{Settings}\n{hocon}");
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
-        builder.Services.AddIridium(options => { options.ReadHocon(config).Node.DataFolder = _folder.Path; options.Isolation.Default = TestIsolation.Default; });
+        builder.Services.AddIridium(options =>
+        {
+            options.ReadHocon(config).Node.DataFolder = _folder.Path;
+            options.Isolation.Default = TestIsolation.Default;
+        });
         builder.Services.AddAkka("iridium", akka => akka.AddHocon(config, HoconAddMode.Prepend).WithIridium());
         _host = builder.Build();
         _host.Start();

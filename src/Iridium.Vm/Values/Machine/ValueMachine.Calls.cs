@@ -370,7 +370,6 @@ public sealed unsafe partial class ValueMachine
         if (top > max)
             throw new MemoryLimitException();
         int length = (int)Math.Clamp(Math.Max(8 * InitialStack, 2L * (Stack.Length - Margin)), top, max) + Margin;
-        LargeGarbage.Expect((long)length * Unsafe.SizeOf<Value>());
         Array.Resize(ref Stack, length);
     }
 }

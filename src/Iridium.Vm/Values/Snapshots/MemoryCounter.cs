@@ -76,7 +76,6 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
     {
         Machine.Visit(this);
         long objects = 0;
-        var walk = new LongWork.HeapWalk();
         var classes = new List<ClassObject>();
         while (_waiting.TryPop(out ValueTuple<HeapObject> next))
         {
@@ -85,7 +84,6 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
             _met?.Invoke(item);
             long size = item.Size;
             _bytes += size;
-            walk.Add(size);
             item.Visit(this);
             if (item.Class is { IsBuiltIn: false } type && type.Mark != _mark)
                 Visit(ref type);

@@ -27,8 +27,6 @@ internal sealed class SnapshotReader : ObjectVisitor
         : base(machine)
     {
         _from = from;
-        // Objects take several times the bytes of their snapshot.
-        new LongWork.HeapWalk().Add(4L * from.Left);
     }
 
     public override bool IsReading => true;

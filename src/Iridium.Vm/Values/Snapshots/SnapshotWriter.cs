@@ -35,7 +35,6 @@ internal sealed class SnapshotWriter : ObjectVisitor
     private HeapTransfer? _transfer;
     private HeapObject? _current;
     private bool _hasNativeFunctions;
-    private LongWork.HeapWalk _walk;
 
     private SnapshotWriter(ValueMachine machine, ByteWriter to, IEqualityComparer<string> comparer)
         : base(machine)
@@ -196,7 +195,6 @@ internal sealed class SnapshotWriter : ObjectVisitor
         if (!isNew)
             return;
         _to.Bytes(unit!.Image);
-        _walk.Add(unit.Image.Length);
         Value[]? strings = unit.Strings;
         Visit(ref strings);
         unit.VisitObjects(this);
@@ -257,7 +255,6 @@ internal sealed class SnapshotWriter : ObjectVisitor
             HeapObject item = _current = _objects[number];
             if (!isAllowed(item))
                 return false;
-            _walk.Add(item.Size);
             Visit(ref item.Identity);
             item.Visit(this);
             if (item is InstanceObject)
@@ -290,7 +287,6 @@ internal sealed class SnapshotWriter : ObjectVisitor
                 : _libraryStrings.Contains(text) ? ObjectTag.LibraryString
                 : ObjectTag.NewString
             );
-            _walk.Add(text.Length);
             _to.Text(text);
             return;
         }

@@ -37,7 +37,6 @@ internal static class ValueSnapshot
         Write(machine, to);
         if (!to.HasDropped)
             return to.ToBytes();
-        LargeGarbage.Expect(to.TotalLength);
         Write(machine, to = new ByteWriter(checked((int)to.TotalLength)));
         return to.ToBytes();
     }

@@ -96,7 +96,6 @@ internal sealed class FileNode() : LibraryObject(Type)
             if (capacity > Array.MaxLength || !meter.TryTake(capacity - _bytes.Length + headroom))
                 return false;
             meter.Scan<byte>(_length);
-            LargeGarbage.Expect(_bytes.Length);
             Array.Resize(ref _bytes, (int)capacity);
         }
         _length = Math.Max(_length, (int)length);
