@@ -121,11 +121,6 @@ public sealed class OtherProcess : IDisposable
             Engines.FrameFuzzTests.Fuzz(int.Parse(seed), int.Parse(seeds));
             return;
         }
-        if (arguments is ["growth"])
-        {
-            Console.WriteLine(Hostile.HostGrowthTests.MeasureGrowth());
-            return;
-        }
         using var from = new BinaryReader(new BufferedStream(Console.OpenStandardInput()));
         using var to = new BinaryWriter(new BufferedStream(Console.OpenStandardOutput()));
         for (VerifiedImage? image = null; ; to.Flush())
