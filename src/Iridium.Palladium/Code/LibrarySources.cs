@@ -35,6 +35,9 @@ internal static class LibrarySources
         return ModulesAndPackages.Contains(resource) ? Known.GetOrAdd(resource, Read) : null;
     }
 
+    /// <summary>Returns the source of a module, or an empty string if it has none.</summary>
+    public static string TextOf(string name) => Find(name)?.Errors.Source.Text ?? "";
+
     /// <summary>Tells whether the library has the source of a module, without parsing it.</summary>
     public static ModuleKind KindOf(string name) =>
         Packages.Contains(ModuleFolder + name) ? ModuleKind.Package | ModuleKind.Library

@@ -32,12 +32,12 @@ internal static class MissingModules
         ),
         (Files, "fileinput mmap tarfile shelve dbm"),
         (Processes, "subprocess multiprocessing pty webbrowser"),
-        (Threads, "concurrent sched"),
+        (Threads, "sched"),
         (Databases, "sqlite3 psycopg2 psycopg pymysql mysql pymongo redis sqlalchemy"),
         (Native, "numpy pandas scipy matplotlib sklearn torch tensorflow cv2 PIL cryptography"),
         (
             Internals,
-            "ctypes gc importlib.metadata pkgutil imp runpy code codeop dis marshal "
+            "ctypes gc imp runpy code codeop dis marshal "
                 + "sysconfig site resource psutil tracemalloc"
         ),
         (Network, "urllib.request urllib.error urllib.response urllib2 xmlrpc poplib select selectors grpc"),
@@ -55,7 +55,7 @@ internal static class MissingModules
         (Instead("use xml.etree.ElementTree or html.parser"), "xml lxml xmltodict bs4"),
         (Instead("email.utils has addresses and dates; let the host build and parse messages"), "email"),
         (Instead("place the package's Python sources beside the script"), "yaml six sortedcontainers markupsafe idna"),
-        (Instead("use json"), "pickle simplejson ujson orjson msgpack"),
+        (Instead("use json"), "simplejson ujson orjson msgpack"),
         (
             Instead(
                 "programs do not receive signals; use asyncio.timeout for a time limit, and try/finally for cleanup"
@@ -96,13 +96,13 @@ internal static class MissingModules
     /// The modules of CPython on Linux that the library lacks. A package stands for all of its modules.
     /// </summary>
     private static readonly FrozenSet<string> Standard = (
-        "atexit bdb bz2 cProfile cmd code codeop colorsys compileall concurrent configparser ctypes curses dbm "
+        "atexit bdb bz2 cProfile cmd code codeop colorsys compileall configparser ctypes curses dbm "
         + "dis doctest "
         + "encodings ensurepip faulthandler fcntl filecmp fileinput ftplib gc genericpath getopt getpass "
         + "grp http imaplib "
-        + "linecache locale lzma mailbox marshal mimetypes mmap modulefinder multiprocessing netrc opcode "
-        + "optparse pdb pickle "
-        + "pickletools pkgutil plistlib poplib posix profile pstats pty pwd py_compile pyclbr pydoc "
+        + "locale lzma mailbox marshal mimetypes mmap modulefinder multiprocessing netrc opcode "
+        + "optparse pdb "
+        + "pickletools plistlib poplib posix profile pstats pty pwd py_compile pyclbr pydoc "
         + "pyexpat quopri "
         + "readline resource rlcompleter runpy sched select selectors shelve signal site smtplib socket "
         + "socketserver sqlite3 "
@@ -113,8 +113,8 @@ internal static class MissingModules
         + "email.charset email.contentmanager email.encoders email.errors email.feedparser email.generator "
         + "email.header "
         + "email.headerregistry email.iterators email.message email.mime email.parser email.policy "
-        + "email.quoprimime importlib.abc "
-        + "importlib.metadata importlib.readers importlib.simple logging.config "
+        + "email.quoprimime "
+        + "importlib.readers importlib.simple logging.config "
         + "logging.handlers unittest.mock "
         + "urllib.error urllib.request urllib.response urllib.robotparser xml.dom xml.parsers json.scanner json.tool "
         + "xml.etree.ElementInclude xml.etree.ElementPath xml.etree.cElementTree xml.sax.expatreader xml.sax.handler "
@@ -167,7 +167,6 @@ internal static class MissingModules
             "sys" => Internals,
             "threading" or "_thread" => Threads,
             "pathlib.Path" or "pathlib.PosixPath" => OperatingSystem,
-            "ast" => Instead("only ast.literal_eval is supported"),
             "pytest" => Instead("use raises, warns, approx, fixture, mark, param, fail, skip and xfail"),
             "unittest" => Instead("write TestCase classes, and run them with unittest.main() or `iridium test`"),
             _ => null,

@@ -36,6 +36,21 @@ internal static class RuntimeCompiler
         ConcurrentDictionary<(string Text, string File, CodeMode Mode), CompiledUnit>
     > Sources = [];
 
+    /// <summary>Implements <c>ast.parse</c>.</summary>
+    /// <returns>See <see cref="SyntaxExport"/>.</returns>
+    /// <exception cref="ProgramError">The source has an error, or is too large.</exception>
+    public static ListObject Parse(ValueMachine machine, string text, string file)
+    {
+        (Syntax.Module tree, ErrorList errors) = Meter(machine, budget =>
+        {
+            var found = new ErrorList(budget.Admit(text, file));
+            return ((Syntax.Parser.Parse(found), found), budget.Steps);
+        });
+        return errors.Count == 0
+            ? new SyntaxExport(errors.Source, machine.Meter).Export(tree)
+            : throw ToException(machine, errors.First);
+    }
+
     /// <inheritdoc cref="ILibrary.CompileModule"/>
     public static byte[] CompileModule(ValueMachine machine, string name)
     {
@@ -83,7 +98,7 @@ internal static class RuntimeCompiler
     /// <param name="machine">The machine that pays.</param>
     /// <param name="run">Returns its result and the steps that it has taken, now or when the result was cached.</param>
     /// <exception cref="ProgramError">The budget is exceeded.</exception>
-    public static T Meter<T>(ValueMachine machine, Func<CompileBudget, (T Result, long Steps)> run)
+    private static T Meter<T>(ValueMachine machine, Func<CompileBudget, (T Result, long Steps)> run)
     {
         long allowed = Math.Min(
             MaxSteps,
@@ -104,7 +119,7 @@ internal static class RuntimeCompiler
     }
 
     /// <summary>Converts an error of the compiler to the exception that CPython raises.</summary>
-    public static ProgramError ToException(ValueMachine machine, SourceError error)
+    private static ProgramError ToException(ValueMachine machine, SourceError error)
     {
         string text = error.LineText + "\n";
         machine.Meter.Take(ValueMachine.StringBytes(text.Length) + 1000);

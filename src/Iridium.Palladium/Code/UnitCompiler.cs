@@ -85,7 +85,7 @@ internal static class UnitCompiler
         }
         // Some limits are detected only during code generation.
         if (module.Errors.Count > 0)
-            return new CompiledUnit(null, module.Errors.Sorted()[0], budget?.Steps ?? 0);
+            return new CompiledUnit(null, module.Errors.First, budget?.Steps ?? 0);
         SourceText source = module.Errors.Source;
         // A module's source stays in the program's files.
         image.AddModule(

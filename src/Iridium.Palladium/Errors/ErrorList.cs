@@ -15,6 +15,9 @@ internal sealed class ErrorList(SourceText source)
 
     public int Count => _errors.Count;
 
+    /// <summary>The error that comes first in the source. There must be one.</summary>
+    public SourceError First => _errors.MinBy(error => (error.Line, error.Column))!;
+
     public void Add(SourceErrorKind kind, Span span, string message, string? hint = null)
     {
         if (_errors.Count >= MaxErrors || !_places.Add(span.Start))

@@ -134,9 +134,11 @@ internal static class Escapes
             return "malformed \\N character escape";
         }
         at = start + length + 1;
-        string? named = CharacterNames.Find(content.Slice(start, length).ToString());
-        text.Append(named);
-        return named is null ? "unknown Unicode character name" : null;
+        int code = Library.Modules.Unicode.CharacterNames.Find(content.Slice(start, length).ToString());
+        if (code < 0)
+            return "unknown Unicode character name";
+        text.Append(char.ConvertFromUtf32(code));
+        return null;
     }
 
     private static bool TakeHexadecimal(ReadOnlySpan<char> content, int start, int digits, out int code, out int end)

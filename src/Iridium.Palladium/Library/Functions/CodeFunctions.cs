@@ -27,14 +27,14 @@ internal static class CodeFunctions
                 static (ref call) => call.Defer("run_code", call[0], "eval", call[1], call[2])
             },
             { "_compile", "text, file, mode, /", Compile },
+            { "_parse", "text, file, /", Parse },
+            { "_library_source", "name, /", LibrarySource },
         };
 
     private static Value Compile(ref NativeCall call)
     {
         string text = call.String(0);
-        string file = call.String(1);
-        if (file.Length > MaxFileLength)
-            return call.Raise(ErrorKind.ValueError, $"the name of a file has at most {MaxFileLength} characters");
+        string file = FileAt(ref call);
         CodeMode mode = call.String(2) switch
         {
             "eval" => CodeMode.Eval,
@@ -45,4 +45,18 @@ internal static class CodeFunctions
         byte[] image = RuntimeCompiler.CompileCode(call.Machine, text, file, mode);
         return new CodeObject(call.Machine.AddCode(image));
     }
+
+    private static Value Parse(ref NativeCall call)
+    {
+        call.Meter.Scan<char>(call.String(0).Length);
+        return RuntimeCompiler.Parse(call.Machine, call.String(0), FileAt(ref call));
+    }
+
+    private static Value LibrarySource(ref NativeCall call) =>
+        call.Meter.CopyString(LibrarySources.TextOf(call.Name(0)));
+
+    private static string FileAt(ref NativeCall call) =>
+        call.String(1) is { Length: <= MaxFileLength } file
+            ? file
+            : throw new ProgramError(ErrorKind.ValueError, $"the name of a file has at most {MaxFileLength} characters");
 }

@@ -36,7 +36,19 @@ def checked(part, complaint="Parameters to generic types must be types."):
     return _plain(part)
 
 
-class _Typing:
+class _Final:
+    """Only typing and the packages that extend it may derive from its classes, and they say so."""
+
+    __slots__ = ()
+
+    def __init_subclass__(cls, /, *, _root=False, **kwargs):
+        if cls.__module__ not in ("typing", "_typing") and not _root:
+            name = cls.__base__.__name__
+            raise TypeError("Cannot subclass special typing classes" if name[0] == "_"
+                            else f"type 'typing.{name}' is not an acceptable base type")
+
+
+class _Typing(_Final):
     """The base of everything that `|` can combine into a union."""
 
     _needs_brackets = False
@@ -50,17 +62,30 @@ class _Typing:
     def __mro_entries__(self, bases):
         raise TypeError(f"Cannot subclass {self!r}")
 
-    def __init_subclass__(cls):
-        if cls.__module__ not in ("typing", "_typing"):
-            name = cls.__base__.__name__
-            raise TypeError("Cannot subclass special typing classes" if name[0] == "_"
-                            else f"type 'typing.{name}' is not an acceptable base type")
-
     def __deepcopy__(self, memo=None):
         return self
 
     __copy__ = __deepcopy__
     __iter__ = None                            # otherwise __getitem__ would yield items forever
+
+
+class _SpecialForm(_Typing):
+    """A name such as `Union`. As a decorator, it turns a function into a form that calls it when it is subscripted."""
+
+    __module__ = "typing"
+
+    def __init__(self, getitem):
+        self._getitem = getitem
+        self.__name__ = self.__qualname__ = self._name = getitem.__name__
+
+    def __getitem__(self, args): return self._getitem(self, args)
+    def __repr__(self): return f"typing.{self._name}"
+    def __reduce__(self): return self._name
+    def __call__(self, *args, **kwargs): raise TypeError(f"Cannot instantiate {self!r}")
+
+
+class _BaseGenericAlias(_Typing):
+    __module__ = "typing"
 
 
 class _NoDefault:
@@ -86,6 +111,13 @@ class ForwardRef(_Typing):
             raise SyntaxError(f"Forward reference must be an expression -- got {arg!r}")
         self.__forward_arg__ = arg
         self.__forward_module__ = module
+        self.__forward_is_argument__, self.__forward_is_class__ = is_argument, is_class
+
+    __forward_evaluated__, __forward_value__ = False, None
+
+    def _evaluate(self, globalns, localns, type_params=(), recursive_guard=frozenset()):
+        from typing import _eval_type
+        return _eval_type(self, globalns, localns, type_params, recursive_guard=recursive_guard)
 
     def __repr__(self):
         place = "" if self.__forward_module__ is None else f", module={self.__forward_module__!r}"
@@ -344,16 +376,16 @@ def _with_stars(variables):
     return tuple([Unpacked(variable) if isinstance(variable, TypeVarTuple) else variable for variable in variables])
 
 
-class Alias(_Typing):
+class Alias(_BaseGenericAlias):
     """A type with arguments, such as `List[int]` or `Box[str]`."""
 
     __module__ = "typing"
 
-    def __init__(self, origin, args, name):
+    def __init__(self, origin, args, title=None, *, inst=True, name=None):
         self.__origin__ = origin
-        self.__args__ = tuple([_plain(arg) for arg in args])
-        self._title = name
-        self.__name__ = self.__qualname__ = self._name = name.rpartition(".")[2]
+        self.__args__ = tuple([_plain(arg) for arg in (args if isinstance(args, (tuple, list, map)) else (args,))])
+        self._title = title or (f"typing.{name}" if name else _shown(origin))
+        self.__name__ = self.__qualname__ = self._name = self._title.rpartition(".")[2]
 
     @property
     def __parameters__(self):
@@ -458,7 +490,7 @@ class UnionAlias(Alias):
         return issubclass(cls, self.__args__)
 
 
-class _Union(_Typing):
+class _Union(_SpecialForm):
     __module__ = "typing"
     _needs_brackets = True
 
@@ -471,12 +503,6 @@ class _Union(_Typing):
             raise TypeError("Cannot take a Union of no types.")
         union = UnionAlias([checked(arg, "Union[arg, ...]: each arg must be a type.") for arg in args])
         return union if len(union.__args__) > 1 else union.__args__[0]
-
-    def __call__(self, *args):
-        raise TypeError("Cannot instantiate typing.Union")
-
-    def __repr__(self):
-        return "typing.Union"
 
 
 Union = _Union()

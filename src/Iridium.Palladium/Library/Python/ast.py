@@ -1,247 +1,237 @@
-# Only literal_eval: programs cannot compile source code, so there are no syntax trees.
-import re
-import unicodedata
-from keyword import iskeyword
+# Syntax trees. The classes are defined by the grammar in _syntax.py.
+import _syntax
+from _unparse import unparse
 
-_TOKEN = re.compile(r"""(?:[ \t\f]|\\\n|\#[^\n]*)*(?:
-    (?P<string>(?i:rb|br|rf|fr|[rbfu])?(?:'''(?:[^'\\]+|\\.|'(?!''))*+'''|\"\"\"(?:[^"\\]+|\\.|"(?!""))*+\"\"\"
-        |'(?!'')(?:[^'\\\n]+|\\.)*+'|"(?!"")(?:[^"\\\n]+|\\.)*+"))
-    |(?P<number>0[xXoObB]\w*|(?:[0-9][0-9_]*\.?[0-9_]*|\.[0-9][0-9_]*)(?:[eE][-+]?[0-9_]+)?[jJ]?)
-    |(?P<name>[^\W\d]\w*)
-    |(?P<symbol>\.\.\.|\*\*|//|<<|>>|[<>=!:]=|.|\Z))""", re.VERBOSE | re.DOTALL)
-_ESCAPE = re.compile(r"\\([0-7]{1,3}|x[0-9a-fA-F]{2}|u[0-9a-fA-F]{4}|U[0-9a-fA-F]{8}|N\{[^}]*\}|.)", re.DOTALL)
-_SIMPLE_ESCAPES = dict(zip("\n\\'\"abfnrtv", ["", *"\\'\"\a\b\f\n\r\t\v"]))
-_CONSTANTS = {"True": True, "False": False, "None": None, "...": ...}
-_CLOSERS = {"(": ")", "[": "]", "{": "}"}
-_OPERATORS = {
-    **dict.fromkeys("+ - * / // % @ ** << >> & | ^".split(), "BinOp"), **dict.fromkeys(("and", "or"), "BoolOp"),
-    **dict.fromkeys("< > <= >= == != in is not".split(), "Compare"), "if": "IfExp", "else": "IfExp", ":=": "NamedExpr"}
-_MAX_NESTING = 200
+(
+    AST, Add, And, AnnAssign, Assert, Assign, AsyncFor, AsyncFunctionDef, AsyncWith, Attribute, AugAssign, Await, BinOp,
+    BitAnd, BitOr, BitXor, BoolOp, Break, Call, ClassDef, Compare, Constant, Continue, Del, Delete, Dict, DictComp, Div, Eq,
+    ExceptHandler, Expr, Expression, FloorDiv, For, FormattedValue, FunctionDef, FunctionType, GeneratorExp, Global, Gt, GtE,
+    If, IfExp, Import, ImportFrom, In, Interactive, Invert, Is, IsNot, JoinedStr, LShift, Lambda, List, ListComp, Load, Lt,
+    LtE, MatMult, Match, MatchAs, MatchClass, MatchMapping, MatchOr, MatchSequence, MatchSingleton, MatchStar, MatchValue,
+    Mod, Module, Mult, Name, NamedExpr, Nonlocal, Not, NotEq, NotIn, Or, ParamSpec, Pass, Pow, RShift, Raise, Return, Set,
+    SetComp, Slice, Starred, Store, Sub, Subscript, Try, TryStar, Tuple, TypeAlias, TypeIgnore, TypeVar, TypeVarTuple, UAdd,
+    USub, UnaryOp, While, With, Yield, YieldFrom, alias, arg, arguments, boolop, cmpop, comprehension, excepthandler, expr,
+    expr_context, keyword, match_case, mod, operator, pattern, stmt, type_ignore, type_param, unaryop, withitem
+) = [_syntax.classes[name] for name in sorted(_syntax.classes)]
+
+PyCF_ONLY_AST, PyCF_TYPE_COMMENTS, PyCF_ALLOW_TOP_LEVEL_AWAIT, PyCF_OPTIMIZED_AST = 0x400, 0x1000, 0x2000, 0x8400
+
+Constant.n = Constant.s = property(lambda self: self.value, lambda self, value: setattr(self, "value", value))
+
+
+class _OldConstant(type):
+    """Before Python 3.8, each type of constant had its own class."""
+
+    def __instancecheck__(cls, node):
+        return isinstance(node, Constant) and type(node.value) in cls._types
+
+    def __call__(cls, *args, **kwargs):
+        value = args[0] if args else kwargs.pop(cls._fields[0]) if cls._fields else ...
+        return Constant(value, **kwargs)
+
+
+Num, Str, Bytes, NameConstant, Ellipsis = [
+    _OldConstant(name, (Constant,), {"__module__": "ast", "_fields": fields, "_types": types}) for name, fields, types in (
+        ("Num", ("n",), (int, float, complex)), ("Str", ("s",), (str,)), ("Bytes", ("s",), (bytes,)),
+        ("NameConstant", ("value",), (bool, type(None))), ("Ellipsis", (), (type(...),)))]
+
+
+class slice(AST):
+    pass
+
+
+class Index(slice):
+    def __new__(cls, value, **kwargs): return value
+
+
+class ExtSlice(slice):
+    def __new__(cls, dims=(), **kwargs): return Tuple(list(dims), Load(), **kwargs)
+
+
+def parse(source, filename="<unknown>", mode="exec", *, type_comments=False, feature_version=None, optimize=-1):
+    if isinstance(source, AST):
+        return source
+    if not isinstance(source, (str, bytes, bytearray)):
+        raise TypeError("compile() arg 1 must be a string, bytes or AST object")
+    if mode not in ("exec", "eval", "single"):
+        raise ValueError("compile() mode must be 'exec', 'eval', 'single' or 'func_type'")
+    return _syntax.parse(source if isinstance(source, str) else source.decode(), str(filename), mode)
+
+
+def _source_of(tree, mode):
+    """Returns the source that compile() compiles for a tree."""
+    expected = {"exec": Module, "eval": Expression, "single": Interactive}[mode]
+    if not isinstance(tree, expected):
+        raise TypeError(f"expected {expected.__name__} node, got {type(tree).__name__}")
+    return unparse(tree)
 
 
 def literal_eval(node_or_string):
-    if not isinstance(node_or_string, str):
+    """Works on the parser's entries, so that a program that only reads literals does not need the classes."""
+    if not isinstance(node_or_string, str) and not hasattr(node_or_string, "_fields"):
         raise ValueError(f"malformed node or string: {node_or_string!r}")
-    return _Parser(node_or_string.lstrip(" \t").replace("\r\n", "\n").replace("\r", "\n")).parse()
+    source = node_or_string.lstrip(" \t") if isinstance(node_or_string, str) else unparse(node_or_string)
+    entries = _syntax.read(source, "<unknown>", "eval")
+    return _literal(entries, entries[1][2])
 
 
-class _Parser:
-    """Reads any expression, because one that is not a literal is a ValueError and anything else is a SyntaxError."""
+def _number(entries, node, may_have_sign):
+    kind, place, *fields = entry = entries[node[0]]
+    if may_have_sign and kind == "UnaryOp" and fields[0] in "+-":
+        number = _number(entries, fields[1], False)
+        return number if fields[0] == "+" else -number
+    if kind == "Constant" and type(fields[0]) in (int, float, complex):
+        return fields[0]
+    raise ValueError(f"malformed node or string on line {place[0]}: <ast.{kind} object at {id(entry):#x}>")
 
-    def __init__(self, source):
-        self.source = source
-        self.end = 0
-        self.brackets = []
-        self.error = None                      # raised at the end, unless a syntax error follows
 
-    def parse(self):
-        self.skip_blank_lines()
-        if self.kind != "symbol" or self.token:
-            if self.source[self.source.rfind("\n", 0, self.start) + 1:self.start].strip("\f"):
-                self.fail("unexpected indent", IndentationError)
-        value = self.expression()
-        if self.token == ",":
-            value = tuple(self.items([value], "", "\n"))
-        if self.token == "\n":
-            self.skip_blank_lines()
-        if self.token:
-            self.fail()
-        if self.error:
-            raise self.error
-        return value
+def _literal(entries, node):
+    if node is None:                           # the key of `**` in a dict
+        raise ValueError("malformed node or string: None")
+    kind, _, *fields = entries[node[0]]
+    if kind == "Constant":
+        return fields[0]
+    if kind in ("Tuple", "List", "Set"):
+        items = [_literal(entries, item) for item in fields[0]]
+        return items if kind == "List" else tuple(items) if kind == "Tuple" else set(items)
+    if kind == "Dict":
+        return {_literal(entries, key): _literal(entries, value) for key, value in zip(*fields)}
+    if kind == "Call" and entries[fields[0][0]][::2] == ["Name", "set"] and not fields[1] + fields[2]:
+        return set()
+    if kind == "BinOp" and fields[1] in "+-":
+        real, imaginary = _number(entries, fields[0], True), _number(entries, fields[2], False)
+        if type(real) is not complex and type(imaginary) is complex:
+            return real + imaginary if fields[1] == "+" else real - imaginary
+    return _number(entries, node, True)
 
-    def fail(self, message="invalid syntax", kind=SyntaxError, at=None):
-        at = self.start if at is None else at
-        line = self.source.count("\n", 0, at) + 1
-        raise kind(message, ("<unknown>", line, at - self.source.rfind("\n", 0, at), self.source.split("\n")[line - 1]))
 
-    def reject(self, node):
-        if not self.error:
-            line = self.source.count("\n", 0, self.start) + 1
-            self.error = ValueError(f"malformed node or string on line {line}: <ast.{node} object>")
+def iter_fields(node):
+    for name in node._fields:
+        if hasattr(node, name):
+            yield name, getattr(node, name)
 
-    def skip_blank_lines(self):
-        self.advance()
-        while self.token == "\n":
-            self.advance()
 
-    def advance(self):
-        while True:
-            match = _TOKEN.match(self.source, self.end)
-            self.kind = match.lastgroup
-            self.token = token = match[self.kind]
-            self.start, self.end = match.span(self.kind)
-            if token != "\n" or not self.brackets:
-                break
-        if self.kind == "symbol":
-            self.check_symbol(token)
+def iter_child_nodes(node):
+    for _, field in iter_fields(node):
+        for child in field if isinstance(field, list) else (field,):
+            if isinstance(child, AST):
+                yield child
 
-    def check_symbol(self, token):
-        if token in _CLOSERS:
-            self.brackets.append(self.start)
-            if len(self.brackets) > _MAX_NESTING:
-                self.fail("too many nested parentheses")
-        elif token in (")", "]", "}"):
-            if not self.brackets:
-                self.fail(f"unmatched {token!r}")
-            if _CLOSERS[opener := self.source[self.brackets.pop()]] != token:
-                self.fail(f"closing parenthesis {token!r} does not match opening parenthesis {opener!r}")
-        elif token in ("'", '"'):
-            kind = "triple-quoted string" if self.source.startswith(token * 3, self.start) else "string"
-            line = self.source.count("\n", 0, self.start if kind == "string" else None) + 1
-            self.fail(f"unterminated {kind} literal (detected at line {line})")
-        elif not token and self.brackets:
-            self.fail(f"{self.source[self.brackets[-1]]!r} was never closed", at=self.brackets[-1])
 
-    def accept(self, token):
-        found = self.token == token
-        if found:
-            self.advance()
-        return found
+def walk(node):
+    level = [node]
+    while level:
+        below = []
+        for one in level:
+            below += iter_child_nodes(one)
+            yield one
+        level = below
 
-    def expect(self, token):
-        if not self.accept(token):
-            self.fail("invalid syntax. Perhaps you forgot a comma?" if self.brackets and self.kind != "symbol" else "invalid syntax")
 
-    def expression(self):
-        value = self.operand()
-        while self.token in _OPERATORS:
-            operator = self.token
-            self.advance()
-            if operator == "not":
-                self.expect("in")
-            is_number = self.kind == "number"
-            right = self.operand()
-            if operator in ("+", "-") and type(value) in (int, float) and type(right) is complex and is_number:
-                value = value + right if operator == "+" else value - right
-            else:
-                self.reject(_OPERATORS[operator])
-        return value
+def dump(node, annotate_fields=True, include_attributes=False, *, indent=None, show_empty=False):
+    if not isinstance(node, AST):
+        raise TypeError(f"expected AST, got {type(node).__name__!r}")
+    step = " " * indent if isinstance(indent, int) else indent
 
-    def operand(self):
-        if self.token in ("+", "-", "~", "not", "*", "**", "await"):
-            operator = self.token
-            self.advance()
-            is_signed = self.token in ("+", "-")
-            value = self.operand()
-            if operator in ("+", "-") and type(value) in (int, float, complex) and not is_signed:
-                return value if operator == "+" else -value
-            return self.reject("UnaryOp")
-        value = self.atom()
-        while self.token in ("(", "[", "."):
-            if self.accept("."):
-                self.reject("Attribute")
-                self.advance() if self.kind == "name" else self.fail()
-            else:
-                self.reject("Call" if self.token == "(" else "Subscript")
-                self.skip_to_depth(len(self.brackets) - 1)
-                self.advance()
-        return value
+    def shown(value, depth):
+        """Returns the text, and whether it has no parts."""
+        start = "" if step is None else "\n" + step * depth
+        separator = ", " if step is None else "," + start
+        if isinstance(value, list) and value:
+            return f"[{start}{separator.join([shown(item, depth + 1)[0] for item in value])}]", False
+        if not isinstance(value, AST):
+            return repr(value), True
+        parts, is_flat, is_named = [], True, annotate_fields
+        for name in value._fields + (value._attributes if include_attributes else ()):
+            field = getattr(value, name, None)
+            is_absent = field is None and (not hasattr(value, name) or hasattr(type(value), name))
+            if is_absent or field == [] and not show_empty:
+                is_named = True
+                continue
+            text, is_leaf = shown(field, depth + 1)
+            is_flat = is_flat and is_leaf
+            parts.append(f"{name}={text}" if is_named or name in value._attributes else text)
+        if is_flat and len(parts) <= 3:
+            return f"{type(value).__name__}({', '.join(parts)})", not parts
+        return f"{type(value).__name__}({start}{separator.join(parts)})", False
 
-    def skip_to_depth(self, depth):
-        while len(self.brackets) > depth:
-            self.advance()
+    return shown(node, 1)[0]
 
-    def atom(self):
-        kind, token = self.kind, self.token
-        if kind == "string":
-            return self.strings()
-        if token in _CLOSERS:
-            return self.display(token)
-        if token == "lambda":
-            while self.token != ":":
-                self.advance() if self.token else self.fail()
-            self.advance()
-            self.reject("Lambda")
-            return self.expression()
-        if token not in _CONSTANTS and (kind == "symbol" or iskeyword(token)):
-            self.fail()
-        value = self.number(token) if kind == "number" else _CONSTANTS.get(token)
-        self.advance()
-        if token == "set" and self.token == "(":
-            depth = len(self.brackets) - 1
-            self.advance()
-            if self.token != ")":
-                self.reject("Call")
-                self.skip_to_depth(depth)
-            self.advance()
-            return set()
-        if kind == "name" and token not in _CONSTANTS:
-            self.reject({"(": "Call", ".": "Attribute"}.get(self.token, "Name"))
-        return value
 
-    def number(self, token):
-        try:
-            if token[:2].lower() in ("0x", "0o", "0b") or token.replace("_", "").isdigit():
-                return int(token, 0)
-            return complex(0, float(token[:-1])) if token[-1] in "jJ" else float(token)
-        except ValueError:
-            pass
-        self.fail("leading zeros in decimal integer literals are not permitted; use an 0o prefix for octal integers"
-                  if token[0] == "0" and token.isdigit() else "invalid decimal literal")
+def copy_location(new_node, old_node):
+    for name in old_node._attributes:
+        if name in new_node._attributes and hasattr(old_node, name):
+            setattr(new_node, name, getattr(old_node, name))
+    return new_node
 
-    def display(self, opener):
-        closer = _CLOSERS[opener]
-        self.advance()
-        if self.accept(closer):
-            return () if opener == "(" else [] if opener == "[" else {}
-        first = self.expression()
-        if opener == "(" and self.accept(")"):
-            return first
-        if opener == "{" and self.accept(":"):
-            make, items = dict, self.items([(first, self.dict_value())], closer, are_pairs=True)
-        else:
-            make, items = tuple if opener == "(" else list if opener == "[" else set, self.items([first], closer)
-        if self.token in ("for", "async"):
-            self.reject("ListComp")
-            self.skip_to_depth(len(self.brackets) - 1)
-        self.expect(closer)
-        return None if self.error else make(items)
 
-    def items(self, items, *ends, are_pairs=False):
-        while self.accept(",") and self.token not in ends:
-            is_unpacked = self.token == "**"
-            item = self.expression()
-            if are_pairs and not is_unpacked:
-                self.expect(":")
-                item = item, self.dict_value()
-            items.append(item)
-        return items
+def fix_missing_locations(node):
+    waiting = [(node, {"lineno": 1, "col_offset": 0, "end_lineno": 1, "end_col_offset": 0})]
+    while waiting:
+        one, place = waiting.pop()
+        for name in one._attributes:
+            if getattr(one, name, None) is None:
+                setattr(one, name, place[name])
+        place = place | {name: getattr(one, name) for name in one._attributes}
+        waiting += [(child, place) for child in iter_child_nodes(one)]
+    return node
 
-    def dict_value(self):
-        return self.fail("expression expected after dictionary key and ':'") if self.token in ("}", ",") else self.expression()
 
-    def strings(self):
-        parts = []
-        while self.kind == "string":
-            parts.append(self.string(self.token))
-            if type(parts[-1]) is not type(parts[0]):
-                self.fail("cannot mix bytes and nonbytes literals")
-            self.advance()
-        return parts[0][:0].join(parts)
+def increment_lineno(node, n=1):
+    for one in walk(node):
+        for name in "lineno", "end_lineno":
+            if getattr(one, name, None) is not None:
+                setattr(one, name, getattr(one, name) + n)
+    return node
 
-    def string(self, token):
-        start = token.index(token[-1])
-        prefix = token[:start].lower()
-        quotes = 3 if token.startswith(token[-1] * 3, start) else 1
-        body = token[start + quotes:-quotes]
-        if "f" in prefix:
-            self.reject("JoinedStr")
-        if "b" in prefix and not body.isascii():
-            self.fail("bytes can only contain ASCII literal characters")
-        if "r" not in prefix and "\\" in body:
-            body = _ESCAPE.sub(lambda match: self.unescape(match[1], "b" in prefix), body)
-        return body.encode("latin-1") if "b" in prefix else body
 
-    def unescape(self, code, is_bytes):
-        if code in _SIMPLE_ESCAPES:
-            return _SIMPLE_ESCAPES[code]
-        if code[0] in "01234567":
-            return chr(int(code, 8) & (0xFF if is_bytes else 0x1FF))
-        if code[0] not in ("x" if is_bytes else "xuUN"):
-            return "\\" + code
-        try:
-            return unicodedata.lookup(code[2:-1]) if code[0] == "N" else chr(int(code[1:], 16))
-        except (KeyError, ValueError):
-            pass
-        self.fail(f"(unicode error) invalid \\{code[0]} escape")
+def get_docstring(node, clean=True):
+    if not isinstance(node, (AsyncFunctionDef, FunctionDef, ClassDef, Module)):
+        raise TypeError(f"{type(node).__name__!r} can't have docstrings")
+    if not node.body or not isinstance(node.body[0], Expr) or not isinstance(node.body[0].value, Str):
+        return None
+    from inspect import cleandoc
+    return cleandoc(node.body[0].value.value) if clean else node.body[0].value.value
+
+
+def get_source_segment(source, node, *, padded=False):
+    if getattr(node, "end_lineno", None) is None or node.end_col_offset is None:
+        return None
+    lines = source.encode().splitlines(True)[node.lineno - 1:node.end_lineno]
+    lines[-1] = lines[-1][:node.end_col_offset]
+    margin = " " * len(lines[0][:node.col_offset].decode()) if padded and len(lines) > 1 else ""
+    return margin + b"".join(lines)[node.col_offset:].decode()
+
+
+class NodeVisitor:
+    def visit(self, node):
+        return getattr(self, "visit_" + type(node).__name__, self.generic_visit)(node)
+
+    def generic_visit(self, node):
+        for child in iter_child_nodes(node):
+            self.visit(child)
+
+    def visit_Constant(self, node):
+        for old in Num, Str, Bytes, NameConstant, Ellipsis:
+            if isinstance(node, old) and hasattr(self, "visit_" + old.__name__):
+                return getattr(self, "visit_" + old.__name__)(node)
+        return self.generic_visit(node)
+
+
+class NodeTransformer(NodeVisitor):
+    def generic_visit(self, node):
+        for name, field in iter_fields(node):
+            if isinstance(field, list):
+                items = []
+                for item in field:
+                    if not isinstance(item, AST):
+                        items.append(item)
+                    elif (made := self.visit(item)) is not None:
+                        items += [made] if isinstance(made, AST) else made
+                field[:] = items
+            elif isinstance(field, AST):
+                if (made := self.visit(field)) is None:
+                    delattr(node, name)
+                else:
+                    setattr(node, name, made)
+        return node

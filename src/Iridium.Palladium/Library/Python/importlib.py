@@ -1,4 +1,3 @@
-# A name can be imported if its module is in the image: see docs/python.md.
 from _imports import __import__, _run, import_module, modules as _modules
 
 

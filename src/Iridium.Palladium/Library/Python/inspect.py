@@ -82,7 +82,7 @@ def get_annotations(obj, *, globals=None, locals=None, eval_str=False):
         return hints
     names = {variable.__name__: variable for variable in getattr(obj, "__type_params__", ())}
     names |= {**(globals or {}), **(locals or (vars(obj) if isclass(obj) else {}))}
-    owner = obj.__name__ if ismodule(obj) else obj.__module__
+    owner = obj.__name__ if ismodule(obj) else unwrap(obj).__module__
     return {name: evaluate(hint, owner, names) if isinstance(hint, str) else hint for name, hint in hints.items()}
 
 

@@ -6,7 +6,7 @@ from _sys import caller, module
 from _types import GenericAlias
 from _typing import Alias, ForwardRef, Generic, ParamSpec, TypeAliasType, TypeVar, TypeVarTuple, Union, UnionAlias
 from _typing import NoDefault, ParamSpecArgs, ParamSpecKwargs, Unpacked, _Typing, _plain, _union, is_parameter_list, mro_entries
-from _typing import _starred, checked, rebuilt, united
+from _typing import _BaseGenericAlias, _Final, _SpecialForm, _shown, _starred, _variables, checked, rebuilt, united
 
 __all__ = [
     "AbstractSet", "Annotated", "Any", "AnyStr", "AsyncContextManager", "AsyncGenerator", "AsyncIterable", "AsyncIterator",
@@ -49,7 +49,7 @@ class Any(metaclass=_AnyMeta):
         return super().__new__(cls)
 
 
-class _Form(_Typing):
+class _Form(_SpecialForm):
     """A special form for readers and type checkers, used alone or subscripted."""
 
     def __init__(self, name):
@@ -72,13 +72,14 @@ class _Form(_Typing):
             args = args if isinstance(args, tuple) else (args,)
             if not args or not is_parameter_list(args[-1]):
                 raise TypeError("The last parameter to Concatenate should be a ParamSpec variable or ellipsis.")
-            return Alias(self, args, repr(self))
+            return _ConcatenateGenericAlias(self, args, repr(self))
         if self not in (ClassVar, Final) or getattr(args, "__origin__", args) not in (ClassVar, Final):
             checked(args, f"{self} accepts only single type.")
         return Unpacked(args) if self is Unpack else Alias(self, (args,), repr(self))
 
-    def __repr__(self): return f"typing.{self._name}"
-    def __call__(self, *args, **kwargs): raise TypeError(f"Cannot instantiate {self!r}")
+
+class _ConcatenateGenericAlias(Alias):
+    pass
 
 
 class _Values(Alias):
@@ -137,13 +138,11 @@ class _Signature(Alias):
     __iter__ = None
 
 
-class _Container(_Form):
+class _Container(_BaseGenericAlias):
     """`typing.List` and similar aliases. `count` is the number of type arguments, if that is fixed."""
 
-    _needs_brackets = False
-
     def __init__(self, name, origin, count):
-        _Form.__init__(self, name)
+        self.__name__ = self.__qualname__ = self._name = name
         self.__origin__ = origin
         self._count = count
 
@@ -164,6 +163,8 @@ class _Container(_Form):
         return Alias(self.__origin__, map(checked, args), repr(self))
 
     def __call__(self, *args, **kwargs): return Alias(self.__origin__, (), repr(self))(*args, **kwargs)
+    def __repr__(self): return f"typing.{self._name}"
+    def copy_with(self, args): return Alias(self.__origin__, args, repr(self))
     def __mro_entries__(self, bases): return mro_entries(self, bases)
     def __instancecheck__(self, instance): return self.__subclasscheck__(type(instance))
     def __subclasscheck__(self, cls): return issubclass(cls.__origin__ if isinstance(cls, _Container) else cls, self.__origin__)
@@ -234,6 +235,8 @@ ContextManager = _Abstract("ContextManager", 2, "__enter__", "__exit__")
 AsyncContextManager = _Abstract("AsyncContextManager", 2, "__aenter__", "__aexit__")
 Pattern = _Abstract("Pattern", 1, "fullmatch")
 Match = _Abstract("Match", 1, "groupdict")
+MappingView = _Abstract("MappingView", 1, "mapping")
+ByteString = _Abstract("ByteString", 0, "hex", "decode")
 KeysView = _Abstract("KeysView", 1, "mapping", "isdisjoint")
 ItemsView = _Abstract("ItemsView", 2, "mapping", "isdisjoint")
 ValuesView = _Abstract("ValuesView", 1, "mapping")
@@ -324,7 +327,8 @@ class Protocol(Generic, metaclass=_ProtocolMeta):
 
     def __init_subclass__(cls, **kwargs):
         super().__init_subclass__(**kwargs)
-        cls._is_protocol = Protocol in cls.__bases__
+        if not cls.__dict__.get("_is_protocol"):
+            cls._is_protocol = Protocol in cls.__bases__
         for base in cls.__bases__ if cls._is_protocol else ():
             if not is_protocol(base) and base.__module__ not in ("typing", "collections.abc", "contextlib"):
                 raise TypeError(f"Protocols can only inherit from other protocols, got {base!r}")
@@ -498,12 +502,31 @@ def dataclass_transform(*, eq_default=True, order_default=False, kw_only_default
     return lambda target: _noted(target, "__dataclass_transform__", options)
 
 
+_overloads = {}
+
+
+def _overload_dummy(*args, **kwds):
+    raise NotImplementedError(
+        "You should not call an overloaded function. A series of @overload-decorated functions outside a stub module "
+        "should always be followed by an implementation that is not @overload-ed.")
+
+
+def _overload_key(func):
+    func = getattr(func, "__func__", func)
+    return getattr(func, "__module__", None), getattr(func, "__qualname__", None)
+
+
 def overload(func):
-    def reject(*args, **kwds):
-        raise NotImplementedError(
-            "You should not call an overloaded function. A series of @overload-decorated functions outside a stub module "
-            "should always be followed by an implementation that is not @overload-ed.")
-    return reject
+    _overloads.setdefault(_overload_key(func), {})[getattr(getattr(func, "__func__", func), "__code__", None)] = func
+    return _overload_dummy
+
+
+def get_overloads(func): return list(_overloads.get(_overload_key(func), {}).values())
+def clear_overloads(): _overloads.clear()
+
+
+def no_type_check_decorator(decorator):
+    return lambda *args, **kwargs: no_type_check(decorator(*args, **kwargs))
 
 
 def _noted(target, name, note=True):
@@ -551,7 +574,7 @@ def get_type_hints(obj, globalns=None, localns=None, include_extras=False):
     """Evaluates string annotations and removes what only type checkers need."""
     if getattr(obj, "__no_type_check__", False):
         return {}
-    if not callable(obj) and not hasattr(obj, "__annotations__"):
+    if not callable(obj) and not hasattr(obj, "__annotations__") and type(obj).__name__ != "module":
         raise TypeError(f"{obj!r} is not a module, class, method, or function.")
     hints = {}
     for owner in reversed(obj.__mro__) if isinstance(obj, type) else [obj]:
@@ -559,8 +582,11 @@ def get_type_hints(obj, globalns=None, localns=None, include_extras=False):
         if isinstance(own.get("__annotations__"), dict):
             names = {name: value for name, value in own.items() if isinstance(value, (type, _Typing, GenericAlias))}
             names |= {variable.__name__: variable for variable in getattr(owner, "__type_params__", ())}
-            names |= {**(globalns or {}), **(localns or {})}
-            place = getattr(owner, "__module__", None) or getattr(owner, "__name__", ""), names
+            names |= localns or {}
+            while not isinstance(owner, type) and hasattr(owner, "__wrapped__"):
+                owner = owner.__wrapped__
+            home = getattr(owner, "__module__", None) or getattr(owner, "__name__", "")
+            place = globalns or (home if module(home) else getattr(owner, "__globals__", {})), names
             for name, hint in own["__annotations__"].items():
                 hints[name] = _resolved(_plain(hint), place, include_extras, ())
     return hints
@@ -581,3 +607,42 @@ def _resolved(hint, place, extras, in_progress):
     if args == hint.__args__:
         return hint
     return united(args) if isinstance(hint, _union) else rebuilt(hint, args)
+
+
+# CPython's private names. Packages that extend or inspect type hints have come to depend on them.
+_GenericAlias, _UnionGenericAlias, _AnnotatedAlias, _LiteralGenericAlias = Alias, UnionAlias, _Annotated, _Values
+_SpecialGenericAlias, _CallableGenericAlias, _UnpackGenericAlias = _Container, _Signature, Unpacked
+_type_repr, _type_convert, _is_param_expr, _collect_type_parameters = _shown, _plain, is_parameter_list, _variables
+_ASSERT_NEVER_REPR_MAX_LENGTH = 100
+_cleanups = []
+T_co = TypeVar("T_co", covariant=True)
+T_contra = TypeVar("T_contra", contravariant=True)
+V_co = TypeVar("V_co", covariant=True)
+VT_co = TypeVar("VT_co", covariant=True)
+
+
+def _type_check(arg, msg, is_argument=True, module=None, *, allow_special_forms=False):
+    if isinstance(arg, str):
+        return ForwardRef(arg, module=module, is_class=allow_special_forms)
+    return arg if allow_special_forms and getattr(arg, "__origin__", arg) in (ClassVar, Final) else checked(arg, msg)
+
+
+def _tp_cache(func=None, /, *, typed=False):
+    """Hints are not cached, because a cache would be part of every snapshot."""
+    return _tp_cache if func is None else func
+
+
+def _eval_type(t, globalns, localns, type_params=(), *, recursive_guard=frozenset()):
+    names = {variable.__name__: variable for variable in type_params or ()} | dict(localns or {})
+    return t if isinstance(t, str) else _resolved(t, (globalns or {}, names), True, tuple(recursive_guard))
+
+
+def _strip_annotations(t):
+    if not isinstance(t, (Alias, GenericAlias, _union)) or isinstance(t, _Values):
+        return t
+    args = tuple([_strip_annotations(arg) for arg in t.__args__])
+    return args[0] if _is_marked(t) else t if args == t.__args__ else united(args) if isinstance(t, _union) else rebuilt(t, args)
+
+
+def _get_protocol_attrs(cls):
+    return cls.__protocol_attrs__

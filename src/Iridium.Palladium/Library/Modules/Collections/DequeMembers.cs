@@ -283,9 +283,10 @@ internal static class DequeMembers
     private static Value Rotate(ref NativeCall call)
     {
         DequeObject deque = Self(ref call);
+        long steps = call.Integer(1);
         if (deque.Count < 2)
             return Value.None;
-        long steps = call.Integer(1) % deque.Count;
+        steps %= deque.Count;
         if (steps > deque.Count / 2)
             steps -= deque.Count;
         if (steps < -deque.Count / 2)

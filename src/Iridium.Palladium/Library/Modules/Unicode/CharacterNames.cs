@@ -20,6 +20,33 @@ internal static class CharacterNames
     private static readonly string[] Tails =
         " G GG GS N NJ NH D L LG LM LB LS LT LP LH M B BS S SS NG J C K T P H".Split(' ');
 
+    /// <summary>Common aliases. Control characters have no other names.</summary>
+    private static readonly Dictionary<string, int> Aliases = new()
+    {
+        ["NULL"] = 0,
+        ["BACKSPACE"] = 8,
+        ["CHARACTER TABULATION"] = 9,
+        ["HORIZONTAL TABULATION"] = 9,
+        ["TAB"] = 9,
+        ["LINE FEED"] = 10,
+        ["LF"] = 10,
+        ["FORM FEED"] = 12,
+        ["CARRIAGE RETURN"] = 13,
+        ["CR"] = 13,
+        ["ESCAPE"] = 0x1B,
+        ["ESC"] = 0x1B,
+        ["DELETE"] = 0x7F,
+        ["NEXT LINE"] = 0x85,
+        ["NBSP"] = 0xA0,
+        ["ZWSP"] = 0x200B,
+        ["ZWNJ"] = 0x200C,
+        ["ZWJ"] = 0x200D,
+        ["VS15"] = 0xFE0E,
+        ["VS16"] = 0xFE0F,
+        ["BYTE ORDER MARK"] = 0xFEFF,
+        ["BOM"] = 0xFEFF,
+    };
+
     private static readonly Lazy<Dictionary<string, int>> Syllables = new(() =>
         Enumerable.Range(0xAC00, 0xD7A4 - 0xAC00).ToDictionary(code => Of(code)!)
     );
@@ -31,7 +58,7 @@ internal static class CharacterNames
         if (name.Length > MaxLength)
             return -1;
         name = name.ToUpperInvariant();
-        if (UnicodeData.Instance.Codes.TryGetValue(name, out int code))
+        if (Aliases.TryGetValue(name, out int code) || UnicodeData.Instance.Codes.TryGetValue(name, out code))
             return code;
         if (
             name.StartsWith(Ideograph, StringComparison.Ordinal)

@@ -71,6 +71,9 @@ internal static class DictViewMembers
             return common;
         if (name == "and" && Lopsided(ref call) is var (large, small))
             return call.Defer("items_among", large, small);
+        // The pairs that are not common need not be hashable.
+        if (name == "and" && Self(ref call).Class == DictViewObject.Pairs)
+            return call.Defer("items_among", call[0], call[1]);
         string method = name switch
         {
             "or" => "union",
