@@ -25,6 +25,9 @@ internal sealed class Findings(SourceModule module, bool isImported)
 
     public bool IsImported => isImported;
 
+    /// <summary>Whether every run of the program imports the module, and ends if that fails.</summary>
+    public bool IsAlwaysImported { get; init; }
+
     public int Count => module.Errors.Count + Warnings.Count;
 
     public void Add(SourceErrorKind kind, Span span, string message, string? hint = null)

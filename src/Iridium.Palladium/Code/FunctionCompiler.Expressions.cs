@@ -45,6 +45,10 @@ internal sealed partial class FunctionCompiler
             case Expression.Binary binary:
                 EvaluateBinary(binary, target);
                 break;
+            case Expression.Attribute { Value: Expression.Name module } missing
+                when _module.Placeholders.Contains(missing):
+                LoadPlaceholder($"{module.Id}.{missing.Id}", target);
+                break;
             case Expression.Attribute attribute:
                 int owner = Operand(attribute.Value);
                 At(attribute.Span);

@@ -406,7 +406,13 @@ internal sealed partial class FunctionCompiler
             {
                 // `import urllib.request` binds urllib, which is available.
                 if (module.Alias is null && LibrarySources.Has(first))
+                {
                     Emit(Opcode.Import, value, d: StringConstant(first));
+                    int name = Temporary();
+                    LoadConstant(module.Module, name);
+                    CallPrelude("missing_submodule", name, name);
+                    _top = name;
+                }
                 else
                     LoadPlaceholder(module.Module, value);
                 Store(module.Alias ?? first, value);

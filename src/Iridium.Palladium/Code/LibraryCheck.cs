@@ -80,6 +80,8 @@ internal sealed class LibraryCheck
         var check = new LibraryCheck(module, findings, find, own, allowsPrograms) { _hasTests = hasTests };
         check._read.UnionWith(own.NamesUsedFrom(module.Name));
         check.RecordExternalUses();
+        if (findings.IsImported)
+            findings.Placeholders.UnionWith(Placeholders.FindMembers(module));
         foreach (FoundImport import in module.Names.Imports)
         {
             check._missingBefore.Add(check._missing);
@@ -259,7 +261,7 @@ internal sealed class LibraryCheck
         )
             unused.Add(part);
         else if (
-            !isOptional
+            !guards.Handles(kind, span)
             && bound is not null
             && _findings.IsImported
             && import.Scope.Kind == ScopeKind.Module
@@ -273,9 +275,24 @@ internal sealed class LibraryCheck
             return;
         else if (isOptional && !import.IsLastResort)
             _findings.AddWarning(span, message, hint);
+        else if (!isOptional && CertainlyFails(import, kind))
+            _module.Errors.Add(kind, span, message, hint);
         else
             _findings.AddUnguarded(kind, span, message, hint);
     }
+
+    /// <summary>
+    /// A module of the program can get names in ways that the compiler does not see, so those do not count.
+    /// </summary>
+    private bool CertainlyFails(FoundImport import, SourceErrorKind kind) =>
+        _findings.IsAlwaysImported
+        && Unconditional.Contains(import.Statement)
+        && (
+            kind == SourceErrorKind.ModuleNotFoundError
+            || import.Statement is Statement.ImportFrom { Level: 0 } from && IsLibrary(from.Module)
+        );
+
+    private HashSet<object> Unconditional => field ??= new(_module.Tree.Body, ReferenceEqualityComparer.Instance);
 
     /// <summary>Checks for calls of forbidden functions and for members that a library module lacks.</summary>
     private void Check(GlobalUse use)
@@ -374,12 +391,9 @@ internal sealed class LibraryCheck
         (import.Statement, part) switch
         {
             (_, ImportedModule imported) => MissingModules.IsStandard(imported.Module),
-            (Statement.ImportFrom { Level: 0, Module: var module }, ImportedName { Name: var name }) => IsAvailable(
-                module
-            )
-                ? IsLibrary(module)
-                    && (UnsupportedApis.Has(module, name) || MissingModules.IsStandard($"{module}.{name}"))
-                : MissingModules.IsStandard(module),
+            (Statement.ImportFrom { Level: 0, Module: var module }, ImportedName { Name: var name }) => (
+                !IsAvailable(module) || IsLibrary(module)
+            ) && MissingModules.IsStandard(module, name),
             _ => false,
         };
 

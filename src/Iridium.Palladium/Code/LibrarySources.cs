@@ -58,7 +58,7 @@ internal static class LibrarySources
         KindOf(name) != ModuleKind.Missing || StandardLibrary.Instance.Modules.ContainsKey(name);
 
     /// <summary>
-    /// Whether a module is internal to the library. CPython has four modules with the same names, which editors
+    /// Whether a module is internal to the library. CPython has a few modules with the same names, which editors
     /// sometimes import automatically.
     /// </summary>
     /// <param name="find">Looks up sources, because a program can have its own module with the same name.</param>

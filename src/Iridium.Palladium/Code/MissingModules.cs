@@ -11,7 +11,6 @@ internal static class MissingModules
     private const string Threads =
         "threads are not available: a program is single-threaded; use asyncio, or start another program";
     private const string Databases = "databases are not available to programs; use a host function to query one";
-    private const string Native = "packages with native code are not supported; try statistics, math or lists";
     public const string Internals = "programs are not allowed to inspect the interpreter";
     private const string OperatingSystem = "a program has its own files, but no processes, users, links or devices";
     private const string Host = "this host provides no host functions";
@@ -19,43 +18,23 @@ internal static class MissingModules
     private const string SearchPath =
         "changing sys.path is not supported: modules are resolved relative to the main file, "
         + "and for tests also in its parent folders; lib/util.py is `import lib.util`";
-    private const string Other = "it is not available: it is neither a file of the program nor in the standard library";
+    private const string Other =
+        "it is neither a file of the program nor in the standard library; a pure-Python package can be added "
+        + "with --packages";
 
     private static readonly FrozenDictionary<string, string> Hints = new (string Hint, string Modules)[]
     {
         (Host, "host"),
         (Programs, "iridium"),
-        (
-            Network,
-            "requests httpx aiohttp urllib3 http socket ssl smtplib imaplib ftplib websocket websockets "
-                + "paramiko socketserver boto3 botocore slack_sdk openai anthropic"
-        ),
-        (Files, "fileinput mmap tarfile shelve dbm"),
+        (Network, "http socket ssl smtplib imaplib ftplib socketserver xmlrpc poplib select selectors"),
+        (Network, "urllib.request urllib.error urllib.response"),
+        (Files, "fileinput mmap tarfile shelve dbm argparse.FileType logging.handlers"),
         (Processes, "subprocess multiprocessing pty webbrowser"),
         (Threads, "sched"),
-        (Databases, "sqlite3 psycopg2 psycopg pymysql mysql pymongo redis sqlalchemy"),
-        (Native, "numpy pandas scipy matplotlib sklearn torch tensorflow cv2 PIL cryptography"),
-        (
-            Internals,
-            "ctypes gc imp runpy code codeop dis marshal "
-                + "sysconfig site resource psutil tracemalloc"
-        ),
-        (Network, "urllib.request urllib.error urllib.response urllib2 xmlrpc poplib select selectors grpc"),
-        (Files, "argparse.FileType logging.handlers aiofiles openpyxl"),
-        (Instead("use zoneinfo: datetime.now(ZoneInfo('Europe/Berlin'))"), "pytz tzlocal dateutil.tz"),
-        (
-            Instead("use datetime.fromisoformat or strptime, timedelta, calendar.monthrange, zoneinfo"),
-            "dateutil arrow pendulum"
-        ),
-        (
-            Instead("use dataclasses, and check the values in __post_init__"),
-            "pydantic attr attrs marshmallow jsonschema"
-        ),
-        (Instead("use json or tomllib, or let the host parse it and pass the data"), "ruamel toml tomli configparser"),
-        (Instead("use xml.etree.ElementTree or html.parser"), "xml lxml xmltodict bs4"),
+        (Databases, "sqlite3"),
+        (Internals, "ctypes imp runpy code codeop dis marshal sysconfig site resource tracemalloc"),
+        (Instead("use xml.etree.ElementTree or html.parser"), "xml"),
         (Instead("email.utils has addresses and dates; let the host build and parse messages"), "email"),
-        (Instead("place the package's Python sources beside the script"), "yaml six sortedcontainers markupsafe idna"),
-        (Instead("use json"), "simplejson ujson orjson msgpack"),
         (
             Instead(
                 "programs do not receive signals; use asyncio.timeout for a time limit, and try/finally for cleanup"
@@ -64,29 +43,12 @@ internal static class MissingModules
         ),
         (Instead("use try and finally"), "atexit"),
         (Instead("use gzip or zlib"), "bz2 lzma"),
-        (Instead("use str.encode and bytes.decode"), "chardet"),
-        (Instead("use argparse"), "click typer docopt fire optparse getopt"),
-        (Instead("use print and f-strings"), "rich tabulate colorama termcolor tqdm locale"),
-        (Instead("use f-strings or string.Template"), "jinja2 mako"),
-        (Instead("use logging"), "loguru structlog"),
-        (Instead("use typing"), "typing_extensions"),
-        (Instead("use re"), "regex"),
+        (Instead("use argparse"), "optparse getopt"),
         (Instead("use time.perf_counter"), "timeit cProfile profile"),
-        (
-            Instead("settings come from the host, in os.environ: `iridium run --env NAME=value`"),
-            "dotenv decouple getpass"
-        ),
-        (
-            Instead("programs do not serve requests themselves; the host calls their functions"),
-            "flask fastapi django uvicorn"
-        ),
+        (Instead("settings come from the host, in os.environ: `iridium run --env NAME=value`"), "getpass"),
         (
             Instead("assign a replacement, `shop.fetch = lambda url: 42`; `iridium test` runs each test in its own VM"),
-            "mock unittest.mock pytest_mock freezegun"
-        ),
-        (
-            Instead("`iridium test` runs test_… functions, including async ones"),
-            "doctest nose hypothesis pytest_asyncio"
+            "unittest.mock"
         ),
     }
         .SelectMany(group => group.Modules.Split(' ').Select(module => (module, group.Hint)))
@@ -96,18 +58,18 @@ internal static class MissingModules
     /// The modules of CPython on Linux that the library lacks. A package stands for all of its modules.
     /// </summary>
     private static readonly FrozenSet<string> Standard = (
-        "atexit bdb bz2 cProfile cmd code codeop colorsys compileall configparser ctypes curses dbm "
-        + "dis doctest "
+        "atexit bdb bz2 cProfile cmd code codeop compileall configparser ctypes curses dbm "
+        + "dis "
         + "encodings ensurepip faulthandler fcntl filecmp fileinput ftplib gc genericpath getopt getpass "
         + "grp http imaplib "
-        + "locale lzma mailbox marshal mimetypes mmap modulefinder multiprocessing netrc opcode "
+        + "lzma mailbox marshal mimetypes mmap modulefinder multiprocessing netrc opcode "
         + "optparse pdb "
         + "pickletools plistlib poplib posix profile pstats pty pwd py_compile pyclbr pydoc "
         + "pyexpat quopri "
         + "readline resource rlcompleter runpy sched select selectors shelve signal site smtplib socket "
         + "socketserver sqlite3 "
         + "ssl stringprep subprocess symtable sysconfig syslog tabnanny tarfile termios timeit "
-        + "tkinter token tokenize "
+        + "tkinter "
         + "trace tracemalloc tty turtle venv wave webbrowser wsgiref xmlrpc zipapp zipimport ntpath "
         + "email.base64mime "
         + "email.charset email.contentmanager email.encoders email.errors email.feedparser email.generator "
@@ -116,9 +78,9 @@ internal static class MissingModules
         + "email.quoprimime "
         + "importlib.readers importlib.simple logging.config "
         + "logging.handlers unittest.mock "
-        + "urllib.error urllib.request urllib.response urllib.robotparser xml.dom xml.parsers json.scanner json.tool "
-        + "xml.etree.ElementInclude xml.etree.ElementPath xml.etree.cElementTree xml.sax.expatreader xml.sax.handler "
-        + "xml.sax.xmlreader"
+        + "urllib.error urllib.request urllib.response urllib.robotparser xml.dom json.scanner json.tool "
+        + "xml.etree.ElementInclude xml.etree.ElementPath xml.etree.cElementTree xml.sax.expatreader "
+        + ""
     )
         .Split(' ')
         .ToFrozenSet();

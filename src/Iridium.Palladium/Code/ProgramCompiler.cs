@@ -96,6 +96,8 @@ internal sealed class ProgramCompiler
         foreach (string name in tests is null ? [] : new[] { "run", "sleep", "ensure_future" })
             compiler._reachable.AddIfUsed("asyncio", name);
         compiler._reachable.AddClassesOfHints();
+        HashSet<string> required = compiler.FindRequiredModules(main);
+        compiler.DeferOptionalModulesWithErrors(required);
         compiler.CompleteIfOpen();
         var own = new UserDefinedNames(compiler._found, () => find("host")) { Deferred = compiler._deferred };
         foreach (SourceModule module in compiler._found.ToArray())
@@ -107,6 +109,7 @@ internal sealed class ProgramCompiler
             Findings findings = compiler._findings[module] = new Findings(module, isImported)
             {
                 Files = compiler._files,
+                IsAlwaysImported = required.Contains(module.Name),
             };
             compiler._unused.UnionWith(
                 LibraryCheck.Run(module, findings, compiler.Find, own, allowsPrograms, hasTests)
@@ -170,6 +173,47 @@ internal sealed class ProgramCompiler
             return;
         _reachable.AddAll(Find(TasksModule.StepsModule)!);
         _reachable.AddAll(Find(TasksModule.LoopModule)!);
+    }
+
+    /// <summary>Returns the modules that a chain of unconditional, top-level import statements leads to.</summary>
+    private HashSet<string> FindRequiredModules(SourceModule main)
+    {
+        var required = new HashSet<string>();
+        var waiting = new Stack<SourceModule>([main]);
+        while (waiting.TryPop(out SourceModule? module))
+        {
+            foreach (string name in module.Tree.Body.SelectMany(module.ModulesImportedBy))
+            {
+                module.Errors.Source.Spend();
+                if (required.Add(name) && _modules.GetValueOrDefault(name) is { IsLibrary: false } imported)
+                    waiting.Push(imported);
+            }
+        }
+        return required;
+    }
+
+    /// <summary>
+    /// A package can have modules for other versions of Python, which it never imports here. Such a module raises its
+    /// error if it is imported after all.
+    /// </summary>
+    private void DeferOptionalModulesWithErrors(HashSet<string> required)
+    {
+        HashSet<string> named =
+        [
+            .. _found[0].Names.Imports.SelectMany(import => _found[0].ModulesImportedBy(import.Statement)),
+        ];
+        foreach (SourceModule module in _found.FindAll(module => module.Errors.Count > 0 && module.Name.Contains('.')))
+        {
+            if (
+                required.Contains(module.Name)
+                || named.Contains(module.Name)
+                || ModuleFiles.PathOf(_files, module.Name) is null
+            )
+                continue;
+            _found.Remove(module);
+            _modules[module.Name] = null;
+            _deferred.Add(module.Name);
+        }
     }
 
     /// <summary>

@@ -175,6 +175,20 @@ internal sealed class SourceModule
         );
     }
 
+    /// <summary>Returns the names of the modules that a statement imports if they exist, including their packages.</summary>
+    public IEnumerable<string> ModulesImportedBy(Statement statement)
+    {
+        IEnumerable<string> named = statement switch
+        {
+            Statement.Import import => import.Modules.Select(one => one.Module),
+            Statement.ImportFrom from when Resolve(from) is { } source => from
+                .Names.Select(part => $"{source}.{part.Name}")
+                .Append(source),
+            _ => [],
+        };
+        return named.SelectMany(name => ReachableCode.PackagesAround(name).Append(name));
+    }
+
     /// <summary>Returns the absolute module name of a <c>from</c> import, resolving leading dots.</summary>
     /// <returns>Null if the dots go beyond the top-level package.</returns>
     public string? Resolve(Statement.ImportFrom import) => Resolve(import, Name, IsPackage);

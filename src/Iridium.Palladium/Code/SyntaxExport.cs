@@ -43,8 +43,21 @@ internal sealed class SyntaxExport(SourceText source, Meter meter)
             Statement statement => Describe(statement),
             Pattern pattern => Describe(pattern),
             FormatPart.Text text => new("Constant", text.Span, text.Value),
-            FormatPart.Field part => new("FormattedValue", part.Span, part.Value, part.Conversion == 0 ? -1L : (long)part.Conversion, part.Specification),
-            ComprehensionClause clause => new("comprehension", null, clause.Target, clause.Iterable, clause.Conditions, clause.IsAsync ? 1L : 0L),
+            FormatPart.Field part => new(
+                "FormattedValue",
+                part.Span,
+                part.Value,
+                part.Conversion == 0 ? -1L : (long)part.Conversion,
+                part.Specification
+            ),
+            ComprehensionClause clause => new(
+                "comprehension",
+                null,
+                clause.Target,
+                clause.Iterable,
+                clause.Conditions,
+                clause.IsAsync ? 1L : 0L
+            ),
             Argument { Kind: ArgumentKind.Positional } argument => Describe(argument.Value),
             Argument { Kind: ArgumentKind.Star } argument => new("Starred", argument.Span, argument.Value),
             Argument argument => new("keyword", argument.Span, argument.Name, argument.Value),
@@ -54,7 +67,12 @@ internal sealed class SyntaxExport(SourceText source, Meter meter)
             ImportedModule module => new("alias", module.Span, module.Module, module.Alias),
             ImportedName name => new("alias", name.Span, name.Name, name.Alias),
             TypeParameter { Stars: 0 } type => new("TypeVar", type.Span, type.Name, type.Bound, type.Default),
-            TypeParameter type => new(type.Stars == 1 ? "TypeVarTuple" : "ParamSpec", type.Span, type.Name, type.Default),
+            TypeParameter type => new(
+                type.Stars == 1 ? "TypeVarTuple" : "ParamSpec",
+                type.Span,
+                type.Name,
+                type.Default
+            ),
             MatchCase branch => new("match_case", null, branch.Pattern, branch.Guard, branch.Body),
             _ => throw new ArgumentException($"{node.GetType()} is not a syntax node.", nameof(node)),
         };
@@ -73,15 +91,33 @@ internal sealed class SyntaxExport(SourceText source, Meter meter)
             Expression.Unary unary => Of("UnaryOp", unary.Operator, unary.Operand),
             Expression.Binary binary => Of("BinOp", binary.Left, binary.Operator, binary.Right),
             Expression.Boolean all => Of("BoolOp", all.IsAnd ? "and" : "or", all.Operands),
-            Expression.Comparison chain => Of("Compare", chain.First, chain.Steps.Select(step => step.Operator), chain.Steps.Select(step => step.Right)),
+            Expression.Comparison chain => Of(
+                "Compare",
+                chain.First,
+                chain.Steps.Select(step => step.Operator),
+                chain.Steps.Select(step => step.Right)
+            ),
             Expression.Conditional choice => Of("IfExp", choice.Test, choice.Then, choice.Else),
             Expression.Lambda lambda => Of("Lambda", Describe(lambda.Parameters), lambda.Body),
             Expression.List list => Of("List", list.Items),
             Expression.Tuple tuple => Of("Tuple", tuple.Items),
             Expression.Set set => Of("Set", set.Items),
-            Expression.Dict dict => Of("Dict", dict.Items.Select(item => item.Key), dict.Items.Select(item => item.Value)),
-            Expression.Comprehension { Kind: ComprehensionKind.Dict } dict => Of("DictComp", dict.Element, dict.Value, dict.Clauses),
-            Expression.Comprehension loop => Of(loop.Kind == ComprehensionKind.Generator ? "GeneratorExp" : $"{loop.Kind}Comp", loop.Element, loop.Clauses),
+            Expression.Dict dict => Of(
+                "Dict",
+                dict.Items.Select(item => item.Key),
+                dict.Items.Select(item => item.Value)
+            ),
+            Expression.Comprehension { Kind: ComprehensionKind.Dict } dict => Of(
+                "DictComp",
+                dict.Element,
+                dict.Value,
+                dict.Clauses
+            ),
+            Expression.Comprehension loop => Of(
+                loop.Kind == ComprehensionKind.Generator ? "GeneratorExp" : $"{loop.Kind}Comp",
+                loop.Element,
+                loop.Clauses
+            ),
             Expression.Starred starred => Of("Starred", starred.Value),
             Expression.Named named => Of("NamedExpr", named.Target, named.Value),
             Expression.Await awaited => Of("Await", awaited.Value),
@@ -99,18 +135,37 @@ internal sealed class SyntaxExport(SourceText source, Meter meter)
             Statement.Assignment assignment => Of("Assign", assignment.Targets, assignment.Value),
             Statement.Augmentation change => Of("AugAssign", change.Target, change.Operator, change.Value),
             Statement.Annotation hint => Of("AnnAssign", hint.Target, hint.Type, hint.Value, hint.IsSimple ? 1L : 0L),
-            Statement.Delete delete => Of("Delete", delete.Target is Expression.Tuple several ? several.Items : [delete.Target]),
+            Statement.Delete delete => Of(
+                "Delete",
+                delete.Target is Expression.Tuple several ? several.Items : [delete.Target]
+            ),
             Statement.Return returned => Of("Return", returned.Value),
             Statement.Raise raise => Of("Raise", raise.Exception, raise.Cause),
             Statement.Assert assertion => Of("Assert", assertion.Test, assertion.Message),
             Statement.Global global => Of("Global", global.Names),
             Statement.Nonlocal nonlocal => Of("Nonlocal", nonlocal.Names),
             Statement.Import import => Of("Import", import.Modules),
-            Statement.ImportFrom from => Of("ImportFrom", from.Module.Length == 0 ? null : from.Module, from.Names.IsEmpty ? [new ImportedName("*", null, from.Span)] : from.Names, (long)from.Level),
+            Statement.ImportFrom from => Of(
+                "ImportFrom",
+                from.Module.Length == 0 ? null : from.Module,
+                from.Names.IsEmpty ? [new ImportedName("*", null, from.Span)] : from.Names,
+                (long)from.Level
+            ),
             Statement.TypeAlias alias => Of("TypeAlias", alias.Name, alias.TypeParameters?.Items ?? [], alias.Value),
-            Statement.If branches => Of("If", branches.Branches[0].Test, branches.Branches[0].Body, Otherwise(branches)),
+            Statement.If branches => Of(
+                "If",
+                branches.Branches[0].Test,
+                branches.Branches[0].Body,
+                Otherwise(branches)
+            ),
             Statement.While loop => Of("While", loop.Test, loop.Body, loop.Else),
-            Statement.For loop => Of(loop.IsAsync ? "AsyncFor" : "For", loop.Target, loop.Iterable, loop.Body, loop.Else),
+            Statement.For loop => Of(
+                loop.IsAsync ? "AsyncFor" : "For",
+                loop.Target,
+                loop.Iterable,
+                loop.Body,
+                loop.Else
+            ),
             Statement.Try guarded => Of("Try", guarded.Body, guarded.Handlers, guarded.Else, guarded.Finally),
             Statement.With with => Of(with.IsAsync ? "AsyncWith" : "With", with.Items, with.Body),
             Statement.Match match => Of("Match", match.Subject, match.Cases),
@@ -124,7 +179,15 @@ internal sealed class SyntaxExport(SourceText source, Meter meter)
                 null,
                 function.TypeParameters?.Items ?? []
             ),
-            Statement.Class type => Of("ClassDef", type.Name, Positional(type.Arguments), Keywords(type.Arguments), type.Body, type.Decorators, type.TypeParameters?.Items ?? []),
+            Statement.Class type => Of(
+                "ClassDef",
+                type.Name,
+                Positional(type.Arguments),
+                Keywords(type.Arguments),
+                type.Body,
+                type.Decorators,
+                type.TypeParameters?.Items ?? []
+            ),
             Statement.Break => Of("Break"),
             Statement.Continue => Of("Continue"),
             _ => Of("Pass"),
@@ -142,15 +205,29 @@ internal sealed class SyntaxExport(SourceText source, Meter meter)
     {
         (string name, object?[] fields) = pattern switch
         {
-            Pattern.Value { Expression: Expression.Constant { Value: null or bool } constant } => Of("MatchSingleton", constant.Value),
+            Pattern.Value { Expression: Expression.Constant { Value: null or bool } constant } => Of(
+                "MatchSingleton",
+                constant.Value
+            ),
             Pattern.Value value => Of("MatchValue", value.Expression),
             Pattern.Capture capture => Of("MatchAs", null, capture.Name),
             Pattern.As named => Of("MatchAs", named.Inner, named.Name),
             Pattern.Or either => Of("MatchOr", either.Alternatives),
             Pattern.Sequence sequence => Of("MatchSequence", sequence.Items),
             Pattern.Star star => Of("MatchStar", star.Name),
-            Pattern.Mapping mapping => Of("MatchMapping", mapping.Items.Select(item => item.Key), mapping.Items.Select(item => item.Value), mapping.Rest),
-            Pattern.Class type => Of("MatchClass", type.Type, type.Positional, type.Keywords.Select(item => item.Name), type.Keywords.Select(item => item.Value)),
+            Pattern.Mapping mapping => Of(
+                "MatchMapping",
+                mapping.Items.Select(item => item.Key),
+                mapping.Items.Select(item => item.Value),
+                mapping.Rest
+            ),
+            Pattern.Class type => Of(
+                "MatchClass",
+                type.Type,
+                type.Positional,
+                type.Keywords.Select(item => item.Name),
+                type.Keywords.Select(item => item.Value)
+            ),
             _ => throw new ArgumentException($"{pattern.GetType()} is not a pattern.", nameof(pattern)),
         };
         return new Node(name, pattern.Span, fields);
@@ -168,7 +245,10 @@ internal sealed class SyntaxExport(SourceText source, Meter meter)
             kinds[ParameterKind.KeywordOnly],
             kinds[ParameterKind.KeywordOnly].Select(parameter => parameter.Default),
             kinds[ParameterKind.DoubleStar].FirstOrDefault(),
-            parameters.Where(parameter => parameter.Kind <= ParameterKind.Positional).Select(parameter => parameter.Default).OfType<Expression>()
+            parameters
+                .Where(parameter => parameter.Kind <= ParameterKind.Positional)
+                .Select(parameter => parameter.Default)
+                .OfType<Expression>()
         );
     }
 
@@ -177,7 +257,10 @@ internal sealed class SyntaxExport(SourceText source, Meter meter)
     {
         object rest = statement.Else;
         foreach (Branch branch in statement.Branches.Skip(1).Reverse())
-            rest = new[] { new Node("If", new Span(branch.Test.Span.Start, statement.Span.End), branch.Test, branch.Body, rest) };
+            rest = new[]
+            {
+                new Node("If", new Span(branch.Test.Span.Start, statement.Span.End), branch.Test, branch.Body, rest),
+            };
         return rest;
     }
 

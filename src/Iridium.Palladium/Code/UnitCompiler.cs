@@ -1,7 +1,5 @@
 using System.Collections.Immutable;
 using Iridium.Palladium.Errors;
-using Iridium.Palladium.Library;
-using Iridium.Palladium.Names;
 using Iridium.Palladium.Syntax;
 using Iridium.Vm.Values;
 
@@ -79,7 +77,7 @@ internal static class UnitCompiler
                 AccumulatesGlobals = !module.Names.FindsGlobalsByName,
                 ShowsValues = showsValues,
                 IsInternal = name => LibrarySources.IsInternal(name, LibrarySources.Find),
-                Placeholders = FindPlaceholders(module),
+                Placeholders = module.IsLibrary || module.Names.FindsGlobalsByName ? [] : Placeholders.FindAll(module),
             };
             ProgramCompiler.Write(context, _ => main = FunctionCompiler.WriteModule(context, body));
         }
@@ -96,25 +94,5 @@ internal static class UnitCompiler
             }
         );
         return new CompiledUnit(image.ToBytes(), null, budget?.Steps ?? 0);
-    }
-
-    /// <summary>
-    /// Applies the rule of <see cref="Findings.Placeholders"/> without looking at the program's other modules.
-    /// </summary>
-    private static HashSet<object> FindPlaceholders(SourceModule module)
-    {
-        var placeholders = new HashSet<object>(ReferenceEqualityComparer.Instance);
-        if (module.IsLibrary || module.Names.FindsGlobalsByName)
-            return placeholders;
-        foreach (FoundImport import in module.Names.Imports)
-        {
-            if (import.Scope.Kind != ScopeKind.Module || module.Names.IsOptional(import))
-                continue;
-            if (import.Statement is Statement.Import modules)
-                placeholders.UnionWith(modules.Modules.Where(one => MissingModules.IsStandard(one.Module)));
-            else if (import.Statement is Statement.ImportFrom { Level: 0 } from)
-                placeholders.UnionWith(from.Names.Where(part => MissingModules.IsStandard(from.Module, part.Name)));
-        }
-        return placeholders;
     }
 }

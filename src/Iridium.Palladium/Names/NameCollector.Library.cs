@@ -16,7 +16,6 @@ internal sealed partial class NameCollector
         "co_code",
         "co_consts",
         "co_names",
-        "co_cellvars",
         "__sizeof__",
         "__basicsize__",
         "__itemsize__",

@@ -13,8 +13,6 @@ internal sealed partial class NameCollector
             return;
         if (attribute.Id == "__bases__")
             Reject("changing __bases__", "create a new class: type(name, bases, members)", target.Span);
-        if (attribute.Id == "__code__")
-            Reject("changing __code__", "assign the other function to the name", target.Span);
     }
 
     private void CheckCall(Expression.Call call)
@@ -25,8 +23,8 @@ internal sealed partial class NameCollector
                 when call.Arguments is [{ Kind: ArgumentKind.Positional }] && IsBuiltIn("super"):
                 Reject("super() with one argument", "write super() or super(Class, self)", call.Span);
                 break;
-            case var maker when NameInTypes(maker) is "FunctionType" or "LambdaType" or "CodeType":
-                Reject("creating a function from a code object", "write a def or a lambda", call.Span);
+            case var maker when NameInTypes(maker) is "CodeType":
+                Reject("creating a code object", "use compile()", call.Span);
                 break;
         }
     }

@@ -33,14 +33,14 @@ public sealed class GuardTests
         ),
         ["tools"] = new(
             """
-            import subprocess, urllib.request, urllib.parse
-            from concurrent.futures import ThreadPoolExecutor
+            import os, subprocess, urllib.request, urllib.parse
+            from multiprocessing import Pool
             from threading import Lock, Thread
             def quote(text): return Lock() and urllib.parse.quote(text)
             def run(): subprocess.run('id')
-            def pool(): ThreadPoolExecutor()
-            def derive():
-                class Worker(Thread): pass
+            def pool(): Pool()
+            ACTIONS = {os.fork, subprocess.call}
+            class Worker(Thread): pass
             """,
             "tools.py"
         ),
@@ -110,12 +110,12 @@ public sealed class GuardTests
     [Fact]
     public void A_library_that_imports_unavailable_standard_modules_fails_only_where_it_uses_them() =>
         Assert.Equal(
-            "a%20b\nsubprocess\nconcurrent.futures.ThreadPoolExecutor\nthreading.Thread\n",
+            "a%20b\nsubprocess.run\nmultiprocessing.Pool\nthreading.Thread\n",
             Run(
                 """
                 import tools
                 print(tools.quote("a b"))
-                for function in tools.run, tools.pool, tools.derive:
+                for function in tools.run, tools.pool, tools.Worker:
                     try: function()
                     except ImportError as error: print(error.name)
                 """
@@ -124,7 +124,14 @@ public sealed class GuardTests
 
     [Fact]
     public void A_library_that_imports_a_missing_package_fails_as_on_CPython() =>
-        Assert.Equal("uncaught ModuleNotFoundError\n", Run("import needs_numpy"));
+        Assert.Equal("uncaught ModuleNotFoundError\n", Run("def load(): import needs_numpy\nload()"));
+
+    [Fact]
+    public void An_import_that_fails_in_every_run_is_an_error()
+    {
+        PythonScript script = PythonScript.Compile("import needs_numpy", find: Files.GetValueOrDefault);
+        Assert.Equal("needs_numpy.py", Assert.Single(script.Errors).File);
+    }
 
     /// <summary>Nepal changed from +05:30 to +05:45 at midnight on 1 January 1986.</summary>
     [Fact]

@@ -75,7 +75,6 @@ public sealed class ModuleTests
     [InlineData("type Size = (count := 3)", "named expression cannot be used within a type alias")]
     [InlineData("from _sys import write\nwrite('a')", "No module named '_sys'")]
     [InlineData("class A: pass\nA.__bases__ = (object,)", "changing __bases__ is not supported")]
-    [InlineData("def f(): pass\nf.__code__ = f.__code__", "changing __code__ is not supported")]
     [InlineData("class Pairs(zip):\n    def __next__(self): pass", "overriding __next__ of zip is not supported")]
     [InlineData("class Meta(type):\n    def mro(cls): pass", "mro() in a metaclass is not supported")]
     [InlineData("import sys\nif sys.version_info >= (3, 11): import sqlite3\nsqlite3", "No module named 'sqlite3'")]
@@ -94,8 +93,7 @@ public sealed class ModuleTests
     [Theory]
     [InlineData("import urllib.request\nurllib.request.urlopen('x')", "the network")]
     [InlineData("from urllib import request\nrequest.urlopen('x')", "the network")]
-    [InlineData("from dateutil.parser import parse\nparse('x')", "fromisoformat")]
-    [InlineData("import ast\nast.parse('1')", "literal_eval")]
+    [InlineData("from dateutil.parser import parse\nparse('x')", "--packages")]
     [InlineData("from unittest import mock\nmock.Mock()", "a replacement")]
     [InlineData("import sys\nsys.path.insert(0, 'lib')\nimport util\nutil.f()", "modules are resolved")]
     public void A_missing_module_has_one_error_with_a_hint(string source, string way) =>

@@ -80,6 +80,17 @@ public sealed class RunTimeCodeTests
     }
 
     [Fact]
+    public void An_error_in_a_module_of_a_package_matters_only_if_the_module_is_imported()
+    {
+        (string, string) old = ("shop/old.py", "print 'Python 2'");
+        Assert.Equal(
+            "1\n",
+            Run("import shop\nprint(1)", ("shop/__init__.py", "if str is bytes: from . import old"), old)
+        );
+        Assert.Single(Compile("import shop", ("shop/__init__.py", "from . import old"), old).Errors);
+    }
+
+    [Fact]
     public void A_traceback_shows_the_lines_of_such_code()
     {
         PythonScript script = Compile(
@@ -155,7 +166,9 @@ public sealed class RunTimeCodeTests
     [Fact]
     public void A_script_is_upgraded_while_it_waits_in_such_code()
     {
-        const string Source = "def shout(text): return text.upper()\nif __name__ == '__main__': exec('for _ in 1, 2: print(shout(input()))')";
+        const string Source =
+            "def shout(text): return text.upper()\n"
+            + "if __name__ == '__main__': exec('for _ in 1, 2: print(shout(input()))')";
         var program = new UpgradedProgram(Source, isScript: true);
         program.Enter("a");
         program.Upgrade(Source.Replace("upper()", "upper() + '!'"));

@@ -822,3 +822,7 @@ def alias_with(alias, arguments):
     if not alias.__parameters__:
         raise TypeError(f"{alias!r} is not a generic class")
     return alias.__parameters__[0]._filled(alias, arguments)
+
+
+def with_digest_name(function, key, message, constructor):
+    return function(key, message, str(constructor().name))

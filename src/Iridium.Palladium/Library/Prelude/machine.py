@@ -121,7 +121,14 @@ def open_file(*arguments):
 
 def missing_import(name):
     import _missing
-    return _missing.Missing(name)
+    return _missing.placeholder(name)
+
+
+def missing_submodule(name):
+    """`import urllib.request` binds urllib, which is available. The submodule becomes its attribute."""
+    package, _, child = name.rpartition(".")
+    if (parent := _module(package)) is not None and not hasattr(parent, child):
+        setattr(parent, child, missing_import(name))
 
 
 def import_from(call, arguments, source, name):
@@ -350,6 +357,10 @@ def hash_by_program(method, value):
     return _as_hash(method(value))
 
 
+def hash_by_slot(value):
+    return _as_hash(value.__hash__())
+
+
 def hash_items(items):
     return _cache_hash(items, _combine_hashes([hash(item) for item in items], isinstance(items, tuple)))
 
@@ -522,3 +533,9 @@ def build_argument(plan):
     from _sys import module
     cls = getattr(module(owner), name)
     return cls(*items) if keys is None else cls(**dict(zip(keys, items)))
+
+
+def method_getter(function):
+    """The __get__ of a built-in method."""
+    method = type((lambda: None).__get__(function))
+    return lambda instance, owner=None, /: function if instance is None else method(function, instance)

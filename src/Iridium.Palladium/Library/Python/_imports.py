@@ -125,6 +125,8 @@ def __import__(name, globals=None, locals=None, fromlist=(), level=0):
     if level < 0:
         raise ValueError("level must be >= 0")
     package = (globals or {}).get("__package__") if level else None
+    if level and package is None and (importer := (globals or {}).get("__name__")):
+        package = importer if _sys.is_package(importer) else importer.rpartition(".")[0]
     whole = resolve_name("." * level + name, package)
     module = import_module(whole)
     for child in fromlist or ():

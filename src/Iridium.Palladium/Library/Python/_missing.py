@@ -1,25 +1,27 @@
-class Missing:
-    """What an imported module gets for a part of the standard library that is not available. Any use of it is an error."""
-
-    def __init__(self, name):
-        object.__setattr__(self, "name", name)
-
-    def __getattribute__(self, attribute):
-        if attribute == "__class__":
-            return Missing
-        if attribute.startswith("__") and attribute != "__mro_entries__":
-            raise AttributeError(attribute)    # libraries probe for these
-        _fail(self)
-
-    def __repr__(self):
-        return f"<unavailable {object.__getattribute__(self, 'name')}>"
-
-    def __call__(self, /, *args, **kwargs):
-        _fail(self)
-
-    __setattr__ = __bool__ = __eq__ = __hash__ = __str__ = __format__ = __iter__ = __getitem__ = __instancecheck__ = __call__
+# What an imported module gets for a part of the standard library that is not available. It is a class without instances,
+# so the module can name it in tables, hints, handlers and lists of bases. Calling it, or using it as a value, is an error.
+_known = {}
 
 
-def _fail(missing):
-    name = object.__getattribute__(missing, "name")
-    raise ModuleNotFoundError(f"{name} is not available in Iridium", name=name)
+class _Missing(type):
+    def __getattr__(cls, attribute):
+        if attribute.startswith("__") or cls.__base__ is not Exception:
+            raise AttributeError(attribute)
+        return placeholder(f"{cls._missing_name}.{attribute}")
+
+    def __repr__(cls):
+        return f"<unavailable {cls._missing_name}>"
+
+    def __call__(cls, /, *args, **kwargs):
+        raise ModuleNotFoundError(f"{cls._missing_name} is not available in Iridium", name=cls._missing_name)
+
+    __bool__ = __str__ = __format__ = __iter__ = __index__ = __add__ = __call__
+
+    def __getitem__(cls, arguments):
+        return cls
+
+
+def placeholder(name):
+    if name not in _known:
+        _known[name] = _Missing(name.rpartition(".")[2], (Exception,), {"_missing_name": name})
+    return _known[name]

@@ -531,7 +531,7 @@ class Generic:
     def __init_subclass__(cls, **kwargs):
         super().__init_subclass__(**kwargs)
         bases = cls.__dict__.get("__orig_bases__", cls.__bases__)
-        if Generic in bases and cls.__module__ != "typing" and dict not in bases:
+        if Generic in bases and cls.__name__ != "Protocol" and cls.__module__ != "typing" and dict not in bases:
             raise TypeError("Cannot inherit from plain Generic")
         cls.__parameters__ = _variables(bases)
         lists = [base.__parameters__ for base in bases if isinstance(base, Alias) and base.__origin__ is Generic]

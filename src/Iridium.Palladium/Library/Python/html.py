@@ -11,6 +11,10 @@ def unescape(s):
     return first + "".join([_unescaped(part) for part in parts])
 
 
+def _replace_charref(match):
+    return _unescaped(match[1])
+
+
 def _unescaped(text):
     """Decodes the text after a `&`: a number or a name, usually followed by `;`."""
     if text.startswith("#"):

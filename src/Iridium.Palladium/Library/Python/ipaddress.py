@@ -398,3 +398,6 @@ def collapse_addresses(addresses):
             spans.append([first, last])
     given = {item._span: item for item in addresses if isinstance(item, _Network)}     # with their scopes
     return (given.get(network._span, network) for span in spans for network in _covering(addresses[0].version, *span))
+
+
+_BaseAddress, _BaseNetwork = _Address, _Network

@@ -63,6 +63,21 @@ class Template:
 Template._prepare()
 
 
+def _split_field(field_name, /):
+    """Returns the first part of a field's name, and for each further part whether it is an attribute, and its key."""
+    end = min([place for place in (field_name.find("."), field_name.find("[")) if place >= 0] or [len(field_name)])
+    first, rest, steps = field_name[:end], field_name[end:], []
+    while rest:
+        if rest[0] == "[":
+            key, _, rest = rest[1:].partition("]")
+            steps.append((False, int(key) if key.isdigit() else key))
+        else:
+            end = min([place for place in (rest.find(".", 1), rest.find("[")) if place >= 0] or [len(rest)])
+            steps.append((True, rest[1:end]))
+            rest = rest[end:]
+    return int(first) if first.isdigit() else first, iter(steps)
+
+
 class Formatter:
     """Implements str.format in steps that a subclass can override."""
 
@@ -126,17 +141,10 @@ class Formatter:
             yield text, None, None, None
 
     def get_field(self, field_name, args, kwargs):
-        end = min([place for place in (field_name.find("."), field_name.find("[")) if place >= 0] or [len(field_name)])
-        first, rest = field_name[:end], field_name[end:]
-        first = int(first) if first.isdigit() else first
+        first, steps = _split_field(field_name)
         value = self.get_value(first, args, kwargs)
-        while rest:
-            if rest[0] == "[":
-                key, _, rest = rest[1:].partition("]")
-                value = value[int(key) if key.isdigit() else key]
-            else:
-                end = min([place for place in (rest.find(".", 1), rest.find("[")) if place >= 0] or [len(rest)])
-                value, rest = getattr(value, rest[1:end]), rest[end:]
+        for is_attribute, key in steps:
+            value = getattr(value, key) if is_attribute else value[key]
         return value, first
 
     def get_value(self, key, args, kwargs):

@@ -262,6 +262,20 @@ def _init_unless_protocol(self, /, *args, **kwargs):
             return init(self, *args, **kwargs)
 
 
+_NOT_MEMBERS = ("__module__", "__qualname__", "__doc__", "__dict__", "__weakref__", "__slots__", "__parameters__",
+                "__annotations__", "__orig_bases__", "__abstractmethods__", "__init__", "__firstlineno__",
+                "__static_attributes__", "__type_params__", "_is_protocol", "_is_runtime_protocol", "_abc_impl", "__match_args__",
+                "__class_getitem__", "__final__", "__new__", "__subclasshook__", "__orig_class__",
+                "__protocol_attrs__", "__non_callable_proto_members__")
+
+
+class _AskedNames:
+    """Unlike a property, this lets a derived metaclass store its own names in a class."""
+
+    def __get__(self, cls, metaclass=None):
+        return self if cls is None else set(cls._asked_names())
+
+
 class _ProtocolMeta(ABCMeta):
     def __instancecheck__(cls, instance):
         if not is_protocol(cls) or cls in type(instance).__mro__:
@@ -279,7 +293,7 @@ class _ProtocolMeta(ABCMeta):
             return super().__subclasscheck__(other)
         if any([base.__module__ in ("collections.abc", "contextlib") for base in cls.__mro__]):
             # These check all their subclasses on every check, which is not the program's mistake.
-            return cls._is_checkable and cls._fits([], (), other)
+            return cls._is_runtime_protocol and cls._fits([], (), other)
         cls._check_checkable()
         if (outcome := cls.__subclasshook__(other)) is not NotImplemented:
             return bool(outcome)
@@ -288,12 +302,10 @@ class _ProtocolMeta(ABCMeta):
                 f"Protocols with non-method members don't support issubclass(). Non-method members: {str(fields)[1:-1]}.")
         return cls._fits([dict.fromkeys(other._asked_names(), True)] if is_protocol(other) else [], (), other)
 
-    @property
-    def __protocol_attrs__(cls):
-        return set(cls._asked_names())
+    __protocol_attrs__ = _AskedNames()
 
     def _check_checkable(cls):
-        if not cls._is_checkable:
+        if not cls._is_runtime_protocol:
             raise TypeError("Instance and class checks can only be used with @runtime_checkable protocols")
 
     def _fits(cls, places, classes, kind):
@@ -306,10 +318,6 @@ class _ProtocolMeta(ABCMeta):
         return True
 
     def _asked_names(cls):
-        ignored = ("__module__", "__qualname__", "__doc__", "__dict__", "__weakref__", "__slots__", "__parameters__",
-                   "__annotations__", "__orig_bases__", "__abstractmethods__", "__init__", "__firstlineno__",
-                   "__static_attributes__", "__type_params__", "_is_protocol", "_is_checkable", "_abc_impl", "__match_args__",
-                   "__class_getitem__", "__final__", "__new__", "__subclasshook__")
         names = {}
         for base in cls.__mro__:
             if base.__module__ == "collections.abc":
@@ -317,13 +325,13 @@ class _ProtocolMeta(ABCMeta):
             elif is_protocol(base):
                 names.update(dict.fromkeys(base.__dict__))
                 names.update(dict.fromkeys(base.__dict__.get("__annotations__", ())))
-        return [name for name in names if name not in ignored]
+        return [name for name in names if name not in _NOT_MEMBERS]
 
 
 class Protocol(Generic, metaclass=_ProtocolMeta):
     __slots__ = ()
     _is_protocol = True
-    _is_checkable = False
+    _is_runtime_protocol = False
 
     def __init_subclass__(cls, **kwargs):
         super().__init_subclass__(**kwargs)
@@ -349,7 +357,7 @@ def get_protocol_members(tp, /):
 def runtime_checkable(cls):
     if not is_protocol(cls):
         raise TypeError(f"@runtime_checkable can be only applied to protocol classes, got {cls!r}")
-    cls._is_checkable = True
+    cls._is_runtime_protocol = True
     return cls
 
 
@@ -646,3 +654,6 @@ def _strip_annotations(t):
 
 def _get_protocol_attrs(cls):
     return cls.__protocol_attrs__
+
+
+EXCLUDED_ATTRIBUTES = frozenset(_NOT_MEMBERS)

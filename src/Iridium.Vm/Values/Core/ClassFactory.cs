@@ -237,6 +237,9 @@ internal sealed class ClassFactory(ValueMachine machine)
                 throw Invalid("__slots__ must be identifiers");
             if (name != "__dict__" && hasFixedLayout)
                 throw Invalid($"nonempty __slots__ not supported for subtype of '{order[0].Name}'");
+            // A class with __eq__ has been given a __hash__ of None, which its slot replaces.
+            if (name == "__hash__" && members.Get(name).IsNone)
+                members.RemoveAt(machine.Meter, members.Find(name));
             if (members.Contains(name) && name != "__doc__")
                 throw new ProgramError(ErrorKind.ValueError, $"'{name}' in __slots__ conflicts with class variable");
             if (name.StartsWith("__", StringComparison.Ordinal) && !name.EndsWith("__", StringComparison.Ordinal))

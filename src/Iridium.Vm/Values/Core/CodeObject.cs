@@ -5,15 +5,26 @@ internal sealed class CodeObject : LibraryObject
 {
     private FunctionBody _body;
 
+    /// <summary>The <c>co_name</c> that <c>replace</c> has given this object. Tracebacks keep the original.</summary>
+    private string? _name;
+
     public CodeObject(FunctionBody body)
         : base(Type) => _body = body;
+
+    public FunctionBody Body => _body;
 
     public static ClassObject Type { get; } = new("code", "types", Classes.Object, () => new CodeObject(null!));
 
     public static MemberTable Members { get; } =
         new()
         {
-            { "co_name", static (ref call) => Of(ref call).Name },
+            { "co_name", static (ref call) => call.Object<CodeObject>(0)._name ?? Of(ref call).Name },
+            {
+                "replace",
+                "self, /, *, co_name",
+                static (ref call) =>
+                    new CodeObject(call.Object<CodeObject>(0)._body) { _name = call.String(1) }
+            },
             { "co_qualname", static (ref call) => Of(ref call).QualifiedName },
             { "co_argcount", static (ref call) => (long)Of(ref call).Positional },
             { "co_posonlyargcount", static (ref call) => (long)Of(ref call).PositionalOnly },
@@ -21,6 +32,7 @@ internal sealed class CodeObject : LibraryObject
             { "co_nlocals", static (ref call) => Names(call.Meter, Of(ref call), isFree: false).Count },
             { "co_flags", static (ref call) => Flags(Of(ref call)) },
             { "co_varnames", static (ref call) => Names(call.Meter, Of(ref call), isFree: false) },
+            { "co_cellvars", CellNames },
             { "co_freevars", static (ref call) => Names(call.Meter, Of(ref call), isFree: true) },
             {
                 "__repr__",
@@ -46,7 +58,12 @@ internal sealed class CodeObject : LibraryObject
             ? new FunctionObject(body, [])
             : Value.None;
 
-    public override void VisitFields(IFieldVisitor fields) => ((ObjectVisitor)fields).Visit(ref _body);
+    public override void VisitFields(IFieldVisitor fields)
+    {
+        ((ObjectVisitor)fields).Visit(ref _body);
+        if (fields.SnapshotFormat is 0 or >= 8)
+            fields.Visit(ref _name);
+    }
 
     public override bool TryHash(Meter meter, int seed, out long hash)
     {
@@ -115,6 +132,31 @@ internal sealed class CodeObject : LibraryObject
                     )
                     .Where(variable => isFree == (variable.Register >= first && variable.Register < end))
                     .OrderBy(variable => variable.Register == rest ? behind - 0.5 : variable.Register)
+                    .Select(variable => (Value)variable.Name),
+            ])
+        );
+    }
+
+    /// <summary>The variables that nested functions capture. The code begins by putting each into a cell.</summary>
+    [Prepaid("It charges for each variable, and takes the size of the tuple.")]
+    private static Value CellNames(ref NativeCall call)
+    {
+        FunctionBody body = call.Object<CodeObject>(0)._body;
+        call.Work(4 + 4L * body.Code.Variables.Length);
+        HashSet<byte> cells =
+        [
+            .. Enumerable
+                .Range(0, Math.Min(body.Length, body.Code.Variables.Length))
+                .Select(index => EncodedInstruction.At(body.Program, body.Code, index))
+                .TakeWhile(instruction => instruction.Opcode == Isa.Opcode.Cell)
+                .Select(instruction => instruction.A),
+        ];
+        return call.Meter.TakeObject(
+            new TupleObject([
+                .. body
+                    .Code.Variables.Where(variable =>
+                        cells.Contains(variable.Register) && variable.Name != ValueMachine.GlobalsVariable
+                    )
                     .Select(variable => (Value)variable.Name),
             ])
         );

@@ -40,7 +40,8 @@ internal static class FunctionMembers
             },
             { "__closure__", Closure },
             { "__globals__", Globals },
-            { "__code__", static (ref call) => new CodeObject(Self(ref call).Body) },
+            { "__code__", static (ref call) => new CodeObject(Self(ref call).Body), SetCode },
+            { "__new__", "cls, code, globals, name=None, argdefs=None, closure=None, kwdefaults=None", New },
             {
                 "__annotations__",
                 Annotations,
@@ -146,6 +147,13 @@ internal static class FunctionMembers
                         ? method.Receiver ?? Classes.Object
                         : call.Machine.RaiseNoAttribute(call[0], "__objclass__")
             },
+            {
+                "__get__",
+                static (ref call) =>
+                    call.Object<NativeFunction>(0).IsMethod
+                        ? call.Defer("method_getter", call[0])
+                        : call.Machine.RaiseNoAttribute(call[0], "__get__")
+            },
             { "__doc__", static (ref call) => Value.None },
             { "__repr__", "self, /", static (ref call) => call.NewString(call[0].ToString()) },
         };
@@ -208,11 +216,10 @@ internal static class FunctionMembers
     private static Value Closure(ref NativeCall call)
     {
         FunctionObject function = Self(ref call);
-        int first = function.Code.FindsGlobalsByName ? 1 : 0;
         bool isHidden = call.Machine.Program.Modules[function.Code.Module] is { IsLibrary: true, Name: not "types" };
-        return function.Cells.Length <= first || isHidden
+        return ClosureOf(function).Length == 0 || isHidden
             ? Value.None
-            : call.Meter.TakeObject(new TupleObject([.. function.Cells.Skip(first).Select(cell => (Value)cell)]));
+            : call.Meter.TakeObject(new TupleObject([.. ClosureOf(function).Select(cell => (Value)cell)]));
     }
 
     /// <summary>Like their cells, the variables of the library's functions are hidden.</summary>
@@ -221,9 +228,7 @@ internal static class FunctionMembers
         FunctionObject function = Self(ref call);
         if (call.Machine.Program.Modules[function.Code.Module].IsLibrary)
             return new DictObject(call.Meter);
-        Value space = function.Code.FindsGlobalsByName
-            ? function.Cells[0].Content
-            : call.Machine.ModuleAt(function.Code.Module);
+        Value space = NamespaceOf(call.Machine, function);
         return space.Ref is ModuleObject ? call.Machine.GetAttribute(space, "__dict__") : space;
     }
 
@@ -307,4 +312,72 @@ internal static class FunctionMembers
         string name = method.Function.Ref is FunctionObject function ? function.QualifiedName : "?";
         return call.Defer("represent_method", name, method.Self);
     }
+
+    private static Value New(ref NativeCall call)
+    {
+        FunctionBody body = call.Object<CodeObject>(1).Body;
+        ReadOnlySpan<Value> closure = call[5].IsNone ? [] : call.Object<TupleObject>(5).Items;
+        if (call[2].Ref is not DictObject || closure.Length > byte.MaxValue)
+            return call.Raise(ErrorKind.TypeError, "function() needs a dict of globals and at most 255 cells");
+        CellObject[] cells = call.Meter.NewArray<CellObject>(closure.Length);
+        call.Meter.Loop(closure.Length);
+        for (int index = 0; index < cells.Length; index++)
+            cells[index] =
+                closure[index].Ref as CellObject
+                ?? throw new ProgramError(ErrorKind.TypeError, "arg 5 (closure) expected cell");
+        return new FunctionObject(body, CellsFor(call.Machine, body, call[2], cells))
+        {
+            Name = call[3].IsNone ? body.Code.Name : call.String(3),
+            Defaults = call[4].IsNone ? TupleObject.Empty : call.Object<TupleObject>(4),
+            KeywordDefaults = call[6].IsNone ? null : call.Object<DictObject>(6),
+        };
+    }
+
+    private static Value SetCode(ref NativeCall call)
+    {
+        FunctionObject function = Self(ref call);
+        if (call[1].Ref is not CodeObject { Body: var body })
+            return call.Raise(ErrorKind.TypeError, "__code__ must be set to a code object");
+        if (call.Machine.Program.Modules[function.Code.Module].IsLibrary)
+            return call.Raise(ErrorKind.TypeError, "the code of the library's functions cannot be changed");
+        CellObject[] cells = CellsFor(call.Machine, body, NamespaceOf(call.Machine, function), ClosureOf(function));
+        // These come from the code until they are set, and must not change with it.
+        function.Details ??= new DictObject(call.Meter);
+        function.Details.Set(call.Meter, "__doc__", Documentation(ref call));
+        function.Name = function.Name;
+        function.QualifiedName = function.QualifiedName;
+        function.Body = body;
+        function.Cells = cells;
+        return Value.None;
+    }
+
+    /// <summary>Returns the cells with which some code runs in a namespace.</summary>
+    /// <exception cref="ProgramError">The code cannot run there, or with that closure.</exception>
+    [Prepaid("It takes the size of the cells, of which there are at most 256.")]
+    private static CellObject[] CellsFor(ValueMachine machine, FunctionBody body, Value space, CellObject[] closure)
+    {
+        FunctionCode code = body.Code;
+        // A module's code has its variables in slots, and the VM trusts the library's code.
+        bool fits = code.FindsGlobalsByName || (Namespaces.Unwrap(space).Ref as ModuleObject)?.Number == code.Module;
+        if (!fits || code.Kind >= FunctionKind.ClassBody || machine.Program.Modules[code.Module].IsLibrary)
+            throw new ProgramError(
+                ErrorKind.TypeError,
+                "only the code of a function from compile() can run with other globals"
+            );
+        int free = code.Captures.Length - (code.FindsGlobalsByName ? 1 : 0);
+        if (closure.Length != free)
+            throw new ProgramError(
+                ErrorKind.ValueError,
+                $"{code.Name} requires closure of length {free}, not {closure.Length}"
+            );
+        machine.Meter.Take(ValueMachine.IteratorBytes + 8 * code.Captures.Length);
+        return code.FindsGlobalsByName ? [new CellObject(space), .. closure] : closure;
+    }
+
+    [Bounded("A function has at most 255 cells.")]
+    private static CellObject[] ClosureOf(FunctionObject function) =>
+        function.Code.FindsGlobalsByName ? [.. function.Cells.Skip(1)] : function.Cells;
+
+    private static Value NamespaceOf(ValueMachine machine, FunctionObject function) =>
+        function.Code.FindsGlobalsByName ? function.Cells[0].Content : machine.ModuleAt(function.Code.Module);
 }

@@ -42,7 +42,11 @@ internal static class SysMembers
                 static (ref call) => call.Machine.Library.NoteOnModule(call.Machine.Program.Files, call.Name(0)) ?? ""
             },
             { "is_package", "name, /", ImportMembers.IsPackage },
-            { "is_library", "name, /", static (ref call) => call.Machine.KindOf(call.Name(0)).HasFlag(ModuleKind.Library) },
+            {
+                "is_library",
+                "name, /",
+                static (ref call) => call.Machine.KindOf(call.Name(0)).HasFlag(ModuleKind.Library)
+            },
             { "begin_import", "name, again, /", ImportMembers.Begin },
             { "cancel_import", "name, /", ImportMembers.Cancel },
             { "variables", "module, /", Variables },

@@ -8,7 +8,7 @@ internal sealed class TracebackObject(ExceptionObject exception) : LibraryObject
     public static ClassObject Type { get; } =
         new("traceback", "types", Classes.Object, () => new TracebackObject(null!));
 
-    public static MemberTable Members { get; } = new() { { "tb_lineno", LineNumber }, { "tb_next", Next } };
+    public static MemberTable Members { get; } = new() { { "tb_lineno", LineNumber }, { "tb_next", Next, SetNext } };
 
     public ExceptionObject Exception => _exception!;
 
@@ -50,5 +50,26 @@ internal sealed class TracebackObject(ExceptionObject exception) : LibraryObject
         );
         call.Meter.Take(rest.Size);
         return rest.Traceback.Count > 0 ? new TracebackObject(rest) : Value.None;
+    }
+
+    /// <summary>
+    /// Replaces all frames but the outermost. The exception changes only if it is given this traceback.
+    /// </summary>
+    [Prepaid("A unit of fuel for each entry covers its copy.")]
+    private static Value SetNext(ref NativeCall call)
+    {
+        List<TracebackEntry> inner = call[1].IsNone ? [] : call.Object<TracebackObject>(1).Exception.Traceback;
+        ProgramCode program = call.Machine.Program;
+        call.Work(inner.Count + Of(ref call).Traceback.Count);
+        call.Meter.Take(ExceptionObject.Bytes + ExceptionObject.EntryBytes * (inner.Count + 1));
+        var joined = new ExceptionObject(Of(ref call).Class);
+        joined.Traceback.AddRange(inner);
+        joined.Traceback.AddRange(
+            Of(ref call)
+                .Traceback.Where(entry => !program.Modules[program.Functions[entry.Function].Code.Module].IsLibrary)
+                .TakeLast(1)
+        );
+        call.Object<TracebackObject>(0)._exception = joined;
+        return Value.None;
     }
 }

@@ -117,11 +117,22 @@ internal static class HashModule
         return DigestState.Keyed(call.Meter, ReadDigest(call[2]), BytesLike.Read(call[0]));
     }
 
-    private static Value NewHmac(ref NativeCall call) => HashObject.Begin(ref call, BeginHmac(ref call), call[1]);
+    private static Value NewHmac(ref NativeCall call) =>
+        IsUserConstructor(call[2])
+            ? WithDigestName(ref call)
+            : HashObject.Begin(ref call, BeginHmac(ref call), call[1]);
+
+    private static bool IsUserConstructor(Value digest) => digest.Ref is FunctionObject or BoundMethod;
+
+    /// <summary>Retries a call with the name of the hash function that the program's constructor returns.</summary>
+    private static Value WithDigestName(ref NativeCall call) =>
+        call.Defer("with_digest_name", call.Function!, call[0], call[1], call[2]);
 
     private static Value AuthenticateOnce(ref NativeCall call)
     {
         ReadOnlySpan<byte> message = BytesLike.Read(call[1]);
+        if (IsUserConstructor(call[2]))
+            return WithDigestName(ref call);
         DigestState state = BeginHmac(ref call);
         state.Update(call.Meter, message);
         byte[] result = call.Meter.NewArray<byte>(state.Digest.Size);
