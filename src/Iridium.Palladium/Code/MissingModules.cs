@@ -26,7 +26,7 @@ internal static class MissingModules
     {
         (Host, "host"),
         (Programs, "iridium"),
-        (Network, "http socket ssl smtplib imaplib ftplib socketserver xmlrpc poplib select selectors"),
+        (Network, "http ssl smtplib imaplib ftplib socketserver xmlrpc poplib select selectors"),
         (Network, "urllib.request urllib.error urllib.response"),
         (Files, "fileinput mmap tarfile shelve dbm argparse.FileType logging.handlers"),
         (Processes, "subprocess multiprocessing pty webbrowser"),
@@ -44,7 +44,7 @@ internal static class MissingModules
         (Instead("use try and finally"), "atexit"),
         (Instead("use gzip or zlib"), "bz2 lzma"),
         (Instead("use argparse"), "optparse getopt"),
-        (Instead("use time.perf_counter"), "timeit cProfile profile"),
+        (Instead("use time.perf_counter"), "cProfile profile"),
         (Instead("settings come from the host, in os.environ: `iridium run --env NAME=value`"), "getpass"),
         (
             Instead("assign a replacement, `shop.fetch = lambda url: 42`; `iridium test` runs each test in its own VM"),
@@ -58,29 +58,19 @@ internal static class MissingModules
     /// The modules of CPython on Linux that the library lacks. A package stands for all of its modules.
     /// </summary>
     private static readonly FrozenSet<string> Standard = (
-        "atexit bdb bz2 cProfile cmd code codeop compileall configparser ctypes curses dbm "
-        + "dis "
-        + "encodings ensurepip faulthandler fcntl filecmp fileinput ftplib gc genericpath getopt getpass "
-        + "grp http imaplib "
-        + "lzma mailbox marshal mimetypes mmap modulefinder multiprocessing netrc opcode "
-        + "optparse pdb "
-        + "pickletools plistlib poplib posix profile pstats pty pwd py_compile pyclbr pydoc "
-        + "pyexpat quopri "
-        + "readline resource rlcompleter runpy sched select selectors shelve signal site smtplib socket "
-        + "socketserver sqlite3 "
-        + "ssl stringprep subprocess symtable sysconfig syslog tabnanny tarfile termios timeit "
-        + "tkinter "
-        + "trace tracemalloc tty turtle venv wave webbrowser wsgiref xmlrpc zipapp zipimport ntpath "
-        + "email.base64mime "
-        + "email.charset email.contentmanager email.encoders email.errors email.feedparser email.generator "
-        + "email.header "
-        + "email.headerregistry email.iterators email.message email.mime email.parser email.policy "
-        + "email.quoprimime "
-        + "importlib.readers importlib.simple logging.config "
-        + "logging.handlers unittest.mock "
-        + "urllib.error urllib.request urllib.response urllib.robotparser xml.dom json.scanner json.tool "
-        + "xml.etree.ElementInclude xml.etree.ElementPath xml.etree.cElementTree xml.sax.expatreader "
-        + ""
+        "_collections_abc _socket atexit bdb bz2 cmd code codeop compileall cProfile ctypes curses dbm dis "
+        + "email.base64mime email.charset email.contentmanager email.encoders email.errors email.feedparser "
+        + "email.generator email.header email.headerregistry email.iterators email.message email.mime email.parser "
+        + "email.policy email.quoprimime encodings ensurepip faulthandler fcntl filecmp fileinput ftplib genericpath "
+        + "getopt getpass grp http imaplib importlib.readers importlib.simple json.scanner json.tool logging.config "
+        + "logging.handlers lzma mailbox marshal mmap modulefinder multiprocessing netrc ntpath opcode optparse pdb "
+        + "pickletools plistlib poplib posix profile pstats pty pwd py_compile pyclbr pydoc pyexpat quopri "
+        + "re._constants re._parser readline resource rlcompleter runpy sched select selectors shelve signal site "
+        + "smtplib socketserver sqlite3 sre_constants sre_parse ssl stringprep subprocess symtable sysconfig syslog "
+        + "tabnanny tarfile termios tkinter trace tracemalloc tty turtle unittest.mock urllib.error urllib.request "
+        + "urllib.response urllib.robotparser venv wave webbrowser wsgiref xml.dom xml.etree.cElementTree "
+        + "xml.etree.ElementInclude xml.etree.ElementPath xml.sax.expatreader xml.sax.handler xmlrpc zipapp "
+        + "zipimport"
     )
         .Split(' ')
         .ToFrozenSet();
@@ -126,7 +116,8 @@ internal static class MissingModules
         module switch
         {
             "os" or "os.path" => OperatingSystem,
-            "sys" => Internals,
+            "sys" or "gc" => Internals,
+            "socket" => Network,
             "threading" or "_thread" => Threads,
             "pathlib.Path" or "pathlib.PosixPath" => OperatingSystem,
             "pytest" => Instead("use raises, warns, approx, fixture, mark, param, fail, skip and xfail"),

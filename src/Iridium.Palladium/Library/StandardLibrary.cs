@@ -80,7 +80,9 @@ public sealed class StandardLibrary : ILibrary
 
     /// <inheritdoc cref="ILibrary.IsInternalModule"/>
     internal bool IsInternalModule(string name) =>
-        name is ['_', not '_', ..] and not ("_collections" or "_heapq" or "_operator" or "_string" or "_thread");
+        name
+            is ['_', not '_', ..]
+                and not ("_ast" or "_collections" or "_heapq" or "_operator" or "_string" or "_thread");
 
     /// <remarks>
     /// Of a program's time zone, only a part of bounded size is copied; see <see cref="Exchange.ZoneData"/>.

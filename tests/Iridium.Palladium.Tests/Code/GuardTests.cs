@@ -13,8 +13,8 @@ public sealed class GuardTests
             import os
             def size(): return os.statvfs('a')
             def connect():
-                import socket
-                return socket.socket()
+                import ssl
+                return ssl.SSLContext()
             def read(): return help('a')
             def convert(): return 'a'.encode('big5')
             """,

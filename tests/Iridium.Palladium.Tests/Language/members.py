@@ -82,7 +82,8 @@ KEYWORDS = {
 }
 
 # Calling these would touch the machine, and Iridium will never have them.
-NEVER = re.compile(r"File|Watcher|Transport|Protocol$|Server|Stream[RW]|Policy|\w+EventLoop|^os\.[^egp]|TestProgram|^shutil|^tempfile|^zipfile|^glob|^importlib.resources|^ast\.[^l]")
+NEVER = re.compile(r"File|Watcher|Transport|Protocol$|Server|Stream[RW]|Policy|\w+EventLoop|^os\.[^egp]|TestProgram|^shutil|^tempfile|^zipfile|^glob|^importlib.resources|^ast\.[^l]"
+                   r"|^socket|^gc|^doctest|^locale|^pkgutil|^concurrent|^importlib.(abc|machinery|metadata)|^timeit|^pickle\.[PU]|^tokenize")
 
 
 def keywords(function):

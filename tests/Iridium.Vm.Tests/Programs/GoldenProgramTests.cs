@@ -46,9 +46,9 @@ public sealed class GoldenProgramTests
     {
         IEnumerable<string> expected = GoldenProgram.All.SelectMany(program => program.Expectations);
         // The verifier's tests cover invalid images. A single step that takes seconds needs a library, so Palladium's
-        // hostile scripts cover it.
+        // hostile scripts cover it. Only a host ends a program at its fuel limit.
         IEnumerable<Fault> missing = Enum.GetValues<Fault>()
-            .Except([Fault.None, Fault.Image, Fault.WorkLimit])
+            .Except([Fault.None, Fault.Image, Fault.WorkLimit, Fault.FuelLimit])
             .Where(fault => !expected.Contains($"crash {fault}"));
         Assert.Empty(missing);
     }

@@ -357,10 +357,6 @@ def hash_by_program(method, value):
     return _as_hash(method(value))
 
 
-def hash_by_slot(value):
-    return _as_hash(value.__hash__())
-
-
 def hash_items(items):
     return _cache_hash(items, _combine_hashes([hash(item) for item in items], isinstance(items, tuple)))
 

@@ -515,7 +515,9 @@ class Generic:
 
     def __class_getitem__(cls, args):
         args = args if isinstance(args, tuple) else (args,)
-        if cls.__module__ == "typing" and (name := cls.__name__) in ("Generic", "Protocol"):
+        # A backport of typing has a Protocol of its own, which is known by its name, as in __init_subclass__.
+        if cls is Generic or cls.__name__ == "Protocol" and not cls.__parameters__:
+            name = cls.__name__
             if not args:
                 raise TypeError(f"Parameter list to {name}[...] cannot be empty")
             if not all([isinstance(_plain(arg), (TypeVar, ParamSpec)) or isinstance(_starred(arg), TypeVarTuple)

@@ -71,6 +71,7 @@ class Scanner:
     def __init__(self, target, encoding, foreign_entities):
         for event in "start", "end", "data", "comment", "pi", "start_ns", "end_ns", "doctype":
             setattr(self, f"on_{event}", getattr(target, event, _ignore))
+        self.on_entity = _ignore
         self.decoder = _Decoder(encoding)
         self.foreign_entities = foreign_entities
         self.text, self.position = "", 0       # the input that is not consumed yet
@@ -176,10 +177,13 @@ class Scanner:
             self.is_in_subset, self.has_external_dtd = match[4] == "[", match[3] is not None
             if self.has_external_dtd:
                 self.on_doctype(match[1], match[2] and match[2][1:-1], match[3][1:-1])
-        elif match[1] == "ENTITY" and not match[2]:
+        elif match[1] == "ENTITY":
             value = match[4].rstrip()
-            self.entities.setdefault(match[3], _REFERENCE.sub(
-                lambda one: self.character(one[1]) if one[1][:1] == "#" else one[0], value[1:-1]) if value[:1] in ("'", '"') else None)
+            value = _REFERENCE.sub(
+                lambda one: self.character(one[1]) if one[1][:1] == "#" else one[0], value[1:-1]) if value[:1] in ("'", '"') else None
+            self.on_entity(match[3], int(bool(match[2])), value)
+            if not match[2]:
+                self.entities.setdefault(match[3], value)
         elif match[1] == "ATTLIST":
             for name, value in _DEFAULT.findall(match[4]):
                 if value:

@@ -214,7 +214,26 @@ def _describe(name):
     return CodecInfo(_encoder(name), lambda input, errors=None: _decoder(name)(input, errors, True), Reader, Writer, Encoder, Decoder, name)
 
 
+def lookup_error(name, /):
+    """Returns a handler that applies the built-in one of that name to the part that an exception describes."""
+    if name not in ("strict", "ignore", "replace", "backslashreplace", "xmlcharrefreplace", "namereplace", "surrogateescape",
+                    "surrogatepass"):
+        raise LookupError(f"unknown error handler name {name!r}")
+
+    def handle(error):
+        if name == "strict":
+            raise error
+        part = error.object[error.start:error.end]
+        if isinstance(error, UnicodeDecodeError):
+            return part.decode(error.encoding, name), error.end
+        replacement = part.encode(error.encoding, name)
+        return replacement if name.startswith("surrogate") else replacement.decode(error.encoding), error.end
+    return handle
+
+
 def lookup(encoding, /):
+    if not isinstance(encoding, str):
+        raise TypeError(f"lookup() argument must be str, not {'None' if encoding is None else type(encoding).__name__}")
     if info := _find_registered(encoding):
         return info
     encode(b"" if _plain(encoding) in ("hex", "base64") else "", encoding)     # raises LookupError

@@ -476,3 +476,17 @@ class ByteString(Sequence):
 
 ByteString.register(bytes)
 ByteString.register(bytearray)
+
+
+@_known_by("__buffer__")
+class Buffer(metaclass=ABCMeta):
+    __slots__ = ()
+
+    @abstractmethod
+    def __buffer__(self, flags, /):
+        raise NotImplementedError
+
+
+Buffer.register(bytes)
+Buffer.register(bytearray)
+Buffer.register(memoryview)

@@ -1,11 +1,11 @@
-# Introspection of functions and classes. Source code and frame variables are not available.
+# Introspection of functions, classes and frames. Source code is read from the program's files.
 from _annotations import evaluate
 from _inspect import generator_state, kind_of
 from collections import OrderedDict, namedtuple
 from keyword import iskeyword
 from sys import _getframe, getrecursionlimit
 from types import (AsyncGeneratorType, BuiltinFunctionType, CodeType, CoroutineType, FrameType, FunctionType, GeneratorType,
-                   MappingProxyType, MethodType, ModuleType, TracebackType)
+                   GetSetDescriptorType, MappingProxyType, MemberDescriptorType, MethodType, MethodWrapperType, ModuleType, TracebackType)
 
 CO_VARARGS, CO_VARKEYWORDS, CO_GENERATOR, CO_COROUTINE, CO_ITERABLE_COROUTINE, CO_ASYNC_GENERATOR = 4, 8, 32, 128, 256, 512
 GEN_CREATED, GEN_RUNNING, GEN_SUSPENDED, GEN_CLOSED = "GEN_CREATED", "GEN_RUNNING", "GEN_SUSPENDED", "GEN_CLOSED"
@@ -30,9 +30,22 @@ def isawaitable(object): return hasattr(type(object), "__await__")
 def isasyncgen(object): return isinstance(object, AsyncGeneratorType)
 def isabstract(object): return isclass(object) and bool(getattr(object, "__abstractmethods__", ()))
 def isgeneratorfunction(obj): return _kind(obj) == "generator"
-def iscoroutinefunction(obj): return _kind(obj) == "coroutine"
+def iscoroutinefunction(obj): return _kind(obj) == "coroutine" or getattr(obj, "_is_coroutine_marker", None) is _missing
 def isasyncgenfunction(obj): return _kind(obj) == "async_generator"
 def isdatadescriptor(object): return hasattr(type(object), "__set__") or hasattr(type(object), "__delete__")
+def ismemberdescriptor(object): return isinstance(object, MemberDescriptorType)
+def isgetsetdescriptor(object): return isinstance(object, GetSetDescriptorType)
+def ismethodwrapper(object): return isinstance(object, MethodWrapperType)
+
+
+def ismethoddescriptor(object):
+    is_callable_kind = isclass(object) or ismethod(object) or isfunction(object) or isbuiltin(object)
+    return not is_callable_kind and hasattr(type(object), "__get__") and not isdatadescriptor(object)
+
+
+def markcoroutinefunction(func):
+    getattr(func, "__func__", func)._is_coroutine_marker = _missing
+    return func
 
 
 def _kind(function):
@@ -58,7 +71,8 @@ def currentframe():
     return _getframe()
 
 
-def getframeinfo(frame):
+def getframeinfo(frame, context=1):
+    frame = getattr(frame, "tb_frame", frame)
     return Traceback(frame.f_code.co_filename, frame.f_lineno, frame.f_code.co_name, [frame._source + "\n"], 0)
 
 
@@ -67,6 +81,14 @@ def getouterframes(frame, context=1):
     while frame is not None:
         found.append(FrameInfo(frame, *getframeinfo(frame)))
         frame = frame.f_back
+    return found
+
+
+def getinnerframes(tb, context=1):
+    found = []
+    while tb is not None:
+        found.append(FrameInfo(tb.tb_frame, *getframeinfo(tb)))
+        tb = tb.tb_next
     return found
 
 
@@ -124,6 +146,73 @@ def getattr_static(obj, attr, *default):
 def getmodule(object):
     from _sys import module
     return object if ismodule(object) else module(getattr(object, "__module__", None) or "")
+
+
+def getfile(object):
+    if isclass(object) or ismodule(object):
+        if file := getattr(getmodule(object), "__file__", None):
+            return file
+        raise TypeError(f"{object!r} is a built-in {'class' if isclass(object) else 'module'}")
+    name = _code_of(object).co_filename
+    return name if name.startswith(("<", "/")) else f"/app/{name}"
+
+
+def _code_of(object):
+    code = object
+    for name in "__func__", "__code__", "tb_frame", "f_code":
+        code = getattr(code, name, code)
+    if not iscode(code):
+        raise TypeError(f"module, class, method, function, traceback, frame, or code object was expected, got {type(object).__name__}")
+    return code
+
+
+def getsourcefile(object):
+    return None if (file := getfile(object)).startswith("<") else file
+
+
+def getabsfile(object):
+    return getfile(object)
+
+
+def getmodulename(path):
+    name = str(path).rpartition("/")[2]
+    return name.partition(".")[0] if name.endswith((".py", ".pyc", ".so")) else None
+
+
+def getsourcelines(object):
+    import ast, linecache
+    object = unwrap(object)
+    file = getfile(object)
+    lines = linecache.getlines(file) or linecache.getlines(file.removeprefix("/app/"))
+    if not lines:
+        raise OSError("could not get source code")
+    if ismodule(object) or not isclass(object) and _code_of(object).co_name == "<module>":
+        return lines, 0
+    waiting = [(ast.parse("".join(lines)), "")]
+    for parent, prefix in waiting:
+        for node in ast.iter_child_nodes(parent):
+            if not isinstance(node, (ast.ClassDef, ast.FunctionDef, ast.AsyncFunctionDef, ast.Lambda)):
+                waiting.append((node, prefix))
+                continue
+            name, is_class = getattr(node, "name", "<lambda>"), isinstance(node, ast.ClassDef)
+            first = min([part.lineno for part in (node, *getattr(node, "decorator_list", ()))])
+            if (is_class and prefix + name == object.__qualname__ if isclass(object)
+                    else name == _code_of(object).co_name and first <= _code_of(object).co_firstlineno <= node.lineno):
+                return lines[first - 1:node.end_lineno], first
+            waiting.append((node, f"{prefix}{name}.{'' if is_class else '<locals>.'}"))
+    raise OSError("could not find class definition" if isclass(object) else "could not get source code")
+
+
+def getsource(object):
+    return "".join(getsourcelines(object)[0])
+
+
+def getcallargs(func, /, *positional, **named):
+    if ismethod(func):
+        func, positional = func.__func__, (func.__self__, *positional)
+    bound = signature(func, follow_wrapped=False).bind(*positional, **named)
+    bound.apply_defaults()
+    return bound.arguments
 
 
 def unwrap(func, *, stop=None):

@@ -25,8 +25,8 @@ def currency(val, symbol=True, grouping=False, international=False):
     raise ValueError("Currency formatting is not possible using the 'C' locale.")
 
 
-def getlocale(category=LC_CTYPE): return None, None
-def getdefaultlocale(envvars=()): return None, None
+def getlocale(category=LC_CTYPE): return ("C", "UTF-8") if category == LC_CTYPE else (None, None)
+def getdefaultlocale(envvars=()): return "C", "UTF-8"
 def getencoding(): return "utf-8"
 def getpreferredencoding(do_setlocale=True): return "utf-8"
 def strcoll(os1, os2, /): return (os1 > os2) - (os1 < os2)

@@ -15,7 +15,8 @@ warnoptions = []
 tracebacklimit = None
 dont_write_bytecode = True
 float_repr_style = "short"
-prefix = base_prefix = ""
+prefix = base_prefix = exec_prefix = base_exec_prefix = abiflags = ""
+builtin_module_names = "builtins", "itertools", "math", "sys", "time"
 
 
 def _record(title, /, **items):
@@ -191,7 +192,10 @@ def intern(string, /):
     return string
 
 
+def audit(event, /, *args): pass
 def gettrace(): return None
+def getprofile(): return None
+def getfilesystemencodeerrors(): return "surrogateescape"
 def getdefaultencoding(): return "utf-8"
 def getfilesystemencoding(): return "utf-8"
 def get_int_max_str_digits(): return 4300

@@ -64,6 +64,12 @@ NotImplementedType = type(NotImplemented)
 CodeType = type(_generator.__code__)
 CellType = type((lambda value: lambda: value)(0).__closure__[0])
 MemberDescriptorType = type(type("", (), {"__slots__": "slot"}).slot)
+# Every built-in callable is a BuiltinFunctionType here, so nothing is an instance of these.
+GetSetDescriptorType = type("getset_descriptor", (), {"__module__": "builtins"})
+MethodDescriptorType = type("method_descriptor", (), {"__module__": "builtins"})
+ClassMethodDescriptorType = type("classmethod_descriptor", (), {"__module__": "builtins"})
+WrapperDescriptorType = type("wrapper_descriptor", (), {"__module__": "builtins"})
+MethodWrapperType = type("method-wrapper", (), {"__module__": "builtins"})
 try:
     raise ValueError
 except ValueError as _error:

@@ -34,7 +34,20 @@ def showwarning(message, category, filename, lineno, file=None, line=None):
 _show = showwarning
 
 
-def warn(message, category=None, stacklevel=1, source=None):
+def warn(message, category=None, stacklevel=1, source=None, *, skip_file_prefixes=()):
+    calls = stack()
+    if skip_file_prefixes:
+        calls = [call for call in calls[:-1] if not f"/app/{call[0]}".startswith(skip_file_prefixes)] + calls[-1:]
+        stacklevel = max(stacklevel, 2)
+    filename, lineno, _, line = calls[-min(max(stacklevel, 1), len(calls))][:4]
+    _issue(message, category, filename, lineno, None, line, source)
+
+
+def warn_explicit(message, category, filename, lineno, module=None, registry=None, module_globals=None, source=None):
+    _issue(message, category, filename, lineno, module or filename.removesuffix(".py"), None, source)
+
+
+def _issue(message, category, filename, lineno, module_name, line, source):
     if isinstance(message, Warning):
         category = type(message)
     else:
@@ -42,12 +55,10 @@ def warn(message, category=None, stacklevel=1, source=None):
         if not (isinstance(category, type) and issubclass(category, Warning)):
             raise TypeError(f"category must be a Warning subclass, not '{type(category).__name__}'")
         message = category(message)
-    calls = stack()
-    filename, lineno, _, line = calls[-min(max(stacklevel, 1), len(calls))][:4]
     action = "default"
     for action_here, pattern, kind, module, line_here in filters:
         if (issubclass(category, kind) and (pattern is None or pattern.match(str(message))) and line_here in (0, lineno)
-                and (module is None or module.match(_module_in(filename)))):
+                and (module is None or module.match(module_name or _module_in(filename)))):
             action = action_here
             break
     if action == "error":
@@ -66,7 +77,7 @@ def warn(message, category=None, stacklevel=1, source=None):
 
 
 def _module_in(filename):
-    return next((one.__name__ for one in modules() if getattr(one, "__file__", None) == filename), "__main__")
+    return next((one.__name__ for one in modules() if getattr(one, "__file__", None) in (filename, f"/app/{filename}")), "__main__")
 
 
 def filterwarnings(action, message="", category=Warning, module="", lineno=0, append=False):

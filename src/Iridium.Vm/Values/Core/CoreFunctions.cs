@@ -174,10 +174,7 @@ internal static class CoreFunctions
             return hash;
         if (call[0].Object is not { Class.Hashing: Hashing.UserDefined or Hashing.ByName })
             return call.Defer("hash_items", call[0]);
-        Value method = call.Machine.FindMember(call[0], "__hash__");
-        return method.Ref is MemberObject
-            ? call.Defer("hash_by_slot", call[0])
-            : call.Defer("hash_by_program", method, call[0]);
+        return call.Defer("hash_by_program", call.Machine.FindMember(call[0], "__hash__"), call[0]);
     }
 
     private static Value Globals(ref NativeCall call) =>

@@ -296,6 +296,10 @@ public sealed unsafe partial class ValueMachine
                 return field.Of(tuple) is { IsBound: true } found
                     ? found
                     : Raise(ErrorKind.IndexError, "tuple index out of range");
+            // A slot can hold a special method, which is looked up in the class.
+            case MemberObject slot
+                when self.Ref is InstanceObject instance && instance.GetAttribute(slot.Name) is { IsBound: true } held:
+                return held;
             case MemberObject slot when self.IsBound:
                 return slot.Name == "__weakref__" ? Value.None : RaiseNoAttribute(self, slot.Name);
             case MethodWrapper wrapper:
