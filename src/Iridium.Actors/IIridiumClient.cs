@@ -22,6 +22,9 @@ public interface IIridiumClient
     /// <summary>The tenant's jobs, such as upgrades and deletions of deployments.</summary>
     IIridiumJobs Jobs { get; }
 
+    /// <summary>The tenant's secrets.</summary>
+    IIridiumSecrets Secrets { get; }
+
     /// <summary>Returns a client for another tenant. A tenant exists from its first use.</summary>
     /// <param name="tenant">1 to 128 of <c>A-Z a-z 0-9 . _ - @</c>.</param>
     IIridiumClient ForTenant(string tenant);

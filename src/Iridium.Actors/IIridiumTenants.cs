@@ -41,7 +41,16 @@ public interface IIridiumTenants
     /// <param name="tenant">The tenant's name.</param>
     /// <param name="isolation">The new isolation; <see langword="null"/> for each node's default.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="SecretRejectedException">The worker would be shared, and the tenant has secrets.</exception>
     Task SetIsolationAsync(string tenant, TenantIsolation? isolation, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Encrypts the secrets of all tenants with the first of this node's <see cref="SecretOptions.Keys"/>, so that the
+    /// other keys can be removed. It can be repeated.
+    /// </summary>
+    /// <param name="cancellationToken">Stops the rotation. Every secret then has either its old or its new key.</param>
+    /// <exception cref="SecretRejectedException">The node has no key.</exception>
+    Task<SecretRotation> RotateSecretsAsync(CancellationToken cancellationToken = default);
 
     /// <summary>
     /// Stops a tenant's programs from running, and rejects calls to them. Their state and timers are kept.
@@ -56,8 +65,8 @@ public interface IIridiumTenants
     Task ResumeAsync(string tenant, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Deletes a tenant with its deployments, programs, <c>kv</c> values, jobs, limits and usage, and revokes its
-    /// tokens. It waits until the data has left the store.
+    /// Deletes a tenant with its deployments, programs, <c>kv</c> values, jobs, secrets, settings and usage, and
+    /// revokes its tokens. It waits until the data has left the store.
     /// </summary>
     /// <param name="tenant">The tenant's name.</param>
     /// <param name="cancellationToken">Cancels the wait. A deletion that has started continues as a job.</param>

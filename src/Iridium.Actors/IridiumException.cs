@@ -77,6 +77,12 @@ public sealed class IdempotencyKeyConflictException(string message) : IridiumExc
 /// <param name="message">The size and the limit.</param>
 public sealed class PayloadTooLargeException(string message) : IridiumException(message);
 
+/// <summary>
+/// A secret cannot be kept safe: the node has no key for it, or its tenant would run in a shared worker.
+/// </summary>
+/// <param name="message">What is missing, and what to change.</param>
+public sealed class SecretRejectedException(string message) : IridiumException(message);
+
 /// <summary>A tenant is over one of its limits. The operation had no effect.</summary>
 /// <param name="message">Which limit, and its value.</param>
 /// <param name="retryAfter">When a retry can succeed, if waiting helps.</param>

@@ -27,6 +27,9 @@ public sealed class IridiumOptions
     /// <summary>The built-in host modules, which are off by default.</summary>
     public ModuleOptions Modules { get; set; } = new();
 
+    /// <summary>How tenants' secrets are encrypted.</summary>
+    public SecretOptions Secrets { get; set; } = new();
+
     /// <summary>Returns the settings that a worker may know.</summary>
     internal RuntimeOptions ForRuntime() =>
         new()
@@ -43,6 +46,17 @@ public sealed class IridiumOptions
                 Vm.Restart.MaxBackoff
             ),
         };
+}
+
+/// <summary>How tenants' secrets are encrypted. All nodes of a cluster need the same keys.</summary>
+public sealed class SecretOptions
+{
+    /// <summary>
+    /// Keys of 32 random bytes in Base64, separated by spaces. The first encrypts, and all decrypt. Without a key,
+    /// secrets can be neither set nor used.
+    /// </summary>
+    [SecretKeys]
+    public string Keys { get; set; } = "";
 }
 
 /// <summary>A node's identity, capacity and joining.</summary>
@@ -396,7 +410,8 @@ public sealed class HttpOptions
 {
     /// <summary>
     /// The allowed hosts, separated by spaces: <c>api.example.com</c> for the default ports, <c>example.com:8443</c>
-    /// for one port, <c>*.example.com</c> for all subdomains. If it is empty, the module does not exist.
+    /// for one port, <c>*.example.com</c> for all subdomains. A tenant's
+    /// <see cref="Grants.HttpHosts"/> replace them. A tenant without any allowed host does not have the module.
     /// </summary>
     public string AllowedHosts { get; set; } = "";
 
@@ -407,6 +422,22 @@ public sealed class HttpOptions
     /// <summary>How long a program waits for a whole response, including redirects.</summary>
     [PositiveDuration]
     public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(10);
+}
+
+/// <summary>Requires the form of <see cref="SecretOptions.Keys"/>. No message shows such a setting's value.</summary>
+[AttributeUsage(AttributeTargets.Property)]
+internal sealed class SecretKeysAttribute : ValidationAttribute
+{
+    public const int KeyBytes = 32;
+
+    public SecretKeysAttribute() =>
+        ErrorMessage = "keys of 32 bytes in Base64, separated by spaces, as `openssl rand -base64 32` prints one";
+
+    public override bool IsValid(object? value) =>
+        value is string keys && keys.Split(' ', StringSplitOptions.RemoveEmptyEntries).All(IsKey);
+
+    private static bool IsKey(string text) =>
+        System.Buffers.Text.Base64.IsValid(text, out int bytes) && bytes == KeyBytes;
 }
 
 /// <summary>Requires a <see cref="TimeSpan"/> above zero.</summary>

@@ -30,7 +30,7 @@ public sealed class IridiumApiOptions
     public int MaxJsonValues { get; set; } = 1_000_000;
 
     /// <summary>
-    /// The estimated memory that all large bodies and results may use together; one caller gets about half of it.
+    /// The estimated memory that all large bodies and results may use together; one caller gets at most half of it.
     /// Further ones get 429. The default is 256 MiB, or an eighth of the process's memory limit if that is less.
     /// </summary>
     public long MaxBufferedBytes { get; set; } =

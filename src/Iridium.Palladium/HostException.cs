@@ -16,4 +16,8 @@ public sealed class HostException(string message, Exception? cause = null) : Exc
 
     /// <summary>The function's policy, if it retries this failure.</summary>
     internal RetryPolicy? Retry { get; init; }
+
+    /// <summary>Returns an exception that the program sees as a <c>PermissionError</c>.</summary>
+    internal static HostException Denied(string message) =>
+        new(message) { Class = Vm.Values.Classes.ByName["PermissionError"] };
 }

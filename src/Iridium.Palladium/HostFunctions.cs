@@ -131,6 +131,34 @@ public sealed class HostFunctions
         return this;
     }
 
+    /// <summary>
+    /// What the compiler says about each module that the host has but does not grant, and about the uses of other
+    /// programs that <see cref="ProgramGrantCheck"/> finds.
+    /// </summary>
+    internal IReadOnlyDictionary<string, string>? MissingGrants { get; init; }
+
+    /// <summary>Returns a copy to which functions can be added, without the modules that are not granted.</summary>
+    internal HostFunctions Copy(IReadOnlyDictionary<string, string>? missingGrants = null)
+    {
+        var copy = new HostFunctions
+        {
+            Timeout = Timeout,
+            AllowsPrograms = AllowsPrograms,
+            MaxConcurrentCalls = MaxConcurrentCalls,
+            Json = Json,
+            Failed = Failed,
+            MissingGrants = missingGrants,
+            _reader = _reader,
+            _writer = Writer,
+        };
+        bool IsGranted(string module) => missingGrants?.ContainsKey(module) != true;
+        foreach (HostFunction function in _functions.Values.Where(function => IsGranted(function.Module)))
+            copy.Add(function);
+        foreach ((string name, HostClass type) in _classes.Where(_ => IsGranted(MainModule)))
+            copy._classes.Add(name, type);
+        return copy;
+    }
+
     /// <summary>The qualified names of all functions, such as <c>host.charge</c>, in ordinal order.</summary>
     internal ImmutableArray<string> Names => [.. _functions.Keys];
 

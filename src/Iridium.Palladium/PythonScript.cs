@@ -114,7 +114,8 @@ public sealed class PythonScript
                 shape,
                 tests,
                 host?.AllowsPrograms ?? true,
-                files
+                files,
+                host?.MissingGrants
             );
         }
         catch (ProgramTooLargeException tooLarge)

@@ -169,14 +169,45 @@ public sealed class BadInputTests(TestApplication app) : IClassFixture<TestAppli
             .. Enumerable.Range(0, 20).Select(_ => budget.For("noisy")).Where(one => one.TryResize(10 * Megabyte)),
         ];
 
-        Assert.Equal(5, flood.Length);
-        Assert.True(flood[0].TryResize(30 * Megabyte));
-        Assert.False(flood[1].TryResize(30 * Megabyte));
+        Assert.Equal(3, flood.Length);
+        Assert.True(flood[0].TryResize(25 * Megabyte));
+        Assert.False(flood[1].TryResize(25 * Megabyte));
         MemoryBudget.Reservation other = budget.For("quiet");
         Assert.True(other.TryResize(25 * Megabyte));
         Assert.All(flood.Append(other), one => Assert.True(one.TryResize(0)));
         Assert.True(budget.For("noisy").TryResize(500 * Megabyte));
     }
+
+    [Fact]
+    public void Callers_with_one_huge_request_each_leave_room_for_the_small_requests_of_others()
+    {
+        const long Megabyte = 1 << 20;
+        var budget = new MemoryBudget(128 * Megabyte);
+        Assert.True(budget.For("first").TryResize(224 * Megabyte));
+        Assert.True(budget.For("large").TryResize(20 * Megabyte));
+        for (int megabytes = 64; megabytes > 2; megabytes--)
+            budget.For($"hostile {megabytes}").TryResize(megabytes * Megabyte);
+
+        Assert.True(budget.For("quiet").TryResize(Megabyte));
+    }
+
+    [Fact]
+    public async Task A_call_that_waits_no_longer_holds_what_parsing_its_body_took() =>
+        await new TestApplication
+        {
+            Services = services =>
+                services.Configure<IridiumApiOptions>(options => options.MaxBufferedBytes = 2_000_000),
+        }.RunAsync(async small =>
+        {
+            string padding = new(' ', 150_000);
+            Task<Reply> waiting = small.SendAsync("POST /call/cart/1/wait", $"[\"first\"]{padding}");
+            await small.Gate("first").Entered.Task.WaitAsync(TestApplication.Patience);
+
+            (await small.SendAsync("POST /call/cart/echo", $"[1]{padding[..70_000]}")).Is(200);
+
+            small.Gate("first").Opened.SetResult("");
+            (await waiting).Is(200);
+        });
 
     [Fact]
     public async Task A_tenants_stalled_deploys_hold_up_only_its_own()

@@ -20,6 +20,8 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
 
     public IIridiumJobs Jobs => new IridiumJobs(tenant, context);
 
+    public IIridiumSecrets Secrets => new IridiumSecrets(tenant, context);
+
     public IIridiumClient ForTenant(string tenant)
     {
         Names.ValidateTenant(tenant, nameof(tenant));

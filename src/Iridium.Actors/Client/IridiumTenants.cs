@@ -77,6 +77,13 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
         CancellationToken cancellationToken = default
     ) => UpdateAsync(tenant, new TenantChange { SetsIsolation = true, Isolation = isolation }, cancellationToken);
 
+    public async Task<SecretRotation> RotateSecretsAsync(CancellationToken cancellationToken = default)
+    {
+        var keys = SecretKeys.Require(context.Options.Secrets);
+        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        return await store.Secrets.RotateAsync(keys, cancellationToken).ConfigureAwait(false);
+    }
+
     public Task SuspendAsync(string tenant, CancellationToken cancellationToken = default) =>
         UpdateAsync(tenant, new TenantChange { IsSuspended = true }, cancellationToken);
 

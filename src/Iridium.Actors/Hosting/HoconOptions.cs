@@ -29,7 +29,8 @@ public static class HoconOptions
                 );
             if (Read(config, setting) is not { } value || !setting.IsValid(value))
                 throw new ConfigurationException(
-                    $"{setting.Key} is {config.GetString(setting.Key)}, but must be {setting.Requirement}."
+                    $"{setting.Key} is {setting.Show(config.GetString(setting.Key))}, but must be "
+                        + $"{setting.Requirement}."
                 );
             setting.Property.SetValue(setting.Owner, value);
         }

@@ -49,6 +49,11 @@ public static class IridiumHostingExtensions
             ServiceDescriptor.Singleton<IValidateOptions<IridiumOptions>, IridiumOptionsValidator>()
         );
         services.TryAddSingleton(provider => new NodeAccessor(OptionsOf(provider)));
+        services.TryAddSingleton(provider => new HttpModule(
+            OptionsOf(provider).Modules.Http,
+            new SecretSource(provider.GetRequiredService<NodeAccessor>(), OptionsOf(provider).Secrets),
+            provider.GetService<HttpModule.Network>() ?? HttpModule.Network.Public
+        ));
         services.TryAddSingleton(provider => new ClientContext(
             provider.GetRequiredService<NodeAccessor>(),
             OptionsOf(provider),
@@ -219,7 +224,9 @@ public static class IridiumHostingExtensions
         };
         if (options.Modules.Kv)
             KvModule.AddTo(host, provider.GetRequiredService<NodeAccessor>());
-        HttpModule.AddTo(host, options.Modules.Http);
+        HttpModule http = provider.GetRequiredService<HttpModule>();
+        if (!http.DefaultHosts.IsEmpty)
+            http.AddTo(host);
         foreach (HostRegistration registration in provider.GetServices<HostRegistration>())
             registration.Add(host, provider);
         return host;

@@ -14,7 +14,7 @@ internal sealed class IridiumOptionsValidator : IValidateOptions<IridiumOptions>
             where !setting.IsValid(setting.Value)
             select string.Create(
                 CultureInfo.InvariantCulture,
-                $"IridiumOptions.{setting.Path} is {setting.Value ?? "null"}, but must be {setting.Requirement}."
+                $"IridiumOptions.{setting.Path} is {setting.Show(setting.Value)}, but must be {setting.Requirement}."
             ),
         ];
         return failures.Length == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(failures);

@@ -37,6 +37,9 @@ internal sealed record Setting(string Path, object Owner, PropertyInfo Property)
             : "set",
         };
 
+    /// <summary>Returns what an error message may show of an invalid value.</summary>
+    public object Show(object? value) => Rule is SecretKeysAttribute ? "not valid" : value ?? "null";
+
     private ValidationAttribute? Rule => Property.GetCustomAttribute<ValidationAttribute>();
 
     /// <summary>Lists all settings. A section that is null is listed as one setting.</summary>

@@ -52,8 +52,9 @@ internal sealed class GrantCheck(string tenant, Grants ofTenant, Grants ofDeploy
     {
         string action = $"reach {Shorten(url.IdnHost)}:{url.Port}";
         if (ofTenant.HttpHosts is null && !Reaches(defaultHosts, url))
-            return $"programs may not {action}: it is not in iridium.modules.http.allowed-hosts, which applies "
-                + $"because tenant {tenant} does not have the grant http-hosts";
+            return $"programs may not {action}: it is not in iridium.modules.http.allowed-hosts, and tenant {tenant} "
+                + $"has no grant http-hosts; an operator can allow it with `iridium tenants grants {tenant} "
+                + $"http-hosts=...`";
         return Deny(grants => grants.HttpHosts is null || Reaches(grants.HttpHosts, url), action, "http-hosts");
     }
 

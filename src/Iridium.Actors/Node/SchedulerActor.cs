@@ -24,14 +24,6 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers
 
     private const int Page = 500;
 
-    /// <summary>The activations in flight, which is what limits the rate of recovery.</summary>
-    private const int MaxWaking = 256;
-
-    private const int MaxDeferred = 100_000;
-
-    /// <summary>The delay before a failed activation is retried.</summary>
-    private const long DeferMilliseconds = 1000;
-
     private const long SweepMilliseconds = 2000;
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
@@ -39,12 +31,9 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers
     private static readonly TimeSpan WakeTimeout = TimeSpan.FromSeconds(5);
 
     private readonly NodeServices _node;
-    private readonly Queue<DueProgram> _due = [];
-    private readonly HashSet<long> _waking = [];
-    private readonly Dictionary<long, long> _deferred = [];
-    private DueProgram? _cursor;
+    private readonly DueQueue _due = new();
     private long _sweepAt = Environment.TickCount64 + SweepMilliseconds;
-    private bool _isReading;
+    private bool _isSurveying;
     private bool _isMaintaining;
     private bool _isSweeping;
 
@@ -54,7 +43,8 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers
         Receive<Tick>(_ => OnTick());
         Receive<ClusterView>(_ => OnTick());
         Receive<StoreSession.LeaseChanged>(_ => OnTick());
-        Receive<PageRead>(read => OnPage(read.Programs));
+        Receive<Surveyed>(OnSurveyed);
+        Receive<PageRead>(OnPage);
         Receive<Woken>(OnWoken);
         Receive<Maintained>(OnMaintained);
         Receive<Swept>(OnSwept);
@@ -62,9 +52,13 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers
 
     private sealed record Tick;
 
-    private sealed record PageRead(IReadOnlyList<DueProgram> Programs);
+    /// <param name="Earliest">The first due programs of all tenants.</param>
+    /// <param name="Tenants">The tenants that have due programs, if there are more than those.</param>
+    private sealed record Surveyed(IReadOnlyList<DueProgram> Earliest, IReadOnlyList<string> Tenants);
 
-    private sealed record Woken(long Instance, bool IsActive);
+    private sealed record PageRead(DueQueue.Read Read, IReadOnlyList<DueProgram> Programs);
+
+    private sealed record Woken(DueProgram Program, bool IsActive);
 
     private sealed record Maintained(bool HasMore);
 
@@ -88,7 +82,7 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers
         // Timers, recovery and the sweep never wait for each other.
         if (IsResponsible)
         {
-            Read(store);
+            Survey(store);
             bool deliversWatches = Environment.TickCount64 >= _sweepAt;
             Maintain(() => ReleaseAsync(store, deliversWatches));
             SweepIfDue(store);
@@ -152,42 +146,49 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers
             OnTick();
     }
 
-    private void Read(IProgramStore store)
+    private void Survey(IProgramStore store)
     {
-        if (_isReading || _due.Count >= MaxWaking)
+        if (_isSurveying)
             return;
-        _isReading = true;
-        store
-            .ListDueProgramsAsync(_node.Clock.Now + ReadAhead, _cursor, Page)
-            .PipeTo(Self, success: page => new PageRead(page), failure: _ => new PageRead([]));
+        _isSurveying = true;
+        SurveyAsync(store, _node.Clock.Now + ReadAhead).PipeTo(Self, failure: _ => new Surveyed([], []));
     }
 
-    private void OnPage(IReadOnlyList<DueProgram> page)
+    /// <summary>Normally one page has all due programs. Only a backlog is read tenant by tenant.</summary>
+    private static async Task<Surveyed> SurveyAsync(IProgramStore store, DateTimeOffset until)
     {
-        (_isReading, _cursor) = (false, page.Count == Page ? page[^1] : null);
-        long now = Environment.TickCount64;
-        if (_cursor is null || _deferred.Count > MaxDeferred)
-        {
-            foreach ((long instance, long until) in _deferred)
-            {
-                if (until <= now)
-                    _deferred.Remove(instance);
-            }
-        }
-        foreach (
-            DueProgram program in page.Where(program =>
-                !_deferred.ContainsKey(program.Instance) && _waking.Add(program.Instance)
-            )
-        )
-            _due.Enqueue(program);
+        IReadOnlyList<DueProgram> earliest = await store
+            .ListDueProgramsAsync(until, null, DueQueue.Page)
+            .ConfigureAwait(false);
+        return earliest.Count < DueQueue.Page
+            ? new Surveyed(earliest, [])
+            : new Surveyed(earliest, await store.ListTenantsWithDueProgramsAsync(until).ConfigureAwait(false));
+    }
+
+    private void OnSurveyed(Surveyed surveyed)
+    {
+        _isSurveying = false;
+        _due.Add(surveyed.Earliest, Environment.TickCount64);
+        _due.StartPasses(surveyed.Tenants);
+        WakeDue();
+    }
+
+    private void OnPage(PageRead page)
+    {
+        _due.AddPage(page.Read, page.Programs, Environment.TickCount64);
+        WakeDue();
+    }
+
+    private void OnWoken(Woken woken)
+    {
+        _due.Woken(woken.Program, woken.IsActive, Environment.TickCount64);
         WakeDue();
     }
 
     private void WakeDue()
     {
-        while (_waking.Count - _due.Count < MaxWaking && _due.TryDequeue(out DueProgram program))
+        while (_due.TakeProgram() is { } program)
         {
-            long instance = program.Instance;
             _node
                 .Outbox.SendAsync(
                     new PendingRequest(program.Id, new Wake()) { FailsWhenBusy = true },
@@ -196,20 +197,16 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers
                 )
                 .PipeTo(
                     Self,
-                    success: response => new Woken(instance, response is Done),
-                    failure: _ => new Woken(instance, IsActive: false)
+                    success: response => new Woken(program, response is Done),
+                    failure: _ => new Woken(program, IsActive: false)
                 );
         }
-        if (_cursor is not null && _node.Session.Store is { } store)
-            Read(store);
-    }
-
-    private void OnWoken(Woken woken)
-    {
-        _waking.Remove(woken.Instance);
-        if (!woken.IsActive)
-            _deferred[woken.Instance] = Environment.TickCount64 + DeferMilliseconds;
-        WakeDue();
+        while (_node.Session.Store is { } store && _due.TakeRead() is { } read)
+        {
+            store
+                .ListDueProgramsAsync(_node.Clock.Now + ReadAhead, read.After, DueQueue.Page, read.Tenant)
+                .PipeTo(Self, success: page => new PageRead(read, page), failure: _ => new PageRead(read, []));
+        }
     }
 
     /// <returns>Whether there is more to do at once.</returns>

@@ -41,6 +41,9 @@ internal sealed class Tenant
     /// <inheritdoc cref="TenantDescription.Isolation"/>
     public TenantIsolation? Isolation { get; private set; }
 
+    /// <summary>Whether its programs run in the same worker as those of other tenants.</summary>
+    public bool SharesWorker => Isolation is { Kind: IsolationKind.Shared };
+
     public bool IsSuspended { get; private set; }
 
     public long StoredBytes { get; private set; }

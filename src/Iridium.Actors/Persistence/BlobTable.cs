@@ -20,6 +20,9 @@ internal readonly record struct BlobOwner(string Tenant, string Deployment)
 /// </summary>
 internal static class BlobTable
 {
+    /// <summary>The owner of the holds of tenants that no longer exist.</summary>
+    public const long NoTenant = 0;
+
     private const int PageSize = 256;
 
     private const string Release = "UPDATE iridium_blob_hold SET held_at = 0, deployment = NULL";
@@ -175,7 +178,7 @@ internal static class BlobTable
     {
         const string IsGone = "tenant = $1 AND NOT EXISTS (SELECT 1 FROM iridium_tenant WHERE id = $1)";
         transaction.Add($"DELETE FROM iridium_blob_use WHERE {IsGone}", tenant);
-        transaction.Add($"{Release}, tenant = 0 WHERE {IsGone}", tenant);
+        transaction.Add($"{Release}, tenant = {NoTenant} WHERE {IsGone}", tenant);
     }
 
     public static void ReleaseDeployment(SqlTransaction transaction, long tenant, string deployment) =>
@@ -184,20 +187,25 @@ internal static class BlobTable
     /// <summary>Removes one page of expired or released holds, and their blobs unless those are still needed.</summary>
     /// <returns>Whether the page was full.</returns>
     public static Task<bool> SweepAsync(SqlDatabase database, DateTimeOffset now) =>
-        SweepUpToAsync(database, HistoryRetention.Cutoff(now, Hold));
+        SweepAsync(database, HistoryRetention.Cutoff(now, Hold), "ORDER BY held_at", []);
 
-    /// <summary>Like <see cref="SweepAsync"/>, but only for released holds.</summary>
-    public static Task<bool> SweepReleasedAsync(SqlDatabase database) =>
-        SweepUpToAsync(database, DateTimeOffset.UnixEpoch);
+    /// <summary>Removes one page of a tenant's released holds, and their blobs unless those are still needed.</summary>
+    /// <returns>Whether the page was full.</returns>
+    public static Task<bool> SweepReleasedAsync(SqlDatabase database, long tenant) =>
+        SweepAsync(database, DateTimeOffset.UnixEpoch, "AND tenant = $3 AND deployment IS NULL", [tenant]);
 
-    private static async Task<bool> SweepUpToAsync(SqlDatabase database, DateTimeOffset cutoff)
+    private static async Task<bool> SweepAsync(
+        SqlDatabase database,
+        DateTimeOffset cutoff,
+        string selection,
+        SqlValue[] arguments
+    )
     {
         IReadOnlyList<(string Hash, long Tenant)> holds = await database
             .QueryAsync(
-                "SELECT hash, tenant FROM iridium_blob_hold WHERE held_at <= $1 ORDER BY held_at LIMIT $2",
+                $"SELECT hash, tenant FROM iridium_blob_hold WHERE held_at <= $1 {selection} LIMIT $2",
                 row => (row.Text(), row.Long()),
-                cutoff,
-                PageSize
+                [cutoff, PageSize, .. arguments]
             )
             .ConfigureAwait(false);
         return holds.Count > 0

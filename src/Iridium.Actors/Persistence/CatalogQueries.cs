@@ -56,17 +56,42 @@ internal static class CatalogQueries
     public static IEnumerable<ProgramRecord> OrderByName(IEnumerable<ProgramRecord> programs) =>
         programs.OrderBy(program => Encoding.UTF8.GetBytes(program.Id.Name), ByteOrder);
 
+    /// <remarks>It steps from one tenant to the next in the index.</remarks>
+    public static Task<IReadOnlyList<string>> ListDueTenantsAsync(SqlDatabase database, DateTimeOffset until)
+    {
+        const string Waiting = """
+            FROM iridium_program p {index iridium_program_tenant_wake}
+            WHERE p.wake_at IS NOT NULL AND p.suspension IS NULL
+            """;
+        return database.QueryAsync(
+            $"""
+            WITH RECURSIVE waiting (id) AS (
+                SELECT (SELECT MIN(p.tenant) {Waiting})
+                UNION ALL SELECT (SELECT MIN(p.tenant) {Waiting} AND p.tenant > waiting.id) FROM waiting
+                    WHERE waiting.id IS NOT NULL)
+            SELECT t.name FROM waiting JOIN iridium_tenant t ON t.id = waiting.id
+            WHERE t.is_suspended = 0 AND (SELECT MIN(p.wake_at) {Waiting} AND p.tenant = t.id) <= $1
+            """,
+            row => row.Text(),
+            until
+        );
+    }
+
     public static Task<IReadOnlyList<DueProgram>> ListDueAsync(
         SqlDatabase database,
         DateTimeOffset until,
         DueProgram? after,
-        int limit
+        int limit,
+        string? tenant
     )
     {
-        const string Select = $$"""
+        string rows = tenant is null
+            ? "{index iridium_program_wake} WHERE $5 = ''"
+            : "{index iridium_program_tenant_wake} WHERE p.tenant = (SELECT id FROM iridium_tenant WHERE name = $5)";
+        string select = $$"""
             SELECT (SELECT t.name FROM iridium_tenant t WHERE t.id = p.tenant) AS tenant, p.name, p.instance, p.wake_at
-            FROM iridium_program p {index iridium_program_wake}
-            WHERE (SELECT t.is_suspended FROM iridium_tenant t WHERE t.id = p.tenant) = 0 AND p.wake_at <= $1
+            FROM iridium_program p {{rows}}
+                AND (SELECT t.is_suspended FROM iridium_tenant t WHERE t.id = p.tenant) = 0 AND p.wake_at <= $1
                 AND p.suspension IS NULL
                 AND {{CatalogTable.IsVisible}}
             """;
@@ -75,15 +100,16 @@ internal static class CatalogQueries
         // same time.
         return database.QueryAsync(
             $"""
-            SELECT * FROM ({Select} AND p.wake_at = $2 AND p.instance > $3 ORDER BY p.wake_at, p.instance LIMIT $4) tied
-            UNION ALL SELECT * FROM ({Select} AND p.wake_at > $2 ORDER BY p.wake_at, p.instance LIMIT $4) later
+            SELECT * FROM ({select} AND p.wake_at = $2 AND p.instance > $3 ORDER BY p.wake_at, p.instance LIMIT $4) tied
+            UNION ALL SELECT * FROM ({select} AND p.wake_at > $2 ORDER BY p.wake_at, p.instance LIMIT $4) later
             ORDER BY wake_at, instance LIMIT $4
             """,
             row => new DueProgram(new ProgramId(row.Text(), row.Text()), row.Long(), row.Time()),
             until,
             after?.WakeAt ?? DateTimeOffset.MinValue,
             after?.Instance ?? long.MinValue,
-            limit
+            limit,
+            tenant ?? ""
         );
     }
 

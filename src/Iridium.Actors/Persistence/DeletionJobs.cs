@@ -79,7 +79,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
             return deleted;
         if (await database.DeleteAsync(transaction => DeleteRemainsAsync(transaction, job)).ConfigureAwait(false))
             return deleted;
-        if (await BlobTable.SweepReleasedAsync(database).ConfigureAwait(false))
+        if (await BlobTable.SweepReleasedAsync(database, job.TenantId).ConfigureAwait(false))
             return deleted;
         // On a full disk the node may have no lease, and then nothing sweeps.
         await database.ReclaimSpaceAsync().ConfigureAwait(false);
@@ -131,7 +131,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
         JobTable.DeleteOwned(transaction, tenant);
         TokenTable.RevokeTenant(transaction, tenant);
         BlobTable.ReleaseTenant(transaction, id);
-        transaction.Add("DELETE FROM iridium_secret WHERE tenant = $1", id);
+        SecretTable.DeleteAll(transaction, id);
         return Start(transaction, job with { TenantId = id });
     }
 

@@ -26,9 +26,13 @@ internal static class Deletions
     /// <summary>Removes the data of a deleted program, and the sources that only it used.</summary>
     public static async Task PurgeProgramAsync(SqlDatabase database, long instance)
     {
+        IReadOnlyList<long> tenants = await database
+            .QueryAsync("SELECT tenant FROM iridium_tombstone WHERE instance = $1", row => row.Long(), instance)
+            .ConfigureAwait(false);
         while (await Tombstones.PurgeProgramAsync(database, instance).ConfigureAwait(false))
             continue;
-        while (await BlobTable.SweepReleasedAsync(database).ConfigureAwait(false))
+        // Without a tombstone, the sweep has come first, and goes on to remove the sources.
+        while (tenants is [long tenant] && await BlobTable.SweepReleasedAsync(database, tenant).ConfigureAwait(false))
             continue;
         // On a full disk the node may have no lease, and then nothing sweeps.
         await database.ReclaimSpaceAsync().ConfigureAwait(false);

@@ -19,6 +19,8 @@ internal interface IProgramStore : IAsyncDisposable
 
     DeletionJobs DeletionJobs { get; }
 
+    SecretTable Secrets { get; }
+
     /// <inheritdoc cref="Sql.SqlDatabase.Generation"/>
     long Generation { get; }
 
@@ -189,7 +191,16 @@ internal interface IProgramStore : IAsyncDisposable
     /// Reads programs whose <see cref="CatalogState.WakeAt"/> is at or before a time, ordered by that time and
     /// instance, except those of suspended tenants.
     /// </summary>
-    Task<IReadOnlyList<DueProgram>> ListDueProgramsAsync(DateTimeOffset until, DueProgram? after, int limit);
+    /// <param name="tenant">Null for all.</param>
+    Task<IReadOnlyList<DueProgram>> ListDueProgramsAsync(
+        DateTimeOffset until,
+        DueProgram? after,
+        int limit,
+        string? tenant = null
+    );
+
+    /// <summary>Returns the tenants that have such programs, without reading more than one program of each.</summary>
+    Task<IReadOnlyList<string>> ListTenantsWithDueProgramsAsync(DateTimeOffset until);
 
     /// <summary>Reads the leases, and grants none.</summary>
     Task<LeaseRenewal> ReadLeasesAsync();

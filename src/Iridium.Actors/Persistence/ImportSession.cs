@@ -72,7 +72,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         await _renewing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         try
         {
-            await ImportTable.AbandonAsync(database, Id).ConfigureAwait(false);
+            await ImportTable.AbandonAsync(database, Id, _tenantId).ConfigureAwait(false);
         }
         catch (StoreUnavailableException)
         {

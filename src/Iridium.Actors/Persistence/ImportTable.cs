@@ -100,13 +100,16 @@ internal static class ImportTable
     }
 
     /// <summary>Removes the rows of an import, unless it has been published.</summary>
-    public static async Task AbandonAsync(SqlDatabase database, long id)
+    public static async Task AbandonAsync(SqlDatabase database, long id, long tenant)
     {
         while (await RemovePageAsync(database, id, TimeSpan.MinValue).ConfigureAwait(false))
             continue;
         // Until they are swept, the archive's blobs would count against the tenant's next attempt.
-        while (await BlobTable.SweepReleasedAsync(database).ConfigureAwait(false))
-            continue;
+        foreach (long owner in (long[])[tenant, BlobTable.NoTenant])
+        {
+            while (await BlobTable.SweepReleasedAsync(database, owner).ConfigureAwait(false))
+                continue;
+        }
     }
 
     /// <summary>Removes a page of the rows of an import that has expired.</summary>

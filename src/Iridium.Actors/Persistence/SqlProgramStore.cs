@@ -31,6 +31,7 @@ internal sealed class SqlProgramStore : IProgramStore
         Members = new MembershipTable(database);
         Jobs = new JobTable(database);
         DeletionJobs = new DeletionJobs(database);
+        Secrets = new SecretTable(database);
     }
 
     public string Description => _database.Location.ToString();
@@ -40,6 +41,8 @@ internal sealed class SqlProgramStore : IProgramStore
     public JobTable Jobs { get; }
 
     public DeletionJobs DeletionJobs { get; }
+
+    public SecretTable Secrets { get; }
 
     public long Generation => _database.Generation;
 
@@ -169,8 +172,15 @@ internal sealed class SqlProgramStore : IProgramStore
 
     public Task RemoveWatchAsync(string key) => WatchTable.RemoveAsync(_database, key);
 
-    public Task<IReadOnlyList<DueProgram>> ListDueProgramsAsync(DateTimeOffset until, DueProgram? after, int limit) =>
-        CatalogQueries.ListDueAsync(_database, until, after, limit);
+    public Task<IReadOnlyList<DueProgram>> ListDueProgramsAsync(
+        DateTimeOffset until,
+        DueProgram? after,
+        int limit,
+        string? tenant = null
+    ) => CatalogQueries.ListDueAsync(_database, until, after, limit, tenant);
+
+    public Task<IReadOnlyList<string>> ListTenantsWithDueProgramsAsync(DateTimeOffset until) =>
+        CatalogQueries.ListDueTenantsAsync(_database, until);
 
     public Task<LeaseRenewal> ReadLeasesAsync() => LeaseTable.ReadAsync(_database);
 

@@ -208,6 +208,8 @@ internal static class TenantTable
                 transaction.Add("UPDATE iridium_tenant SET is_suspended = $2 WHERE id = $1", id, value);
             if (change.Grants is { } grants)
                 transaction.Add("UPDATE iridium_tenant SET grants = $2 WHERE id = $1", id, grants.ToStored());
+            if (change.Isolation is { Kind: IsolationKind.Shared })
+                await SecretTable.RequireNoneAsync(transaction, id).ConfigureAwait(false);
             if (change.SetsIsolation)
                 transaction.Add(
                     "UPDATE iridium_tenant SET isolation = $2 WHERE id = $1",

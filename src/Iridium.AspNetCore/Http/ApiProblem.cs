@@ -103,6 +103,7 @@ internal sealed class ApiProblem(int status, string code, string detail) : Excep
             {
                 Errors = [.. invalid.Errors.Select(SourceProblem.From)],
             },
+            SecretRejectedException => Conflict(failure.Message),
             TenantSuspendedException => new(403, "tenant-suspended", failure.Message),
             ProgramNotFoundException or CallNotFoundException or JobNotFoundException => NotFound(failure.Message),
             MissingFunctionException => new(404, "function-not-found", failure.Message),

@@ -43,6 +43,12 @@ internal sealed class ApiRequest : IDisposable
     /// <summary>What the request changed, for the audit log, if its path does not say.</summary>
     public string? AuditDetail { get; set; }
 
+    /// <summary>The size of the JSON body that has been read.</summary>
+    public long BodyBytes { get; set; }
+
+    /// <summary>The number of values and keys in that body.</summary>
+    public long BodyValues { get; set; }
+
     /// <summary>The path under which the API is mounted.</summary>
     public string BasePath =>
         Context.Request.PathBase
@@ -64,6 +70,11 @@ internal sealed class ApiRequest : IDisposable
                     + "Retry later, or send fewer at once."
             );
     }
+
+    /// <summary>
+    /// Releases what parsing the body has taken, before the request waits. What remains is the encoded arguments.
+    /// </summary>
+    public void ReleaseParsed() => _memory.TryResize(Math.Min(_memory.Bytes, 2 * BodyBytes + 16 * BodyValues));
 
     /// <summary>A segment of the path; empty if the route has none of that name.</summary>
     public string Segment(string name)

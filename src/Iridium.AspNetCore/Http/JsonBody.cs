@@ -38,7 +38,9 @@ internal static class JsonBody
             throw ApiProblem.BadRequest("The body is not valid UTF-8.");
         try
         {
-            request.Reserve(CostOfValue * CountValues(bytes.Span, request.Options.MaxJsonValues));
+            request.BodyBytes = bytes.Length;
+            request.BodyValues = CountValues(bytes.Span, request.Options.MaxJsonValues);
+            request.Reserve(CostOfValue * request.BodyValues);
             return JsonDocument.Parse(
                 bytes,
                 new JsonDocumentOptions { MaxDepth = MaxDepth, AllowDuplicateProperties = false }

@@ -2,8 +2,9 @@ namespace Iridium.AspNetCore.Http;
 
 /// <summary>The memory that the bodies and results in flight share.</summary>
 /// <remarks>
-/// A caller can start large requests up to half of it. Those may grow to three quarters, so that some complete however
-/// many arrive. Only a single request can take more.
+/// A caller can start large requests up to three eighths of it. Those may grow to a half, so that some complete however
+/// many arrive, and no request is charged more than that. The last quarter is only for callers that use little, so
+/// that even several callers with large requests leave room for the others.
 /// </remarks>
 internal sealed class MemoryBudget(long limit)
 {
@@ -24,8 +25,9 @@ internal sealed class MemoryBudget(long limit)
         lock (_usedBy)
         {
             long own = _usedBy.GetValueOrDefault(account);
-            long share = held == 0 ? limit / 2 : limit / 4 * 3;
-            if (change > 0 && (_used + change > limit || (own > held && own + change > share)))
+            long share = held == 0 && own > 0 ? limit / 8 * 3 : limit / 2;
+            long room = own + change <= limit / 64 ? limit : limit / 4 * 3;
+            if (change > 0 && (own + change > share || _used + change > room))
                 return false;
             _used += change;
             if (own + change == 0)
@@ -36,8 +38,8 @@ internal sealed class MemoryBudget(long limit)
         }
     }
 
-    // A request that is within all other limits can always run alone.
-    private long ChargeFor(long bytes) => Math.Clamp(bytes - Allowance, 0, limit);
+    // A request that is within all other limits can run as its caller's only large one.
+    private long ChargeFor(long bytes) => Math.Clamp(bytes - Allowance, 0, limit / 2);
 
     public sealed class Reservation(MemoryBudget budget, string account)
     {

@@ -126,6 +126,7 @@ internal sealed class CallRoutes(IServiceProvider services, InterfaceCache inter
         if (options.Timeout == TimeSpan.Zero)
             throw ApiProblem.BadRequest("'timeout' must be above zero. To make a call without waiting, use /send.");
         (IProgramHandle program, string function, PythonArguments arguments) = await PrepareAsync(request);
+        request.ReleaseParsed();
         request.RenewDeadline(
             options.Timeout ?? (Runtime.Limits.CallTimeout < MaxWait ? Runtime.Limits.CallTimeout : MaxWait)
         );
@@ -140,6 +141,7 @@ internal sealed class CallRoutes(IServiceProvider services, InterfaceCache inter
             Delay = request.Time(Delay, Duration.Max) ?? TimeSpan.Zero,
         };
         (IProgramHandle program, string function, PythonArguments arguments) = await PrepareAsync(request);
+        request.ReleaseParsed();
         CallId id = await program.SendAsync(function, [arguments], options, request.Cancellation);
         request.Context.Response.Headers.Location = $"{request.BasePath}/calls/{id}";
         return new PendingCall(id.ToString());

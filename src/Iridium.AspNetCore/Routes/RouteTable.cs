@@ -22,6 +22,7 @@ internal sealed class RouteTable
             .. new RolloutRoutes(interfaces).All,
             .. new JobRoutes(services).All,
             .. new TenantRoutes(services).All,
+            .. new SecretRoutes(services).All,
             .. new StoreRoutes(services).All,
             .. new TokenRoutes(services).All,
             .. new ClusterRoutes(services).All,

@@ -41,6 +41,7 @@ internal sealed class ClientCommands
             .. ArchiveCommands.Create(this),
             JobCommands.Create(this),
             TenantCommands.Create(this),
+            SecretCommands.Create(this),
             TokenCommands.Create(this),
         ];
     }

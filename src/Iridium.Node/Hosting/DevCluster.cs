@@ -108,6 +108,7 @@ internal sealed class DevCluster : IAsyncDisposable
             start.ArgumentList.Add($"--config={file}");
         // Not an argument, because it can contain a password.
         start.Environment[SettingTable.Store.Variable] = options.Store;
+        start.Environment[SettingTable.SecretKeys.Variable] = options.SecretKeys;
         start.Environment[NodeService.EndsWithInput] = "1";
         start.Environment[ChildVariable] = "1";
         start.RedirectStandardInput = true;

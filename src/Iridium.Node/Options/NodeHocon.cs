@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using System.Text.Encodings.Web;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Akka.Actor;
 using Akka.Configuration;
@@ -14,6 +16,12 @@ internal static class NodeHocon
     public const string StoreMembershipKey = "iridium.cluster.store-membership";
 
     private const string JoinTimeoutKey = "iridium.node.join-timeout";
+
+    /// <summary>A key in Base64 can contain a plus sign, which JSON's default escapes.</summary>
+    private static readonly JsonSerializerOptions Unescaped = new()
+    {
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+    };
 
     private const string TransportKey = "akka.remote.dot-netty.tcp.transport-class";
 
@@ -36,6 +44,8 @@ internal static class NodeHocon
             ["iridium.isolation.default"] = options.DefaultIsolation,
             ["iridium.vm.threads"] = $"{options.Threads}",
         };
+        if (options.SecretKeys is { } keys)
+            chosen[SettingTable.SecretKeys.Key!] = keys;
         if (options.Tls is not null || file.GetBoolean("akka.remote.dot-netty.tcp.enable-ssl", false))
         {
             chosen["akka.remote.dot-netty.tcp.enable-ssl"] = "on";
@@ -51,7 +61,7 @@ internal static class NodeHocon
         string hocon = string.Concat(
             chosen
                 .Concat(SeedNodes.Choose(file, own, former))
-                .Select(setting => $"{setting.Key} = {setting.Value!.ToJsonString()}\n")
+                .Select(setting => $"{setting.Key} = {setting.Value!.ToJsonString(Unescaped)}\n")
         );
         return ConfigurationFactory.ParseString(hocon).WithFallback(file).WithFallback(ReferenceConfig.Iridium);
     }

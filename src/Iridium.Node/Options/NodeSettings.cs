@@ -51,6 +51,11 @@ public sealed record NodeSettings
     /// <summary>The store's location; <see langword="null"/> for a SQLite file in the data directory.</summary>
     public string? Store { get; init; }
 
+    /// <summary>
+    /// The keys that encrypt tenants' secrets. It is internal, so that <c>ToString</c> does not show them.
+    /// </summary>
+    internal string? SecretKeys { get; init; }
+
     public bool StartCluster { get; init; }
     public Endpoint? Join { get; init; }
     public bool DaemonMode { get; init; }

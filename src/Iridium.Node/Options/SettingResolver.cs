@@ -72,6 +72,7 @@ public sealed class SettingResolver(
                 DataRoot = Text(SettingTable.DataRoot),
                 IsDataRootExplicit = values[SettingTable.DataRoot.Name].IsExplicit,
                 Store = Optional(SettingTable.Store),
+                SecretKeys = Optional(SettingTable.SecretKeys),
                 StartCluster = Flag(SettingTable.StartCluster),
                 Join = Optional(SettingTable.Join) is { } peer ? SettingParser.PeerOf(peer) : null,
                 DaemonMode = Flag(SettingTable.DaemonMode),

@@ -167,6 +167,14 @@ public static class SettingTable
         "SQLite file, or PostgreSQL connection string or URL; the default is programs.db in the data directory"
     );
 
+    public static readonly Setting SecretKeys = new(
+        "secret-keys",
+        SettingKind.Text,
+        "iridium.secrets.keys",
+        "",
+        "Base64 keys that encrypt tenants' secrets; use the variable, because other users can see options"
+    );
+
     public static readonly Setting StartCluster = new(
         "start-cluster",
         SettingKind.Flag,
@@ -247,6 +255,7 @@ public static class SettingTable
         JwtAudience,
         DataRoot,
         Store,
+        SecretKeys,
         Threads,
         DaemonMode,
         LogLevel,

@@ -45,6 +45,7 @@ internal sealed class LibraryCheck
 
     private int _missing;
     private bool _hasTests;
+    private IReadOnlyDictionary<string, string>? _missingGrants;
 
     private LibraryCheck(
         SourceModule module,
@@ -67,17 +68,23 @@ internal sealed class LibraryCheck
     /// <returns>The imports to omit because their targets are missing and unused.</returns>
     /// <param name="allowsPrograms">Whether the <c>iridium</c> module is available.</param>
     /// <param name="hasTests">Whether the module has tests, which are called without being referenced.</param>
+    /// <param name="missingGrants">The host's <see cref="HostFunctions.MissingGrants"/>.</param>
     public static IReadOnlySet<object> Run(
         SourceModule module,
         Findings findings,
         Func<string, SourceModule?> find,
         UserDefinedNames own,
         bool allowsPrograms,
-        bool hasTests = false
+        bool hasTests = false,
+        IReadOnlyDictionary<string, string>? missingGrants = null
     )
     {
         var unused = new HashSet<object>(ReferenceEqualityComparer.Instance);
-        var check = new LibraryCheck(module, findings, find, own, allowsPrograms) { _hasTests = hasTests };
+        var check = new LibraryCheck(module, findings, find, own, allowsPrograms)
+        {
+            _hasTests = hasTests,
+            _missingGrants = missingGrants,
+        };
         check._read.UnionWith(own.NamesUsedFrom(module.Name));
         check.RecordExternalUses();
         if (findings.IsImported)
@@ -100,6 +107,8 @@ internal sealed class LibraryCheck
             calls.Check(call);
         var unsupported = new UnsupportedApiCheck(module, findings, own, check.IsPythonName, check.IsCalled);
         unsupported.Run(check._reported);
+        if (missingGrants is not null)
+            ProgramGrantCheck.Run(module, findings, missingGrants);
         own.UsedMembers.UnionWith(module.Names.Members);
         return unused;
     }
@@ -186,7 +195,7 @@ internal sealed class LibraryCheck
                     imported.Span,
                     unused,
                     SourceErrorKind.ModuleNotFoundError,
-                    ErrorMessages.NoModule(imported.Module),
+                    NoModule(imported.Module),
                     HintFor(imported.Module)
                 );
             }
@@ -211,7 +220,7 @@ internal sealed class LibraryCheck
                 from.Span,
                 unused,
                 SourceErrorKind.ModuleNotFoundError,
-                ErrorMessages.NoModule(name),
+                NoModule(name),
                 HintFor(name)
             );
         foreach (ImportedName part in from.Names)
@@ -225,11 +234,21 @@ internal sealed class LibraryCheck
                 isThere ? part.Span : from.Span,
                 unused,
                 isThere ? SourceErrorKind.ImportError : SourceErrorKind.ModuleNotFoundError,
-                isThere ? ErrorMessages.NoImportedName(part.Name, name) : ErrorMessages.NoModule(name),
+                isThere
+                    ? ErrorMessages.NoImportedName(part.Name, name) + MissingGrant($"{name}.{part.Name}")
+                    : NoModule(name),
                 isThere ? HintForMember(name, part.Name) : HintFor(name)
             );
         }
     }
+
+    private string NoModule(string module) => ErrorMessages.NoModule(module) + MissingGrant(module);
+
+    /// <summary>
+    /// Returns the end of the message for a module that the host has but does not grant; otherwise "".
+    /// </summary>
+    private string MissingGrant(string module) =>
+        _missingGrants?.GetValueOrDefault(module) is { } reason ? $": {reason}" : "";
 
     private void Report(
         FoundImport import,

@@ -64,13 +64,15 @@ internal sealed class ProgramCompiler
     /// </param>
     /// <param name="allowsPrograms">Whether the <c>iridium</c> module can be imported.</param>
     /// <param name="files">The files that the image will carry.</param>
+    /// <param name="missingGrants">The host's <see cref="HostFunctions.MissingGrants"/>.</param>
     public static Compilation Compile(
         SourceText source,
         Func<string, PythonModule?> find,
         ProgramShape? shape = null,
         string[]? tests = null,
         bool allowsPrograms = true,
-        ProgramFiles? files = null
+        ProgramFiles? files = null,
+        IReadOnlyDictionary<string, string>? missingGrants = null
     )
     {
         WarmUp();
@@ -112,7 +114,7 @@ internal sealed class ProgramCompiler
                 IsAlwaysImported = required.Contains(module.Name),
             };
             compiler._unused.UnionWith(
-                LibraryCheck.Run(module, findings, compiler.Find, own, allowsPrograms, hasTests)
+                LibraryCheck.Run(module, findings, compiler.Find, own, allowsPrograms, hasTests, missingGrants)
             );
             if (hasTests)
                 NoEffectCheck.RunOnTests(module);

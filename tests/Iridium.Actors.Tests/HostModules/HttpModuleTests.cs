@@ -8,17 +8,6 @@ namespace Iridium.Actors.Tests;
 
 public sealed class HttpModuleTests
 {
-    [Fact]
-    public void Without_allowed_hosts_the_module_does_not_exist()
-    {
-        var host = new HostFunctions();
-        HttpModule.AddTo(host, new HttpOptions());
-        Assert.Equal(
-            "No module named 'http'",
-            Assert.Single(PythonScript.Compile("import http\nprint(http)", host: host).Errors).Message
-        );
-    }
-
     [Theory]
     [InlineData("127.0.0.1", true)]
     [InlineData("10.1.2.3", true)]
@@ -51,16 +40,16 @@ public sealed class HttpModuleTests
         string allowed = $"127.0.0.1:{server.Port} localhost:{server.Port} 127.0.0.2:{server.Port}";
         // In this test, only 127.0.0.2 counts as private.
         var host = new HostFunctions();
-        HttpModule.AddTo(
-            host,
+        new HttpModule(
             new HttpOptions
             {
                 AllowedHosts = allowed,
                 MaxBytes = 1000,
                 Timeout = TimeSpan.FromSeconds(20),
             },
-            address => $"{address}" == "127.0.0.2"
-        );
+            secrets: null,
+            new HttpModule.Network(address => $"{address}" == "127.0.0.2")
+        ).AddTo(host);
         PythonProgram program = await PythonScript
             .Compile(
                 """
@@ -125,11 +114,11 @@ public sealed class HttpModuleTests
     {
         using var server = new Server();
         var host = new HostFunctions();
-        HttpModule.AddTo(
-            host,
+        new HttpModule(
             new HttpOptions { AllowedHosts = $"127.0.0.1:{server.Port}", Timeout = TimeSpan.FromMilliseconds(200) },
-            _ => false
-        );
+            secrets: null,
+            new HttpModule.Network(_ => false)
+        ).AddTo(host);
         PythonProgram program = await PythonScript
             .Compile("import http\ndef get(url): return http.get(url).status", host: host)
             .StartAsync();

@@ -208,4 +208,45 @@ public sealed class HostileTenantTests : IDisposable
 
         Assert.InRange((await node.Tenants.GetAsync(Hostile))!.Usage.StoredBytes, 500_000, 700_000);
     }
+
+    [Fact]
+    public async Task A_backlog_of_programs_that_never_activate_does_not_delay_the_timers_of_another_tenant()
+    {
+        var faults = new FaultyStore();
+        var released = new TaskCompletionSource();
+        faults.Before = operation =>
+            operation is { Name: "FindProgramAsync", Arguments: [ProgramId { Tenant: Hostile, Key.Length: > 0 }, ..] }
+                ? released.Task
+                : Task.CompletedTask;
+        await using TestNode node = await TestNode.StartAsync(
+            _store.Location,
+            configure: options => options.Node.PassivateAfter = TimeSpan.FromMilliseconds(100),
+            build: iridium => faults.Install(iridium, _store.Location)
+        );
+        await (await node.DeployAsync("sleeper", "pass", tenant: Hostile)).StartAsync();
+        await (await node.DeployAsync("victim", "pass", tenant: "victim")).StartAsync();
+        await TestNode.Until(() => _store.Count("iridium_program WHERE owner IS NOT NULL") == 0);
+
+        // At 256 activations in five seconds, these would take longer than the test waits.
+        _store.Execute(
+            """
+            WITH RECURSIVE numbers (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM numbers WHERE n < 5000)
+            INSERT INTO iridium_program (instance, tenant, name, origin, created_at, epoch, status, wake_at, exit_code,
+                restarts, calls, fuel, memory_bytes, failures, billed_bytes, billed_sequence, held_version)
+            SELECT n, tenant, 'sleeper/' || n, origin, 0, 0, status, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0
+            FROM numbers, iridium_program WHERE name = 'sleeper'
+            """
+        );
+        _store.Execute("UPDATE iridium_program SET wake_at = 2 WHERE name = 'victim'");
+
+        try
+        {
+            await TestNode.Until(() => _store.Count("iridium_program WHERE name = 'victim' AND wake_at IS NULL") == 1);
+        }
+        finally
+        {
+            _store.Execute("DELETE FROM iridium_program WHERE instance <= 5000");
+            released.SetResult();
+        }
+    }
 }

@@ -45,8 +45,10 @@ public sealed class StoredBytesTests : IDisposable
     public async Task The_usage_grows_with_every_table_and_returns_to_nothing()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
-            options.Node.PassivateAfter = TimeSpan.FromMilliseconds(100)
-        );
+        {
+            options.Node.PassivateAfter = TimeSpan.FromMilliseconds(100);
+            options.Secrets.Keys = Convert.ToBase64String(new byte[32]);
+        });
         IIridiumClient client = node.Client.ForTenant(Tenant);
         IProgramHandle app = client.GetProgram("app");
         string longName = new('n', 250);
@@ -63,6 +65,7 @@ public sealed class StoredBytesTests : IDisposable
             _ => app.Call("keep", Convert.ToHexString(RandomNumberGenerator.GetBytes(10_000))),
             _ => client.GetDeploymentHandle("app").UpgradeAsync(),
             _ => node.Get<IIridiumTokens>().CreateAsync("token", IridiumRoles.Call, Tenant),
+            index => client.Secrets.SetAsync($"s{index}", new string('s', 8000), "example.com", "Authorization"),
         ];
         await node.Tenants.SetLimitsAsync(Tenant, new TenantLimits());
         string[] billed = [.. _store.Tables().Except(Unbilled)];
@@ -83,13 +86,13 @@ public sealed class StoredBytesTests : IDisposable
         }
 
         // A new table must be listed as unbilled, or get an attack here.
-        Assert.All(billed.Except(["iridium_secret"]), table =>
-            Assert.True(_store.Count(table) > 0, $"No attack has filled {table}.")
-        );
+        Assert.All(billed, table => Assert.True(_store.Count(table) > 0, $"No attack has filled {table}."));
         Assert.Empty((await IridiumStore.VerifyAsync(_store.Location)).Findings);
 
         foreach (Deployment deployment in await client.ListDeploymentsAsync().ToListAsync())
             await client.DeleteDeploymentAsync(deployment.Name);
+        foreach (SecretDescription secret in await client.Secrets.ListAsync())
+            await client.Secrets.DeleteAsync(secret.Name);
         Assert.Empty((await IridiumStore.VerifyAsync(_store.Location)).Findings);
         string[] remaining = ["iridium_job", "iridium_token"];
         Assert.All(billed.Except(remaining), table => Assert.True(_store.Count(table) == 0, $"{table} has rows."));

@@ -102,6 +102,8 @@ internal static class StoreMigrations
         CREATE INDEX iridium_program_owner ON iridium_program (owner) WHERE owner IS NOT NULL;
         CREATE INDEX iridium_program_wake ON iridium_program (wake_at, instance)
             WHERE wake_at IS NOT NULL AND suspension IS NULL;
+        CREATE INDEX iridium_program_tenant_wake ON iridium_program (tenant, wake_at, instance)
+            WHERE wake_at IS NOT NULL AND suspension IS NULL;
         CREATE INDEX iridium_program_ended ON iridium_program (ended_at)
             WHERE ended_at IS NOT NULL AND owner IS NULL AND wake_at IS NULL AND suspension IS NULL;
         CREATE INDEX iridium_program_oldest ON iridium_program (oldest_at) WHERE oldest_at IS NOT NULL;

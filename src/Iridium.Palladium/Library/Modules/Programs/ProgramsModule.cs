@@ -11,6 +11,14 @@ internal static class ProgramsModule
     /// <summary>The prefix of the host requests that this module makes.</summary>
     public const string Prefix = "iridium.";
 
+    /// <summary>A secret's name between these two is its placeholder, which only a node replaces.</summary>
+    public const string SecretPrefix = "<iridium-secret:";
+
+    /// <inheritdoc cref="SecretPrefix"/>
+    public const string SecretSuffix = ">";
+
+    private const int MaxSecretNameLength = 64;
+
     /// <summary>
     /// The price of a request that addresses a program, which the host must find, perhaps in its store.
     /// </summary>
@@ -79,6 +87,11 @@ internal static class ProgramsModule
             """Calls `function(*arguments, **named)` once, when `program` has ended or is deleted."""
         def end(program: Any, /) -> None:
             """Terminates a program. `end(me())` completes this service after the current call has returned."""
+        def secret(name: str, /) -> str:
+            """Returns a placeholder for one of the tenant's secrets, to use in a header of an `http` request.
+
+            The node fills it in, only in the secret's own header and for its own host: `{"Authorization": f"Bearer {secret('stripe')}"}`.
+            """
         def migration(function: Callable[[dict[str, Any]], Any], /) -> Callable[[dict[str, Any]], Any]:
             """Marks a top-level function that each existing instance runs once, during an upgrade.
 
@@ -144,6 +157,7 @@ internal static class ProgramsModule
                 { "start", "module, name='', on='', durable=True", Start },
                 { "find", "name, /", static (ref call) => Ask(ref call, "find", call.String(0)) },
                 { "instance", "deployment, key=''", Instance },
+                { "secret", "name, /", Secret },
                 { "migration", "function, /", MarkMigration },
                 { "upgrading", "", static (ref call) => call.Machine.IsUpgrading },
                 { "me", "", static (ref call) => Ask(ref call, "me") },
@@ -238,6 +252,18 @@ internal static class ProgramsModule
                 "a deployment's name has no slash; pass the key as the second argument"
             );
         return new ProgramObject(key.Length == 0 ? deployment : call.NewString($"{deployment}/{key}").String!);
+    }
+
+    [Bounded("It rejects more than MaxSecretNameLength characters first.")]
+    private static Value Secret(ref NativeCall call)
+    {
+        string name = call.String(0);
+        bool isName =
+            name.Length is > 0 and <= MaxSecretNameLength
+            && name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '_' or '-');
+        return isName
+            ? call.NewString(SecretPrefix + name + SecretSuffix)
+            : call.Raise(ErrorKind.ValueError, "a secret's name is 1 to 64 of A-Z a-z 0-9 . _ -");
     }
 
     private static Value Start(ref NativeCall call)

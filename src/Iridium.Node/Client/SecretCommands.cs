@@ -1,0 +1,126 @@
+using System.CommandLine;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Iridium.Node.Options;
+
+namespace Iridium.Node.Client;
+
+/// <summary><c>secrets set</c>, <c>list</c>, <c>delete</c> and <c>rotate</c>.</summary>
+internal static class SecretCommands
+{
+    public static Command Create(ClientCommands commands)
+    {
+        var name = new Argument<string>("name") { Description = "The name that programs pass to secret()" };
+        var host = new Option<string>("--host")
+        {
+            Description = "The only host that it is sent to, such as api.stripe.com",
+            Required = true,
+            HelpName = "host",
+        };
+        var header = new Option<string>("--header")
+        {
+            Description = "The only header that it is sent in, such as Authorization",
+            Required = true,
+            HelpName = "header",
+        };
+        header.CompletionSources.Add("Authorization", "X-Api-Key");
+        var file = new Option<string>("--from-file")
+        {
+            Description = "Read the value from this file instead of standard input",
+            HelpName = "file",
+        };
+
+        string PathOf(ParseResult words) => $"/secrets/{ApiClient.Segment(words.GetRequiredValue(name))}";
+        return new Command("secrets", "Manage credentials that programs can send but not read")
+        {
+            commands.Define(
+                "set",
+                "Store a secret, whose value is read from standard input",
+                [name, host, header, file],
+                async (words, session) =>
+                {
+                    var body = new JsonObject
+                    {
+                        ["value"] = await ReadValueAsync(words.GetValue(file), session),
+                        ["host"] = words.GetValue(host),
+                        ["header"] = words.GetValue(header),
+                    };
+                    await session.Api.SendAsync(HttpMethod.Put, PathOf(words), body.ToJsonString());
+                    session.Confirm($"Stored the secret {words.GetValue(name)} for https://{words.GetValue(host)}.");
+                }
+            ),
+            commands.Define("list", "List secrets, without their values", [], (_, session) => ListAsync(session)),
+            commands.Define("delete", "Delete a secret", [name], async (words, session) =>
+            {
+                await session.Api.SendAsync(HttpMethod.Delete, PathOf(words));
+                session.Confirm($"Deleted the secret {words.GetValue(name)}.");
+            }),
+            commands.Define("rotate", "Encrypt all tenants' secrets with the node's first key", [], (_, session) =>
+                RotateAsync(session)
+            ),
+        };
+    }
+
+    /// <remarks>The value is never an argument, which other users and the shell's history would see.</remarks>
+    private static async Task<string> ReadValueAsync(string? file, ClientSession session)
+    {
+        if (file is null && !Console.IsInputRedirected)
+            return await Task.Run(() => Prompt(session.Errors)).WaitAsync(session.Interrupted);
+        try
+        {
+            Task<string> reading = file is null
+                ? Task.Run(Console.In.ReadToEnd)
+                : File.ReadAllTextAsync(file, session.Interrupted);
+            return (await reading.WaitAsync(session.Interrupted)).Trim();
+        }
+        catch (Exception unreadable)
+            when (unreadable is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            throw new UserErrorException(
+                new($"the value cannot be read: {unreadable.Message}", file ?? "standard input", "check the path")
+            );
+        }
+    }
+
+    private static string Prompt(TextWriter errors)
+    {
+        errors.Write("Value (not shown): ");
+        errors.Flush();
+        var value = new StringBuilder();
+        while (Console.ReadKey(intercept: true) is { Key: not ConsoleKey.Enter } key)
+        {
+            if (key.Key == ConsoleKey.Backspace)
+                value.Length = Math.Max(0, value.Length - 1);
+            else if (!char.IsControl(key.KeyChar))
+                value.Append(key.KeyChar);
+        }
+        errors.WriteLine();
+        return value.ToString().Trim();
+    }
+
+    private static Task ListAsync(ClientSession session) =>
+        session.PrintTableAsync(
+            session.Api.ListAsync("/secrets"),
+            "There are no secrets. `iridium secrets set NAME --host HOST --header HEADER` stores one.",
+            ("NAME", row => row.Text("name")),
+            ("HOST", row => row.Text("host")),
+            ("HEADER", row => row.Text("header")),
+            ("UPDATED", row => ClientSession.Format(row.Time("updatedAt")))
+        );
+
+    private static async Task RotateAsync(ClientSession session)
+    {
+        JsonElement rotation = await session.Api.PostAsync("/store/rotate-secrets");
+        session.Print(rotation, $"Encrypted {rotation.Number("rotated"):N0} secret(s) with the node's first key.");
+        if (rotation.Number("unreadable") is > 0 and var unreadable)
+            throw new UserErrorException(
+                new(
+                    $"{unreadable:N0} secret(s) cannot be decrypted with the node's keys",
+                    session.Api.Address,
+                    "add their key to iridium.secrets.keys and rotate again, or set them again",
+                    ExitCode.Stopped
+                )
+            );
+    }
+}
