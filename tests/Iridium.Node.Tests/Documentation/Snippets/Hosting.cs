@@ -177,6 +177,25 @@ internal static class Hosting
         // end-snippet
     }
 
+    public static async Task GrantAsync(IIridiumTenants tenants, IIridiumClient iridium, string stripeKey)
+    {
+        // begin-snippet: tenant-grants
+        await tenants.SetGrantsAsync(
+            "acme",
+            new Grants
+            {
+                HostModules = ["kv", "http", "billing"],
+                HttpHosts = ["api.stripe.com"],
+                EndPrograms = false,
+            }
+        );
+        // end-snippet
+
+        // begin-snippet: tenant-secret
+        await iridium.ForTenant("acme").Secrets.SetAsync("stripe", stripeKey, "api.stripe.com", "Authorization");
+        // end-snippet
+    }
+
     public static void Configure(WebApplicationBuilder builder)
     {
         // begin-snippet: configure
