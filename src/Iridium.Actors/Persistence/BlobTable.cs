@@ -74,6 +74,8 @@ internal static class BlobTable
     {
         // Otherwise a sweep that cannot see the new hold yet could delete the blob that the insert has just found.
         transaction.Lock(AdvisoryLock.Blobs);
+        bool isSplit = BlobPieces.AreUsedFor(blob);
+        int size = isSplit ? BlobPieces.Put(transaction, hash, blob, owner.Tenant) : blob.Length;
         // A stored blob that differs from one of the same hash is corrupt, and is replaced.
         transaction.Add(
             """
@@ -81,7 +83,7 @@ internal static class BlobTable
             ON CONFLICT (hash) DO UPDATE SET data = excluded.data WHERE iridium_blob.data <> excluded.data
             """,
             hash.Hex,
-            blob
+            isSplit ? blob[..0] : blob
         );
         transaction.Add(
             """
@@ -92,22 +94,24 @@ internal static class BlobTable
             hash.Hex,
             owner.Deployment
         );
-        return transaction.Add(
+        return AddUse(transaction, owner.Tenant, hash.Hex, size);
+    }
+
+    /// <summary>Makes a tenant pay for a blob or a piece, unless it already does.</summary>
+    public static SqlStatement AddUse(SqlTransaction transaction, string tenant, string hash, int size) =>
+        transaction.Add(
             """
             INSERT INTO iridium_blob_use (tenant, hash, size) SELECT id, $2, $3 FROM iridium_tenant WHERE name = $1
             ON CONFLICT DO NOTHING
             """,
-            owner.Tenant,
-            hash.Hex,
-            blob.Length
+            tenant,
+            hash,
+            size
         );
-    }
 
     public static async Task<byte[]> GetAsync(SqlDatabase database, BlobHash hash)
     {
-        byte[]? blob = await database
-            .FindAsync("SELECT data FROM iridium_blob WHERE hash = $1", row => row.Bytes(), hash.Hex)
-            .ConfigureAwait(false);
+        byte[]? blob = await ReadAsync(database, hash).ConfigureAwait(false);
         return blob is not null && BlobHash.Of(blob) == hash
             ? blob
             : throw new StoreDamagedException(
@@ -118,19 +122,40 @@ internal static class BlobTable
     }
 
     /// <returns>"missing" or "corrupt"; null if the blob is intact, or nothing refers to it any more.</returns>
-    public static Task<string?> FindDamageAsync(SqlDatabase database, BlobHash hash) =>
-        database.FindAsync(
-            """
-            SELECT (SELECT data FROM iridium_blob WHERE hash = $1)
-            WHERE EXISTS (SELECT 1 FROM iridium_deployment WHERE template = $1 OR image = $1)
-                OR EXISTS (SELECT 1 FROM iridium_origin WHERE template = $1 OR image = $1)
-            """,
-            row =>
-                row.BytesOrNull() is not { } blob ? "missing"
-                : BlobHash.Of(blob) != hash ? "corrupt"
-                : null!,
-            hash.Hex
-        );
+    public static async Task<string?> FindDamageAsync(SqlDatabase database, BlobHash hash)
+    {
+        // A blob is stored before anything refers to it and deleted afterwards, so one that is absent between two
+        // checks of its references is really missing.
+        if (!await IsReferencedAsync(database, hash).ConfigureAwait(false))
+            return null;
+        byte[]? blob = await ReadAsync(database, hash).ConfigureAwait(false);
+        if (blob is not null && BlobHash.Of(blob) == hash)
+            return null;
+        if (!await IsReferencedAsync(database, hash).ConfigureAwait(false))
+            return null;
+        return blob is null ? "missing" : "corrupt";
+    }
+
+    private static async Task<bool> IsReferencedAsync(SqlDatabase database, BlobHash hash) =>
+        await database
+            .FindAsync(
+                """
+                SELECT 'yes' WHERE EXISTS (SELECT 1 FROM iridium_deployment WHERE template = $1 OR image = $1)
+                    OR EXISTS (SELECT 1 FROM iridium_origin WHERE template = $1 OR image = $1)
+                """,
+                row => row.Text(),
+                hash.Hex
+            )
+            .ConfigureAwait(false)
+            is not null;
+
+    private static async Task<byte[]?> ReadAsync(SqlDatabase database, BlobHash hash)
+    {
+        byte[]? data = await database
+            .FindAsync("SELECT data FROM iridium_blob WHERE hash = $1", row => row.Bytes(), hash.Hex)
+            .ConfigureAwait(false);
+        return data is [] ? await BlobPieces.GetAsync(database, hash).ConfigureAwait(false) : data;
+    }
 
     /// <summary>
     /// Returns whether the store keeps a template and its image for the programs that have run on it.
@@ -228,6 +253,7 @@ internal static class BlobTable
                             tenant
                         );
                         transaction.Add($"DELETE FROM iridium_blob WHERE hash = $1 AND {IsUnused("")}", hash);
+                        BlobPieces.Sweep(transaction, hash, tenant);
                     }
                     return ValueTask.FromResult(holds.Count == PageSize);
                 })

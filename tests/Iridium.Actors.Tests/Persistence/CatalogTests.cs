@@ -141,6 +141,39 @@ public sealed class CatalogTests : StoreTest
     }
 
     [Fact]
+    public async Task What_large_blobs_have_in_common_is_stored_and_billed_once_and_outlives_each_of_them()
+    {
+        byte[] package = new byte[1 << 20];
+        new Random(1).NextBytes(package);
+        byte[] second = [.. Bytes(777, 3), .. package];
+        var firstOwner = new BlobOwner(Tenant, "first");
+        var secondOwner = new BlobOwner(Tenant, "second");
+        await Store.PutBlobAsync(package, firstOwner);
+        BlobHash hash = await Store.PutBlobAsync(second, secondOwner);
+
+        Assert.InRange(Database.Scalar("SELECT SUM(length(data)) FROM iridium_piece"), 1 << 20, 1_200_000);
+        Assert.InRange(Database.Scalar("SELECT CAST(SUM(size) AS BIGINT) FROM iridium_blob_use"), 1 << 20, 1_250_000);
+
+        await Store.ReleaseBlobsAsync(firstOwner);
+        await SweepAsync(DateTimeOffset.UtcNow);
+        Assert.Equal(second, await Store.GetBlobAsync(hash));
+        Assert.Equal(second.Length, Database.Scalar("SELECT SUM(length(data)) FROM iridium_piece"));
+        Assert.Equal(Database.Count("iridium_piece") + 1, Database.Count("iridium_blob_use"));
+
+        Database.Execute("DELETE FROM iridium_piece WHERE hash = (SELECT MIN(hash) FROM iridium_piece)");
+        await Assert.ThrowsAsync<StoreDamagedException>(() => Store.GetBlobAsync(hash));
+        await Store.PutBlobAsync(second, secondOwner);
+        Assert.Equal(second, await Store.GetBlobAsync(hash));
+
+        await Store.ReleaseBlobsAsync(secondOwner);
+        await SweepAsync(DateTimeOffset.UtcNow);
+        Assert.Equal(
+            0,
+            Database.Count("iridium_piece") + Database.Count("iridium_blob_piece") + Database.Count("iridium_blob_use")
+        );
+    }
+
+    [Fact]
     public async Task Deleting_a_deployment_deletes_all_its_programs_and_no_others()
     {
         DeploymentRecord cart = await DeployAsync("cart");

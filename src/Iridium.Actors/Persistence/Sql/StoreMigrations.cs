@@ -47,7 +47,13 @@ internal static class StoreMigrations
 
         CREATE TABLE iridium_blob (hash {name} NOT NULL PRIMARY KEY, data {bytes} NOT NULL);
 
-        -- The tenants that pay for a blob: those that hold it or refer to it.
+        -- A large blob has no data of its own, but pieces that other blobs can share.
+        CREATE TABLE iridium_piece (hash {name} NOT NULL PRIMARY KEY, data {bytes} NOT NULL);
+        CREATE TABLE iridium_blob_piece (
+            whole {name} NOT NULL, place BIGINT NOT NULL, piece {name} NOT NULL, PRIMARY KEY (whole, place));
+        CREATE INDEX iridium_blob_piece_piece ON iridium_blob_piece (piece);
+
+        -- The tenants that pay for a blob or a piece: those that hold it or refer to it.
         CREATE TABLE iridium_blob_use (
             tenant BIGINT NOT NULL, hash {name} NOT NULL, size BIGINT NOT NULL, PRIMARY KEY (tenant, hash));
 
