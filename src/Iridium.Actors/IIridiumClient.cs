@@ -16,7 +16,7 @@ public interface IIridiumClient
     /// <summary>The tenant whose programs this client sees.</summary>
     string Tenant { get; }
 
-    /// <summary>The host functions that programs on this node can import.</summary>
+    /// <summary>The host functions of this node, whatever the tenant is granted.</summary>
     HostFunctions HostFunctions { get; }
 
     /// <summary>The tenant's jobs, such as upgrades and deletions of deployments.</summary>
@@ -30,7 +30,14 @@ public interface IIridiumClient
     IIridiumClient ForTenant(string tenant);
 
     /// <summary>
-    /// Compiles Python against this node's host functions, in a worker of the tenant. <see cref="DeployAsync"/> does
+    /// Returns a <c>.pyi</c> file for each module that the tenant's programs can import from their host: those that it
+    /// is granted, including those that <see cref="ITenantHostFunctions"/> supplies.
+    /// </summary>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    Task<IReadOnlyList<PythonModule>> GetStubsAsync(CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Compiles Python against the tenant's host functions, in a worker of the tenant. <see cref="DeployAsync"/> does
     /// this too.
     /// </summary>
     /// <param name="source">The program.</param>

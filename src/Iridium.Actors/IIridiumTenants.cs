@@ -44,6 +44,11 @@ public interface IIridiumTenants
     /// <exception cref="SecretRejectedException">The worker would be shared, and the tenant has secrets.</exception>
     Task SetIsolationAsync(string tenant, TenantIsolation? isolation, CancellationToken cancellationToken = default);
 
+    /// <summary>Has all nodes ask <see cref="ITenantHostFunctions"/> for a tenant's functions again.</summary>
+    /// <param name="tenant">The tenant's name.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    Task ReloadHostFunctionsAsync(string tenant, CancellationToken cancellationToken = default);
+
     /// <summary>
     /// Encrypts the secrets of all tenants with the first of this node's <see cref="SecretOptions.Keys"/>, so that the
     /// other keys can be removed. It can be repeated.

@@ -29,4 +29,7 @@ public sealed record HostCallContext(IdempotencyKey IdempotencyKey)
 
     /// <summary>What the node knows about the program, for its own modules.</summary>
     internal object? Caller { get; init; }
+
+    /// <summary>Receives the function's own task, which can outlast the program's wait for it.</summary>
+    internal Action<Task>? Started { get; init; }
 }

@@ -259,6 +259,7 @@ public sealed class HostFunctions
             mayBlock ? function.Call(arguments, context, token)
             : function.IsAsynchronous ? Task.Run(() => function.Call(arguments, context, token), CancellationToken.None)
             : BlockingThreads.Run(() => function.Call(arguments, context, token));
+        context.Started?.Invoke(call);
         // A call that times out keeps its slot until it completes.
         if (call.IsCompleted)
             places.Release();

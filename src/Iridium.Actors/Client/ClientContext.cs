@@ -18,6 +18,10 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
     /// </summary>
     private const int AdmissionsPerSweep = 10_000;
 
+    private const int MaxStrings = 1000;
+
+    private const int MaxStringCharacters = 128 << 10;
+
     private readonly ConcurrentDictionary<string, CallAdmission> _admissions = [];
     private long _admissionsAdded;
 
@@ -144,6 +148,12 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
         if (strings is null || strings.Contains(null))
             throw new ArgumentException("Arguments and environment variables must not be null.", parameter);
         CheckSize("The arguments are", strings.Sum(text => (long)text.Length));
+        // Lists and descriptions read a version's template, which holds these strings.
+        if (strings.Count > MaxStrings || strings.Sum(text => (long)text.Length) > MaxStringCharacters)
+            throw new PayloadTooLargeException(
+                $"A program can have {MaxStrings:N0} arguments with {MaxStringCharacters:N0} characters in all, and as "
+                    + "many environment variables. Pass larger data in a call or a file."
+            );
         return strings;
     }
 

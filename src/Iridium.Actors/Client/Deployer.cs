@@ -85,7 +85,7 @@ internal sealed class Deployer(
             ?? throw new DeploymentRejectedException(
                 $"'{name}' has only one version, so there is nothing to roll back to."
             );
-        Template template = await node.Catalog.GetTemplateAsync(earlier.Template.Hex).ConfigureAwait(false);
+        Template template = await node.Catalog.GetTemplateAsync(tenant, earlier.Template.Hex).ConfigureAwait(false);
         var image = new ProgramImage(template.File, await store.GetBlobAsync(earlier.Image).ConfigureAwait(false));
         return await PrepareAsync(image, options, template, current, earlier.Version, cancellationToken)
             .ConfigureAwait(false);
@@ -296,7 +296,7 @@ internal sealed class Deployer(
         int version = current?.Latest.Version ?? 0;
         if (options.ExpectedVersion is { } expected && expected != version)
             throw Overtaken();
-        Blob blob = node.Catalog.Intern(image.Bytes);
+        Blob blob = node.Catalog.Intern(tenant, image.Bytes);
         ImageSummary summary = await ExamineAsync(blob, cancellationToken).ConfigureAwait(false);
         StoredVersion? previous = current is null
             ? null
@@ -355,10 +355,10 @@ internal sealed class Deployer(
             original.Arguments.AddRange(options.Arguments ?? []);
             await store.PutBlobAsync(original.ToByteArray(), new BlobOwner(tenant, name)).ConfigureAwait(false);
         }
-        Template template = await node.Catalog.GetTemplateAsync(latest.Template.Hex).ConfigureAwait(false);
+        Template template = await node.Catalog.GetTemplateAsync(tenant, latest.Template.Hex).ConfigureAwait(false);
         try
         {
-            return new StoredVersion(template, await node.Catalog.GetImageAsync(template.Image).ConfigureAwait(false));
+            return new StoredVersion(template, await node.Catalog.GetImageAsync(tenant, template.Image).ConfigureAwait(false));
         }
         catch (StoreDamagedException damage) when (!options.Force)
         {
@@ -371,7 +371,7 @@ internal sealed class Deployer(
         catch (StoreDamagedException)
         {
             // The previous image is needed only to check that it is Python, so the new one stands in for it.
-            return new StoredVersion(template, node.Catalog.Intern(image.Bytes));
+            return new StoredVersion(template, node.Catalog.Intern(tenant, image.Bytes));
         }
     }
 
@@ -415,7 +415,7 @@ internal sealed class Deployer(
         if (candidate.Current is null || candidate.Template.RolledBackTo > 0)
             return;
         Template stable = await node
-            .Catalog.GetTemplateAsync(candidate.Current.Stable.Template.Hex)
+            .Catalog.GetTemplateAsync(tenant, candidate.Current.Stable.Template.Hex)
             .ConfigureAwait(false);
         string[] dropped =
         [
@@ -433,7 +433,7 @@ internal sealed class Deployer(
             if (
                 await store.FindDeploymentAsync(tenant, name, version).ConfigureAwait(false) is not { } record
                 || dropped
-                    .Except((await node.Catalog.GetTemplateAsync(record.Template.Hex).ConfigureAwait(false)).Migrations)
+                    .Except((await node.Catalog.GetTemplateAsync(tenant, record.Template.Hex).ConfigureAwait(false)).Migrations)
                     .FirstOrDefault()
                     is not { } missed
                 || await FindStragglerAsync(version, cancellationToken).ConfigureAwait(false) is not { } straggler
@@ -500,7 +500,7 @@ internal sealed class Deployer(
     ) =>
         await store.FindDeploymentAsync(tenant, name).ConfigureAwait(false) is { } winner
         && winner.Canary == record.Canary
-        && (await node.Catalog.GetTemplateAsync(winner.Template.Hex).ConfigureAwait(false)).IsEquivalentTo(template)
+        && (await node.Catalog.GetTemplateAsync(tenant, winner.Template.Hex).ConfigureAwait(false)).IsEquivalentTo(template)
             ? await SetCanaryAsync(winner, winner.Canary?.Percent, cancellationToken).ConfigureAwait(false)
             : throw Overtaken();
 

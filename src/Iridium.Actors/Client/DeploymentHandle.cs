@@ -103,7 +103,7 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
     )
     {
         ProgramImage image = (
-            await new IridiumClient(tenant, context).CompileAsync(source, cancellationToken).ConfigureAwait(false)
+            await new IridiumClient(tenant, context).CompileAsync(name, source, options, cancellationToken).ConfigureAwait(false)
         ).GetImage();
         options ??= new DeployOptions();
         Deployer deployer = await OpenAsync(cancellationToken).ConfigureAwait(false);
@@ -209,7 +209,7 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
     {
         ProgramImage image = await GetImageAsync(version, cancellationToken).ConfigureAwait(false);
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
-        return (await node.ToolsOfAsync(tenant).ConfigureAwait(false), node.Catalog.Intern(image.Bytes));
+        return (await node.ToolsOfAsync(tenant).ConfigureAwait(false), node.Catalog.Intern(tenant, image.Bytes));
     }
 
     private Task<Deployer> OpenAsync(CancellationToken cancellationToken) =>

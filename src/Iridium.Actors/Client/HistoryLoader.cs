@@ -29,7 +29,7 @@ internal static class HistoryLoader
         string current = program.Origin.Template.Hex;
         OrderedDictionary<string, StoredVersion> versions = new()
         {
-            [current] = await node.Catalog.GetVersionAsync(current).ConfigureAwait(false),
+            [current] = await node.Catalog.GetVersionAsync(program.Id.Tenant, current).ConfigureAwait(false),
         };
         long? start = null;
         foreach ((long sequenceNr, string template) in StartingPoints(stored).AsEnumerable().Reverse())
@@ -60,9 +60,9 @@ internal static class HistoryLoader
     private static async Task<StoredVersion> LoadEarlierAsync(NodeServices node, ProgramRecord program, string hash)
     {
         bool isHash = hash.Length == program.Origin.Template.Hex.Length && hash.All(char.IsAsciiHexDigitLower);
-        Template? template = isHash ? await node.Catalog.GetTemplateAsync(hash).ConfigureAwait(false) : null;
+        Template? template = isHash ? await node.Catalog.GetTemplateAsync(program.Id.Tenant, hash).ConfigureAwait(false) : null;
         return template?.Deployment == program.Origin.Deployment
-            ? await node.Catalog.GetVersionAsync(hash).ConfigureAwait(false)
+            ? await node.Catalog.GetVersionAsync(program.Id.Tenant, hash).ConfigureAwait(false)
             : throw new InvalidDataException("Its history names a version of another deployment.");
     }
 

@@ -28,10 +28,36 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         return new IridiumClient(tenant, context);
     }
 
-    public async Task<CompilationResult> CompileAsync(
-        ProgramSource source,
-        CancellationToken cancellationToken = default
-    )
+    public async Task<IReadOnlyList<PythonModule>> GetStubsAsync(CancellationToken cancellationToken = default) =>
+        [.. (await GetGrantedAsync(new Grants(), cancellationToken).ConfigureAwait(false)).GetStubs()];
+
+    public Task<CompilationResult> CompileAsync(ProgramSource source, CancellationToken cancellationToken = default) =>
+        CompileAsync(source, new Grants(), cancellationToken);
+
+    /// <summary>Compiles a version of a deployment, with the grants that it will have.</summary>
+    public async Task<CompilationResult> CompileAsync(string deployment, ProgramSource source, DeployOptions? options, CancellationToken cancellationToken)
+    {
+        options?.Grants?.Validate(nameof(options));
+        Grants? grants = options?.Grants;
+        try
+        {
+            grants ??= (await GetDeploymentAsync(deployment, cancellationToken).ConfigureAwait(false))?.Grants;
+        }
+        catch (StoreDamagedException)
+        {
+            // The deploy can replace what is damaged, and the node enforces the grants either way.
+        }
+        return await CompileAsync(source, grants ?? new Grants(), cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task<HostFunctions> GetGrantedAsync(Grants grants, CancellationToken cancellationToken)
+    {
+        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+        Tenant owner = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
+        return await node.Hosts.GetGrantedAsync(owner, grants).WaitAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task<CompilationResult> CompileAsync(ProgramSource source, Grants grants, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(source);
         bool isComplete =
@@ -44,7 +70,8 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
             );
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
         TenantTools tools = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
-        return await tools.CompileAsync(source, context.Host, cancellationToken).ConfigureAwait(false);
+        HostFunctions host = await GetGrantedAsync(grants, cancellationToken).ConfigureAwait(false);
+        return await tools.CompileAsync(source, host, cancellationToken).ConfigureAwait(false);
     }
 
     public async Task<Deployment> DeployAsync(
@@ -55,7 +82,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     )
     {
         Names.ValidateDeployment(name, nameof(name));
-        CompilationResult compiled = await CompileAsync(source, cancellationToken).ConfigureAwait(false);
+        CompilationResult compiled = await CompileAsync(name, source, options, cancellationToken).ConfigureAwait(false);
         Deployment deployed = await DeployAsync(
                 name,
                 compiled.GetImage(),

@@ -77,6 +77,12 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
         CancellationToken cancellationToken = default
     ) => UpdateAsync(tenant, new TenantChange { SetsIsolation = true, Isolation = isolation }, cancellationToken);
 
+    public Task ReloadHostFunctionsAsync(string tenant, CancellationToken cancellationToken = default)
+    {
+        Names.ValidateTenant(tenant, nameof(tenant));
+        return context.BroadcastAsync(tenant, new RefreshTenant(), cancellationToken, _ => context.Options.Limits.CallTimeout);
+    }
+
     public async Task<SecretRotation> RotateSecretsAsync(CancellationToken cancellationToken = default)
     {
         var keys = SecretKeys.Require(context.Options.Secrets);

@@ -196,7 +196,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             !self.Session.IsStandalone
             && !Placement.CanHost(
                 target,
-                await self.Catalog.GetTemplateAsync(record.Origin.Template.Hex).ConfigureAwait(false)
+                await self.Catalog.GetTemplateAsync(id.Tenant, record.Origin.Template.Hex).ConfigureAwait(false)
             )
         )
             throw new NodeUnavailableException(

@@ -64,7 +64,7 @@ internal sealed class ProgramLister(string tenant, ClientContext context)
             Peer? owner = record.State.Owner is { } id ? node.Membership.View.Find(id) : null;
             ProgramDescription stored = Activation.Describe(
                 record,
-                await node.Catalog.GetTemplateAsync(record.Origin.Template.Hex).ConfigureAwait(false)
+                await node.Catalog.GetTemplateAsync(tenant, record.Origin.Template.Hex).ConfigureAwait(false)
             );
             descriptions[index] = (
                 stored.Status is ProgramStatus.Faulted or ProgramStatus.Suspended

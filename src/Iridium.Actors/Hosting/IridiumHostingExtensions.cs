@@ -167,6 +167,19 @@ public static class IridiumHostingExtensions
         return builder;
     }
 
+    /// <summary>Offers each tenant's programs the host functions that a class supplies for it at run time.</summary>
+    /// <typeparam name="T">The class. It is registered as a singleton.</typeparam>
+    /// <param name="builder">The builder.</param>
+    /// <returns>The builder.</returns>
+    public static IIridiumBuilder AddTenantHostFunctions<T>(this IIridiumBuilder builder)
+        where T : class, ITenantHostFunctions
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        builder.Services.TryAddSingleton<T>();
+        builder.Services.AddSingleton<ITenantHostFunctions>(provider => provider.GetRequiredService<T>());
+        return builder;
+    }
+
     /// <summary>
     /// Runs programs in this actor system. With <c>WithClustering</c>, before or after, it is a node of that cluster.
     /// </summary>

@@ -2,6 +2,7 @@ using System.Globalization;
 using Akka.Actor;
 using Iridium.Actors.Cluster;
 using Iridium.Actors.Delivery;
+using Iridium.Actors.HostModules;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
@@ -64,6 +65,7 @@ internal sealed class NodeFactory(
             Membership = membership,
             Session = session,
             Host = host,
+            Hosts = new TenantHosts(host, [.. services.GetServices<ITenantHostFunctions>()], services.GetRequiredService<HttpModule>().AddTo, options.Limits.HostCallTimeout, logger),
             Catalog = catalog,
             Reader = reader,
             Tenants = catalog.Tenants,

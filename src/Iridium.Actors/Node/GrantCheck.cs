@@ -46,6 +46,11 @@ internal sealed class GrantCheck(string tenant, Grants ofTenant, Grants ofDeploy
             : Deny(grants => Includes(grants.HostModules, module), $"use the module {Shorten(module)}", "host-modules");
     }
 
+    /// <summary>Explains why a tenant without any allowed host does not have the module <c>http</c>.</summary>
+    public string DenyHttp() =>
+        $"programs of tenant {tenant} may not reach any host (the tenant's grant http-hosts); an operator can allow it "
+        + $"with `iridium tenants grants {tenant} http-hosts=...`";
+
     /// <summary>Checks one request of the module <c>http</c>, or one redirect.</summary>
     /// <param name="defaultHosts">The hosts of a tenant whose grants name none.</param>
     public string? DenyHost(Uri url, IReadOnlyList<string> defaultHosts)

@@ -221,32 +221,46 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
         CancellationToken cancelled
     )
     {
+        Task running = Task.CompletedTask;
         var context = new HostCallContext(KeyOf(effect.Cause))
         {
             Program = Id.Name,
             CallNumber = effect.Number,
             ProgramKey = effect.Cause,
             Caller = activation.Grants,
+            Started = call => running = call,
         };
         long began = Stopwatch.GetTimestamp();
         using Activity? span = Telemetry.StartHostCall(Id, function.Name, effect.TraceParent);
         HostResultData result;
+        RateLimitLease? permit = null;
         try
         {
-            using RateLimitLease permit = await activation
-                .Tenant.HostCalls.AcquireAsync(1, cancelled)
-                .ConfigureAwait(false);
-            result = await HostCalls
-                .CallAsync(node.Host, function, context, _heapBytes, cancelled)
-                .ConfigureAwait(false);
+            permit = await activation.Tenant.HostCalls.AcquireAsync(1, cancelled).ConfigureAwait(false);
+            HostFunctions host = await node.Hosts.GetAsync(activation.Tenant).ConfigureAwait(false);
+            result = await HostCalls.CallAsync(host, function, context, _heapBytes, cancelled).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (cancelled.IsCancellationRequested)
         {
             // The runtime no longer waits for this number, and ignores the result.
             result = HostResultData.Cancelled;
         }
+        finally
+        {
+            _ = ReleaseAfterAsync(running, permit);
+        }
         Telemetry.EndHostCall(span, Id.Tenant, function.Name, began, result.Type);
         return result;
+    }
+
+    /// <summary>
+    /// Keeps a permit while its function runs on after a cancellation. Otherwise a program could start any number of
+    /// threads by abandoning its calls. A function that hangs does not keep the permit for good.
+    /// </summary>
+    private async Task ReleaseAfterAsync(Task running, RateLimitLease? permit)
+    {
+        await running.WaitAsync(node.Options.Limits.HostCallTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        permit?.Dispose();
     }
 
     private async Task<HostResultData> PerformAsync(

@@ -56,6 +56,9 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
 
         internal long InMemory { get; set; }
 
+        /// <summary>A tenant's programs that cannot be passivated.</summary>
+        internal int InMemoryPrograms { get; set; }
+
         internal long Leaving { get; set; }
 
         internal int LeavingPrograms { get; set; }
@@ -106,7 +109,9 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
     public bool IsExhausted(Account tenant) =>
         _inMemoryPrograms >= maxPrograms
         || _node.InMemory + BaseBytes > budgetBytes
-        || tenant.InMemory + BaseBytes > tenant.Limit;
+        || tenant.InMemory + BaseBytes > tenant.Limit
+        // A tenant's share of the places is its share of the memory, and at least a quarter.
+        || tenant.InMemoryPrograms >= maxPrograms * Math.Max(0.25, (double)tenant.Limit / budgetBytes);
 
     /// <returns>False if the program must wait for <see cref="Notice.Granted"/>.</returns>
     public bool TryAdmit(Reservation reservation, long bytes)
@@ -114,7 +119,10 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
         lock (_lock)
         {
             if (!reservation.IsDurable)
+            {
                 _inMemoryPrograms++;
+                reservation.Tenant.InMemoryPrograms++;
+            }
             reservation.Wanted = Math.Max(bytes, BaseBytes);
             return Grant(reservation) || Wait(reservation);
         }
@@ -173,7 +181,10 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
             else if (!wasWaiting)
                 return;
             if (!reservation.IsDurable)
+            {
                 _inMemoryPrograms--;
+                reservation.Tenant.InMemoryPrograms--;
+            }
             SetLeaving(reservation, false);
             Yield(reservation);
             Resize(reservation, 0);

@@ -23,7 +23,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     private readonly Dictionary<ProgramId, Child> _programs = [];
     private readonly Dictionary<ProgramId, List<(Activate Request, IActorRef Entity)>> _activating = [];
     private readonly Dictionary<(long Sender, long Number), ProgramId> _spawned = [];
-    private readonly Queue<Child> _retired = [];
+    private readonly List<Child> _retired = [];
     private readonly List<(HashSet<IActorRef> Actors, Action Done)> _awaited = [];
     private long _children;
     private long _workers;
@@ -303,12 +303,16 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         if (!_programs.TryGetValue(id, out Child? child) || !child.Actor.Equals(actor))
             return;
         if (isRetired)
-            _retired.Enqueue(child);
+            _retired.Add(child);
         else
             Remove(child);
         while (_retired.Count > _node.Options.Node.MaxEndedScripts)
         {
-            Child oldest = _retired.Dequeue();
+            // The tenant with the most ended scripts makes room, so that it cannot push out the results of others.
+            string largest = _retired.CountBy(one => one.Activation.Id.Tenant).MaxBy(count => count.Value).Key;
+            int index = _retired.FindIndex(one => one.Activation.Id.Tenant == largest);
+            Child oldest = _retired[index];
+            _retired.RemoveAt(index);
             Remove(oldest);
             // Its subscribers may still be reading its last output.
             Context.System.Scheduler.ScheduleTellOnce(TimeSpan.FromSeconds(5), oldest.Actor, PoisonPill.Instance, Self);
@@ -404,6 +408,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
                 );
                 break;
             case RefreshTenant:
+                _node.Tenants[tenant].Supplied.Invalidate();
                 _node.Catalog.InvalidateDeployments();
                 _node
                     .Tenants.ReloadAsync(_node.Tenants[tenant])
@@ -468,7 +473,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         try
         {
             Tenant tenant = await _node.Tenants.GetAsync(request.Program.Tenant).ConfigureAwait(false);
-            Blob image = _node.Catalog.Intern(spawn.Image);
+            Blob image = _node.Catalog.Intern(tenant, spawn.Image);
             Examined examined = await new TenantTools(_node.Workers, tenant)
                 .AskBesideProgramsAsync<Examined>(new Examine(image), CancellationToken.None)
                 .ConfigureAwait(false);

@@ -37,6 +37,8 @@ internal sealed class NodeServices
 
     public required HostFunctions Host { get; init; }
 
+    public required TenantHosts Hosts { get; init; }
+
     public RuntimeOptions RuntimeOptions => field ??= Options.ForRuntime();
 
     public ActivationSettings ActivationSettings =>

@@ -151,7 +151,7 @@ internal sealed class Placement(NodeServices node)
                 ?? (await node.Catalog.FindRolloutAsync(id.Tenant, id.Deployment).ConfigureAwait(false))
                     ?.For(id)
                     .Template.Hex;
-        Template? template = hash is null ? null : await node.Catalog.GetTemplateAsync(hash).ConfigureAwait(false);
+        Template? template = hash is null ? null : await node.Catalog.GetTemplateAsync(tenant.Name, hash).ConfigureAwait(false);
         if (template is null || (template.ProgramKind == ProgramKind.Script && id.Key.Length > 0))
         {
             return Fail(
@@ -169,7 +169,8 @@ internal sealed class Placement(NodeServices node)
         if (rollout is { Latest.IsSuspended: true })
             return Suspended($"the deployment '{template.Deployment}'", $"--deployment {template.Deployment}");
         ProgramRecord record = Activation.NewRecord(id, template, hash!, request.Creation!.Node, node.Clock.Now);
-        if (Elsewhere(request, record, template) is { } decision)
+        Template needs = await NeedsOfAsync(tenant, template).ConfigureAwait(false);
+        if (Elsewhere(request, record, needs) is { } decision)
             return decision;
         if (!template.IsDurable && node.Memory.IsExhausted(tenant.Memory))
             return new Decision(Response: NodeActor.NoRoom(node.Alias));
@@ -177,7 +178,7 @@ internal sealed class Placement(NodeServices node)
             record,
             IsNew: true,
             template,
-            await node.Catalog.GetImageAsync(template.Image).ConfigureAwait(false),
+            await node.Catalog.GetImageAsync(tenant.Name, template.Image).ConfigureAwait(false),
             tenant
         );
         // A program that is behind starts its children on its own version.
@@ -254,15 +255,17 @@ internal sealed class Placement(NodeServices node)
     )
     {
         CatalogState state = record.State;
-        Template template = await node.Catalog.GetTemplateAsync(record.Origin.Template.Hex).ConfigureAwait(false);
+        Template template = await node.Catalog.GetTemplateAsync(tenant.Name, record.Origin.Template.Hex).ConfigureAwait(false);
         OfferedVersion? offer = await UpgradeSource
             .FindAsync(node, record.Id, template.Deployment, template.Version)
             .ConfigureAwait(false);
-        if (Elsewhere(request, record, template, offer?.Target.Template) is { } decision)
+        Template needs = await NeedsOfAsync(tenant, template).ConfigureAwait(false);
+        Template? nextNeeds = offer is null ? null : await NeedsOfAsync(tenant, offer.Target.Template).ConfigureAwait(false);
+        if (Elsewhere(request, record, needs, nextNeeds) is { } decision)
         {
             if (
                 decision.Response is Busy busy
-                && MissingFunctions(template).Length > 0
+                && MissingFunctions(needs).Length > 0
                 && state.Detail != busy.Reason
                 && state.Status < ProgramStatus.Faulted
             )
@@ -304,7 +307,7 @@ internal sealed class Placement(NodeServices node)
             record,
             IsNew: false,
             template,
-            await node.Catalog.GetImageAsync(template.Image).ConfigureAwait(false),
+            await node.Catalog.GetImageAsync(tenant.Name, template.Image).ConfigureAwait(false),
             tenant
         )
         {
@@ -367,6 +370,10 @@ internal sealed class Placement(NodeServices node)
             return request.Hops == 0 && tenant.Memory.Programs == 0 ? home : null;
         return tenant.Memory.Programs >= SpreadPrograms && request.Hops <= 1 ? Pick(hosts, request.Program) : null;
     }
+
+    /// <summary>Returns a template with only the host functions that decide where a program can run.</summary>
+    private async ValueTask<Template> NeedsOfAsync(Tenant tenant, Template template) =>
+        new() { HostFunctions = { await node.Hosts.ListRequiredAsync(tenant, template.HostFunctions).ConfigureAwait(false) } };
 
     /// <summary>Returns what the best-equipped member lacks.</summary>
     private string[] MissingFunctions(Template template) =>

@@ -1,4 +1,3 @@
-using BitFaster.Caching;
 using BitFaster.Caching.Lru;
 using Google.Protobuf;
 using Iridium.Actors.Persistence;
@@ -10,20 +9,15 @@ namespace Iridium.Actors.Node;
 /// </summary>
 internal sealed class ProgramCatalog(StoreSession session)
 {
-    /// <summary>
-    /// An image of Python takes tens of kilobytes. Active programs keep theirs regardless.
-    /// </summary>
-    private const int MaxImages = 128;
-
     private const int MaxEntries = 4096;
 
-    private readonly IAsyncCache<string, Blob> _images = new ConcurrentLruBuilder<string, Blob>()
-        .WithCapacity(MaxImages)
-        .WithAtomicGetOrAdd()
-        .AsAsyncCache()
-        .Build();
+    /// <summary>What an entry takes besides its data, and a string of a template besides its characters.</summary>
+    private const int EntryBytes = 1000, StringBytes = 32;
 
-    private readonly ConcurrentLru<string, Template> _templates = new(MaxEntries);
+    /// <remarks>Active programs keep their images regardless.</remarks>
+    private readonly FairCache<Blob> _images = new(64 << 20, image => EntryBytes + image.Bytes.Length);
+
+    private readonly FairCache<Template> _templates = new(16 << 20, SizeOf);
     private readonly ConcurrentLru<
         (string Tenant, string Name),
         (Rollout Rollout, (long Revision, long Generation) ReadAt)
@@ -39,26 +33,24 @@ internal sealed class ProgramCatalog(StoreSession session)
     public (long Revision, long Invalidations) Generation => (session.Revision, Volatile.Read(ref _generation));
 
     /// <exception cref="StoreDamagedException">The image is missing or corrupt.</exception>
-    public ValueTask<Blob> GetImageAsync(string hash) => _images.GetOrAddAsync(hash, async key =>
+    public ValueTask<Blob> GetImageAsync(string tenant, string hash) => _images.GetOrAddAsync(tenant, hash, async key =>
         {
             IProgramStore store = await session.GetAsync().ConfigureAwait(false);
             return new Blob(key, await store.GetBlobAsync(new BlobHash(key)).ConfigureAwait(false));
         });
 
     /// <summary>Returns the one object for an image, so that it is held and verified once.</summary>
-    public Blob Intern(ReadOnlyMemory<byte> image)
+    public Blob Intern(string tenant, ReadOnlyMemory<byte> image)
     {
         var blob = Blob.Of(image);
         if (_images.TryGet(blob.Hash, out Blob? known))
             return known;
         // The caller may change its array later.
-        blob = blob with { Bytes = image.ToArray() };
-        _images.AddOrUpdate(blob.Hash, blob);
-        return blob;
+        return _images.GetOrAdd(tenant, blob.Hash, blob with { Bytes = image.ToArray() });
     }
 
     /// <remarks>The caller must not change the template.</remarks>
-    public ValueTask<Template> GetTemplateAsync(string hash) => _templates.GetOrAddAsync(hash, async key =>
+    public ValueTask<Template> GetTemplateAsync(string tenant, string hash) => _templates.GetOrAddAsync(tenant, hash, async key =>
         {
             IProgramStore store = await session.GetAsync().ConfigureAwait(false);
             Template template = Template.Parser.ParseFrom(
@@ -68,10 +60,10 @@ internal sealed class ProgramCatalog(StoreSession session)
             return template;
         });
 
-    public async ValueTask<StoredVersion> GetVersionAsync(string templateHash)
+    public async ValueTask<StoredVersion> GetVersionAsync(string tenant, string templateHash)
     {
-        Template template = await GetTemplateAsync(templateHash).ConfigureAwait(false);
-        return new StoredVersion(template, await GetImageAsync(template.Image).ConfigureAwait(false));
+        Template template = await GetTemplateAsync(tenant, templateHash).ConfigureAwait(false);
+        return new StoredVersion(template, await GetImageAsync(tenant, template.Image).ConfigureAwait(false));
     }
 
     /// <summary>Stores a template and its image.</summary>
@@ -83,7 +75,7 @@ internal sealed class ProgramCatalog(StoreSession session)
         BlobHash[] hashes = await store
             .PutBlobsAsync([image, template.ToByteArray()], owner, maxStoredBytes)
             .ConfigureAwait(false);
-        _templates.AddOrUpdate(hashes[1].Hex, template);
+        _templates.GetOrAdd(owner.Tenant, hashes[1].Hex, template);
         return hashes[1];
     }
 
@@ -107,7 +99,7 @@ internal sealed class ProgramCatalog(StoreSession session)
 
     public async Task<Deployment> DescribeAsync(DeploymentRecord record)
     {
-        Template template = await GetTemplateAsync(record.Template.Hex).ConfigureAwait(false);
+        Template template = await GetTemplateAsync(record.Tenant, record.Template.Hex).ConfigureAwait(false);
         return new Deployment(
             record.Tenant,
             record.Name,
@@ -125,4 +117,10 @@ internal sealed class ProgramCatalog(StoreSession session)
     }
 
     public void InvalidateDeployments() => Interlocked.Increment(ref _generation);
+
+    private static long SizeOf(Template template)
+    {
+        int strings = template.Arguments.Count + template.Environment.Count + template.HostFunctions.Count + template.Migrations.Count;
+        return EntryBytes + 2L * template.CalculateSize() + (long)StringBytes * strings;
+    }
 }

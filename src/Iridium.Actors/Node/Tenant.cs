@@ -42,7 +42,7 @@ internal sealed class Tenant
     public TenantIsolation? Isolation { get; private set; }
 
     /// <summary>Whether its programs run in the same worker as those of other tenants.</summary>
-    public bool SharesWorker => Isolation is { Kind: IsolationKind.Shared };
+    public bool SharesWorker => EffectiveIsolation.Kind == IsolationKind.Shared;
 
     public bool IsSuspended { get; private set; }
 
@@ -66,6 +66,8 @@ internal sealed class Tenant
     public TimeSpan FuelDelay => TimeSpan.FromTicks(Math.Max(FuelRate?.Delay.Ticks ?? 0, CpuRate?.Delay.Ticks ?? 0));
 
     public ConcurrencyLimiter HostCalls { get; private set; }
+
+    public TenantHosts.Supplied Supplied { get; } = new();
 
     public ProgramLog Log { get; } = new();
 

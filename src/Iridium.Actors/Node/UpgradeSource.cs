@@ -23,7 +23,7 @@ internal static class UpgradeSource
             || rollout.For(id).Version <= version
         )
             return null;
-        StoredVersion target = await node.Catalog.GetVersionAsync(rollout.For(id).Template.Hex).ConfigureAwait(false);
+        StoredVersion target = await node.Catalog.GetVersionAsync(id.Tenant, rollout.For(id).Template.Hex).ConfigureAwait(false);
         return await OfferAsync(node, id, target).ConfigureAwait(false);
     }
 
@@ -31,6 +31,8 @@ internal static class UpgradeSource
     {
         IProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
         IReadOnlyList<WatchRecord> watches = await store.ListWatchesAsync(id, MaxWatches).ConfigureAwait(false);
+        Tenant tenant = await node.Tenants.GetAsync(id.Tenant).ConfigureAwait(false);
+        IEnumerable<string> required = await node.Hosts.ListRequiredAsync(tenant, target.Template.HostFunctions).ConfigureAwait(false);
         return new OfferedVersion(
             target,
             [
@@ -40,7 +42,7 @@ internal static class UpgradeSource
                     Arguments = watch.Arguments.ToByteString(),
                 }),
             ],
-            target.Template.HostFunctions.Except(node.Host.Names).FirstOrDefault()
+            required.Except(node.Host.Names).FirstOrDefault()
         );
     }
 

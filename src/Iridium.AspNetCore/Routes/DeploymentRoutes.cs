@@ -138,8 +138,8 @@ internal sealed class DeploymentRoutes(InterfaceCache interfaces)
                 "GET",
                 "/stubs",
                 IridiumRoles.Read | IridiumRoles.Deploy,
-                "Returns .pyi files of the modules that this node offers its programs.",
-                ApiHandler.Json(request => Task.FromResult(FilesOf(request.Client.HostFunctions.GetStubs())))
+                "Returns .pyi files of the modules that the tenant's programs can import.",
+                ApiHandler.Json(async request => FilesOf(await request.Client.GetStubsAsync(request.Cancellation)))
             ),
         ];
 

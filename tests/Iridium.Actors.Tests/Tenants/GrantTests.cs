@@ -103,6 +103,72 @@ public sealed class GrantTests : IDisposable
         Assert.Null(stored.Services.Tenants["acme"].Isolation);
     }
 
+    [Fact]
+    public async Task A_deployment_and_its_children_have_fewer_grants_and_the_compiler_says_so()
+    {
+        await using TestNode node = await StartAsync();
+        IIridiumClient client = node.Client.ForTenant("acme");
+        // The compiler cannot see that this calls another program.
+        var source = new ProgramSource("import helper\nfrom iridium import start\ndef run(): return start(helper) is not None", "app.py")
+        {
+            Modules = new Dictionary<string, PythonModule>
+            {
+                ["helper"] = new("from iridium import instance\ndef ask(): return getattr(instance('app'), 'run')()", "helper.py"),
+            },
+        };
+        var grants = new Grants { HostModules = ["crm"], CallPrograms = false };
+        await client.DeployAsync("app", source, new DeployOptions { Grants = grants });
+
+        await client.GetProgram("app").Call("run");
+        ProgramDescription child = await client.ListProgramsAsync().SingleAsync(program => program.Id.Name != "app");
+        await DeniedAsync(client.GetProgram(child.Id), "ask", "the deployment's grant call-programs");
+
+        var mailer = new ProgramSource("import mail\nmail.send()", "app.py");
+        var invalid = await Assert.ThrowsAsync<InvalidScriptException>(() => client.DeployAsync("app", mailer));
+        Assert.Contains("the deployment's grant host-modules", Assert.Single(invalid.Errors).Message);
+        Assert.Equal(grants, (await client.DeployAsync("app", source with { Text = $"{source.Text}\n# next" })).Grants);
+        await node.Tenants.SetGrantsAsync("acme", grants);
+        invalid = await Assert.ThrowsAsync<InvalidScriptException>(() => client.DeployAsync("app", mailer, new DeployOptions { Grants = new Grants() }));
+        Assert.Contains("the tenant's grant host-modules", Assert.Single(invalid.Errors).Message);
+        Assert.DoesNotContain(await client.GetStubsAsync(), stub => stub.File == "mail.pyi");
+    }
+
+    [Fact]
+    public async Task A_grant_of_hosts_gives_a_tenant_the_module_http_on_a_node_that_allows_none()
+    {
+        using var server = new EchoServer();
+        await using TestNode node = await TestNode.StartAsync(_store.Location, build: EchoServer.Trust);
+        const string Fetcher = "import http\ndef get(url): return http.get(url).status";
+        var invalid = await Assert.ThrowsAsync<InvalidScriptException>(() => node.DeployAsync("app", Fetcher, tenant: "acme"));
+        Assert.Contains("grant http-hosts", Assert.Single(invalid.Errors).Message);
+
+        await node.Tenants.SetGrantsAsync("acme", new Grants { HttpHosts = [server.Host] });
+
+        IProgramHandle app = await node.DeployAsync("app", Fetcher, tenant: "acme");
+        Assert.Equal(200, await app.Call<int>("get", $"https://{server.Host}/"));
+    }
+
+    [Fact]
+    public async Task Modules_are_supplied_for_one_tenant_reloaded_and_kept_if_that_fails()
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium => iridium.AddTenantHostFunctions<Tools>());
+        const string User = "import tools\ndef run(): return tools.version()";
+        IProgramHandle app = await node.DeployAsync("app", User, tenant: "acme");
+        await Assert.ThrowsAsync<InvalidScriptException>(() => node.DeployAsync("app", User, tenant: "globex"));
+        Assert.Equal(1, await app.Call<int>("run"));
+
+        node.Get<Tools>().Version = 2;
+        Assert.Equal(1, await app.Call<int>("run"));
+        await node.Tenants.ReloadHostFunctionsAsync("acme");
+        Assert.Equal(2, await app.Call<int>("run"));
+        await node.DeployAsync("app", $"{User} * 10", tenant: "acme");
+
+        node.Get<Tools>().Version = null;
+        await node.Tenants.ReloadHostFunctionsAsync("acme");
+        Assert.Equal(20, await app.Call<int>("run"));
+        Assert.Contains(node.Log, line => line.Contains("Supplying the host functions of tenant acme"));
+    }
+
     private static async Task DeniedAsync(IProgramHandle program, string function, string reason)
     {
         var denied = await Assert.ThrowsAsync<UncaughtException>(() => program.Call(function));
@@ -114,4 +180,18 @@ public sealed class GrantTests : IDisposable
         TestNode.StartAsync(_store.Location, build: iridium =>
             iridium.AddHostFunctions(host => host.Add("crm.orders.find", () => "order").Add("mail.send", () => "sent"))
         );
+
+    private sealed class Tools : ITenantHostFunctions
+    {
+        /// <summary>Null while the tools are unavailable.</summary>
+        public int? Version { get; set; } = 1;
+
+        public Task AddAsync(string tenant, HostFunctions host, CancellationToken cancellationToken)
+        {
+            int version = Version ?? throw new IOException("The server is down.");
+            if (tenant == "acme")
+                host.Add("tools.version", () => version);
+            return Task.CompletedTask;
+        }
+    }
 }

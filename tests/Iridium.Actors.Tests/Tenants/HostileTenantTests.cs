@@ -249,4 +249,72 @@ public sealed class HostileTenantTests : IDisposable
             released.SetResult();
         }
     }
+
+    [Fact]
+    public async Task A_version_cannot_have_a_flood_of_arguments()
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location);
+        var options = new DeployOptions { Arguments = [.. Enumerable.Repeat("", 490_000)] };
+
+        await Assert.ThrowsAsync<PayloadTooLargeException>(() => node.Client.ForTenant(Hostile).DeployAsync("app", new ProgramSource("pass", "app.py"), options));
+    }
+
+    [Fact]
+    public async Task Small_in_memory_programs_cannot_take_all_places()
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => options.Node.MaxActivePrograms = 8);
+        await node.DeployAsync("app", "pass", isDurable: false, tenant: Hostile);
+        IProgramHandle victim = await node.DeployAsync("app", "pass", isDurable: false, tenant: "victim");
+
+        await Assert.ThrowsAnyAsync<IridiumException>(async () =>
+        {
+            for (int key = 0; key < 9; key++)
+                await node.Client.ForTenant(Hostile).GetProgram("app", $"{key}").StartAsync();
+        });
+
+        await victim.StartAsync();
+    }
+
+    [Fact]
+    public async Task Ended_scripts_do_not_push_out_those_of_another_tenant()
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => options.Node.MaxEndedScripts = 2);
+        IIridiumClient hostile = node.Client.ForTenant(Hostile);
+        await (await node.SpawnAsync("pass")).WaitForExitAsync();
+
+        for (int count = 0; count < 4; count++)
+            await (await hostile.SpawnAsync(new ProgramSource("pass", "script.py"))).WaitForExitAsync();
+        await TestNode.Until(async () => (await hostile.ListScriptsAsync()).Scripts.Length <= 2);
+
+        Assert.Single((await node.Client.ListScriptsAsync()).Scripts);
+    }
+
+    [Fact]
+    public async Task A_host_function_that_was_abandoned_counts_until_it_returns()
+    {
+        var released = new TaskCompletionSource();
+        int running = 0;
+        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
+            iridium.AddHostFunctions(host => host.Add("slow", () =>
+            {
+                Interlocked.Increment(ref running);
+                return released.Task;
+            }))
+        );
+        await node.Tenants.SetLimitsAsync(Hostile, new TenantLimits { MaxConcurrentHostCalls = 2 });
+        const string Source = """
+            import asyncio
+            from host import slow
+            from iridium import call
+            async def flood():
+                for _ in range(10):
+                    try: await asyncio.wait_for(call(slow), 0.05)
+                    except TimeoutError: pass
+            """;
+
+        await (await node.DeployAsync("app", Source, tenant: Hostile)).Call("flood");
+
+        Assert.InRange(running, 0, 2);
+        released.SetResult();
+    }
 }

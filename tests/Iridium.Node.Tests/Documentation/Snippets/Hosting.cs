@@ -204,3 +204,21 @@ internal static class Hosting
         // end-snippet
     }
 }
+
+internal interface IWebhooks
+{
+    Task<string[]> ListAsync(string tenant, CancellationToken cancellationToken);
+
+    Task PostAsync(string tenant, string name, string text, CancellationToken cancellationToken);
+}
+
+// begin-snippet: tenant-host-functions
+internal sealed class CustomerHooks(IWebhooks webhooks) : ITenantHostFunctions
+{
+    public async Task AddAsync(string tenant, HostFunctions host, CancellationToken cancellationToken)
+    {
+        foreach (string name in await webhooks.ListAsync(tenant, cancellationToken))
+            host.Add($"hooks.{name}", (string text, CancellationToken stop) => webhooks.PostAsync(tenant, name, text, stop));
+    }
+}
+// end-snippet

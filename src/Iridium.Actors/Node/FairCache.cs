@@ -1,0 +1,94 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
+
+namespace Iridium.Actors.Node;
+
+/// <summary>A cache that tenants share, and that is bounded in bytes. It is thread-safe.</summary>
+/// <remarks>
+/// To make room, it drops the least recently used entry of the tenant that has the most bytes. So a tenant that fills
+/// the cache displaces its own entries. The newest entry always stays, even if it alone exceeds the bound.
+/// </remarks>
+internal sealed class FairCache<TValue>(long maxBytes, Func<TValue, long> sizeOf)
+    where TValue : class
+{
+    private readonly Dictionary<string, LinkedListNode<Entry>> _entries = [];
+    private readonly Dictionary<string, Share> _shares = [];
+    private readonly ConcurrentDictionary<string, Lazy<Task<TValue>>> _loading = [];
+    private long _bytes;
+
+    private sealed record Entry(string Key, TValue Value, long Bytes, Share Share);
+
+    public bool TryGet(string key, [NotNullWhen(true)] out TValue? value)
+    {
+        lock (_entries)
+        {
+            value = null;
+            if (!_entries.TryGetValue(key, out LinkedListNode<Entry>? node))
+                return false;
+            node.Value.Share.Entries.Remove(node);
+            node.Value.Share.Entries.AddLast(node);
+            value = node.Value.Value;
+            return true;
+        }
+    }
+
+    /// <summary>Returns a value, and loads it once for all callers that ask in the meantime.</summary>
+    public async ValueTask<TValue> GetOrAddAsync(string tenant, string key, Func<string, Task<TValue>> load)
+    {
+        if (TryGet(key, out TValue? known))
+            return known;
+        Lazy<Task<TValue>> loading = _loading.GetOrAdd(key, new Lazy<Task<TValue>>(() => load(key)));
+        try
+        {
+            return GetOrAdd(tenant, key, await loading.Value.ConfigureAwait(false));
+        }
+        finally
+        {
+            _loading.TryRemove(KeyValuePair.Create(key, loading));
+        }
+    }
+
+    /// <summary>Returns the value of a key. If it has none, it gets this one, which counts toward the tenant.</summary>
+    public TValue GetOrAdd(string tenant, string key, TValue value)
+    {
+        long bytes = sizeOf(value);
+        lock (_entries)
+        {
+            if (TryGet(key, out TValue? known))
+                return known;
+            if (!_shares.TryGetValue(tenant, out Share? share))
+            {
+                share = new Share(tenant);
+                _shares.Add(tenant, share);
+            }
+            LinkedListNode<Entry> added = share.Entries.AddLast(new Entry(key, value, bytes, share));
+            _entries.Add(key, added);
+            share.Bytes += bytes;
+            _bytes += bytes;
+            while (_bytes > maxBytes && _shares.Values.MaxBy(one => one.Bytes)!.Entries.First is { } oldest && oldest != added)
+                Remove(oldest);
+            return value;
+        }
+    }
+
+    private void Remove(LinkedListNode<Entry> node)
+    {
+        (string key, _, long bytes, Share share) = node.Value;
+        _entries.Remove(key);
+        share.Entries.Remove(node);
+        share.Bytes -= bytes;
+        _bytes -= bytes;
+        if (share.Entries.Count == 0)
+            _shares.Remove(share.Tenant);
+    }
+
+    private sealed class Share(string tenant)
+    {
+        public string Tenant => tenant;
+
+        /// <summary>The least recently used comes first.</summary>
+        public LinkedList<Entry> Entries { get; } = [];
+
+        public long Bytes { get; set; }
+    }
+}

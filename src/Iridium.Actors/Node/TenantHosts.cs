@@ -1,0 +1,144 @@
+using Iridium.Actors.Diagnostics;
+using Iridium.Palladium;
+using Iridium.Palladium.Code;
+using Microsoft.Extensions.Logging;
+
+namespace Iridium.Actors.Node;
+
+/// <summary>
+/// The host functions of each tenant: the node's, and those that are supplied for the tenant at run time. It is
+/// thread-safe.
+/// </summary>
+/// <param name="ofNode">The functions that every tenant has.</param>
+/// <param name="addHttp">Adds the module <c>http</c>, for a tenant that is granted hosts on a node that allows none.</param>
+internal sealed class TenantHosts(
+    HostFunctions ofNode,
+    IReadOnlyList<ITenantHostFunctions> suppliers,
+    Action<HostFunctions> addHttp,
+    TimeSpan timeout,
+    ILogger logger
+)
+{
+    private const string Http = "http";
+
+    private const long MaxAgeMilliseconds = 5 * TimeSpan.MillisecondsPerMinute;
+
+    private const long RetryMilliseconds = 3000;
+
+    private readonly bool _lacksHttp = !ofNode.Modules().Contains(Http);
+
+    /// <summary>Returns the functions that a tenant's host calls can name. The caller checks the grants.</summary>
+    public ValueTask<HostFunctions> GetAsync(Tenant tenant)
+    {
+        bool needsHttp = _lacksHttp && tenant.Grants.HttpHosts is { Count: > 0 };
+        if (suppliers.Count == 0 && !needsHttp)
+            return new(ofNode);
+        Supplied supplied = tenant.Supplied;
+        lock (supplied.Lock)
+        {
+            if (supplied.Functions is null || supplied.HasHttp != needsHttp)
+            {
+                supplied.HasHttp = needsHttp;
+                supplied.Functions = Task.Run(() => LoadAsync(tenant, needsHttp));
+            }
+            else if (supplied.Functions.IsCompleted && Environment.TickCount64 >= supplied.ExpiresAt)
+            {
+                // Calls continue with the functions that the tenant has, and never wait for a routine refresh.
+                supplied.ExpiresAt = long.MaxValue;
+                _ = RefreshAsync(tenant, supplied.Functions, needsHttp);
+            }
+            return new(supplied.Functions);
+        }
+    }
+
+    /// <summary>Returns what a deployment's source is compiled against: the granted modules, and the missing grants.</summary>
+    public async Task<HostFunctions> GetGrantedAsync(Tenant tenant, Grants ofDeployment)
+    {
+        HostFunctions all = await GetAsync(tenant).ConfigureAwait(false);
+        var check = new GrantCheck(tenant.Name, tenant.Grants, ofDeployment);
+        SortedSet<string> modules = all.Modules();
+        Dictionary<string, string?> denials = modules.ToDictionary(module => module, check.DenyModule);
+        if (!modules.Contains(Http))
+            denials[Http] = check.DenyHttp();
+        denials[ProgramGrantCheck.Call] = check.DenyCall();
+        denials[ProgramGrantCheck.Start] = check.DenyStart();
+        denials[ProgramGrantCheck.End] = check.DenyEnd();
+        return all.Copy(denials.Where(one => one.Value is not null).ToDictionary(one => one.Key, one => one.Value!));
+    }
+
+    /// <summary>Returns the host functions of a version that a node must have itself in order to run it.</summary>
+    /// <remarks>Every node has the same suppliers, so what they supply here does not decide a program's node.</remarks>
+    public async ValueTask<IEnumerable<string>> ListRequiredAsync(Tenant tenant, IEnumerable<string> functions)
+    {
+        if (functions.All(name => ofNode.Function(name) is not null))
+            return functions;
+        HostFunctions all = await GetAsync(tenant).ConfigureAwait(false);
+        // A program whose grant of hosts has been taken away still runs, and its requests fail.
+        return functions.Where(name =>
+            ofNode.Function(name) is not null
+            || (all.Function(name) is null && !name.StartsWith($"{Http}.", StringComparison.Ordinal))
+        );
+    }
+
+    private async Task RefreshAsync(Tenant tenant, Task<HostFunctions> stale, bool needsHttp)
+    {
+        Task<HostFunctions> fresh = Task.Run(() => LoadAsync(tenant, needsHttp));
+        await fresh.ConfigureAwait(false);
+        lock (tenant.Supplied.Lock)
+        {
+            if (tenant.Supplied.Functions == stale)
+                tenant.Supplied.Functions = fresh;
+        }
+    }
+
+    private async Task<HostFunctions> LoadAsync(Tenant tenant, bool needsHttp)
+    {
+        HostFunctions host = Copy(needsHttp);
+        using var patience = new CancellationTokenSource(timeout);
+        try
+        {
+            foreach (ITenantHostFunctions supplier in suppliers)
+                await supplier.AddAsync(tenant.Name, host, patience.Token).WaitAsync(patience.Token).ConfigureAwait(false);
+            tenant.Supplied.Latest = host;
+            tenant.Supplied.ExpiresAt = Environment.TickCount64 + MaxAgeMilliseconds;
+            return host;
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            logger.OperationFailed(failure, $"Supplying the host functions of tenant {tenant.Name}");
+            tenant.Supplied.ExpiresAt = Environment.TickCount64 + RetryMilliseconds;
+            return tenant.Supplied.Latest ?? Copy(needsHttp);
+        }
+    }
+
+    private HostFunctions Copy(bool needsHttp)
+    {
+        HostFunctions host = ofNode.Copy();
+        if (needsHttp)
+            addHttp(host);
+        return host;
+    }
+
+    /// <summary>One tenant's functions on this node.</summary>
+    public sealed class Supplied
+    {
+        public Lock Lock { get; } = new();
+
+        /// <summary>Null until they are next needed.</summary>
+        public Task<HostFunctions>? Functions { get; set; }
+
+        /// <summary>The result of the latest load that has succeeded.</summary>
+        public HostFunctions? Latest { get; set; }
+
+        public bool HasHttp { get; set; }
+
+        /// <summary>When to load them again, in <see cref="Environment.TickCount64"/>.</summary>
+        public long ExpiresAt { get; set; }
+
+        public void Invalidate()
+        {
+            lock (Lock)
+                Functions = null;
+        }
+    }
+}

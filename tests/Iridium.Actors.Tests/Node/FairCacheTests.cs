@@ -1,0 +1,36 @@
+using Iridium.Actors.Node;
+
+namespace Iridium.Actors.Tests.Node;
+
+public sealed class FairCacheTests
+{
+    private readonly FairCache<string> _cache = new(100, text => text.Length);
+
+    [Fact]
+    public void A_tenant_that_fills_the_cache_displaces_only_its_own_entries()
+    {
+        _cache.GetOrAdd("quiet", "kept", new string('q', 20));
+
+        for (int number = 0; number < 50; number++)
+            _cache.GetOrAdd("noisy", $"{number}", new string('n', 30));
+        Assert.Equal([48, 49], Enumerable.Range(0, 50).Where(number => _cache.TryGet($"{number}", out _)));
+        _cache.GetOrAdd("noisy", "huge", new string('n', 1000));
+
+        Assert.True(_cache.TryGet("kept", out _));
+        _cache.GetOrAdd("quiet", "next", "q");
+        Assert.False(_cache.TryGet("huge", out _));
+    }
+
+    [Fact]
+    public async Task Callers_share_one_load_and_a_failure_is_not_kept()
+    {
+        var load = new TaskCompletionSource<string>();
+        ValueTask<string> first = _cache.GetOrAddAsync("acme", "key", _ => load.Task);
+        ValueTask<string> second = _cache.GetOrAddAsync("acme", "key", _ => Task.FromResult("second"));
+        load.SetException(new IOException());
+
+        await Assert.ThrowsAsync<IOException>(first.AsTask);
+        await Assert.ThrowsAsync<IOException>(second.AsTask);
+        Assert.Equal("third", await _cache.GetOrAddAsync("acme", "key", _ => Task.FromResult("third")));
+    }
+}
