@@ -14,8 +14,8 @@ public interface ITenantHostFunctions
     /// <param name="cancellationToken">Signals that <see cref="LimitOptions.HostCallTimeout"/> has passed.</param>
     /// <remarks>
     /// A node calls it when the tenant first needs a host function, when the result is five minutes old, and after
-    /// <see cref="IIridiumTenants.ReloadHostFunctionsAsync"/>. It can run for several tenants at once. If it throws, the
-    /// node logs the exception, keeps the functions that it had, and tries again after a few seconds.
+    /// <see cref="IIridiumTenants.ReloadHostFunctionsAsync"/>. It can run for several tenants at once. If it throws,
+    /// the node logs the exception, keeps the functions that it had, and tries again after a few seconds.
     /// </remarks>
     Task AddAsync(string tenant, HostFunctions host, CancellationToken cancellationToken);
 }

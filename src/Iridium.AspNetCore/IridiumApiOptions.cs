@@ -20,9 +20,18 @@ public sealed class IridiumApiOptions
     public int MaxBodyBytes { get; set; } = 16 << 20;
 
     /// <summary>
-    /// The size of a request that deploys source code, in bytes. A larger one gets 413. The default is 2 MiB.
+    /// The size of the main module and the <c>modules</c> of a deploy, in bytes. Larger ones get 413. The default is 2
+    /// MiB.
     /// </summary>
     public int MaxSourceBytes { get; set; } = 2 << 20;
+
+    /// <summary>
+    /// The size of the body of a deploy or a plan, in bytes. Its packages and data files are in Base64, which makes
+    /// them a third larger. A larger body gets 413. The default is 128 MiB, or a twenty-fourth of the process's memory
+    /// limit if that is less.
+    /// </summary>
+    public int MaxDeployBytes { get; set; } =
+        (int)Math.Min(128 << 20, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 24);
 
     /// <summary>
     /// The number of JSON values and keys in a body. A body with more gets 413. The default is 1,000,000.

@@ -30,6 +30,9 @@ public sealed record HostCallContext(IdempotencyKey IdempotencyKey)
     /// <summary>What the node knows about the program, for its own modules.</summary>
     internal object? Caller { get; init; }
 
+    /// <summary>Whether the call comes from a worker in which another tenant could have made it.</summary>
+    internal bool IsFromSharedWorker { get; init; }
+
     /// <summary>Receives the function's own task, which can outlast the program's wait for it.</summary>
     internal Action<Task>? Started { get; init; }
 }

@@ -5,12 +5,20 @@ namespace Iridium.Palladium;
 /// <summary>What the compiler needs to know about a host, as plain data that another process can have.</summary>
 /// <param name="Stubs">The modules that programs can import from the host, by their names.</param>
 /// <param name="MissingGrants">The host's <see cref="HostFunctions.MissingGrants"/>.</param>
-internal sealed record HostInterface(ImmutableArray<(string Name, PythonModule Stub)> Stubs, bool AllowsPrograms, ImmutableArray<(string Name, string Reason)> MissingGrants)
+internal sealed record HostInterface(
+    ImmutableArray<(string Name, PythonModule Stub)> Stubs,
+    bool AllowsPrograms,
+    ImmutableArray<(string Name, string Reason)> MissingGrants
+)
 {
     public static HostInterface Of(HostFunctions? host) =>
         host is null
             ? new([], AllowsPrograms: true, [])
-            : new([.. host.Modules().Select(name => (name, host.Find(name)!))], host.AllowsPrograms, [.. host.MissingGrants?.Select(one => (one.Key, one.Value)) ?? []]);
+            : new(
+                [.. host.Modules().Select(name => (name, host.Find(name)!))],
+                host.AllowsPrograms,
+                [.. host.MissingGrants?.Select(one => (one.Key, one.Value)) ?? []]
+            );
 
     public PythonModule? Find(string name) => Stubs.FirstOrDefault(module => module.Name == name).Stub;
 }

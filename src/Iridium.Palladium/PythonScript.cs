@@ -79,7 +79,11 @@ public sealed class PythonScript
         CancellationToken cancellationToken
     )
     {
-        var stubsOnly = new HostFunctions { AllowsPrograms = host.AllowsPrograms, MissingGrants = host.MissingGrants.ToDictionary() };
+        var stubsOnly = new HostFunctions
+        {
+            AllowsPrograms = host.AllowsPrograms,
+            MissingGrants = host.MissingGrants.ToDictionary(),
+        };
         return Compile(
             main.Text,
             main.File,

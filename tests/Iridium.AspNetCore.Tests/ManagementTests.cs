@@ -33,6 +33,35 @@ public sealed class ManagementTests(TestApplication app) : IClassFixture<TestApp
     }
 
     [Fact]
+    public async Task A_deployment_carries_files_and_imports_modules_from_them()
+    {
+        static string Body(string path, string content) =>
+            $$$"""
+                {"source": "import shop.tax\ndef f(): return [shop.rate, shop.tax.extra]", "modules": {"shop/tax.py": "extra = 1"},
+                 "files": {"shop/__init__.py": "{{{Convert.ToBase64String(
+                    "rate = open('rate.txt').read()"u8
+                )}}}", "{{{path}}}": {{{content}}} } }
+                """;
+
+        (await app.SendAsync("PUT /deployments/rates", Body("rate.txt", "\"MTk=\""))).Is(201);
+
+        Assert.Equal("""["19",1]""", (await app.SendAsync("POST /call/rates/f")).Is(200).Text);
+        Assert.Contains(
+            "'../rate.txt'",
+            (await app.SendAsync("PUT /deployments/rates", Body("../rate.txt", "\"MTk=\""))).Is(400).Text
+        );
+        Assert.Contains(
+            "Base64",
+            (await app.SendAsync("PUT /deployments/rates", Body("rate.txt", "null"))).Is(400).Text
+        );
+        Assert.Contains(
+            "rate.txt",
+            (await app.SendAsync("PUT /deployments/rates", Body("rate.txt", "\"!\""))).Is(400).Text
+        );
+        (await app.SendAsync("PUT /deployments/rates", $$"""{"source": "{{new string('#', 3 << 20)}}"}""")).Is(413);
+    }
+
+    [Fact]
     public async Task Programs_are_listed_in_pages_inspected_terminated_and_deleted()
     {
         foreach (string key in new[] { "page1", "page2", "page3" })

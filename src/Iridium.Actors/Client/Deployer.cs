@@ -358,7 +358,10 @@ internal sealed class Deployer(
         Template template = await node.Catalog.GetTemplateAsync(tenant, latest.Template.Hex).ConfigureAwait(false);
         try
         {
-            return new StoredVersion(template, await node.Catalog.GetImageAsync(tenant, template.Image).ConfigureAwait(false));
+            return new StoredVersion(
+                template,
+                await node.Catalog.GetImageAsync(tenant, template.Image).ConfigureAwait(false)
+            );
         }
         catch (StoreDamagedException damage) when (!options.Force)
         {
@@ -433,7 +436,11 @@ internal sealed class Deployer(
             if (
                 await store.FindDeploymentAsync(tenant, name, version).ConfigureAwait(false) is not { } record
                 || dropped
-                    .Except((await node.Catalog.GetTemplateAsync(tenant, record.Template.Hex).ConfigureAwait(false)).Migrations)
+                    .Except(
+                        (
+                            await node.Catalog.GetTemplateAsync(tenant, record.Template.Hex).ConfigureAwait(false)
+                        ).Migrations
+                    )
                     .FirstOrDefault()
                     is not { } missed
                 || await FindStragglerAsync(version, cancellationToken).ConfigureAwait(false) is not { } straggler
@@ -500,7 +507,9 @@ internal sealed class Deployer(
     ) =>
         await store.FindDeploymentAsync(tenant, name).ConfigureAwait(false) is { } winner
         && winner.Canary == record.Canary
-        && (await node.Catalog.GetTemplateAsync(tenant, winner.Template.Hex).ConfigureAwait(false)).IsEquivalentTo(template)
+        && (await node.Catalog.GetTemplateAsync(tenant, winner.Template.Hex).ConfigureAwait(false)).IsEquivalentTo(
+            template
+        )
             ? await SetCanaryAsync(winner, winner.Canary?.Percent, cancellationToken).ConfigureAwait(false)
             : throw Overtaken();
 

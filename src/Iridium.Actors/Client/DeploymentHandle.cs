@@ -42,18 +42,35 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         CancellationToken cancellationToken = default
     )
     {
-        (TenantTools tools, Blob image) = await LoadImageAsync(version, cancellationToken).ConfigureAwait(false);
-        InterfaceRead read = await tools
-            .AskBesideProgramsAsync<InterfaceRead>(new ReadInterface(image), cancellationToken)
-            .ConfigureAwait(false);
-        return PythonInterface.Of(read.Interface);
+        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+        Tenant owner = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
+        await owner.ImageRead.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            var request = new ReadInterface(
+                await LoadImageAsync(node, version, cancellationToken).ConfigureAwait(false)
+            );
+            InterfaceRead read = await new TenantTools(node.Workers, owner)
+                .AskBesideProgramsAsync<InterfaceRead>(request, cancellationToken)
+                .ConfigureAwait(false);
+            return PythonInterface.Of(read.Interface);
+        }
+        finally
+        {
+            owner.ImageRead.Release();
+        }
     }
 
     public async Task<ProgramSource?> GetSourceAsync(int? version = null, CancellationToken cancellationToken = default)
     {
-        (TenantTools tools, Blob image) = await LoadImageAsync(version, cancellationToken).ConfigureAwait(false);
+        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+        TenantTools tools = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
         SourceRead read = await tools
-            .AskAsync<SourceRead>(new ReadSource(image), cancellationToken)
+            .AskAsync<SourceRead>(
+                async () =>
+                    new ReadSource(await LoadImageAsync(node, version, cancellationToken).ConfigureAwait(false)),
+                cancellationToken
+            )
             .ConfigureAwait(false);
         if (read.Modules is not [(_, var main), ..])
             return null;
@@ -103,7 +120,9 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
     )
     {
         ProgramImage image = (
-            await new IridiumClient(tenant, context).CompileAsync(name, source, options, cancellationToken).ConfigureAwait(false)
+            await new IridiumClient(tenant, context)
+                .CompileAsync(name, source, options, cancellationToken)
+                .ConfigureAwait(false)
         ).GetImage();
         options ??= new DeployOptions();
         Deployer deployer = await OpenAsync(cancellationToken).ConfigureAwait(false);
@@ -202,14 +221,10 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
 
     public override string ToString() => name;
 
-    private async Task<(TenantTools Tools, Blob Image)> LoadImageAsync(
-        int? version,
-        CancellationToken cancellationToken
-    )
+    private async Task<Blob> LoadImageAsync(NodeServices node, int? version, CancellationToken cancellationToken)
     {
         ProgramImage image = await GetImageAsync(version, cancellationToken).ConfigureAwait(false);
-        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
-        return (await node.ToolsOfAsync(tenant).ConfigureAwait(false), node.Catalog.Intern(tenant, image.Bytes));
+        return node.Catalog.Intern(tenant, Blob.Of(image.Bytes));
     }
 
     private Task<Deployer> OpenAsync(CancellationToken cancellationToken) =>

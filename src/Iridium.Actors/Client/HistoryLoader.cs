@@ -9,6 +9,9 @@ namespace Iridium.Actors.Client;
 /// </summary>
 internal static class HistoryLoader
 {
+    /// <summary>When the images of earlier versions have this size together, the history begins with those.</summary>
+    private const long MaxEarlierImageBytes = 64 << 20;
+
     public static async Task<RecordedHistory> LoadAsync(
         NodeServices node,
         IProgramStore store,
@@ -34,15 +37,19 @@ internal static class HistoryLoader
         long? start = null;
         foreach ((long sequenceNr, string template) in StartingPoints(stored).AsEnumerable().Reverse())
         {
+            bool isFull =
+                versions.Values.Skip(1).Sum(version => (long)version.Image!.Bytes.Length) > MaxEarlierImageBytes;
             try
             {
-                if (!versions.ContainsKey(template))
+                if (!versions.ContainsKey(template) && !isFull)
                     versions.Add(template, await LoadEarlierAsync(node, program, template).ConfigureAwait(false));
-                start = sequenceNr;
             }
             catch (Exception lost) when (start is not null && lost is InvalidDataException or StoreDamagedException)
             {
                 // History can outlive its retention, and with it the version that it ran on. It then begins later.
+            }
+            if (!versions.ContainsKey(template))
+            {
                 stored = stored with
                 {
                     Snapshots = [.. stored.Snapshots.Where(snapshot => snapshot.SequenceNr >= start)],
@@ -50,6 +57,7 @@ internal static class HistoryLoader
                 };
                 break;
             }
+            start = sequenceNr;
         }
         return new RecordedHistory(program.Id, [.. versions.Values], stored, node.RuntimeOptions);
     }
@@ -60,7 +68,9 @@ internal static class HistoryLoader
     private static async Task<StoredVersion> LoadEarlierAsync(NodeServices node, ProgramRecord program, string hash)
     {
         bool isHash = hash.Length == program.Origin.Template.Hex.Length && hash.All(char.IsAsciiHexDigitLower);
-        Template? template = isHash ? await node.Catalog.GetTemplateAsync(program.Id.Tenant, hash).ConfigureAwait(false) : null;
+        Template? template = isHash
+            ? await node.Catalog.GetTemplateAsync(program.Id.Tenant, hash).ConfigureAwait(false)
+            : null;
         return template?.Deployment == program.Origin.Deployment
             ? await node.Catalog.GetVersionAsync(program.Id.Tenant, hash).ConfigureAwait(false)
             : throw new InvalidDataException("Its history names a version of another deployment.");

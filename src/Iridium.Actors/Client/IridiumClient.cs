@@ -35,7 +35,12 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         CompileAsync(source, new Grants(), cancellationToken);
 
     /// <summary>Compiles a version of a deployment, with the grants that it will have.</summary>
-    public async Task<CompilationResult> CompileAsync(string deployment, ProgramSource source, DeployOptions? options, CancellationToken cancellationToken)
+    public async Task<CompilationResult> CompileAsync(
+        string deployment,
+        ProgramSource source,
+        DeployOptions? options,
+        CancellationToken cancellationToken
+    )
     {
         options?.Grants?.Validate(nameof(options));
         Grants? grants = options?.Grants;
@@ -57,7 +62,11 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         return await node.Hosts.GetGrantedAsync(owner, grants).WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    private async Task<CompilationResult> CompileAsync(ProgramSource source, Grants grants, CancellationToken cancellationToken)
+    private async Task<CompilationResult> CompileAsync(
+        ProgramSource source,
+        Grants grants,
+        CancellationToken cancellationToken
+    )
     {
         ArgumentNullException.ThrowIfNull(source);
         bool isComplete =

@@ -80,7 +80,9 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
     public Task ReloadHostFunctionsAsync(string tenant, CancellationToken cancellationToken = default)
     {
         Names.ValidateTenant(tenant, nameof(tenant));
-        return context.BroadcastAsync(tenant, new RefreshTenant(), cancellationToken, _ => context.Options.Limits.CallTimeout);
+        return context.BroadcastAsync(tenant, new RefreshTenant(), cancellationToken, _ =>
+            context.Options.Limits.CallTimeout
+        );
     }
 
     public async Task<SecretRotation> RotateSecretsAsync(CancellationToken cancellationToken = default)

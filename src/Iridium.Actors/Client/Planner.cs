@@ -133,6 +133,8 @@ internal sealed class Planner(
                     .ConfigureAwait(false);
             isAdmitted = true;
             await trial().ConfigureAwait(false);
+            // A cancelled trial is answered too, but only its fuel is valid.
+            cancellationToken.ThrowIfCancellationRequested();
         }
         catch (TimeoutException) when (!isAdmitted)
         {

@@ -118,7 +118,7 @@ internal sealed class HttpModule(HttpOptions options, SecretSource? secrets, Htt
         foreach (string name in names)
         {
             SecretSource source = secrets ?? throw new HostException("secrets need a node");
-            opened.Add(await source.OpenAsync(context.Tenant, name, cancellationToken).ConfigureAwait(false));
+            opened.Add(await source.OpenAsync(context, name, cancellationToken).ConfigureAwait(false));
         }
         var used = new RequestSecrets(opened);
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);

@@ -90,7 +90,7 @@ internal sealed class KvModule(NodeAccessor accessor)
             Compiled compiled = await tools
                 .AskBesideProgramsAsync<Compiled>(compile, cancellationToken)
                 .ConfigureAwait(false);
-            Blob image = node.Catalog.Intern(key.Tenant, compiled.Image);
+            Blob image = node.Catalog.Intern(call.Tenant, compiled.Image);
             Examined examined = await tools
                 .AskBesideProgramsAsync<Examined>(new Examine(image), cancellationToken)
                 .ConfigureAwait(false);

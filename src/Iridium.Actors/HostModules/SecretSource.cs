@@ -9,11 +9,18 @@ namespace Iridium.Actors.HostModules;
 internal sealed class SecretSource(NodeAccessor accessor, SecretOptions options)
 {
     /// <exception cref="HostException">The tenant cannot use such a secret. The message is for its program.</exception>
-    public async Task<OpenSecret> OpenAsync(string tenant, string name, CancellationToken cancellationToken)
+    public async Task<OpenSecret> OpenAsync(HostCallContext call, string name, CancellationToken cancellationToken)
     {
+        string tenant = call.Tenant;
         NodeServices node = await accessor.GetAsync(cancellationToken).ConfigureAwait(false);
         if ((await node.Tenants.GetAsync(tenant).ConfigureAwait(false)).SharesWorker)
             throw HostException.Denied(SecretTable.SharedWorker(tenant).Message);
+        if (call.IsFromSharedWorker)
+            throw HostException.Denied(
+                "this program still runs in the shared worker that its tenant had earlier, where it cannot use "
+                    + "secrets; "
+                    + "end it, and start it again"
+            );
         StoredSecret stored = await FindAsync(node.Session, tenant, name, cancellationToken).ConfigureAwait(false)
             ?? throw new HostException(
                 $"there is no secret '{name}'; store it with `iridium secrets set {name} --host HOST --header HEADER`"

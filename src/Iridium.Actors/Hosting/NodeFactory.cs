@@ -65,7 +65,13 @@ internal sealed class NodeFactory(
             Membership = membership,
             Session = session,
             Host = host,
-            Hosts = new TenantHosts(host, [.. services.GetServices<ITenantHostFunctions>()], services.GetRequiredService<HttpModule>().AddTo, options.Limits.HostCallTimeout, logger),
+            Hosts = new TenantHosts(
+                host,
+                [.. services.GetServices<ITenantHostFunctions>()],
+                services.GetRequiredService<HttpModule>().AddTo,
+                options.Limits.HostCallTimeout,
+                logger
+            ),
             Catalog = catalog,
             Reader = reader,
             Tenants = catalog.Tenants,

@@ -94,6 +94,11 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
     /// <summary>Whether the program is known to have had a catalog row.</summary>
     public bool IsStored { get; set; } = !IsNew;
 
+    /// <summary>
+    /// Whether it runs in a worker of several tenants. It can stay there after its tenant's isolation has changed.
+    /// </summary>
+    public bool IsInSharedWorker { get; set; }
+
     /// <summary>Whether the VmActor takes no more requests.</summary>
     public bool IsEnding { get; set; }
 

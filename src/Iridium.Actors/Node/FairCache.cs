@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics.CodeAnalysis;
 
 namespace Iridium.Actors.Node;
 
@@ -18,24 +17,22 @@ internal sealed class FairCache<TValue>(long maxBytes, Func<TValue, long> sizeOf
 
     private sealed record Entry(string Key, TValue Value, long Bytes, Share Share);
 
-    public bool TryGet(string key, [NotNullWhen(true)] out TValue? value)
+    public TValue? Find(string key)
     {
         lock (_entries)
         {
-            value = null;
             if (!_entries.TryGetValue(key, out LinkedListNode<Entry>? node))
-                return false;
+                return null;
             node.Value.Share.Entries.Remove(node);
             node.Value.Share.Entries.AddLast(node);
-            value = node.Value.Value;
-            return true;
+            return node.Value.Value;
         }
     }
 
     /// <summary>Returns a value, and loads it once for all callers that ask in the meantime.</summary>
     public async ValueTask<TValue> GetOrAddAsync(string tenant, string key, Func<string, Task<TValue>> load)
     {
-        if (TryGet(key, out TValue? known))
+        if (Find(key) is { } known)
             return known;
         Lazy<Task<TValue>> loading = _loading.GetOrAdd(key, new Lazy<Task<TValue>>(() => load(key)));
         try
@@ -54,7 +51,7 @@ internal sealed class FairCache<TValue>(long maxBytes, Func<TValue, long> sizeOf
         long bytes = sizeOf(value);
         lock (_entries)
         {
-            if (TryGet(key, out TValue? known))
+            if (Find(key) is { } known)
                 return known;
             if (!_shares.TryGetValue(tenant, out Share? share))
             {
@@ -65,9 +62,39 @@ internal sealed class FairCache<TValue>(long maxBytes, Func<TValue, long> sizeOf
             _entries.Add(key, added);
             share.Bytes += bytes;
             _bytes += bytes;
-            while (_bytes > maxBytes && _shares.Values.MaxBy(one => one.Bytes)!.Entries.First is { } oldest && oldest != added)
-                Remove(oldest);
+            MakeRoom(added);
             return value;
+        }
+    }
+
+    /// <summary>Adds a value, or replaces the key's.</summary>
+    public void Set(string tenant, string key, TValue value)
+    {
+        lock (_entries)
+        {
+            Remove(key);
+            GetOrAdd(tenant, key, value);
+        }
+    }
+
+    public void Remove(string key)
+    {
+        lock (_entries)
+        {
+            if (_entries.TryGetValue(key, out LinkedListNode<Entry>? node))
+                Remove(node);
+        }
+    }
+
+    /// <summary>Drops entries until the cache is within its bound, or the newest one would be next.</summary>
+    private void MakeRoom(LinkedListNode<Entry> newest)
+    {
+        while (_bytes > maxBytes)
+        {
+            LinkedListNode<Entry> oldest = _shares.Values.MaxBy(share => share.Bytes)!.Entries.First!;
+            if (oldest == newest)
+                return;
+            Remove(oldest);
         }
     }
 

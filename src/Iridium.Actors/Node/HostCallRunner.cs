@@ -228,6 +228,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
             CallNumber = effect.Number,
             ProgramKey = effect.Cause,
             Caller = activation.Grants,
+            IsFromSharedWorker = activation.IsInSharedWorker,
             Started = call => running = call,
         };
         long began = Stopwatch.GetTimestamp();
@@ -259,7 +260,9 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
     /// </summary>
     private async Task ReleaseAfterAsync(Task running, RateLimitLease? permit)
     {
-        await running.WaitAsync(node.Options.Limits.HostCallTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await running
+            .WaitAsync(node.Options.Limits.HostCallTimeout)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         permit?.Dispose();
     }
 

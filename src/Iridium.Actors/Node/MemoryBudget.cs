@@ -51,6 +51,9 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
 
         public long Used { get; internal set; }
 
+        /// <summary>A tenant's large images that are in use.</summary>
+        public HeldImages Images { get; } = new();
+
         /// <summary>A tenant's admitted programs.</summary>
         internal int Programs { get; set; }
 
@@ -78,6 +81,14 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
         public bool IsCopy { get; init; }
 
         internal Account Tenant => tenant;
+
+        /// <summary>The large images that it holds.</summary>
+        internal Blob[] Images { get; set; } = [];
+
+        /// <summary>
+        /// The size of those that it pays for. It is part of its bytes, or of those that it waits for.
+        /// </summary>
+        internal long ImageBytes { get; set; }
 
         internal bool IsDurable => isDurable;
 
@@ -113,6 +124,36 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
         // A tenant's share of the places is its share of the memory, and at least a quarter.
         || tenant.InMemoryPrograms >= maxPrograms * Math.Max(0.25, (double)tenant.Limit / budgetBytes);
 
+    /// <summary>Returns whether a program of a tenant waits for admission, and holds a large image meanwhile.</summary>
+    public bool HasWaitingImage(Account tenant)
+    {
+        lock (_lock)
+            return _waiting.Exists(one => one.Tenant == tenant && one is { Wanted: > 0, ImageBytes: > 0 });
+    }
+
+    /// <summary>Records the large images that a program holds, before its admission or after it.</summary>
+    /// <param name="images">Their hashes must be distinct.</param>
+    public void Hold(Reservation reservation, Blob[] images)
+    {
+        lock (_lock)
+        {
+            HeldImages held = reservation.Tenant.Images;
+            foreach (Blob image in reservation.Images.ExceptBy(images.Select(one => one.Hash), one => one.Hash))
+            {
+                if (held.Remove(image, reservation, out Reservation? heir))
+                    ChargeImage(reservation, -image.Bytes.Length);
+                if (heir is not null)
+                    ChargeImage(heir, image.Bytes.Length);
+            }
+            foreach (Blob image in images.ExceptBy(reservation.Images.Select(one => one.Hash), one => one.Hash))
+            {
+                if (held.Add(image, reservation))
+                    ChargeImage(reservation, image.Bytes.Length);
+            }
+            reservation.Images = images;
+        }
+    }
+
     /// <returns>False if the program must wait for <see cref="Notice.Granted"/>.</returns>
     public bool TryAdmit(Reservation reservation, long bytes)
     {
@@ -123,7 +164,7 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
                 _inMemoryPrograms++;
                 reservation.Tenant.InMemoryPrograms++;
             }
-            reservation.Wanted = Math.Max(bytes, BaseBytes);
+            reservation.Wanted = Math.Max(bytes, BaseBytes) + reservation.ImageBytes;
             return Grant(reservation) || Wait(reservation);
         }
     }
@@ -146,7 +187,7 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
         bool makesRoom =
             activity == Activity.Idle
             && reservation.Tenant.Used - reservation.Tenant.Leaving > reservation.Tenant.Limit;
-        if (!yields && !makesRoom && Math.Abs(bytes - reservation.Bytes) < BaseBytes)
+        if (!yields && !makesRoom && Math.Abs(bytes + reservation.ImageBytes - reservation.Bytes) < BaseBytes)
             return;
         lock (_lock)
         {
@@ -154,7 +195,7 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
                 return;
             if (yields)
                 Yield(reservation);
-            Resize(reservation, bytes);
+            Resize(reservation, bytes + reservation.ImageBytes);
             MakeRoom(reservation.Tenant, 0);
             Rebalance();
         }
@@ -171,6 +212,8 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
     {
         lock (_lock)
         {
+            if (reservation.Images.Length > 0)
+                Hold(reservation, []);
             bool wasWaiting = reservation.IsWaiting && _waiting.Remove(reservation);
             if (_admitted.Remove(reservation))
             {
@@ -210,6 +253,15 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
                 return true;
             });
         }
+    }
+
+    private void ChargeImage(Reservation reservation, long change)
+    {
+        reservation.ImageBytes += change;
+        if (_admitted.Contains(reservation))
+            Resize(reservation, reservation.Bytes + change);
+        else if (reservation.Wanted > 0)
+            reservation.Wanted += change;
     }
 
     private bool Wait(Reservation reservation)

@@ -473,7 +473,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         try
         {
             Tenant tenant = await _node.Tenants.GetAsync(request.Program.Tenant).ConfigureAwait(false);
-            Blob image = _node.Catalog.Intern(tenant, spawn.Image);
+            Blob image = _node.Catalog.Intern(tenant.Name, spawn.Image);
             Examined examined = await new TenantTools(_node.Workers, tenant)
                 .AskBesideProgramsAsync<Examined>(new Examine(image), CancellationToken.None)
                 .ConfigureAwait(false);

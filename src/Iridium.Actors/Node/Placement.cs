@@ -96,6 +96,9 @@ internal sealed class Placement(NodeServices node)
 
     private static Decision Wait(string reason) => new(Response: new Busy(reason));
 
+    private static Decision WaitForMemory(Tenant tenant) =>
+        Wait($"programs of tenant {tenant.Name} are waiting for memory");
+
     /// <param name="arguments">The arguments of the command that resumes it.</param>
     private static Decision Suspended(string subject, string arguments) =>
         new(
@@ -151,7 +154,9 @@ internal sealed class Placement(NodeServices node)
                 ?? (await node.Catalog.FindRolloutAsync(id.Tenant, id.Deployment).ConfigureAwait(false))
                     ?.For(id)
                     .Template.Hex;
-        Template? template = hash is null ? null : await node.Catalog.GetTemplateAsync(tenant.Name, hash).ConfigureAwait(false);
+        Template? template = hash is null
+            ? null
+            : await node.Catalog.GetTemplateAsync(tenant.Name, hash).ConfigureAwait(false);
         if (template is null || (template.ProgramKind == ProgramKind.Script && id.Key.Length > 0))
         {
             return Fail(
@@ -174,6 +179,11 @@ internal sealed class Placement(NodeServices node)
             return decision;
         if (!template.IsDurable && node.Memory.IsExhausted(tenant.Memory))
             return new Decision(Response: NodeActor.NoRoom(node.Alias));
+        if (
+            !await TryLoadImagesAsync(tenant, template, template.Module.Length > 0 ? rollout?.For(id) : null)
+                .ConfigureAwait(false)
+        )
+            return WaitForMemory(tenant);
         var activation = new Activation(
             record,
             IsNew: true,
@@ -255,12 +265,22 @@ internal sealed class Placement(NodeServices node)
     )
     {
         CatalogState state = record.State;
-        Template template = await node.Catalog.GetTemplateAsync(tenant.Name, record.Origin.Template.Hex).ConfigureAwait(false);
+        Template template = await node
+            .Catalog.GetTemplateAsync(tenant.Name, record.Origin.Template.Hex)
+            .ConfigureAwait(false);
+        Rollout? rollout =
+            template.Deployment.Length == 0
+                ? null
+                : await node.Catalog.FindRolloutAsync(tenant.Name, template.Deployment).ConfigureAwait(false);
+        if (!await TryLoadImagesAsync(tenant, template, rollout?.For(record.Id)).ConfigureAwait(false))
+            return WaitForMemory(tenant);
         OfferedVersion? offer = await UpgradeSource
             .FindAsync(node, record.Id, template.Deployment, template.Version)
             .ConfigureAwait(false);
         Template needs = await NeedsOfAsync(tenant, template).ConfigureAwait(false);
-        Template? nextNeeds = offer is null ? null : await NeedsOfAsync(tenant, offer.Target.Template).ConfigureAwait(false);
+        Template? nextNeeds = offer is null
+            ? null
+            : await NeedsOfAsync(tenant, offer.Target.Template).ConfigureAwait(false);
         if (Elsewhere(request, record, needs, nextNeeds) is { } decision)
         {
             if (
@@ -315,6 +335,34 @@ internal sealed class Placement(NodeServices node)
         };
         activation.Offer(offer);
         return new Decision(activation);
+    }
+
+    /// <summary>
+    /// Reads the images that a program needs. They are paid for only when its activation begins, so a tenant's reads
+    /// take turns, and stop while the memory for an earlier one has not been granted.
+    /// </summary>
+    /// <param name="latest">The version that its deployment gives it; null if it has none.</param>
+    /// <returns>False if the program must try again later.</returns>
+    private async ValueTask<bool> TryLoadImagesAsync(Tenant tenant, Template template, DeploymentRecord? latest)
+    {
+        string[] hashes = latest?.Version > template.Version ? [template.Image, latest.Image.Hex] : [template.Image];
+        if (AreLoaded())
+            return true;
+        await tenant.ImageRead.WaitAsync().ConfigureAwait(false);
+        try
+        {
+            if (!AreLoaded() && node.Memory.HasWaitingImage(tenant.Memory))
+                return false;
+            foreach (string hash in hashes)
+                await node.Catalog.GetImageAsync(tenant.Name, hash).ConfigureAwait(false);
+            return true;
+        }
+        finally
+        {
+            tenant.ImageRead.Release();
+        }
+
+        bool AreLoaded() => Array.TrueForAll(hashes, hash => node.Catalog.FindImage(tenant.Name, hash) is not null);
     }
 
     private async Task<Decision> FaultAsync(ProgramRecord record, string reason, IProgramStore store)
@@ -373,7 +421,13 @@ internal sealed class Placement(NodeServices node)
 
     /// <summary>Returns a template with only the host functions that decide where a program can run.</summary>
     private async ValueTask<Template> NeedsOfAsync(Tenant tenant, Template template) =>
-        new() { HostFunctions = { await node.Hosts.ListRequiredAsync(tenant, template.HostFunctions).ConfigureAwait(false) } };
+        new()
+        {
+            HostFunctions =
+            {
+                await node.Hosts.ListRequiredAsync(tenant, template.HostFunctions).ConfigureAwait(false),
+            },
+        };
 
     /// <summary>Returns what the best-equipped member lacks.</summary>
     private string[] MissingFunctions(Template template) =>

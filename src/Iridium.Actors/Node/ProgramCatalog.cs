@@ -1,4 +1,3 @@
-using BitFaster.Caching.Lru;
 using Google.Protobuf;
 using Iridium.Actors.Persistence;
 
@@ -9,20 +8,20 @@ namespace Iridium.Actors.Node;
 /// </summary>
 internal sealed class ProgramCatalog(StoreSession session)
 {
-    private const int MaxEntries = 4096;
+    /// <summary>What an entry takes besides its data.</summary>
+    private const int EntryBytes = 1000;
 
-    /// <summary>What an entry takes besides its data, and a string of a template besides its characters.</summary>
-    private const int EntryBytes = 1000, StringBytes = 32;
+    /// <summary>What a string of a template takes besides its characters.</summary>
+    private const int StringBytes = 32;
 
     /// <remarks>Active programs keep their images regardless.</remarks>
     private readonly FairCache<Blob> _images = new(64 << 20, image => EntryBytes + image.Bytes.Length);
 
     private readonly FairCache<Template> _templates = new(16 << 20, SizeOf);
-    private readonly ConcurrentLru<
-        (string Tenant, string Name),
-        (Rollout Rollout, (long Revision, long Generation) ReadAt)
-    > _deployments = new(MaxEntries);
+    private readonly FairCache<KnownRollout> _deployments = new(16 << 20, _ => 2 * EntryBytes);
     private long _generation;
+
+    private sealed record KnownRollout(Rollout Rollout, (long Revision, long Generation) ReadAt);
 
     /// <summary>
     /// Set before the node starts. The registry reads tenants through a reader that needs this catalog.
@@ -32,25 +31,29 @@ internal sealed class ProgramCatalog(StoreSession session)
     /// <summary>Changes whenever a deployment or a tenant may have been changed or deleted.</summary>
     public (long Revision, long Invalidations) Generation => (session.Revision, Volatile.Read(ref _generation));
 
+    /// <summary>Returns an image if it is in memory: in the cache, or in use by one of a tenant's programs.</summary>
+    public Blob? FindImage(string tenant, string hash) =>
+        _images.Find(hash) ?? Tenants[tenant].Memory.Images.Find(hash);
+
     /// <exception cref="StoreDamagedException">The image is missing or corrupt.</exception>
-    public ValueTask<Blob> GetImageAsync(string tenant, string hash) => _images.GetOrAddAsync(tenant, hash, async key =>
-        {
-            IProgramStore store = await session.GetAsync().ConfigureAwait(false);
-            return new Blob(key, await store.GetBlobAsync(new BlobHash(key)).ConfigureAwait(false));
-        });
+    public ValueTask<Blob> GetImageAsync(string tenant, string hash) =>
+        FindImage(tenant, hash) is { } known ? new(known) : _images.GetOrAddAsync(tenant, hash, ReadImageAsync);
 
     /// <summary>Returns the one object for an image, so that it is held and verified once.</summary>
+    public Blob Intern(string tenant, Blob image) =>
+        FindImage(tenant, image.Hash) ?? _images.GetOrAdd(tenant, image.Hash, image);
+
+    /// <inheritdoc cref="Intern(string, Blob)"/>
     public Blob Intern(string tenant, ReadOnlyMemory<byte> image)
     {
-        var blob = Blob.Of(image);
-        if (_images.TryGet(blob.Hash, out Blob? known))
-            return known;
+        string hash = Template.HashOf(image.Span);
         // The caller may change its array later.
-        return _images.GetOrAdd(tenant, blob.Hash, blob with { Bytes = image.ToArray() });
+        return FindImage(tenant, hash) ?? Intern(tenant, new Blob(hash, image.ToArray()));
     }
 
     /// <remarks>The caller must not change the template.</remarks>
-    public ValueTask<Template> GetTemplateAsync(string tenant, string hash) => _templates.GetOrAddAsync(tenant, hash, async key =>
+    public ValueTask<Template> GetTemplateAsync(string tenant, string hash) =>
+        _templates.GetOrAddAsync(tenant, hash, async key =>
         {
             IProgramStore store = await session.GetAsync().ConfigureAwait(false);
             Template template = Template.Parser.ParseFrom(
@@ -87,13 +90,14 @@ internal sealed class ProgramCatalog(StoreSession session)
     {
         // A read that was in flight during InvalidateDeployments must not be used after it.
         (long, long) now = Generation;
-        if (_deployments.TryGet((tenant, name), out var known) && known.ReadAt == now)
+        string key = $"{tenant}/{name}";
+        if (_deployments.Find(key) is { } known && known.ReadAt == now)
             return known.Rollout;
         Rollout? found = await Rollout
             .ReadAsync(await session.GetAsync().ConfigureAwait(false), tenant, name)
             .ConfigureAwait(false);
         if (found is not null)
-            _deployments.AddOrUpdate((tenant, name), (found, now));
+            _deployments.Set(tenant, key, new KnownRollout(found, now));
         return found;
     }
 
@@ -120,7 +124,17 @@ internal sealed class ProgramCatalog(StoreSession session)
 
     private static long SizeOf(Template template)
     {
-        int strings = template.Arguments.Count + template.Environment.Count + template.HostFunctions.Count + template.Migrations.Count;
+        int strings =
+            template.Arguments.Count
+            + template.Environment.Count
+            + template.HostFunctions.Count
+            + template.Migrations.Count;
         return EntryBytes + 2L * template.CalculateSize() + (long)StringBytes * strings;
+    }
+
+    private async Task<Blob> ReadImageAsync(string hash)
+    {
+        IProgramStore store = await session.GetAsync().ConfigureAwait(false);
+        return new Blob(hash, await store.GetBlobAsync(new BlobHash(hash)).ConfigureAwait(false));
     }
 }

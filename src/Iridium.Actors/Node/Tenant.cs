@@ -89,6 +89,9 @@ internal sealed class Tenant
     /// <summary>The compiles, trials and restores that it may have in its worker for tools at once.</summary>
     public SemaphoreSlim ToolRequests { get; } = new(2);
 
+    /// <summary>Held while one of its images is read from the store, because an image can be very large.</summary>
+    public SemaphoreSlim ImageRead { get; } = new(1);
+
     /// <summary>Held by its one suspect that is on probation, or next to be; see <see cref="Quarantine"/>.</summary>
     public SemaphoreSlim Probation { get; } = new(1);
 

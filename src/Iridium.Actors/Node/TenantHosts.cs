@@ -10,7 +10,9 @@ namespace Iridium.Actors.Node;
 /// thread-safe.
 /// </summary>
 /// <param name="ofNode">The functions that every tenant has.</param>
-/// <param name="addHttp">Adds the module <c>http</c>, for a tenant that is granted hosts on a node that allows none.</param>
+/// <param name="addHttp">
+/// Adds the module <c>http</c>, for a tenant that is granted hosts on a node that allows none.
+/// </param>
 internal sealed class TenantHosts(
     HostFunctions ofNode,
     IReadOnlyList<ITenantHostFunctions> suppliers,
@@ -51,7 +53,9 @@ internal sealed class TenantHosts(
         }
     }
 
-    /// <summary>Returns what a deployment's source is compiled against: the granted modules, and the missing grants.</summary>
+    /// <summary>
+    /// Returns what a deployment's source is compiled against: the granted modules, and the missing grants.
+    /// </summary>
     public async Task<HostFunctions> GetGrantedAsync(Tenant tenant, Grants ofDeployment)
     {
         HostFunctions all = await GetAsync(tenant).ConfigureAwait(false);
@@ -98,7 +102,10 @@ internal sealed class TenantHosts(
         try
         {
             foreach (ITenantHostFunctions supplier in suppliers)
-                await supplier.AddAsync(tenant.Name, host, patience.Token).WaitAsync(patience.Token).ConfigureAwait(false);
+                await supplier
+                    .AddAsync(tenant.Name, host, patience.Token)
+                    .WaitAsync(patience.Token)
+                    .ConfigureAwait(false);
             tenant.Supplied.Latest = host;
             tenant.Supplied.ExpiresAt = Environment.TickCount64 + MaxAgeMilliseconds;
             return host;

@@ -23,7 +23,9 @@ internal static class UpgradeSource
             || rollout.For(id).Version <= version
         )
             return null;
-        StoredVersion target = await node.Catalog.GetVersionAsync(id.Tenant, rollout.For(id).Template.Hex).ConfigureAwait(false);
+        StoredVersion target = await node
+            .Catalog.GetVersionAsync(id.Tenant, rollout.For(id).Template.Hex)
+            .ConfigureAwait(false);
         return await OfferAsync(node, id, target).ConfigureAwait(false);
     }
 
@@ -32,7 +34,9 @@ internal static class UpgradeSource
         IProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
         IReadOnlyList<WatchRecord> watches = await store.ListWatchesAsync(id, MaxWatches).ConfigureAwait(false);
         Tenant tenant = await node.Tenants.GetAsync(id.Tenant).ConfigureAwait(false);
-        IEnumerable<string> required = await node.Hosts.ListRequiredAsync(tenant, target.Template.HostFunctions).ConfigureAwait(false);
+        IEnumerable<string> required = await node
+            .Hosts.ListRequiredAsync(tenant, target.Template.HostFunctions)
+            .ConfigureAwait(false);
         return new OfferedVersion(
             target,
             [

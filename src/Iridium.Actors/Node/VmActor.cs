@@ -32,6 +32,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
     private readonly CancellationTokenSource _stopped = new();
     private CancellationTokenSource? _probation;
     private ITimer? _alarm;
+    private (Blob? Current, Blob? Offered) _heldImages;
 
     public VmActor(Activation activation, NodeServices node)
     {
@@ -98,10 +99,13 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
     public static Props Props(Activation activation, NodeServices node) =>
         Akka.Actor.Props.CreateBy(new Producer(activation, node));
 
-    protected override void PreStart() =>
+    protected override void PreStart()
+    {
+        HoldImages();
         _machine.Start(
             _node.Memory.TryAdmit(_memory, MemoryBudget.BaseBytes + 2 * _activation.Record.State.MemoryBytes)
         );
+    }
 
     protected override void PostStop() => _machine.Stop();
 
@@ -206,8 +210,30 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
         _machine.OnCommitted(committed.Outcome);
     }
 
+    /// <summary>Has the tenant pay for the program's image, and for the one that it has been offered.</summary>
+    private void HoldImages()
+    {
+        Blob? offered = _activation.Upgrade?.Target.Image;
+        bool isUnchanged =
+            ReferenceEquals(_heldImages.Current, _activation.Image) && ReferenceEquals(_heldImages.Offered, offered);
+        if (isUnchanged || _stopped.IsCancellationRequested)
+            return;
+        // An upgrade can give each instance its own copy of the same image.
+        if (HeldImages.IsLarge(_activation.Image))
+            _activation.Image = _node.Catalog.Intern(_activation.Id.Tenant, _activation.Image!);
+        _heldImages = (_activation.Image, offered);
+        if (_memory.Images.Length == 0 && !HeldImages.IsLarge(_activation.Image) && !HeldImages.IsLarge(offered))
+            return;
+        Blob?[] images = [_activation.Image, offered];
+        _node.Memory.Hold(
+            _memory,
+            [.. images.OfType<Blob>().Where(HeldImages.IsLarge).DistinctBy(image => image.Hash)]
+        );
+    }
+
     private void OnContinue()
     {
+        HoldImages();
         if (_memory.Bytes > 0)
             _machine.OnAdmitted();
         // A durable program follows its tenant to another worker. An in-memory one cannot.
@@ -326,8 +352,11 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
 
     void IActivationHost.StopCalls() => _effects.StopCalls();
 
-    void IActivationHost.Reserve(long bytes, MemoryBudget.Activity activity, bool isBlocked) =>
+    void IActivationHost.Reserve(long bytes, MemoryBudget.Activity activity, bool isBlocked)
+    {
+        HoldImages();
         _node.Memory.Update(_memory, bytes + _effects.Bytes, activity, isBlocked);
+    }
 
     void IActivationHost.DeclinePassivation() => _node.Memory.Decline(_memory);
 

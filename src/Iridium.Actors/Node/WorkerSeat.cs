@@ -31,9 +31,10 @@ internal sealed class WorkerSeat(Activation activation, WorkerPool pool, IActorR
     public void Send(Step step, bool isAlone)
     {
         _worker ??= pool.Acquire(activation.Tenant.ProgramsWorker, this);
+        activation.IsInSharedWorker = _worker.Key!.Kind == IsolationKind.Shared;
         _handler ??= OnAnswer;
         // Nothing that runs in the node's own process can be blamed for ending a worker.
-        _worker.Send(activation.Id.Tenant, step, _handler, isAlone && _worker.Key!.IsProcess);
+        _worker.Send(activation.Id.Tenant, step, _handler, isAlone && _worker.Key.IsProcess);
     }
 
     public void Distrust(string reason)

@@ -49,7 +49,9 @@ internal static class WorkerRequests
         using (cancellationToken.Register(() => worker.Cancel(id)))
             response = await answered.Task.ConfigureAwait(false);
         pool.Release(worker, user);
-        cancellationToken.ThrowIfCancellationRequested();
+        // An answer is returned even after a cancellation, because it says what the work has cost.
+        if (response is not T)
+            cancellationToken.ThrowIfCancellationRequested();
         if (response is T or RequestFailed or WorkerLost)
             return response;
         string reason = $"it answered {request.GetType().Name} with {response.GetType().Name}";

@@ -168,6 +168,7 @@ internal sealed partial class RequestPipeline
             is {
                     MaxBodyBytes: > 0,
                     MaxSourceBytes: > 0,
+                    MaxDeployBytes: > 0,
                     MaxJsonValues: > 0,
                     MaxBufferedBytes: > 0,
                     MaxConcurrentRequests: > 0

@@ -1,7 +1,9 @@
+using System.Text;
 using System.Text.Json.Nodes;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.OpenApi;
 using Iridium.Palladium;
+using Iridium.Vm.Image;
 
 namespace Iridium.AspNetCore.Routes;
 
@@ -10,10 +12,14 @@ namespace Iridium.AspNetCore.Routes;
 /// <param name="Modules">
 /// The source of the imported modules by their relative paths, such as <c>shop/orders.py</c>.
 /// </param>
+/// <param name="Files">
+/// The packages and data files by their relative paths, in Base64. Modules can be imported from these too.
+/// </param>
 internal sealed record DeployRequest(
     string Source,
     string? File = null,
     Dictionary<string, string>? Modules = null,
+    Dictionary<string, byte[]>? Files = null,
     bool? IsDurable = null,
     string[]? Arguments = null,
     Grants? Grants = null
@@ -189,14 +195,18 @@ internal sealed class DeploymentRoutes(InterfaceCache interfaces)
     private async Task<(string Name, ProgramSource Source, DeployOptions Options)> ReadAsync(ApiRequest request)
     {
         string name = ProgramId.Create(request.Client.Tenant, request.Segment("deployment")).Name;
-        DeployRequest body = await request.ReadAsync<DeployRequest>(request.Options.MaxSourceBytes);
+        DeployRequest body = await request.ReadAsync<DeployRequest>(request.Options.MaxDeployBytes);
         if (body.Arguments?.Contains(null) == true)
             throw ApiProblem.BadRequest("'arguments' must be an array of strings.");
+        CheckSourceSize(body, request.Options.MaxSourceBytes);
+        ProgramFiles files = ProgramFilesOf(body.Files ?? []);
+        request.ReleaseParsed();
         return (
             name,
             new ProgramSource(body.Source, CheckFileName(body.File ?? $"{name}.py"))
             {
-                Modules = ModulesOf(body.Modules ?? []),
+                Modules = ModulesOf(body.Modules ?? [], files),
+                Files = files,
             },
             body.ToOptions()
         );
@@ -225,10 +235,37 @@ internal sealed class DeploymentRoutes(InterfaceCache interfaces)
         return new DeployResult(deployment, [.. deployment.Warnings.Select(SourceProblem.From)]);
     }
 
-    private static Dictionary<string, PythonModule> ModulesOf(Dictionary<string, string> files)
+    private static void CheckSourceSize(DeployRequest body, int maxBytes)
+    {
+        IEnumerable<string?> texts = [body.Source, .. body.Modules?.Values.AsEnumerable() ?? []];
+        if (texts.Sum(text => (long)Encoding.UTF8.GetByteCount(text ?? "")) > maxBytes)
+            throw ApiProblem.TooLarge(
+                $"The source is larger than the limit of {maxBytes:N0} bytes (IridiumApiOptions.MaxSourceBytes). "
+                    + "Move data and large modules to files of their own."
+            );
+    }
+
+    private static ProgramFiles ProgramFilesOf(Dictionary<string, byte[]> files)
+    {
+        foreach ((string path, byte[]? content) in files)
+        {
+            if (content is null || path.Length > FileBundle.MaxPathLength)
+                throw ApiProblem.BadRequest(
+                    $"'files' must map relative paths of up to {FileBundle.MaxPathLength:N0} characters to Base64; "
+                        + $"'{ApiRequest.Shorten(path)}' does not."
+                );
+        }
+        if (files.Count == 0)
+            return ProgramFiles.Empty;
+        return new ProgramFiles([
+            FileBundle.Create(files.Select(file => KeyValuePair.Create(file.Key, (ReadOnlyMemory<byte>)file.Value))),
+        ]);
+    }
+
+    private static Dictionary<string, PythonModule> ModulesOf(Dictionary<string, string> sources, ProgramFiles files)
     {
         Dictionary<string, PythonModule> modules = [];
-        foreach ((string path, string? text) in files)
+        foreach ((string path, string? text) in sources)
         {
             string[] parts = CheckFileName(path)[..^".py".Length].Split('/');
             bool isPackage = parts is [_, .., "__init__"];
@@ -242,7 +279,11 @@ internal sealed class DeploymentRoutes(InterfaceCache interfaces)
         foreach (string name in modules.Keys.ToArray())
         {
             for (int dot = name.IndexOf('.'); dot > 0; dot = name.IndexOf('.', dot + 1))
-                modules.TryAdd(name[..dot], new PythonModule("", name[..dot].Replace('.', '/'), IsPackage: true));
+            {
+                string folder = name[..dot].Replace('.', '/');
+                if (!files.TryRead($"{folder}/__init__.py", out _))
+                    modules.TryAdd(name[..dot], new PythonModule("", folder, IsPackage: true));
+            }
         }
         return modules;
     }

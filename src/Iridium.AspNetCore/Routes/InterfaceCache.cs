@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
+using Iridium.Actors.Node;
 using Iridium.AspNetCore.Http;
 using Iridium.Palladium;
-using Microsoft.Extensions.Caching.Memory;
 
 namespace Iridium.AspNetCore.Routes;
 
@@ -24,7 +24,9 @@ internal sealed class InterfaceCache
 
     private static readonly TimeSpan RefreshTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly MemoryCache _entries = new(new MemoryCacheOptions { SizeLimit = MaxBytes });
+    private readonly FairCache<Entry> _entries = new(MaxBytes, entry =>
+        EntryBytes + 2 * entry.Interface.Modules.Sum(module => (long)module.Text.Length)
+    );
 
     /// <summary>The reads in flight, because the first calls of a deployment often arrive together.</summary>
     private readonly ConcurrentDictionary<Deployment, Lazy<Task<Entry>>> _reading = [];
@@ -38,7 +40,7 @@ internal sealed class InterfaceCache
 
     /// <summary>The interface, if it is known to be recent.</summary>
     public PythonInterface? Find(IIridiumClient client, string name) =>
-        _entries.Get<Entry>((client.Tenant, name)) is { } entry
+        _entries.Find(KeyOf(client.Tenant, name)) is { } entry
         && Environment.TickCount64 - entry.CheckedAt < MaxAgeMilliseconds
             ? entry.Interface
             : null;
@@ -67,7 +69,7 @@ internal sealed class InterfaceCache
     /// </summary>
     public Task<PythonInterface> RefreshAsync(IIridiumClient client, string name, CancellationToken cancellationToken)
     {
-        return _entries.Get<Entry>((client.Tenant, name)) is { } known
+        return _entries.Find(KeyOf(client.Tenant, name)) is { } known
             ? known.Refresh.RunAsync(known.Interface, ReadAsync).WaitAsync(cancellationToken)
             : ReadAsync(cancellationToken);
 
@@ -76,10 +78,12 @@ internal sealed class InterfaceCache
             (await LoadAsync(client, name, cancellation))?.Interface ?? PythonInterface.Empty;
     }
 
-    public void Remove(IIridiumClient client, string name) => _entries.Remove((client.Tenant, name));
+    public void Remove(IIridiumClient client, string name) => _entries.Remove(KeyOf(client.Tenant, name));
+
+    private static string KeyOf(string tenant, string name) => $"{tenant}/{name}";
 
     private Entry? Find(Deployment deployment) =>
-        _entries.Get<Entry>((deployment.Tenant, deployment.Name)) is { } entry && entry.Deployment == deployment
+        _entries.Find(KeyOf(deployment.Tenant, deployment.Name)) is { } entry && entry.Deployment == deployment
             ? entry
             : null;
 
@@ -90,12 +94,9 @@ internal sealed class InterfaceCache
             PythonInterface read = await client
                 .GetDeploymentHandle(deployment.Name)
                 .GetInterfaceAsync(deployment.Version);
-            long bytes = EntryBytes + 2 * read.Modules.Sum(module => (long)module.Text.Length);
-            return _entries.Set(
-                (deployment.Tenant, deployment.Name),
-                new Entry(deployment, read),
-                new MemoryCacheEntryOptions { Size = bytes }
-            );
+            var entry = new Entry(deployment, read);
+            _entries.Set(deployment.Tenant, KeyOf(deployment.Tenant, deployment.Name), entry);
+            return entry;
         }
         finally
         {

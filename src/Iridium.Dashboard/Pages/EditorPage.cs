@@ -1,5 +1,7 @@
+using System.Text;
 using Iridium.Palladium;
 using Iridium.Palladium.Errors;
+using Iridium.Vm.Image;
 using static Iridium.Dashboard.Pages.Parts;
 
 namespace Iridium.Dashboard.Pages;
@@ -185,6 +187,17 @@ internal static class EditorPage
                 one => one.Key,
                 one => one.Value.File == file ? one.Value with { Text = text } : one.Value
             ),
+            Files = new ProgramFiles(source.Files.Bundles.Select(bundle => Replace(bundle, file, text))),
         };
     }
+
+    /// <summary>
+    /// A module can also be among the files that a program carries, and both must have the same text.
+    /// </summary>
+    private static FileBundle Replace(FileBundle bundle, string? file, string text) =>
+        bundle.Files.Any(one => one.Key == file)
+            ? FileBundle.Create(
+                bundle.Files.Select(one => one.Key == file ? new(one.Key, Encoding.UTF8.GetBytes(text)) : one)
+            )
+            : bundle;
 }

@@ -27,7 +27,7 @@ internal sealed class DeployWatcher(SourceBundle sources, ClientSession session,
             }
             session.Interrupted.ThrowIfCancellationRequested();
             session.Errors.WriteLine(ClientSession.Sanitize($"Watching {sources.File} and its imports. Ctrl+C stops."));
-            while (await poll.WaitForNextTickAsync(session.Interrupted) && !sources.HasChanged)
+            while (await poll.WaitForNextTickAsync(session.Interrupted) && !sources.HasChanged())
                 continue;
             // The editor may still be writing.
             await poll.WaitForNextTickAsync(session.Interrupted);

@@ -45,7 +45,7 @@ internal sealed class RolloutCommands
     {
         var file = new Argument<string>("file")
         {
-            Description = "The main module; the modules beside it that it imports are uploaded too",
+            Description = "The main module; the modules and packages that it imports are uploaded too",
         };
         var name = new Option<string>("--name")
         {
@@ -58,7 +58,7 @@ internal sealed class RolloutCommands
         };
         var watch = new Option<bool>("--watch")
         {
-            Description = "Deploy again whenever the file or a module that it imports is saved",
+            Description = "Deploy again whenever the file, a module that it imports or a data file is saved",
         };
         var grants = new Option<string[]>("--grant")
         {
@@ -68,6 +68,7 @@ internal sealed class RolloutCommands
             HelpName = "name=value",
         };
         grants.CompletionSources.Add(GrantArguments.Completions);
+        var dependencies = new DependencyOptions();
         var deployment = new Argument<string>("deployment") { Description = "The deployment's name" };
         var program = new Argument<string>("program") { Description = "deployment or deployment/key" };
         var point = new Option<string>("--to")
@@ -100,10 +101,10 @@ internal sealed class RolloutCommands
             commands.Define(
                 "deploy",
                 "Deploy a Python module, or upgrade its instances to changed source",
-                [file, name, inMemory, grants, watch, .. Shared],
+                [file, name, .. dependencies.All, inMemory, grants, watch, .. Shared],
                 (words, session) =>
                 {
-                    var sources = new SourceBundle(words.GetRequiredValue(file));
+                    var sources = new SourceBundle(words.GetRequiredValue(file), dependencies.Read(words));
                     return words.GetValue(watch)
                         ? new DeployWatcher(sources, session, Console.In).RunAsync(confirm =>
                             DeployFileAsync(words, session, sources, confirm)

@@ -1,38 +1,91 @@
+using System.Collections.Immutable;
 using System.Text.Json.Nodes;
 using Iridium.Node.Options;
 using Iridium.Node.Programs;
 using Iridium.Palladium;
 using Iridium.Vm.Assembly;
+using Iridium.Vm.Image;
 
 namespace Iridium.Node.Client;
 
-/// <summary>A main module and the modules beside it that it imports, as a deploy uploads them.</summary>
-internal sealed class SourceBundle(string file)
+/// <summary>A main module with the modules, packages and data files that it needs, as a deploy uploads them.</summary>
+internal sealed class SourceBundle(string file, PythonDependencies dependencies)
 {
-    private readonly Dictionary<string, (DateTime, long)> _files = [];
+    /// <summary>The files and folders that the program depends on.</summary>
+    private readonly Dictionary<string, (DateTime, long)> _stamps = [];
+
+    private string _source = "";
+    private ImmutableArray<string> _paths = [];
 
     public string File => file;
 
-    /// <summary>Whether a file that was read, or a module that was not found, has been written since.</summary>
-    public bool HasChanged => _files.Any(known => StampOf(known.Key) != known.Value);
+    /// <summary>
+    /// Returns whether a file that was read has been written since, or the program has gained a file.
+    /// </summary>
+    public bool HasChanged()
+    {
+        string[] changed = [.. _stamps.Keys.Where(path => StampOf(path) != _stamps[path])];
+        if (changed.Length == 0)
+            return false;
+        if (!changed.All(Directory.Exists))
+            return true;
+        // A folder also changes with files that the program does not use, such as an editor's backups.
+        foreach (string folder in changed)
+            _stamps[folder] = StampOf(folder);
+        try
+        {
+            return !Collect(_source).Paths.SequenceEqual(_paths);
+        }
+        catch (UserErrorException)
+        {
+            return true;
+        }
+    }
 
     /// <summary>Returns the body of a deploy request.</summary>
     public JsonObject Read()
     {
-        // Files stay on the list, because a main module with a syntax error imports nothing.
-        foreach (string known in _files.Keys.Append(Path.GetFullPath(SourceFiles.Expand(file))).ToArray())
-            _files[known] = StampOf(known);
-        string source = ReadMain();
+        // Files stay on the list, because a main module that is being edited may import nothing.
+        string main = Path.GetFullPath(SourceFiles.Expand(file));
+        foreach (string known in (string[])[.. _stamps.Keys, main, Path.GetDirectoryName(main) ?? main])
+            _stamps[known] = StampOf(known);
+        _source = ReadMain();
+        ProgramFiles files = Collect(_source);
+        _paths = files.Paths;
+        JsonObject contents = [];
+        JsonObject modules = [];
+        foreach (string path in files.Paths)
+        {
+            files.TryRead(path, out ReadOnlyMemory<byte> content);
+            contents[path] = JsonValue.Create(content.ToArray());
+            // As in `iridium run`, the compiler then reports an error in this module if it is imported.
+            if (IsOwnModule(path) && !SourceEncoding.TryDecode(content.Span, path, out _, out _))
+                modules[path] = "\0";
+        }
         return new JsonObject
         {
-            ["source"] = source,
+            ["source"] = _source,
             ["file"] = Path.GetFileName(file),
-            ["modules"] = FindImports(source),
+            ["modules"] = modules,
+            ["files"] = contents,
         };
+
+        bool IsOwnModule(string path) =>
+            path.EndsWith(".py", StringComparison.Ordinal)
+            && path.Count('.') == 1
+            && Path.Exists(Path.Combine(Path.GetDirectoryName(main)!, path));
     }
 
     private static (DateTime, long) StampOf(string path) =>
-        new FileInfo(path) is { Exists: true } found ? (found.LastWriteTimeUtc, found.Length) : default;
+        new FileInfo(path) is { Exists: true } found ? (found.LastWriteTimeUtc, found.Length)
+        : Directory.Exists(path) ? (Directory.GetLastWriteTimeUtc(path), 0)
+        : default;
+
+    private ProgramFiles Collect(string source) =>
+        new PythonFiles(file, SourceFiles.MaxProgramBytes) { Dependencies = dependencies }.Collect(
+            [source],
+            onRead: path => _stamps.TryAdd(path, StampOf(path))
+        );
 
     private string ReadMain()
     {
@@ -48,27 +101,5 @@ internal sealed class SourceBundle(string file)
             : throw new UserErrorException(
                 new("only Python source can be deployed", file, "give a .py file in UTF-8", ExitCode.Stopped)
             );
-    }
-
-    /// <summary>
-    /// Compiles the program only to find what it imports. The server, which knows the host functions, reports the
-    /// errors.
-    /// </summary>
-    private JsonObject FindImports(string source)
-    {
-        var files = new PythonFiles(file, SourceFiles.MaxProgramBytes);
-        var modules = new JsonObject();
-        PythonScript.Compile(source, Path.GetFileName(file), name =>
-        {
-            string place = Path.Combine(files.Folders[0], name.Replace('.', Path.DirectorySeparatorChar));
-            foreach (string path in (string[])[$"{place}.py", Path.Combine(place, PythonFiles.PackageFile)])
-                _files.TryAdd(path, StampOf(path));
-            PythonModule? module = files.Find(name);
-            if (module is not null && !module.File.EndsWith(".pyi", StringComparison.Ordinal))
-                modules[name.Replace('.', '/') + (module.IsPackage ? $"/{PythonFiles.PackageFile}" : ".py")] =
-                    module.Text;
-            return module;
-        });
-        return modules;
     }
 }

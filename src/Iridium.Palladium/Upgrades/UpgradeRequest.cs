@@ -40,4 +40,7 @@ internal sealed record UpgradeRequest(Machine Machine, VerifiedImage Version, IU
 
     /// <summary>Ends the upgrade with an <see cref="OperationCanceledException"/>.</summary>
     public CancellationToken CancellationToken { get; init; }
+
+    /// <summary>Receives the fuel that an upgrade has used, if it is cancelled.</summary>
+    public Action<long>? Cancelled { get; init; }
 }

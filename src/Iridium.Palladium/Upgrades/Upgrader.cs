@@ -53,6 +53,11 @@ internal sealed class Upgrader
                     return new UpgradeResult.Upgraded(upgraded, upgrader._report.ToReport(), runner.FuelUsed);
             }
         }
+        catch (OperationCanceledException)
+        {
+            request.Cancelled?.Invoke(runner.FuelUsed);
+            throw;
+        }
         catch (UpgradeRejection rejection)
         {
             return new UpgradeResult.Rejected(rejection.Message, rejection.Traceback, runner.FuelUsed);

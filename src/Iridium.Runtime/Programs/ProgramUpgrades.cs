@@ -59,6 +59,12 @@ internal sealed class ProgramUpgrades(
     private Call? _inheritedCall;
     private long _inheritedReads;
 
+    /// <summary>
+    /// Lets a plan cancel the upgrade of its copy, and learn the fuel that it has used. A program's own upgrade is
+    /// never cancelled.
+    /// </summary>
+    public (CancellationToken Token, Action<long>? ReportFuel) Cancellation { get; set; }
+
     public bool IsPending => _offer is not null && !executor.HasEnded;
 
     /// <summary>The version that a call which is accepted now will wait for; 0 if there is none.</summary>
@@ -162,6 +168,8 @@ internal sealed class ProgramUpgrades(
                 Fuel = executor.Limits.CallFuel,
                 Prune = target.Prunes,
                 MaxPayloadBytes = executor.Limits.PayloadBytes,
+                CancellationToken = Cancellation.Token,
+                Cancelled = Cancellation.ReportFuel,
             }
         );
         _outcome = result is UpgradeResult.Upgraded upgraded

@@ -257,6 +257,7 @@ internal sealed class UpgradeTrial(
 
     private UpgradeOutcome? Upgrade(ProgramRuntime copy, UpgradeOffer target, DateTimeOffset time)
     {
+        copy.Upgrades.Cancellation = (cancellationToken, used => Fuel += used);
         copy.Upgrades.Offer(target);
         for (long limit = Fuel + Limits(copy); Fuel < limit && copy.CanRun && copy.Upgrades.IsPending; )
             Drain(copy, time, once: true);

@@ -83,11 +83,23 @@ internal sealed class RuntimeTools(ImageCache images, IEngine engine)
         if (history.Latest is not { } latest)
             return new UpgradeTried(Fuel: 0);
         var trial = new UpgradeTrial(context, images.Load(request.Offer), engine, request.Now, cancellationToken);
+        try
+        {
+            return Run(trial, history, latest, context.Template.ProgramKind == ProgramKind.Service ? request.Calls : 0);
+        }
+        catch (OperationCanceledException)
+        {
+            // The node discards the outcome, and bills the fuel.
+            return new UpgradeTried(trial.Fuel);
+        }
+    }
+
+    private static UpgradeTried Run(UpgradeTrial trial, HistorySpans history, HistorySpans.Span latest, int calls)
+    {
         UpgradeOutcome? outcome = trial.Upgrade(latest.Snapshot, latest.Entries);
         if (outcome is not { Rejection: null })
             return new UpgradeTried(trial.Fuel) { Rejection = outcome?.Rejection, UpgradeFuel = outcome?.Fuel ?? 0 };
-        bool replays = request.Calls > 0 && context.Template.ProgramKind == ProgramKind.Service;
-        ReplayResult? replay = replays ? ReplayCalls(trial, history, request.Calls) : null;
+        ReplayResult? replay = calls > 0 ? ReplayCalls(trial, history, calls) : null;
         return new UpgradeTried(trial.Fuel)
         {
             Report = outcome.Report,
@@ -102,8 +114,15 @@ internal sealed class RuntimeTools(ImageCache images, IEngine engine)
         UpgradeOffer offer = images.Load(new OfferedVersion(request.Code, [], MissingFunction: null));
         var context = new ProgramContext(request.Id, offer.Target.Template, offer.Target.Image, request.Options);
         var trial = new UpgradeTrial(context, offer, engine, request.Now, cancellationToken);
-        string? failure = trial.Initialize(request.Limits);
-        return new StartTried(trial.Fuel, failure);
+        try
+        {
+            string? failure = trial.Initialize(request.Limits);
+            return new StartTried(trial.Fuel, failure);
+        }
+        catch (OperationCanceledException)
+        {
+            return new StartTried(trial.Fuel, Failure: null);
+        }
     }
 
     private HistoryRestorer RestorerOf(RecordedHistory history) =>

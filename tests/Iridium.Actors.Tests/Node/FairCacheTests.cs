@@ -13,12 +13,12 @@ public sealed class FairCacheTests
 
         for (int number = 0; number < 50; number++)
             _cache.GetOrAdd("noisy", $"{number}", new string('n', 30));
-        Assert.Equal([48, 49], Enumerable.Range(0, 50).Where(number => _cache.TryGet($"{number}", out _)));
+        Assert.Equal([48, 49], Enumerable.Range(0, 50).Where(number => _cache.Find($"{number}") is not null));
         _cache.GetOrAdd("noisy", "huge", new string('n', 1000));
 
-        Assert.True(_cache.TryGet("kept", out _));
+        Assert.NotNull(_cache.Find("kept"));
         _cache.GetOrAdd("quiet", "next", "q");
-        Assert.False(_cache.TryGet("huge", out _));
+        Assert.Null(_cache.Find("huge"));
     }
 
     [Fact]

@@ -169,6 +169,47 @@ public sealed class MemoryBudgetTests
         }
     }
 
+    [Fact]
+    public void An_image_is_paid_for_once_and_until_its_last_holder_has_left()
+    {
+        Blob[] image = [new("image", new byte[Megabyte])];
+        Program[] holders = [new(_tenant, isDurable: true), new(_tenant, isDurable: true)];
+        foreach (Program holder in holders)
+        {
+            _budget.Hold(holder.Reservation, image);
+            _budget.TryAdmit(holder.Reservation, BaseBytes);
+            Update(holder, BaseBytes, Activity.Idle);
+        }
+        Assert.Equal(Megabyte + 2 * BaseBytes, _tenant.Used);
+
+        _budget.Release(holders[0].Reservation);
+        Assert.Equal(Megabyte + BaseBytes, _tenant.Used);
+        Assert.Same(image[0], _tenant.Images.Find("image"));
+
+        _budget.Hold(holders[1].Reservation, [new("next", new byte[2 * Megabyte])]);
+        Assert.Equal(2 * Megabyte + BaseBytes, _tenant.Used);
+        Assert.Null(_tenant.Images.Find("image"));
+
+        _budget.Release(holders[1].Reservation);
+        Assert.Equal(0, _budget.UsedBytes);
+    }
+
+    [Fact]
+    public void A_program_that_waits_with_an_image_is_reported_for_its_tenant_alone()
+    {
+        _tenant.Limit = Megabyte;
+        Start(2 * Megabyte, Activity.Pinned);
+        var waiting = new Program(_tenant, isDurable: true);
+        _budget.Hold(waiting.Reservation, [new("image", new byte[Megabyte])]);
+
+        Assert.False(_budget.TryAdmit(waiting.Reservation, BaseBytes));
+
+        Assert.True(_budget.HasWaitingImage(_tenant));
+        Assert.False(_budget.HasWaitingImage(new Account()));
+        _budget.Release(waiting.Reservation);
+        Assert.False(_budget.HasWaitingImage(_tenant));
+    }
+
     private Program Admit(long bytes, Account tenant, bool isDurable)
     {
         var program = new Program(tenant, isDurable);

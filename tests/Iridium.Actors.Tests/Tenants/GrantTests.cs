@@ -109,11 +109,17 @@ public sealed class GrantTests : IDisposable
         await using TestNode node = await StartAsync();
         IIridiumClient client = node.Client.ForTenant("acme");
         // The compiler cannot see that this calls another program.
-        var source = new ProgramSource("import helper\nfrom iridium import start\ndef run(): return start(helper) is not None", "app.py")
+        var source = new ProgramSource(
+            "import helper\nfrom iridium import start\ndef run(): return start(helper) is not None",
+            "app.py"
+        )
         {
             Modules = new Dictionary<string, PythonModule>
             {
-                ["helper"] = new("from iridium import instance\ndef ask(): return getattr(instance('app'), 'run')()", "helper.py"),
+                ["helper"] = new(
+                    "from iridium import instance\ndef ask(): return getattr(instance('app'), 'run')()",
+                    "helper.py"
+                ),
             },
         };
         var grants = new Grants { HostModules = ["crm"], CallPrograms = false };
@@ -128,7 +134,9 @@ public sealed class GrantTests : IDisposable
         Assert.Contains("the deployment's grant host-modules", Assert.Single(invalid.Errors).Message);
         Assert.Equal(grants, (await client.DeployAsync("app", source with { Text = $"{source.Text}\n# next" })).Grants);
         await node.Tenants.SetGrantsAsync("acme", grants);
-        invalid = await Assert.ThrowsAsync<InvalidScriptException>(() => client.DeployAsync("app", mailer, new DeployOptions { Grants = new Grants() }));
+        invalid = await Assert.ThrowsAsync<InvalidScriptException>(() =>
+            client.DeployAsync("app", mailer, new DeployOptions { Grants = new Grants() })
+        );
         Assert.Contains("the tenant's grant host-modules", Assert.Single(invalid.Errors).Message);
         Assert.DoesNotContain(await client.GetStubsAsync(), stub => stub.File == "mail.pyi");
     }
@@ -139,7 +147,9 @@ public sealed class GrantTests : IDisposable
         using var server = new EchoServer();
         await using TestNode node = await TestNode.StartAsync(_store.Location, build: EchoServer.Trust);
         const string Fetcher = "import http\ndef get(url): return http.get(url).status";
-        var invalid = await Assert.ThrowsAsync<InvalidScriptException>(() => node.DeployAsync("app", Fetcher, tenant: "acme"));
+        var invalid = await Assert.ThrowsAsync<InvalidScriptException>(() =>
+            node.DeployAsync("app", Fetcher, tenant: "acme")
+        );
         Assert.Contains("grant http-hosts", Assert.Single(invalid.Errors).Message);
 
         await node.Tenants.SetGrantsAsync("acme", new Grants { HttpHosts = [server.Host] });
@@ -151,7 +161,9 @@ public sealed class GrantTests : IDisposable
     [Fact]
     public async Task Modules_are_supplied_for_one_tenant_reloaded_and_kept_if_that_fails()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium => iridium.AddTenantHostFunctions<Tools>());
+        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
+            iridium.AddTenantHostFunctions<Tools>()
+        );
         const string User = "import tools\ndef run(): return tools.version()";
         IProgramHandle app = await node.DeployAsync("app", User, tenant: "acme");
         await Assert.ThrowsAsync<InvalidScriptException>(() => node.DeployAsync("app", User, tenant: "globex"));

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Iridium.Palladium;
 
 namespace Iridium.Actors.Tests.Tenants;
@@ -188,10 +189,14 @@ public sealed class HostileTenantTests : IDisposable
         await Assert.ThrowsAsync<QuotaExceededException>(async () =>
         {
             for (int version = 1; version <= 10; version++)
-                await node.DeployAsync("large", $"text = '{version}{new string('x', 200_000)}'", tenant: Hostile);
+                await node.DeployAsync(
+                    "large",
+                    $"text = '{RandomNumberGenerator.GetHexString(200_000)}'",
+                    tenant: Hostile
+                );
         });
 
-        long stored = _store.Scalar("SELECT SUM(length(data)) FROM iridium_blob");
+        long stored = _store.Measure("iridium_blob") + _store.Measure("iridium_piece");
         Assert.InRange((await node.Tenants.GetAsync(Hostile))!.Usage.StoredBytes, stored, 1_000_000);
         await node.Client.ForTenant(Hostile).DeleteDeploymentAsync("large");
         Assert.InRange((await node.Tenants.GetAsync(Hostile))!.Usage.StoredBytes, 0, 1000);
@@ -256,13 +261,17 @@ public sealed class HostileTenantTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(_store.Location);
         var options = new DeployOptions { Arguments = [.. Enumerable.Repeat("", 490_000)] };
 
-        await Assert.ThrowsAsync<PayloadTooLargeException>(() => node.Client.ForTenant(Hostile).DeployAsync("app", new ProgramSource("pass", "app.py"), options));
+        await Assert.ThrowsAsync<PayloadTooLargeException>(() =>
+            node.Client.ForTenant(Hostile).DeployAsync("app", new ProgramSource("pass", "app.py"), options)
+        );
     }
 
     [Fact]
     public async Task Small_in_memory_programs_cannot_take_all_places()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => options.Node.MaxActivePrograms = 8);
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
+            options.Node.MaxActivePrograms = 8
+        );
         await node.DeployAsync("app", "pass", isDurable: false, tenant: Hostile);
         IProgramHandle victim = await node.DeployAsync("app", "pass", isDurable: false, tenant: "victim");
 
@@ -278,7 +287,9 @@ public sealed class HostileTenantTests : IDisposable
     [Fact]
     public async Task Ended_scripts_do_not_push_out_those_of_another_tenant()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => options.Node.MaxEndedScripts = 2);
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
+            options.Node.MaxEndedScripts = 2
+        );
         IIridiumClient hostile = node.Client.ForTenant(Hostile);
         await (await node.SpawnAsync("pass")).WaitForExitAsync();
 
@@ -296,10 +307,10 @@ public sealed class HostileTenantTests : IDisposable
         int running = 0;
         await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
             iridium.AddHostFunctions(host => host.Add("slow", () =>
-            {
-                Interlocked.Increment(ref running);
-                return released.Task;
-            }))
+                {
+                    Interlocked.Increment(ref running);
+                    return released.Task;
+                }))
         );
         await node.Tenants.SetLimitsAsync(Hostile, new TenantLimits { MaxConcurrentHostCalls = 2 });
         const string Source = """

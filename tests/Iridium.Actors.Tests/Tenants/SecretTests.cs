@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Iridium.Actors.Tests.Workers;
 using Iridium.Palladium;
 
 namespace Iridium.Actors.Tests.Tenants;
@@ -138,6 +139,26 @@ public sealed class SecretTests : IDisposable
         await using TestNode node = await StartAsync(newKey);
         await node.Client.ForTenant("acme").GetProgram("app").Call("fetch", Url);
         Assert.Equal($"/ Bearer {Value}", Assert.Single(_server.Requests));
+    }
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task A_program_that_has_stayed_in_a_shared_worker_cannot_use_a_secret()
+    {
+        await using TestNode node = await StartAsync(_key);
+        IProgramHandle app = await node.DeployIsolatedAsync(
+            "app",
+            Source,
+            "acme",
+            TenantIsolation.Shared("pool"),
+            isDurable: false
+        );
+        await app.StartAsync();
+        await node.Tenants.SetIsolationAsync("acme", TenantIsolation.Dedicated);
+        await SetAsync(node, "acme");
+
+        Assert.Contains("still runs in the shared worker", await FailureAsync(app, "PermissionError", "fetch", Url));
+        Assert.Empty(_server.Requests);
     }
 
     [Fact]

@@ -56,6 +56,12 @@ public sealed class StoredBytesTests : IDisposable
         [
             _ => node.DeployAsync("app", Source, tenant: Tenant),
             index => node.DeployAsync($"{index}{longName}", $"text = '{index}{new string('t', 5000)}'", tenant: Tenant),
+            index =>
+                node.DeployAsync(
+                    $"large{index}",
+                    $"text = '{RandomNumberGenerator.GetHexString(150_000)}'",
+                    tenant: Tenant
+                ),
             index => client.GetProgram("app", $"{index}{longName}").StartAsync(),
             index => Assert.ThrowsAnyAsync<Exception>(() => client.GetProgram("app", $"{index}").Call("fail", 9000)),
             _ => app.Call("ping"),

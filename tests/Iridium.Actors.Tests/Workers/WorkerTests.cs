@@ -196,10 +196,12 @@ public sealed class WorkerTests
         await (await node.DeployAsync("other", Sources.Counter)).Call("add", 1);
         await node.DeployAsync("other", $"{Sources.Counter}\nextra = 1");
         Assert.Equal(2, await counter.Call<int>("add", 1));
+        long fuel = (await node.Tenants.GetAsync(WorkerNode.Tenant))!.Usage.Fuel;
         await gone.CancelAsync();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => plan);
-        await TestNode.Until(() => !WorkerNode.IsAlive(planning));
+        Assert.InRange((await node.Tenants.GetAsync(WorkerNode.Tenant))!.Usage.Fuel, fuel + 1_000_000, long.MaxValue);
+        Assert.True(WorkerNode.IsAlive(planning));
         Assert.Equal(3, await counter.Call<int>("add", 1));
     }
 

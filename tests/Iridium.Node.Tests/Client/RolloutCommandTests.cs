@@ -1,5 +1,9 @@
 using System.Diagnostics;
+using System.IO.Compression;
+using System.Text;
+using Iridium.Node.Client;
 using Iridium.Node.Options;
+using Iridium.Palladium;
 
 namespace Iridium.Node.Tests.Client;
 
@@ -113,6 +117,62 @@ public sealed class RolloutCommandTests(Daemon node) : IClassFixture<Daemon>
             node.Folder.File("rates.py", rates);
             await ReadUntilAsync(watcher.StandardOutput, expected);
         }
+    }
+
+    [Fact]
+    public async Task A_deploy_uploads_the_packages_and_data_that_are_named_and_nothing_else()
+    {
+        using var project = new TemporaryFolder();
+        string wheel = project.File("shout-1.0-py3-none-any.whl");
+        using (ZipArchive archive = ZipFile.Open(wheel, ZipArchiveMode.Create))
+        using (var module = new StreamWriter(archive.CreateEntry("shout/__init__.py").Open()))
+            module.Write("def loud(text): return text.upper()");
+        project.File(".env", "KEY=1");
+        project.File("notes.txt", "private");
+        string file = project.File(
+            "sign.py",
+            "import os, shout\ndef read(): return [shout.loud(open('sign.txt').read()), sorted(os.listdir())]"
+        );
+        string[] deploy = ["deploy", file, "--packages", wheel, "--data", project.File("sign.txt", "open")];
+
+        Assert.Contains("No module named 'shout'", (await node.RunAsync("deploy", file)).Errors);
+        await RunAsync(deploy);
+        Assert.Equal("""["OPEN",["shout","sign.txt"]]""", await RunAsync("call", "sign", "read"));
+        Assert.Equal("sign version 1 is up to date", await RunAsync(deploy));
+
+        project.File("sign.txt", "closed");
+        Assert.Contains("1 changed", await RunAsync([.. deploy, "--dry-run"]));
+        Assert.EndsWith("Deployed sign version 2", await RunAsync(deploy));
+        Assert.Contains("CLOSED", await RunAsync("call", "sign", "read"));
+        Assert.Contains("no wheel or folder", (await node.RunAsync("deploy", file, "--packages", "missing")).Errors);
+    }
+
+    [Fact]
+    public async Task A_module_that_is_not_UTF8_is_an_error()
+    {
+        using var project = new TemporaryFolder();
+        File.WriteAllText(project.File("legacy.py"), "name = 'Zoë'", Encoding.Latin1);
+
+        Outcome deployed = await node.RunAsync("deploy", project.File("modern.py", "import legacy"));
+
+        Assert.NotEqual(ExitCode.Ok, deployed.Code);
+        Assert.Contains("legacy.py", deployed.Errors);
+    }
+
+    [Fact]
+    public void Watching_notices_a_new_module_and_ignores_other_new_files()
+    {
+        using var project = new TemporaryFolder();
+        var sources = new SourceBundle(project.File("main.py", "import later"), PythonDependencies.None);
+        Directory.SetLastWriteTimeUtc(project.Path, DateTime.UnixEpoch);
+        sources.Read();
+
+        project.File("main.py~", "");
+        Directory.SetLastWriteTimeUtc(project.Path, DateTime.UnixEpoch.AddDays(1));
+        Assert.False(sources.HasChanged());
+
+        project.File("later.py", "");
+        Assert.True(sources.HasChanged());
     }
 
     private static async Task ReadUntilAsync(StreamReader lines, string text)

@@ -218,7 +218,9 @@ internal sealed class CustomerHooks(IWebhooks webhooks) : ITenantHostFunctions
     public async Task AddAsync(string tenant, HostFunctions host, CancellationToken cancellationToken)
     {
         foreach (string name in await webhooks.ListAsync(tenant, cancellationToken))
-            host.Add($"hooks.{name}", (string text, CancellationToken stop) => webhooks.PostAsync(tenant, name, text, stop));
+            host.Add($"hooks.{name}", (string text, CancellationToken stop) =>
+                webhooks.PostAsync(tenant, name, text, stop)
+            );
     }
 }
 // end-snippet

@@ -1,0 +1,57 @@
+using System.Collections.Concurrent;
+
+namespace Iridium.Actors.Node;
+
+/// <summary>
+/// The large images that one tenant's programs hold on a node. An image can carry many megabytes of packages, and the
+/// store keeps those once for any number of images, so the limit on stored bytes does not bound them.
+/// </summary>
+/// <remarks>
+/// Programs share an image, so only one of its holders pays for it. Any thread can call <see cref="Find"/>. The other
+/// methods run under the lock of the <see cref="MemoryBudget"/>.
+/// </remarks>
+internal sealed class HeldImages
+{
+    /// <summary>A smaller image is not counted, because it is comparable to what every program reserves.</summary>
+    private const int MinBytes = 128 << 10;
+
+    private readonly ConcurrentDictionary<string, Holding> _holdings = new(concurrencyLevel: 1, capacity: 1);
+
+    public static bool IsLarge(Blob? image) => image?.Bytes.Length >= MinBytes;
+
+    public Blob? Find(string hash) => _holdings.GetValueOrDefault(hash)?.Image;
+
+    /// <returns>Whether the holder now pays for the image.</returns>
+    public bool Add(Blob image, MemoryBudget.Reservation holder)
+    {
+        if (_holdings.TryGetValue(image.Hash, out Holding? holding))
+        {
+            holding.Others.Add(holder);
+            return false;
+        }
+        _holdings[image.Hash] = new Holding(image);
+        return true;
+    }
+
+    /// <param name="heir">The holder that pays from now on, if this one has paid and there is another.</param>
+    /// <returns>Whether the holder has paid for the image.</returns>
+    public bool Remove(Blob image, MemoryBudget.Reservation holder, out MemoryBudget.Reservation? heir)
+    {
+        heir = null;
+        Holding holding = _holdings[image.Hash];
+        if (holding.Others.Remove(holder))
+            return false;
+        heir = holding.Others.FirstOrDefault();
+        if (heir is null)
+            _holdings.TryRemove(image.Hash, out _);
+        else
+            holding.Others.Remove(heir);
+        return true;
+    }
+
+    private sealed record Holding(Blob Image)
+    {
+        /// <summary>The holders that do not pay.</summary>
+        public HashSet<MemoryBudget.Reservation> Others { get; } = [];
+    }
+}
