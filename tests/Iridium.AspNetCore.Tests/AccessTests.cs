@@ -89,7 +89,8 @@ public sealed class AccessTests(SecuredApplication app) : IClassFixture<SecuredA
     [InlineData(
         IridiumRoles.Deploy,
         "deploy planDeployment planRollback rollback promote upgrade listVersions getRollout listDeployments "
-            + "describeDeployment getDeploymentOpenApi getStubs getOpenApi listJobs describeJob setJobRate cancelJob"
+            + "describeDeployment getDeploymentOpenApi getStubs getOpenApi listJobs describeJob setJobRate cancelJob "
+            + "writeFile writeFileSingleton deleteFile deleteFileSingleton listSecrets setSecret deleteSecret"
     )]
     [InlineData(IridiumRoles.Read, null)]
     public async Task Every_route_rejects_and_audits_too_weak_a_role(IridiumRoles role, string? allowed)
