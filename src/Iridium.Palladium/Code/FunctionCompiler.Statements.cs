@@ -418,14 +418,30 @@ internal sealed partial class FunctionCompiler
                 Store(module.Alias ?? first, value);
                 continue;
             }
+            CodeLabel imported = TryCustomImport(module.Module, module.Alias is not null, [], value);
             RejectIfInternal(module.Module);
             foreach (string part in _module.Module.PartsUsedOf(module))
                 Emit(Opcode.Import, value, d: StringConstant($"{module.Module}.{part}"));
             Emit(Opcode.Import, value, d: StringConstant(module.Module));
             if (module.Alias is null && first != module.Module)
                 Emit(Opcode.Import, value, d: StringConstant(first));
+            _code.Mark(imported);
             Store(module.Alias ?? first, value);
         }
+    }
+
+    /// <summary>Code from <c>compile</c> can be given built-ins that lack or replace <c>__import__</c>.</summary>
+    /// <returns>The label that it jumps to if a replacement has put a module in the target.</returns>
+    private CodeLabel TryCustomImport(string module, bool hasAlias, IEnumerable<string> names, int target)
+    {
+        CodeLabel imported = _code.NewLabel();
+        if (!_module.Names.FindsGlobalsByName)
+            return imported;
+        Value[] request = [module, hasAlias, .. names.Select(name => (Value)name)];
+        LoadConstant(new TupleObject(request), target);
+        CallPrelude("custom_import", target, target);
+        _code.Emit(Opcode.Jumpt, imported, target);
+        return imported;
     }
 
     /// <summary>
@@ -458,6 +474,8 @@ internal sealed partial class FunctionCompiler
         // With too many dots, Python fails at run time. A module name that starts with a dot has the same effect.
         string source = _module.Module.Resolve(import) ?? "." + import.Module;
         At(import.Span);
+        IEnumerable<string> names = import.Names.Select(name => name.Name).DefaultIfEmpty("*");
+        CodeLabel imported = TryCustomImport(source, hasAlias: false, names, module);
         if (!import.IsImplied)
             RejectIfInternal(source);
         if (
@@ -465,6 +483,7 @@ internal sealed partial class FunctionCompiler
             || !import.Names.All(name => _module.Placeholders.Contains(name) || _module.UnusedImports.Contains(name))
         )
             Emit(Opcode.Import, module, d: StringConstant(source));
+        _code.Mark(imported);
         if (import.Names.IsEmpty && !LibrarySources.Has(source) && source != ShapedModule.Prelude)
         {
             // The names in a user module are known only after it has run.

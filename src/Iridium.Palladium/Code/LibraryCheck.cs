@@ -417,10 +417,11 @@ internal sealed class LibraryCheck
         };
 
     /// <summary>
-    /// Whether a parent package can provide a module that has no source, through an import hook or <c>sys.modules</c>.
+    /// Whether its package can provide a module that has no source, through an import hook or <c>sys.modules</c>.
     /// </summary>
     private bool MayComeFromHook(string module) =>
-        ReachableCode
+        _own.InstallsImportHook(module.Split('.')[0])
+        || ReachableCode
             .PackagesAround(module)
             .Any(package =>
                 _find(package) is { IsLibrary: false } parent

@@ -149,13 +149,6 @@ internal sealed class UnsupportedApiCheck(
     private static bool IsMissingValue(string function, Argument argument) =>
         (function, argument.Name, argument.Value)
             is
-                (
-                    "logging.basicConfig",
-                    "filename",
-                    Expression.Format
-                        or Expression.Constant { Value: string and not "" }
-                )
-                or
                 ("random.seed" or "random.Random().seed", "version", Expression.Constant { Value: 1L })
                 or
                 ("decimal.Context" or "decimal.localcontext", "capitals", Expression.Constant { Value: 0L })

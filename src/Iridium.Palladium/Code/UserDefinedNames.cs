@@ -14,6 +14,7 @@ internal sealed class UserDefinedNames(IReadOnlyList<SourceModule> modules, Func
         _others = [],
         _used = [];
     private readonly Dictionary<string, HashSet<string>> _wanted = [];
+    private HashSet<string>? _packagesWithHooks;
     private bool _isGathered;
 
     /// <summary>
@@ -37,6 +38,18 @@ internal sealed class UserDefinedNames(IReadOnlyList<SourceModule> modules, Func
     /// <summary>Whether the program can create attributes with computed names.</summary>
     public bool HasDynamicAttributes =>
         Has("__getattr__") || Has("__getattribute__") || Uses("setattr") || Uses("__dict__");
+
+    /// <summary>Whether any module of a top-level package uses <c>sys.meta_path</c>.</summary>
+    public bool InstallsImportHook(string package)
+    {
+        _packagesWithHooks ??=
+        [
+            .. from module in modules
+            where !module.IsLibrary && module.Names.Members.Contains("meta_path")
+            select module.Name.Split('.')[0],
+        ];
+        return _packagesWithHooks.Contains(package);
+    }
 
     private UserDefinedNames Gathered()
     {

@@ -61,6 +61,13 @@ internal sealed partial class NameCollector
             Guards.AddConditional(new Span(test.Span.End, boolean.Span.End));
     }
 
+    /// <summary>A decorator with a feature test, such as <c>skipIf</c>, decides whether the function runs.</summary>
+    private void NoteGuards(Statement.Function function)
+    {
+        if (function.Decorators.Any(Guards.IsFeatureTest))
+            Guards.AddConditional(Guards.SpanOf(function.Body));
+    }
+
     private void NoteGuards(Statement.With with)
     {
         foreach (WithItem item in with.Items)

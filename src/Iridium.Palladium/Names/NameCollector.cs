@@ -289,6 +289,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
     {
         foreach (Expression decorator in function.Decorators)
             Visit(decorator);
+        NoteGuards(function);
         VisitDefaults(function.Signature.Parameters);
         Bind(function.Name, function.Header, source: function);
         Scope outer = _scope;

@@ -69,6 +69,9 @@ public sealed class GuardTests
     [InlineData("os.fork() if 'fork' in dir(os) else None")]
     [InlineData("getattr(os, 'name', None) == 'java' and os.fork()")]
     [InlineData("def f():\n if not hasattr(os, 'waitpid'): return\n os.fork()\nf()")]
+    [InlineData(
+        "def only_if(test): return lambda f: f if test else int\n@only_if(os.name == 'nt')\ndef f(): os.fork()\nf()"
+    )]
     [InlineData("HAS_WAIT = hasattr(os, 'waitpid')\nif HAS_WAIT: os.fork()")]
     [InlineData("try: text = str\nexcept NameError: text = os.text")]
     public void A_guarded_line_is_a_warning_and_the_script_runs(string source)

@@ -91,6 +91,26 @@ public sealed class RunTimeCodeTests
     }
 
     [Fact]
+    public void A_hook_that_a_submodule_installs_provides_modules_of_its_package() =>
+        Assert.Equal(
+            "shop.made\n",
+            Run(
+                "import shop.made\nprint(shop.made.__name__)",
+                ("shop/__init__.py", "from . import hooks"),
+                (
+                    "shop/hooks.py",
+                    """
+                    import importlib.machinery, sys
+                    class Finder:
+                        def find_spec(self, name, path, target): return importlib.machinery.ModuleSpec(name, self)
+                        def exec_module(self, module): pass
+                    sys.meta_path.append(Finder())
+                    """
+                )
+            )
+        );
+
+    [Fact]
     public void A_traceback_shows_the_lines_of_such_code()
     {
         PythonScript script = Compile(

@@ -1,10 +1,11 @@
 # Parts of the library that packages use more often than scripts do.
-import _ast, ast, codecs, colorsys, doctest, gc, gettext, inspect, io, linecache, locale, mimetypes, os, pickle, pkgutil
+import _ast, ast, codecs, colorsys, doctest, gc, gettext, inspect, io, linecache, locale, logging, mimetypes, os, pickle, pkgutil
 import socket, struct, tempfile, timeit, tokenize, warnings
+from builtins import ExceptionGroup as Group
 from collections.abc import Buffer
 from concurrent.futures import Future
 
-print(_ast.Add is ast.Add, colorsys.rgb_to_hsv(1, 0.5, 0), isinstance(b"", Buffer), isinstance("", Buffer))
+print(Group, _ast.Add is ast.Add, colorsys.rgb_to_hsv(1, 0.5, 0), isinstance(b"", Buffer), isinstance("", Buffer))
 gc.disable()
 print(gc.isenabled(), locale.atof("1.5"), pkgutil.resolve_name("os.path:join") is os.path.join)
 print([mimetypes.guess_type(name) for name in ("a.JSON", "a.tgz", "http://x/a.png?b=1", "data:text/csv,1", "a")])
@@ -18,6 +19,9 @@ try:
     b"a\xff".decode()
 except UnicodeDecodeError as error:
     print(codecs.lookup_error("backslashreplace")(error))
+
+codecs.register_error("numbered", lambda error: (f"<{error.start}>", error.end))
+print("aébé".encode("ascii", "numbered"), b"a\xffb\xfe".decode(errors="numbered"), "a".encode(errors="unknown"))
 
 with warnings.catch_warnings(record=True) as caught:
     warnings.simplefilter("always")
@@ -66,9 +70,14 @@ print(hash(Key()), len(Key()), point.x, point.me is point, pickle.loads(b"(lp0\n
 
 with tempfile.TemporaryDirectory() as folder:
     with open(path := f"{folder}/made.py", "w") as file:
-        file.write("import abc\n\n@abc.abstractmethod\ndef first(a):\n    return a\n\nlast = lambda: 1\n")
+        file.write("import abc\n\n@abc.abstractmethod\ndef first(a):\n    return a\n\nlast = lambda a: a + 1\n")
     exec(compile("".join(linecache.getlines(path)), path, "exec"), made := {})
     print(inspect.getsourcelines(made["first"]), inspect.getsource(made["last"]), inspect.getsourcefile(made["last"]) == path)
+
+    logging.basicConfig(filename=f"{folder}/log", format="%(message)s", force=True)
+    logging.basicConfig(filename="ignored.log")
+    logging.warning("logged")
+    print(open(f"{folder}/log").read())
 
     rule = "n==1 ? 0 : n%10>=2 && n%10<=4 && (n%100<10 || n%100>=20) ? 1 : 2"
     entries = {"": f"Content-Type: text/plain; charset=UTF-8\nPlural-Forms: nplurals=3; plural={rule};\n",

@@ -13,6 +13,8 @@ internal static class Encodings
     {
         if (Find(ref call, encoding) is not { } codec)
             return call.Defer("encode_by_lookup", text, encoding, errors);
+        if (!IsBuiltInHandler(errors))
+            return call.Defer("convert_with_handler", text, encoding, errors);
         call.Work(text.Length / 8);
         if (codec is Utf8Codec or NarrowCodec && Ascii.IsValid(text) && codec.Mark.IsEmpty)
         {
@@ -61,6 +63,8 @@ internal static class Encodings
     {
         if (Find(ref call, encoding) is not { } codec)
             return call.Defer("decode_by_lookup", new BytesObject(call.Meter.Copy(bytes)), encoding, errors);
+        if (!IsBuiltInHandler(errors))
+            return call.Defer("convert_with_handler", new BytesObject(call.Meter.Copy(bytes)), encoding, errors);
         call.Work(bytes.Length / 8);
         int start = 0;
         if (codec is WideCodec wide)
@@ -220,4 +224,15 @@ internal static class Encodings
                 throw new ProgramError(ErrorKind.LookupError, $"unknown error handler name '{errors}'");
         }
     }
+
+    private static bool IsBuiltInHandler(string errors) =>
+        errors
+            is "strict"
+                or "ignore"
+                or "replace"
+                or "backslashreplace"
+                or "xmlcharrefreplace"
+                or "namereplace"
+                or "surrogateescape"
+                or "surrogatepass";
 }

@@ -74,9 +74,28 @@ def delete_name(namespace, name):
     del namespace[name]
 
 
+def custom_import(request):
+    """Returns None unless the namespace has built-ins of its own, with another __import__."""
+    name, has_alias, *names = request
+    globals = _caller_globals()
+    builtins = _module("builtins")
+    if type(globals) is not dict or (given := globals.get("__builtins__", builtins)) is builtins:
+        return None
+    if given is None or "__import__" not in given:
+        raise ImportError("__import__ not found")
+    if given["__import__"] is __import__:
+        return None
+    module = given["__import__"](name, globals, None, tuple(names) or None, 0)
+    for part in name.split(".")[1:] if has_alias else ():
+        module = getattr(module, part)
+    return module
+
+
 def import_submodule(package, name):
     """The last resort of `from package import name`."""
     module = getattr(package, "__name__", "<unknown module name>")
+    if module == "builtins" and name in ("ExceptionGroup", "BaseExceptionGroup"):
+        return undefined_name(name)
     if hasattr(package, "__path__"):
         import _imports
         try:

@@ -149,6 +149,16 @@ def decode_by_lookup(*arguments):
     return _encodings.convert("decode", *arguments)
 
 
+def convert_with_handler(data, encoding, errors):
+    if handler := getattr(_module("codecs"), "_handlers", {}).get(errors):
+        return handler.convert(data, encoding)
+    try:
+        return data.encode(encoding) if isinstance(data, str) else data.decode(encoding)
+    except (UnicodeEncodeError, UnicodeDecodeError):
+        pass
+    raise LookupError(f"unknown error handler name {errors!r}")
+
+
 def import_all(source, target):
     if not hasattr(source, "__all__") and not hasattr(source, "__dict__"):
         raise ImportError("from-import-* object has no __dict__ and no __all__")

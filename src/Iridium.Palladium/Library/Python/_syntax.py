@@ -112,6 +112,13 @@ def read(source, filename, mode):
     return entries
 
 
+def _last_statement(node):
+    """A compound statement ends with the last statement in it, whereas the parser's span reaches the next one."""
+    for field in "finalbody", "orelse", "handlers", "cases", "body":
+        if field in node._lists and (block := getattr(node, field)):
+            return block[-1].body[-1] if field == "cases" else block[-1]
+
+
 def parse(source, filename, mode):
     entries = read(source, filename, mode)
     nodes = [None] * len(entries)
@@ -120,6 +127,8 @@ def parse(source, filename, mode):
         node = nodes[index] = classes[name](*[_resolve(field, nodes) for field in fields])
         if place:
             node.lineno, node.col_offset, node.end_lineno, node.end_col_offset = place
+            if last := _last_statement(node):
+                node.end_lineno, node.end_col_offset = last.end_lineno, last.end_col_offset
         if name in _OPERATORS:
             node.op = _shared[_OPERATORS[name][node.op]]
         elif name == "Compare":

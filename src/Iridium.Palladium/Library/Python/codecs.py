@@ -1,4 +1,4 @@
-# Codecs as objects. Programs can register encodings, but not error handlers.
+# Codecs as objects, and the registration of encodings and error handlers.
 import base64
 import binascii
 from _encodings import CodecInfo, _found, find_registered as _find_registered, search_functions as _search_functions
@@ -214,8 +214,41 @@ def _describe(name):
     return CodecInfo(_encoder(name), lambda input, errors=None: _decoder(name)(input, errors, True), Reader, Writer, Encoder, Decoder, name)
 
 
+_handlers = {}
+
+
+class _Handler:
+    """An error handler of the program. Native code converts the parts between the errors."""
+
+    def __init__(self, handle):
+        self.handle = handle
+
+    def convert(self, data, encoding):
+        is_text = isinstance(data, str)
+        mark = "".encode(encoding) if is_text else ""
+        strictly = (lambda part: part.encode(encoding)[len(mark):]) if is_text else lambda part: part.decode(encoding)
+        parts, start = [mark], 0
+        while True:
+            try:
+                return mark[:0].join([*parts, strictly(data[start:])])
+            except (UnicodeEncodeError, UnicodeDecodeError) as error:
+                whole = type(error)(error.encoding, data, start + error.start, start + error.end, error.reason)
+            parts.append(strictly(data[start:whole.start]))
+            replacement, start = self.handle(whole)
+            parts.append(strictly(replacement) if is_text and isinstance(replacement, str) else replacement)
+            start += len(data) if start < 0 else 0
+
+
+def register_error(errors, handler, /):
+    if not callable(handler):
+        raise TypeError("handler must be callable")
+    _handlers[errors] = _Handler(handler)
+
+
 def lookup_error(name, /):
-    """Returns a handler that applies the built-in one of that name to the part that an exception describes."""
+    """A built-in handler is applied to the part that an exception describes."""
+    if name in _handlers:
+        return _handlers[name].handle
     if name not in ("strict", "ignore", "replace", "backslashreplace", "xmlcharrefreplace", "namereplace", "surrogateescape",
                     "surrogatepass"):
         raise LookupError(f"unknown error handler name {name!r}")

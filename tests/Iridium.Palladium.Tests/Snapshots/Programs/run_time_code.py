@@ -86,3 +86,16 @@ for arguments in (1,), ("1", 1), ("1", {}, 1):
 # A module that the program's source never names.
 exec("from " + "keyword import *")
 print(iskeyword("for"), __import__("key" + "word").iskeyword is iskeyword)
+
+# Built-ins of its own decide what the code can import.
+def importer(name, globals, locals, names, level):
+    print("asked for", name, names)
+    return __import__("math" if name == "mine" else name, fromlist=names)
+
+
+exec("import mine, os.path as path\nfrom mine import pi", space := {"__builtins__": {"__import__": importer}})
+print(space["mine"].__name__, space["path"].basename("a/b"), space["pi"])
+try:
+    exec("import math", {"__builtins__": {}})
+except ImportError as error:
+    print(error)
