@@ -16,6 +16,14 @@ groups:
         expr: increase(iridium_store_rewinds_total[15m]) > 0
         labels: { severity: critical }
         annotations: { summary: "The store has lost its latest commits. Repeat the deploys, deletions and revocations among them." }
+      - alert: IridiumWorkersUnconfined
+        expr: iridium_worker_active{iridium_worker_confined="false"} > 0
+        labels: { severity: critical }
+        annotations: { summary: "The workers of {{ $labels.instance }} are not confined. Run iridium doctor there." }
+      - alert: IridiumWorkersFailing
+        expr: increase(iridium_worker_failures_total[15m]) > 5
+        labels: { severity: warning }
+        annotations: { summary: "Workers on {{ $labels.instance }} keep ending. The node's log names their tenants." }
       - alert: IridiumCallsFailing
         expr: |
           sum by (iridium_deployment) (rate(iridium_call_duration_seconds_count{error_type!=""}[5m]))

@@ -25,7 +25,7 @@ spec:
       containers:
         - name: iridium
           image: iridium:0.9.0
-          args: [--daemon-mode, --tls=/tls, --data-root-dir=/data, --server-bind-host=0.0.0.0, --http-host=0.0.0.0]
+          args: [--daemon-mode, --confinement=required, --tls=/tls, --data-root-dir=/data, --server-bind-host=0.0.0.0, --http-host=0.0.0.0]
           env:
             - name: IRIDIUM_STORE
               valueFrom: { secretKeyRef: { name: iridium-store, key: location } }

@@ -37,6 +37,9 @@ internal static class WorkerProgram
     {
         var input = new BufferedStream(OpenStandardStream(isInput: true), 64 << 10);
         var output = new AnswerStream(OpenStandardStream(isInput: false), settings.MaxFrameBytes);
+        // Elsewhere than on Linux, a worker receives the Ctrl+C that is meant for its node.
+        if (!OperatingSystem.IsLinux())
+            Console.CancelKeyPress += (_, pressed) => pressed.Cancel = true;
         WorkerWarmUp.Run();
         var server = new RuntimeServer(settings.Threads, settings.UsesJit, output.Write);
         if (LinuxConfinement.Obstacle is null)

@@ -4,9 +4,9 @@ using Xunit.Abstractions;
 namespace Iridium.MultiNode;
 
 /// <summary>
-/// Nodes are killed, paused, partitioned and starved of memory at random, and the store is interrupted, while durable
-/// scripts print and services are called and upgraded. No line or call may be lost, duplicated or changed.
-/// <c>scripts/chaos</c> runs this for any length of time.
+/// Nodes and their workers are killed, nodes are paused, partitioned and starved of memory at random, and the store is
+/// interrupted, while durable scripts print and services are called and upgraded. No line or call may be lost,
+/// duplicated or changed. <c>scripts/chaos</c> runs this for any length of time.
 /// </summary>
 [Trait("Category", "Long")]
 [Collection(nameof(Alone))]
@@ -107,6 +107,7 @@ public sealed class ChaosStories : NodeStories
     {
         Terminate,
         Kill,
+        KillWorkers,
         Partition,
         Pause,
         MemoryPressure,
@@ -334,6 +335,14 @@ public sealed class ChaosStories : NodeStories
                 break;
             case Fault.Kill:
                 await node.Kill();
+                break;
+            case Fault.KillWorkers:
+                // The second kill hits programs that are recovering from the first.
+                for (int round = 0; round < 2; round++)
+                {
+                    _run.Note($"{node.KillWorkers()} workers were killed");
+                    await _cluster.Call("account0", "audit");
+                }
                 break;
             case Fault.Partition:
                 await _cluster.Partition(node, duration);

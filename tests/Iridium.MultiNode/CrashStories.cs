@@ -10,6 +10,34 @@ public sealed class CrashStories(ITestOutputHelper output) : NodeStories(output)
 
     [Trait("Category", "Long")]
     [Fact]
+    public async Task A_worker_that_computes_without_end_does_not_outlive_its_killed_node()
+    {
+        NodeProcess node = Start("node1", "--default-isolation=dedicated");
+        await node.Type($"!spawn {File("spin.py", "print('spinning')\nwhile True: pass")}");
+        await node.Says("spinning$");
+        int[] workers = node.WorkerIds();
+        Assert.NotEmpty(workers);
+
+        await node.Kill();
+
+        await Wait.Until("the workers end", () => Task.FromResult(workers.Count(IsRunning)), count => count == 0);
+
+        // An orphan stays a zombie if nothing adopts it, as in some containers. A zombie has no command line.
+        static bool IsRunning(int id)
+        {
+            try
+            {
+                return System.IO.File.ReadAllText($"/proc/{id}/cmdline").Length > 0;
+            }
+            catch (IOException)
+            {
+                return false;
+            }
+        }
+    }
+
+    [Trait("Category", "Long")]
+    [Fact]
     public async Task Programs_of_a_killed_node_are_reported_lost_once_each_and_no_longer_listed()
     {
         (NodeProcess[] nodes, _) = await Form("node1", "node2");

@@ -199,6 +199,38 @@ internal sealed class NodeProcess : IAsyncDisposable
         }
     }
 
+    /// <summary>Sends SIGKILL to the node's child processes.</summary>
+    /// <returns>How many there were.</returns>
+    public int KillWorkers()
+    {
+        int[] workers = WorkerIds();
+        foreach (int id in workers)
+        {
+            try
+            {
+                using var worker = Process.GetProcessById(id);
+                worker.Kill();
+            }
+            catch (ArgumentException)
+            {
+                // The node has just stopped it.
+            }
+        }
+        return workers.Length;
+    }
+
+    /// <summary>Returns the ids of the node's child processes.</summary>
+    public int[] WorkerIds()
+    {
+        using Process list = Process.Start(
+            new ProcessStartInfo("pgrep", ["-P", $"{_process.Id}"]) { RedirectStandardOutput = true }
+        )!;
+        return
+        [
+            .. list.StandardOutput.ReadToEnd().Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(int.Parse),
+        ];
+    }
+
     /// <summary>Sends SIGKILL.</summary>
     public async Task Kill()
     {

@@ -42,6 +42,7 @@ internal static class NodeHocon
             ["iridium.node.alias"] = alias,
             ["iridium.node.insecure"] = options.Insecure ? "on" : "off",
             ["iridium.isolation.default"] = options.DefaultIsolation,
+            ["iridium.isolation.confinement"] = options.Confinement,
             ["iridium.vm.threads"] = $"{options.Threads}",
         };
         if (options.SecretKeys is { } keys)

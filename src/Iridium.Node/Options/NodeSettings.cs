@@ -26,6 +26,8 @@ public sealed record NodeSettings
 
     public string DefaultIsolation { get; init; } = new IsolationOptions().Default;
 
+    public string Confinement { get; init; } = SettingTable.Confinement.Default;
+
     public ListenOptions Server { get; init; } = ListenOptions.Default(2254);
 
     /// <summary>

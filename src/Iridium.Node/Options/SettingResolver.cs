@@ -61,6 +61,7 @@ public sealed class SettingResolver(
                 PublicHost = Optional(SettingTable.PublicHost),
                 Tls = Optional(SettingTable.Tls),
                 DefaultIsolation = Optional(SettingTable.DefaultIsolation) ?? SettingTable.DefaultIsolation.Default,
+                Confinement = Optional(SettingTable.Confinement) ?? SettingTable.Confinement.Default,
                 Insecure = Flag(SettingTable.Insecure),
                 RemoteAccess = Flag(SettingTable.RemoteAccess),
                 RemoteShell = Listen(SettingTable.BindHost, SettingTable.BindPort),

@@ -94,6 +94,14 @@ public static class SettingTable
         "Where a tenant's programs run unless it has its own setting: dedicated, shared:NAME or in-process"
     );
 
+    public static readonly Setting Confinement = new(
+        "confinement",
+        SettingKind.Text,
+        "iridium.isolation.confinement",
+        "preferred",
+        "required: do not start unless the operating system confines workers; preferred: log a warning instead"
+    );
+
     public static readonly Setting Tls = new(
         "tls",
         SettingKind.Path,
@@ -244,6 +252,7 @@ public static class SettingTable
         Tls,
         Insecure,
         DefaultIsolation,
+        Confinement,
         RemoteAccess,
         BindHost,
         BindPort,

@@ -85,23 +85,6 @@ internal sealed class Upgrader
         }
     }
 
-    /// <summary>Does the work that depends only on the two images in advance. It is optional and thread-safe.</summary>
-    public static void Prepare(VerifiedImage old, VerifiedImage version, int oldVersionNumber)
-    {
-        try
-        {
-            if (old.Values is not null && version.Values is not null)
-                UpgradeLink.Of(old, version, oldVersionNumber);
-        }
-        catch (Exception failure)
-            when (failure is ImageException or InsufficientExecutionStackException
-                || ValueInterpreter.IsNativeFault(failure)
-            )
-        {
-            // The upgrade meets the same failure, and reports it.
-        }
-    }
-
     /// <summary>Returns the names of a version's migrations, in the order in which they run.</summary>
     public static ImmutableArray<string> MigrationsOf(VerifiedImage version) =>
         version.Values is { } program

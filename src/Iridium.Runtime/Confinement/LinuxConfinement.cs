@@ -58,6 +58,8 @@ internal static class LinuxConfinement
         string program = Environment.ProcessPath!;
         OfferToOomKiller();
         _ = nice(Niceness);
+        // Ctrl+C signals a whole process group, and a node that is stopping still needs its workers.
+        _ = setpgid(0, 0);
         if (prctl(PrSetNoNewPrivileges, 1, 0, 0, 0) != 0)
             return Failure("prctl(PR_SET_NO_NEW_PRIVS)");
         DropCapabilities();
@@ -175,6 +177,9 @@ internal static class LinuxConfinement
 
     [DllImport("libc")]
     private static extern int getppid();
+
+    [DllImport("libc")]
+    private static extern int setpgid(int process, int group);
 
     [DllImport("libc")]
     private static extern int nice(int increment);

@@ -37,6 +37,8 @@ public sealed class ConfinementTests
             outcomes
         );
         Assert.Matches(@"NoNewPrivs:\s+1\nSeccomp:\s+2", status);
+        // It leads a process group of its own, which Ctrl+C at the node's terminal does not reach.
+        Assert.Matches($@"NSpgid:\s+{worker.Id}\b", status);
         Assert.DoesNotContain("HOME=", environment, StringComparison.Ordinal);
         Assert.Equal(0, worker.ExitCode);
     }

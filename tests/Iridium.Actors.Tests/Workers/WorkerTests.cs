@@ -41,7 +41,7 @@ public sealed class WorkerTests
         Assert.Contains("its worker has ended", lost.LastFailure!.Message, StringComparison.Ordinal);
         Assert.Contains(
             $"{first.ProcessId} of tenant guest has ended",
-            Assert.Single(node.Log, line => line.Contains("worker", StringComparison.Ordinal)),
+            Assert.Single(node.Log, line => line.Contains("worker", StringComparison.OrdinalIgnoreCase)),
             StringComparison.Ordinal
         );
 
@@ -141,7 +141,7 @@ public sealed class WorkerTests
         await TestNode.Until(() => node.WorkerOf("shared:free")!.Programs == 1);
         Assert.Equal(2, await one.Call<int>("add", 1));
         Assert.Equal(2, await alone.Call<int>("add", 1));
-        Assert.DoesNotContain(node.Log, line => line.Contains("worker", StringComparison.Ordinal));
+        Assert.DoesNotContain(node.Log, line => line.Contains("worker", StringComparison.OrdinalIgnoreCase));
     }
 
     [Fact]
@@ -233,7 +233,7 @@ public sealed class WorkerTests
         Assert.Null(node.Services.Workers.FindObjection(unconfined));
         Assert.Contains(
             "not confined, because this is a test",
-            Assert.Single(node.Log, line => line.Contains("worker", StringComparison.Ordinal)),
+            Assert.Single(node.Log, line => line.Contains("worker", StringComparison.OrdinalIgnoreCase)),
             StringComparison.Ordinal
         );
         node.Services.Options.Isolation.Confinement = Confinement.Required;

@@ -81,7 +81,8 @@ public sealed class WalkthroughTests : IAsyncLifetime
                         word.EndsWith(".py", StringComparison.Ordinal) ? _tool.Folder.File(word) : word
                     ),
                 ]);
-                return outcome.Output + outcome.Errors;
+                // A command reports its progress only if it takes several seconds, which depends on the machine.
+                return outcome.Output + Regex.Replace(outcome.Errors, @"(?m)^plan: \d+ of \d+ instances.*\n", "");
             default:
                 throw new InvalidOperationException(
                     $"A test cannot run `{string.Join(' ', words)}`. Put it in an `sh` block."
