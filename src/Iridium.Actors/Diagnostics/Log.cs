@@ -8,10 +8,22 @@ internal static partial class Log
     public const string Category = Telemetry.Name;
 
     /// <summary>Escapes control characters, because what a program wrote is untrusted.</summary>
-    public static string Escape(string text) =>
-        text.Any(char.IsControl)
+    public static string Escape(string text)
+    {
+        text = Shorten(text);
+        return text.Any(char.IsControl)
             ? string.Concat(text.Select(c => char.IsControl(c) ? $"\\u{(int)c:X4}" : c.ToString()))
             : text;
+    }
+
+    /// <summary>Cuts a text that a worker has chosen to a length that a log line or a row can hold.</summary>
+    public static string Shorten(string text)
+    {
+        const int MaxLength = 16_000;
+        if (text.Length <= MaxLength)
+            return text;
+        return $"{text.AsSpan(0, char.IsHighSurrogate(text[MaxLength - 1]) ? MaxLength - 1 : MaxLength)}...";
+    }
 
     [LoggerMessage(1, LogLevel.Warning, "Program {Program} of tenant {Tenant} failed in {Function}: {Failure}")]
     public static partial void ProgramFailed(

@@ -64,6 +64,11 @@ internal sealed class ActivationMachine
 
     private const int MaxRequestsPerStep = 256;
 
+    /// <summary>Bounds the effects that gather while the store is slow.</summary>
+    private const int MaxHeldSteps = 64;
+
+    private static readonly TimeSpan OverrunCheck = TimeSpan.FromSeconds(1);
+
     /// <summary>A step runs several slices, because a round trip to the worker takes about as long as one.</summary>
     private const int SlicesPerStep = 16;
 
@@ -99,6 +104,7 @@ internal sealed class ActivationMachine
     private DateTimeOffset? _alarmTime;
     private DateTimeOffset _callersDueAt;
     private long _usedAt;
+    private int _heldSteps;
     private long _continueAt = long.MaxValue;
     private bool _isLoading;
     private bool _hasUnconfirmedCommit;
@@ -265,6 +271,13 @@ internal sealed class ActivationMachine
             case ActivationTimer.Continue:
                 _continueAt = long.MaxValue;
                 CheckProbation();
+                break;
+            case ActivationTimer.Leave when _commit is not null:
+                _host.StartTimer(ActivationTimer.Leave, _node.Options.Isolation.Deadline);
+                break;
+            // Other programs may be waiting for its memory, and the store has all that it has committed.
+            case ActivationTimer.Leave:
+                Fail(new ActivationFailure("its worker did not hand it over in time"), TimeSpan.Zero);
                 break;
             case ActivationTimer.RetryCommit:
                 _host.Write(_commit!, isRepeated: true);
@@ -439,7 +452,14 @@ internal sealed class ActivationMachine
     /// <summary>Does everything that can be done now. It is harmless to call it at any time.</summary>
     public void Continue()
     {
-        if (_phase == Phase.Running && _step is null)
+        string? overrun = IsClosed ? null : _host.FindOverrun();
+        if (overrun is not null)
+        {
+            Stall(overrun);
+            ContinueAfter(OverrunCheck);
+            return;
+        }
+        if (_phase == Phase.Running && _step is null && _heldSteps < MaxHeldSteps)
             SendStepIfDue();
         if (_phase == Phase.Passivating && _step is null && _commit is null)
             Send(
@@ -518,7 +538,10 @@ internal sealed class ActivationMachine
         if (_activation.Crashes is { IsOnProbation: true })
             _probation = new Probation(_activation.Template.ProgramKind);
         if (stored is not null)
+        {
+            _check.NoteLoaded(stored);
             _host.StartTimer(ActivationTimer.Claim, ClaimDelay);
+        }
         Continue();
     }
 
@@ -567,7 +590,7 @@ internal sealed class ActivationMachine
         _program is null ? mayGoLive || !_activation.IsNew : mayGoLive && !_program.IsRecovering;
 
     private bool HasInputs(bool mayCommit, bool wantsCommit) =>
-        _inputs.Count > 0
+        (_inputs.Count > 0 && !_activation.Tenant.IsSuspended)
         || _unsentOffer is not null
         || !ReferenceEquals(_sentLimits, _activation.Tenant.ProgramLimits)
         || (_isAlarmDue && !_activation.Tenant.IsSuspended)
@@ -711,6 +734,7 @@ internal sealed class ActivationMachine
         if (result.Commit is { } commit)
             Commit(commit, isLast);
         _held.AddRange(result.Effects);
+        _heldSteps += result.Effects.IsEmpty ? 0 : 1;
         if (_commit is null)
         {
             Describe();
@@ -767,7 +791,9 @@ internal sealed class ActivationMachine
     {
         _isOutputDue = false;
         _resultsInFlight = commit.Results;
-        _commit = _row.Prepare(commit, _program!, isPassivated, _host.Now, _host.Milliseconds);
+        // A worker cannot understate what the node itself must load. An activation reserves twice this size.
+        _row.MemoryBytes = Math.Max(_program!.LiveBytes, _check.RecoveryBytes / 2);
+        _commit = _row.Prepare(commit, _program, isPassivated, _host.Now, _host.Milliseconds);
         _activation.IsCommitting = true;
         _host.Write(_commit, isRepeated: false);
     }
@@ -798,6 +824,7 @@ internal sealed class ActivationMachine
             _host.Perform(effect);
         }
         _held.Clear();
+        _heldSteps = 0;
         NotifySubscribers();
     }
 
@@ -994,6 +1021,7 @@ internal sealed class ActivationMachine
         _phase = Phase.Passivating;
         _passivation = reason;
         _host.StopCalls();
+        _host.StartTimer(ActivationTimer.Leave, _node.Options.Isolation.Deadline);
         NotifyCorrespondents();
     }
 

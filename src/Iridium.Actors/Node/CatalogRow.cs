@@ -52,6 +52,9 @@ internal sealed class CatalogRow(
     /// <summary>The program's waiting tasks, which the row keeps while it is passivated.</summary>
     public ImmutableArray<ProgramTask> Tasks { get; set; } = activation.Published.Tasks;
 
+    /// <summary>The size for which the next activation must have room.</summary>
+    public long MemoryBytes { get; set; }
+
     public CatalogState State => _state;
 
     /// <summary>The row that claims the program before its replay.</summary>
@@ -280,7 +283,7 @@ internal sealed class CatalogRow(
             Fuel = _meteredFuel,
             Restarts = program.Restarts,
             Tasks = null,
-            MemoryBytes = program.LiveBytes < MemoryBudget.BaseBytes ? 0 : program.LiveBytes,
+            MemoryBytes = MemoryBytes < MemoryBudget.BaseBytes ? 0 : MemoryBytes,
             ExitCode = program.End?.Code ?? _state.ExitCode,
             EndedAt = program.End?.At ?? _state.EndedAt,
         };

@@ -36,6 +36,8 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
     private readonly Dictionary<long, CancellationTokenSource> _functions = [];
     private readonly Dictionary<ModuleKey, StoredModule> _heldModules = [];
     private SourceHold? _hold;
+    private long _waitingResultBytes;
+    private long _sentResultBytes;
 
     /// <param name="Generation">A store that has gone back in time may have lost the template.</param>
     public sealed record ModuleKey(
@@ -65,7 +67,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
             || !_callBytes.TryAdd(call.Number, SizeOf(call))
         )
             throw new InvalidOperationException("Its worker makes too many host calls, or one twice.");
-        Bytes += _callBytes[call.Number];
+        Hold(_callBytes[call.Number]);
         if (activation.Grants.Deny(call.Request, Id.Name) is { } denial)
         {
             actor.Tell(
@@ -97,9 +99,17 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
     {
         if (input is StepInput.HostCallCompleted call && _callBytes.Remove(call.Number, out int bytes))
         {
-            Bytes -= bytes;
+            Hold(-bytes);
             _functions.Remove(call.Number);
         }
+        long resultBytes = input switch
+        {
+            StepInput.HostCallCompleted { Result.Value: { } value } => value.Length,
+            StepInput.MessageCompleted { Response: Returned returned } => returned.Value.Length,
+            _ => 0,
+        };
+        _waitingResultBytes += resultBytes;
+        Hold(resultBytes);
         return input is StepInput.MessageCompleted message ? Complete(message) : null;
     }
 
@@ -113,7 +123,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
         };
         if (_messages.ContainsKey(send.Number))
             throw new InvalidOperationException("Its worker sends a message twice.");
-        Bytes += CallBytes + invoke.Arguments.Length;
+        Hold(CallBytes + invoke.Arguments.Length);
         var request = new PendingRequest(new ProgramId(Id.Tenant, send.Program), invoke)
         {
             Owner = this,
@@ -141,6 +151,20 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
         );
     }
 
+    /// <summary>Notes that a step takes the outcomes that have arrived so far.</summary>
+    public void NoteStepSent()
+    {
+        _sentResultBytes += _waitingResultBytes;
+        _waitingResultBytes = 0;
+    }
+
+    /// <summary>Notes that the worker has those outcomes now.</summary>
+    public void NoteStepAnswered()
+    {
+        Hold(-_sentResultBytes);
+        _sentResultBytes = 0;
+    }
+
     public void Abandon(long number)
     {
         if (_messages.TryGetValue(number, out PendingRequest? request))
@@ -156,7 +180,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
         if (!_messages.Remove(completed.Number, out PendingRequest? request))
             _denied.Remove(completed.Number, out request);
         if (request?.Body is Invoke sent)
-            Bytes -= CallBytes + sent.Arguments.Length;
+            Hold(-CallBytes - sent.Arguments.Length);
         if (
             request?.Body is not Invoke { Mode: CallMode.OneWay } send
             || completed.Response is not Failed { Kind: not FailureKind.Ended } failure
@@ -176,6 +200,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
     {
         if (_stopped.IsCancellationRequested)
             return;
+        Hold(-Bytes);
         _ = _stopped.CancelAsync();
         _ = _hold?.ReleaseAsync();
         foreach (long number in _functions.Keys.ToArray())
@@ -193,6 +218,17 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
     private bool IsHostFailure(Failed failed) =>
         failed.Kind == FailureKind.NodeUnavailable
         || (failed.Kind == FailureKind.StoreUnavailable && activation.Template.IsDurable);
+
+    /// <exception cref="InvalidOperationException">The node holds too much for the tenant.</exception>
+    private void Hold(long bytes)
+    {
+        if (bytes == 0 || _stopped.IsCancellationRequested)
+            return;
+        Bytes += bytes;
+        bool fits = activation.Tenant.Hold(bytes);
+        if (!fits && bytes > 0)
+            throw new InvalidOperationException("Its tenant's calls in flight hold too much memory (MaxMemoryBytes).");
+    }
 
     private static int SizeOf(StepEffect.CallHost call) =>
         CallBytes

@@ -23,6 +23,12 @@ internal interface IActivationHost
     /// <param name="isReplay">Whether it would only repeat work for which its tenant has paid.</param>
     Pause? FindPause(bool isReplay);
 
+    /// <summary>
+    /// Returns why the program must get no step at all; null if it may. A pause only asks a worker to wait. This
+    /// applies to a tenant that is further beyond its limits than a worker which obeys can take it.
+    /// </summary>
+    string? FindOverrun();
+
     /// <summary>Reads the program, and calls <see cref="ActivationMachine.OnLoaded"/>.</summary>
     /// <param name="claim">
     /// After a crash, the row to write first, so that a replay which crashes the node is noticed too.
@@ -122,6 +128,9 @@ internal enum ActivationTimer
 
     /// <summary>What held the program back may be over.</summary>
     Continue,
+
+    /// <summary>The worker has had its time to hand the program over.</summary>
+    Leave,
     RetryCommit,
     StoreOutput,
 }

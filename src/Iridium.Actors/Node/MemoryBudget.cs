@@ -44,6 +44,9 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
         Passivate,
     }
 
+    /// <summary>What a tenant's account adds to the node's.</summary>
+    internal readonly record struct Charge(long Used, long InMemory, long Leaving);
+
     /// <summary>What the node or one tenant has reserved.</summary>
     public sealed class Account
     {
@@ -67,6 +70,8 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
         internal int LeavingPrograms { get; set; }
 
         internal long SearchedAt { get; set; }
+
+        internal Charge Charged { get; set; }
 
         /// <summary>The one program that may exceed the limit.</summary>
         internal Reservation? Overdrawn { get; set; }
@@ -391,14 +396,28 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
         _smallBytes += (bytes <= SmallBytes ? bytes : 0) - (reservation.Bytes <= SmallBytes ? reservation.Bytes : 0);
         reservation.Bytes = bytes;
         Telemetry.ReservedMemory.Add(change);
-        foreach (Account account in (ReadOnlySpan<Account>)[_node, reservation.Tenant])
-        {
-            account.Used += change;
-            if (!reservation.IsDurable)
-                account.InMemory += change;
-            if (reservation.IsLeaving)
-                account.Leaving += change;
-        }
+        Account tenant = reservation.Tenant;
+        tenant.Used += change;
+        if (!reservation.IsDurable)
+            tenant.InMemory += change;
+        if (reservation.IsLeaving)
+            tenant.Leaving += change;
+        ChargeNode(tenant);
+    }
+
+    /// <summary>
+    /// Updates the node's account from a tenant's. The node counts no more than the tenant's limit, because a worker
+    /// can report any size. An excess therefore pauses only its own tenant.
+    /// </summary>
+    private void ChargeNode(Account tenant)
+    {
+        long used = Math.Min(tenant.Used, tenant.Limit);
+        long staying = Math.Min(tenant.Used - tenant.Leaving, tenant.Limit);
+        var charge = new Charge(used, Math.Min(tenant.InMemory, tenant.Limit), used - staying);
+        _node.Used += charge.Used - tenant.Charged.Used;
+        _node.InMemory += charge.InMemory - tenant.Charged.InMemory;
+        _node.Leaving += charge.Leaving - tenant.Charged.Leaving;
+        tenant.Charged = charge;
     }
 
     private void SetLeaving(Reservation reservation, bool isLeaving)
@@ -406,11 +425,10 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
         if (reservation.IsLeaving == isLeaving)
             return;
         reservation.IsLeaving = isLeaving;
-        foreach (Account account in (ReadOnlySpan<Account>)[_node, reservation.Tenant])
-        {
-            account.Leaving += isLeaving ? reservation.Bytes : -reservation.Bytes;
-            account.LeavingPrograms += isLeaving ? 1 : -1;
-        }
+        reservation.Tenant.Leaving += isLeaving ? reservation.Bytes : -reservation.Bytes;
+        reservation.Tenant.LeavingPrograms += isLeaving ? 1 : -1;
+        _node.LeavingPrograms += isLeaving ? 1 : -1;
+        ChargeNode(reservation.Tenant);
     }
 
     private void Yield(Reservation reservation)

@@ -136,8 +136,13 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     {
         _node.Memory.Rebalance();
         _node.Workers.Maintain();
-        foreach ((string tenant, TimeSpan used) in _node.Workers.TakeCpuTime())
-            _node.Tenants[tenant].CpuRate?.Spend(used.TotalSeconds);
+        foreach ((Worker worker, TimeSpan used) in _node.Workers.TakeCpuTime())
+        {
+            Tenant tenant = _node.Tenants[worker.Key!.Owner];
+            tenant.CpuRate?.Spend(used.TotalSeconds);
+            if (tenant.IsFarOverCpuShare && worker.Key.Role == WorkerRole.Programs)
+                _node.Workers.Fail(worker, "it used far more CPU time than its tenant's fuel per second allows");
+        }
         _node.Tenants.RefreshActive();
         // This node may have missed an announcement, and the node that deployed may have failed before it made one.
         if (Interlocked.Exchange(ref _offeredRevision, _node.Session.Revision) != _node.Session.Revision)

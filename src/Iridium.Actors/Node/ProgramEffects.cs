@@ -74,9 +74,8 @@ internal sealed class ProgramEffects(Activation activation, NodeServices node, I
             case StepEffect.CancelHostCall cancel:
                 HostCalls.Cancel(cancel.Number);
                 break;
-            case StepEffect.WakeCaller wake:
-                var request = new PendingRequest(new ProgramId(activation.Id.Tenant, wake.Program), new Wake());
-                _ = node.Outbox.SendAsync(request, node.Options.Limits.CallTimeout, CancellationToken.None);
+            case StepEffect.WakeCaller wake when activation.Tenant.Wakes.Wait(0):
+                _ = WakeAsync(new ProgramId(activation.Id.Tenant, wake.Program));
                 break;
             case StepEffect.Exited { IsFinal: true } when activation.Id.Node is null:
                 node.Watches.Nudge(activation.Id.Tenant);
@@ -116,12 +115,31 @@ internal sealed class ProgramEffects(Activation activation, NodeServices node, I
         }
     }
 
+    public void NoteStepSent() => _hostCalls?.NoteStepSent();
+
+    public void NoteStepAnswered() => _hostCalls?.NoteStepAnswered();
+
     public void StopCalls() => _hostCalls?.Dispose();
 
     public void Dispose()
     {
         StopCalls();
         _spans?.Dispose();
+    }
+
+    private async Task WakeAsync(ProgramId caller)
+    {
+        try
+        {
+            var request = new PendingRequest(caller, new Wake());
+            await node
+                .Outbox.SendAsync(request, node.Options.Limits.CallTimeout, CancellationToken.None)
+                .ConfigureAwait(false);
+        }
+        finally
+        {
+            activation.Tenant.Wakes.Release();
+        }
     }
 
     private string Resolve(string traceParent) =>

@@ -22,6 +22,8 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
 
     private const int MaxTasks = 100;
 
+    private const int MaxTasksText = 1 << 20;
+
     /// <summary>Adding a retention or a delay to an earlier time cannot overflow.</summary>
     private static readonly DateTimeOffset MaxTime = new(9000, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
@@ -31,6 +33,13 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
 
     /// <summary>The sequence number of the latest entry that the worker has committed.</summary>
     public long SequenceNr { get; private set; } = sequenceNr;
+
+    /// <summary>The size of the latest snapshot and of the entries after it, which a recovery loads.</summary>
+    public long RecoveryBytes { get; private set; }
+
+    /// <summary>Counts what the activation was loaded from.</summary>
+    public void NoteLoaded(StoredProgram stored) =>
+        RecoveryBytes = (stored.Snapshot?.Data.Length ?? 0) + stored.Entries.Sum(entry => (long)entry.Data.Length);
 
     /// <summary>Checks an answer, and takes it as the state from which the next one must follow.</summary>
     /// <returns>What is wrong; null if nothing is.</returns>
@@ -52,6 +61,7 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
         bool hasHistory = commit.Entry is not null || commit.Snapshot is not null;
         if (commit.Entry is not null)
             SequenceNr++;
+        RecoveryBytes = commit.Snapshot?.Length ?? RecoveryBytes + (commit.Entry?.Length ?? 0);
         if (isDurable ? commit.SequenceNr != SequenceNr : hasHistory)
             return "a commit does not follow the previous one";
         if (commit.Snapshot is not null && commit.Entry is null)
@@ -97,6 +107,11 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
     private static bool IsShort(ProgramFailure failure) =>
         failure.Function.Length + failure.Type.Length + failure.Message.Length + failure.Traceback.Length <= MaxText;
 
+    private static long LengthOf(ProgramTask task) =>
+        new[] { task.Name, task.Call, task.Function, task.File, task.Source, task.WaitsFor }.Sum(text =>
+            (long)(text?.Length ?? 0)
+        );
+
     private static bool IsPlain(StepEffect.Send send) =>
         send.Invoke is { Mode: CallMode.Call or CallMode.OneWay, IdempotencyKey: null, DelayMilliseconds: 0 }
         && IsProgram(send.Program)
@@ -113,6 +128,8 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
             StepNotice.WentLive { Calls: < 0 } or StepNotice.WentLive { Fuel: < 0 } => "it reports negative counts",
             StepNotice.Upgraded { Rejection.Length: > MaxText } => "a rejection is too long",
             StepNotice.TasksChanged { Tasks.Length: > MaxTasks } => "it describes too many tasks",
+            StepNotice.TasksChanged changed when changed.Tasks.Sum(LengthOf) > MaxTasksText => "its tasks are too long",
+            StepNotice.Upgraded { SourceHash.Length: > MaxText } => "a hash is too long",
             _ => null,
         };
 

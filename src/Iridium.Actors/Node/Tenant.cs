@@ -15,7 +15,9 @@ internal sealed class Tenant
     private const long HeapSteps = 256 << 20;
 
     private readonly IridiumOptions _options;
+    private readonly long _budgetBytes;
     private TenantLimits _configured = new();
+    private long _heldBytes;
     private long _unrecordedCalls;
     private long _unrecordedFuel;
 
@@ -23,6 +25,7 @@ internal sealed class Tenant
     {
         Name = name;
         _options = options;
+        _budgetBytes = options.Node.EffectiveMemoryBudgetBytes;
         Limits = EffectiveLimitsOf(name, _configured, options);
         HostCalls = NewLimiter();
         ProgramLimits = ProgramLimitsOf(_configured);
@@ -65,6 +68,21 @@ internal sealed class Tenant
     /// <summary>How long it must wait before it computes again.</summary>
     public TimeSpan FuelDelay => TimeSpan.FromTicks(Math.Max(FuelRate?.Delay.Ticks ?? 0, CpuRate?.Delay.Ticks ?? 0));
 
+    /// <summary>
+    /// Why its workers get no further steps; null if they do. A worker that obeys its pauses overshoots a limit by what
+    /// one step computes, or by the snapshots of the programs in memory.
+    /// </summary>
+    public string? Overrun =>
+        StoredBytes - 4 * MemoryShare > Limits.MaxStoredBytes
+            ? "its tenant is far over its limit of stored bytes (MaxStoredBytes)"
+        : IsFarOverCpuShare ? "its tenant has used far more CPU time than its fuel per second allows (MaxFuelPerSecond)"
+        : null;
+
+    public bool IsFarOverCpuShare =>
+        CpuRate is { } cpu && cpu.Delay.TotalSeconds * cpu.Rate > 2 * _options.Isolation.Deadline.TotalSeconds;
+
+    private long MemoryShare => Math.Min(Memory.Limit, _budgetBytes);
+
     public ConcurrencyLimiter HostCalls { get; private set; }
 
     public TenantHosts.Supplied Supplied { get; } = new();
@@ -94,6 +112,11 @@ internal sealed class Tenant
 
     /// <summary>Held by its one suspect that is on probation, or next to be; see <see cref="Quarantine"/>.</summary>
     public SemaphoreSlim Probation { get; } = new(1);
+
+    /// <summary>
+    /// Bounds the callers that its programs are waking. A caller that is not woken asks again by itself.
+    /// </summary>
+    public SemaphoreSlim Wakes { get; } = new(10_000);
 
     public ActivityWindow Activity { get; } = new();
 
@@ -146,6 +169,13 @@ internal sealed class Tenant
         };
     }
 
+    /// <summary>
+    /// Counts what the node holds for its calls in flight: their arguments and their undelivered results.
+    /// </summary>
+    /// <returns>Whether that is still about as much as its programs may hold themselves.</returns>
+    public bool Hold(long bytes) =>
+        Interlocked.Add(ref _heldBytes, bytes) <= 2 * (MemoryShare + ProgramLimits.HeapBytes + Schedule.MaxBytes);
+
     public void AddUnrecorded(long calls, long fuel)
     {
         if (calls != 0)
@@ -182,8 +212,7 @@ internal sealed class Tenant
             return new WorkerKey(IsolationKind.InProcess, "", role, HeapBytes: 0, MaxFrameBytes: 0);
         // The size of a shared worker must not depend on which of its tenants asks.
         bool isDedicated = isolation.Kind == IsolationKind.Dedicated;
-        long budget = _options.Node.EffectiveMemoryBudgetBytes;
-        long reserved = isDedicated ? Math.Min(Limits.MaxMemoryBytes ?? budget, budget) : budget;
+        long reserved = isDedicated ? MemoryShare : _budgetBytes;
         long program = Math.Max(isDedicated ? Limits.MaxProgramMemoryBytes!.Value : 0, _options.Vm.MaxHeapBytes);
         // Reserved memory has garbage beside it. One program can exceed the reservations, with its copies and scratch
         // space.

@@ -134,6 +134,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
                 _machine.OnRequest(new Requester(request, Sender));
                 break;
             case WorkerSeat.Answered answered:
+                _effects.NoteStepAnswered();
                 _machine.OnAnswer(answered.Response);
                 break;
             case Committed committed:
@@ -258,32 +259,55 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
         return _node.Memory.MayRun(_memory) ? null : new Pause(ProgramStatus.Stalled, "waiting for memory", null);
     }
 
+    string? IActivationHost.FindOverrun()
+    {
+        string? overrun = _activation.Tenant.Overrun;
+        if (overrun is not null)
+            _node.Tenants.Refresh(_activation.Tenant);
+        return overrun;
+    }
+
     void IActivationHost.Load(ProgramRecord? claim)
     {
         CancellationToken stopped = _stopped.Token;
         if (_activation.Crashes is { IsOnProbation: true })
             _probation = CancellationTokenSource.CreateLinkedTokenSource(stopped);
-        LoadAsync(_probation?.Token).PipeTo(_self, success: program => new Loaded(program));
+        LoadAsync(_probation).PipeTo(_self, success: program => new Loaded(program));
 
-        async Task<StoredProgram?> LoadAsync(CancellationToken? probation)
+        async Task<StoredProgram?> LoadAsync(CancellationTokenSource? probation)
         {
-            // A tenant's suspects queue among themselves first, so that they hold up another tenant's for one turn at
-            // most.
-            foreach (
-                SemaphoreSlim turn in probation is null
-                    ? []
-                    : (SemaphoreSlim[])[_activation.Tenant.Probation, _node.Probation]
-            )
-            {
-                await turn.WaitAsync(stopped).ConfigureAwait(false);
-                probation!.Value.Register(() => turn.Release());
-            }
+            if (probation is not null)
+                await TakeTurnsAsync(probation).ConfigureAwait(false);
             stopped.ThrowIfCancellationRequested();
             return await _storage.LoadAsync(claim).ConfigureAwait(false);
         }
     }
 
-    void IActivationHost.Send(Step step, bool isAlone) => _seat.Send(step, isAlone);
+    /// <summary>Waits until no other suspect is on probation. The turn ends when the source is cancelled.</summary>
+    /// <remarks>
+    /// A tenant's suspects queue among themselves first, so that they hold up another tenant's for one turn at most.
+    /// Only those that may have crashed a node also need the node's turn.
+    /// </remarks>
+    private async Task TakeTurnsAsync(CancellationTokenSource probation)
+    {
+        Tenant tenant = _activation.Tenant;
+        bool mayHaveCrashedNode =
+            _activation.Record.State.Status == ProgramStatus.Running || !tenant.ProgramsWorker.IsProcess;
+        SemaphoreSlim[] turns = mayHaveCrashedNode ? [tenant.Probation, _node.Probation] : [tenant.Probation];
+        foreach (SemaphoreSlim turn in turns)
+        {
+            await turn.WaitAsync(probation.Token).ConfigureAwait(false);
+            probation.Token.Register(() => turn.Release());
+        }
+        // A worker decides when its program has passed, and must not be able to keep the turn.
+        probation.CancelAfter(3 * Quarantine.MaxProbation);
+    }
+
+    void IActivationHost.Send(Step step, bool isAlone)
+    {
+        _effects.NoteStepSent();
+        _seat.Send(step, isAlone);
+    }
 
     void IActivationHost.Distrust(string reason) => _seat.Distrust(reason);
 

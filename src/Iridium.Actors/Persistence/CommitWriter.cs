@@ -104,9 +104,9 @@ internal sealed class CommitWriter(SqlDatabase database, StoreOptions options, I
             foreach (PendingCommit commit in commits)
                 commit.SetResult(commit.Outcome);
         }
-        catch (StoreUnavailableException error) when (commits.Count > 1 && database.IsRejection(error.InnerException))
+        catch (Exception error) when (commits.Count > 1 && IsCausedByData(error))
         {
-            // Nothing was written. Bisecting finds the commits that the database rejects, and lets the others through.
+            // Nothing was written. Bisecting finds the commits that cause it, and lets the others through.
             logger.LogDebug("Splitting a batch of {Count} commits: {Reason}", commits.Count, error.Message);
             await WriteAsync(commits[..(commits.Count / 2)], mode).ConfigureAwait(false);
             await WriteAsync(commits[(commits.Count / 2)..], mode).ConfigureAwait(false);
@@ -132,4 +132,9 @@ internal sealed class CommitWriter(SqlDatabase database, StoreOptions options, I
         lock (_gate)
             return _queue.Remove(commit => Stopwatch.GetElapsedTime(commit.QueuedAt) > database.Timeout / 6);
     }
+
+    /// <summary>Returns whether the database has rejected a statement, or no statement could be built.</summary>
+    private bool IsCausedByData(Exception error) =>
+        error is OverflowException or ArgumentException
+        || (error is StoreUnavailableException && database.IsRejection(error.InnerException));
 }

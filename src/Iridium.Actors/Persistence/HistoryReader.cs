@@ -8,6 +8,12 @@ namespace Iridium.Actors.Persistence;
 /// </summary>
 internal sealed class HistoryReader(SqlDatabase database, ILogger logger)
 {
+    /// <summary>
+    /// The most that the snapshots of a loaded history take together, unless the latest two alone take more. Retention
+    /// counts compressed bytes, so it does not bound this.
+    /// </summary>
+    private const long MaxUnpackedBytes = 128 << 20;
+
     public async Task<StoredProgram> LoadAsync(long instance)
     {
         long? corrupt = null;
@@ -58,7 +64,11 @@ internal sealed class HistoryReader(SqlDatabase database, ILogger logger)
                 entry.SequenceNr > broken.After && entry.SequenceNr <= broken.UpTo
             )
         );
-        return new StoredHistory([.. check.Snapshots.Select(Unpack)], [.. entries.Select(Unpack)])
+        PackedEntry[] snapshots = [.. check.Snapshots];
+        int skipped = CountBeyondLimit(snapshots);
+        if (skipped > 0)
+            entries = entries.Where(entry => entry.SequenceNr > snapshots[skipped].SequenceNr);
+        return new StoredHistory([.. snapshots.Skip(skipped).Select(Unpack)], [.. entries.Select(Unpack)])
         {
             LastSequence = check.LastSequence,
             OutputEnd = program.OutputEnd,
@@ -66,5 +76,15 @@ internal sealed class HistoryReader(SqlDatabase database, ILogger logger)
         };
 
         StoredEntry Unpack(PackedEntry intact) => intact.Unpack(instance)!.Value;
+    }
+
+    /// <summary>Returns how many of the earliest snapshots are left out, so that the history begins later.</summary>
+    private static int CountBeyondLimit(PackedEntry[] snapshots)
+    {
+        long bytes = snapshots.Sum(snapshot => snapshot.Size);
+        int count = 0;
+        for (; bytes > MaxUnpackedBytes && count < snapshots.Length - 2; count++)
+            bytes -= snapshots[count].Size;
+        return count;
     }
 }

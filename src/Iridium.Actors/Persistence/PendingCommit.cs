@@ -6,6 +6,11 @@ namespace Iridium.Actors.Persistence;
 /// <summary>A commit that is ready to be written, and the task that its program awaits.</summary>
 internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
 {
+    /// <summary>
+    /// Writing a row takes as long as writing about this many bytes, so many empty rows also fill a batch.
+    /// </summary>
+    private const long RowBytes = 200;
+
     public PendingCommit(ProgramCommit commit)
         : base(TaskCreationOptions.RunContinuationsAsynchronously)
     {
@@ -21,10 +26,12 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
         if (commit.Snapshot is { } snapshot)
             Snapshot = PackedEntry.Pack(Instance, snapshot, compress: true);
         Bytes = (long)(Entry?.Data.Length ?? 0) + (Snapshot?.Data.Length ?? 0);
-        if (HasAttachments)
-            Bytes +=
-                commit.Output.Sum(chunk => (long)chunk.Text.Length)
-                + commit.Results.Sum(result => (long)result.Data.Length);
+        if (commit.Output.Count > 0)
+            Bytes += commit.Output.Sum(chunk => RowBytes + chunk.Text.Length);
+        if (commit.Results.Count > 0)
+            Bytes += commit.Results.Sum(result => RowBytes + result.Key.Length + result.Data.Length);
+        if (commit.OriginBlobs is { } blobs)
+            Bytes += blobs.Sum(blob => (long)blob.Length);
     }
 
     public ProgramCommit Commit { get; }

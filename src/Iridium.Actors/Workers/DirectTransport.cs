@@ -17,6 +17,8 @@ internal sealed class DirectTransport(RuntimeServer server) : IWorkerTransport
         return worker;
     }
 
+    public bool IsFull => false;
+
     public void Send(WorkerMessage message) => server.Post(message);
 
     public void Flush(bool isUrgent) { }

@@ -16,6 +16,9 @@ internal sealed class PipeTransport(Worker worker, Stream requests, Stream answe
     private readonly byte[] _smallFrame = new byte[4 << 10];
     private bool _isWriting;
 
+    /// <remarks>A worker that does not read its input then cannot make the node encode ever more for it.</remarks>
+    public bool IsFull => _frames.Length > 1 << 20;
+
     public void Send(WorkerMessage message)
     {
         try
@@ -92,7 +95,10 @@ internal sealed class PipeTransport(Worker worker, Stream requests, Stream answe
         try
         {
             while (TakeFrames() is { IsEmpty: false } frames)
+            {
                 await requests.WriteAsync(frames).ConfigureAwait(false);
+                worker.Resume();
+            }
         }
         catch (Exception closed) when (closed is IOException or ObjectDisposedException)
         {

@@ -25,7 +25,11 @@ internal sealed record WorkerKey(IsolationKind Kind, string Owner, WorkerRole Ro
 /// <param name="WasRunning">Whether the request had reached the worker.</param>
 /// <param name="WasAlone">Whether it was the only request that the worker could have been running.</param>
 internal sealed record WorkerLost(string Reason, bool HadStarted, bool WasRunning = false, bool WasAlone = false)
-    : WorkerResponse;
+    : WorkerResponse
+{
+    /// <summary>Whether an operator or the system has killed it, for which no program is to blame.</summary>
+    public bool WasKilled { get; init; }
+}
 
 /// <summary>Receives the answer to a request, and the size of its frame. It must not block.</summary>
 internal delegate void AnswerHandler(WorkerResponse response, int bytes);
@@ -33,6 +37,9 @@ internal delegate void AnswerHandler(WorkerResponse response, int bytes);
 /// <summary>Carries messages to a worker.</summary>
 internal interface IWorkerTransport
 {
+    /// <summary>Whether further messages should wait, until the transport calls <see cref="Worker.Resume"/>.</summary>
+    bool IsFull { get; }
+
     /// <summary>Queues a message, without blocking. Calls are never concurrent.</summary>
     void Send(WorkerMessage message);
 
@@ -189,6 +196,15 @@ internal sealed class Worker(int maxFrameBytes)
         }
     }
 
+    /// <summary>
+    /// Passes the waiting messages to a transport that has room again, and that is about to send them.
+    /// </summary>
+    public void Resume()
+    {
+        lock (_lock)
+            SendWaiting();
+    }
+
     public Load ReadLoad()
     {
         lock (_lock)
@@ -202,9 +218,9 @@ internal sealed class Worker(int maxFrameBytes)
     /// <summary>Ends the worker, and answers all its requests with <see cref="WorkerLost"/>.</summary>
     /// <param name="reason">Completes the sentence "The worker has ended because".</param>
     /// <returns>False if it had ended already.</returns>
-    public bool End(string reason)
+    public bool End(string reason, bool wasKilled = false)
     {
-        var lost = new WorkerLost(reason, HadStarted: Ready.IsCompleted);
+        var lost = new WorkerLost(reason, HadStarted: Ready.IsCompleted) { WasKilled = wasKilled };
         Pending[] sent;
         Pending[] waiting;
         lock (_lock)
@@ -249,7 +265,7 @@ internal sealed class Worker(int maxFrameBytes)
     private bool SendWaiting()
     {
         bool hasSent = false;
-        while (_transport is not null && !_runsOneAlone && _waiting.TryPeek(out Pending? next))
+        while (_transport is { IsFull: false } && !_runsOneAlone && _waiting.TryPeek(out Pending? next))
         {
             if (next.IsAlone && _sent.Count > 0)
                 break;

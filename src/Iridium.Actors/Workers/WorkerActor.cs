@@ -18,6 +18,12 @@ internal sealed class WorkerActor : ReceiveActor, IWithTimers
 
     private const int MaxErrorCharacters = 500;
 
+    /// <summary>The exit code of a process that a signal has ended is this number plus the signal's.</summary>
+    private const int FirstSignalCode = 128;
+
+    /// <summary>How long a process that has closed its output may take to exit.</summary>
+    private static readonly TimeSpan ExitDelay = TimeSpan.FromSeconds(2);
+
     private readonly Start _start;
     private readonly WorkerPool _pool;
     private readonly WorkerWatch _watch;
@@ -84,8 +90,7 @@ internal sealed class WorkerActor : ReceiveActor, IWithTimers
     private static async Task<string> ExplainExitAsync(Process process, Task<string> errors)
     {
         Task exited = Task.WhenAll(process.WaitForExitAsync(), errors);
-        await exited.WaitAsync(WorkerWatch.Interval).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        const int FirstSignalCode = 128;
+        await exited.WaitAsync(ExitDelay).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         string how =
             !process.HasExited ? "it closed its output"
             : process.ExitCode == WorkerProgram.OutOfMemoryCode ? "its heap was full"
@@ -116,8 +121,16 @@ internal sealed class WorkerActor : ReceiveActor, IWithTimers
                 pool.FindObjection
             );
             await await Task.WhenAny(reading, worker.Lost).ConfigureAwait(false);
-            if (!worker.Lost.IsCompleted)
-                pool.Fail(worker, await ExplainExitAsync(process, errors).ConfigureAwait(false));
+            if (worker.Lost.IsCompleted)
+                return;
+            string reason = await ExplainExitAsync(process, errors).ConfigureAwait(false);
+            const int SigKill = 9;
+            const int SigTerm = 15;
+            pool.Fail(
+                worker,
+                reason,
+                wasKilled: process.HasExited && process.ExitCode - FirstSignalCode is SigKill or SigTerm
+            );
         }
         catch (InvalidDataException violation)
         {

@@ -101,7 +101,8 @@ internal sealed class WorkerPool(IsolationOptions options, VmOptions vm, long bu
 
     /// <summary>Ends a worker that has died or misbehaved.</summary>
     /// <param name="reason">Completes the sentence "The worker has ended because".</param>
-    public void Fail(Worker worker, string reason)
+    /// <param name="wasKilled">As in <see cref="WorkerLost.WasKilled"/>.</param>
+    public void Fail(Worker worker, string reason, bool wasKilled = false)
     {
         if (worker.Key is { IsProcess: false } || worker.Lost.IsCompleted)
             return;
@@ -113,7 +114,7 @@ internal sealed class WorkerPool(IsolationOptions options, VmOptions vm, long bu
             else
                 _spareDeaths = _spareDeaths.Add(now);
         }
-        if (!worker.End(reason) || _isDisposed)
+        if (!worker.End(reason, wasKilled) || _isDisposed)
             return;
         Telemetry.WorkerFailures.Add(1);
         logger.WorkerFailed(worker.ProcessId, worker.Key?.ToString() ?? "no tenant yet", reason);
@@ -147,18 +148,18 @@ internal sealed class WorkerPool(IsolationOptions options, VmOptions vm, long bu
             ];
     }
 
-    /// <summary>Returns the CPU time that each tenant's dedicated workers have used since the previous call.</summary>
-    public List<(string Tenant, TimeSpan Used)> TakeCpuTime()
+    /// <summary>Returns the CPU time that each dedicated worker has used since the previous call.</summary>
+    public List<(Worker Worker, TimeSpan Used)> TakeCpuTime()
     {
-        List<(string, TimeSpan)> times = [];
+        List<(Worker, TimeSpan)> times = [];
         lock (_lock)
         {
             foreach (Entry entry in _all.Values)
             {
                 TimeSpan used = entry.Worker.CpuTime - entry.ChargedCpuTime;
                 entry.ChargedCpuTime += used;
-                if (used > TimeSpan.Zero && entry.Worker.Key is { Kind: IsolationKind.Dedicated } key)
-                    times.Add((key.Owner, used));
+                if (used > TimeSpan.Zero && entry.Worker.Key is { Kind: IsolationKind.Dedicated })
+                    times.Add((entry.Worker, used));
             }
         }
         return times;
@@ -313,26 +314,42 @@ internal sealed class WorkerPool(IsolationOptions options, VmOptions vm, long bu
     }
 
     /// <summary>
-    /// Evicts the least recently used workers while there are too many, or they take too much memory.
+    /// Evicts workers while there are too many, or they take too much memory: first those that have more than a share
+    /// of the memory, and then the least recently used.
     /// </summary>
+    /// <remarks>
+    /// Workers that cannot be evicted count for half of each limit at most. Otherwise a few tenants could make the node
+    /// evict all others without end. If the machine then runs out of memory, the kernel kills the largest worker.
+    /// </remarks>
     private void MakeRoom(Entry[] assigned)
     {
+        long maxBytes = (long)(BudgetFactor * budgetBytes);
         Entry[] staying = [.. assigned.Where(entry => !entry.IsRetired)];
-        int count = staying.Length;
-        long bytes = staying.Sum(entry => entry.Worker.PrivateBytes);
-        // The latest worker stays even if it alone is too large. Its programs are passivated by their own budget.
-        foreach (Entry victim in staying.OrderBy(entry => entry.UsedAt).SkipLast(1))
+        if (staying.Length <= options.MaxWorkers && BytesOf(staying) <= maxBytes)
+            return;
+        Entry[] pinned = [.. staying.Where(entry => entry.Users.Any(user => user.IsPinned))];
+        Entry[] others = [.. staying.Except(pinned)];
+        int count = others.Length + Math.Min(pinned.Length, options.MaxWorkers / 2);
+        long bytes = BytesOf(others) + Math.Min(BytesOf(pinned), maxBytes / 2);
+        long share = bytes > maxBytes ? maxBytes / 4 : long.MaxValue;
+        IEnumerable<Entry> victims = others
+            .Where(entry => entry.Worker.Ready.IsCompleted)
+            .OrderByDescending(entry => entry.Worker.PrivateBytes > share)
+            .ThenBy(entry => entry.UsedAt)
+            // One worker stays even if it alone is too large. Its programs are passivated by their own budget.
+            .SkipLast(1);
+        foreach (Entry victim in victims)
         {
-            if (count <= options.MaxWorkers && bytes <= BudgetFactor * budgetBytes)
+            if (count <= options.MaxWorkers && bytes <= maxBytes)
                 return;
-            if (!victim.Worker.Ready.IsCompleted || victim.Users.Any(user => user.IsPinned))
-                continue;
             Retire(victim);
             count--;
             bytes -= victim.Worker.PrivateBytes;
             foreach (IWorkerUser user in victim.Users)
                 user.Evict();
         }
+
+        static long BytesOf(Entry[] entries) => entries.Sum(entry => entry.Worker.PrivateBytes);
     }
 
     /// <param name="settings">Null in the node's own process.</param>

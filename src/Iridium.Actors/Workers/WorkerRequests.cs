@@ -1,3 +1,5 @@
+using Iridium.Actors.Diagnostics;
+
 namespace Iridium.Actors.Workers;
 
 /// <summary>Sends the requests that concern no active program, and translates their failures to exceptions.</summary>
@@ -79,16 +81,19 @@ internal static class WorkerRequests
             WorkerLost lost => new ProgramRejectedException(
                 $"The worker for this request has ended, because {lost.Reason}."
             ),
-            RequestFailed failed => failed.Kind switch
-            {
-                RequestFailure.InvalidData => new InvalidDataException(failed.Message),
-                RequestFailure.Divergence => new ReplayDivergenceException(failed.Message),
-                RequestFailure.InvalidArgument => new ArgumentException(failed.Message),
-                RequestFailure.Rejected => new ProgramRejectedException(failed.Message),
-                RequestFailure.OutOfMemory => new InsufficientMemoryException(),
-                _ => new InvalidOperationException(failed.Message),
-            },
+            RequestFailed failed => ToException(failed.Kind, Log.Shorten(failed.Message)),
             _ => new InvalidOperationException($"A worker has answered with {failure.GetType().Name}."),
+        };
+
+    private static Exception ToException(RequestFailure kind, string message) =>
+        kind switch
+        {
+            RequestFailure.InvalidData => new InvalidDataException(message),
+            RequestFailure.Divergence => new ReplayDivergenceException(message),
+            RequestFailure.InvalidArgument => new ArgumentException(message),
+            RequestFailure.Rejected => new ProgramRejectedException(message),
+            RequestFailure.OutOfMemory => new InsufficientMemoryException(),
+            _ => new InvalidOperationException(message),
         };
 
     /// <summary>A request ends by itself, so there is nothing to evict.</summary>

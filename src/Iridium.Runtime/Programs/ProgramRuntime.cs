@@ -179,7 +179,7 @@ internal sealed class ProgramRuntime
                             ? new CallId(_context.Id.Name, call.Key.ToString()).ToString()
                             : null,
                         task.Function,
-                        task.File,
+                        WaitingTasks.Shorten(task.File),
                         task.Line,
                         task.Source,
                         task.WaitsFor,
