@@ -164,7 +164,8 @@ internal static partial class Log
     [LoggerMessage(
         80,
         LogLevel.Warning,
-        "The worker {Process} of {Owner} has ended, because {Reason}. Its durable programs continue in another"
+        "The worker {Process} of {Owner} has ended, because {Reason}. "
+            + "Durable programs continue in another, and in-memory ones are lost"
     )]
     public static partial void WorkerFailed(this ILogger logger, int process, string owner, string reason);
 

@@ -499,6 +499,8 @@ public sealed class IridiumCommand
             setting.Kind switch
             {
                 SettingKind.Format => ["text", "json"],
+                SettingKind.Isolation => ["dedicated", "in-process", "shared:"],
+                SettingKind.Confinement => ["required", "preferred"],
                 SettingKind.Level => SettingParser.Levels,
                 _ => [],
             }

@@ -17,6 +17,8 @@ public enum SettingKind
     Path,
     Location,
     Format,
+    Isolation,
+    Confinement,
 }
 
 /// <summary>The source of a value, in order of precedence.</summary>

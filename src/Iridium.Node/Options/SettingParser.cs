@@ -50,6 +50,14 @@ public static class SettingParser
                 "is not an output format",
                 "use text or json"
             ),
+            SettingKind.Isolation when !Actors.TenantIsolation.TryParse(text, out _) => Error(
+                "is not an isolation",
+                "use dedicated, shared:NAME or in-process"
+            ),
+            SettingKind.Confinement when !text.Equals("required", Ignore) && !text.Equals("preferred", Ignore) => Error(
+                "is not a rule for confinement",
+                "use required or preferred"
+            ),
             SettingKind.Path when text.Contains('\0') => Error(
                 "is not a path",
                 "specify the name of a file or directory"

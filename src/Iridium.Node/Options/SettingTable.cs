@@ -88,7 +88,7 @@ public static class SettingTable
 
     public static readonly Setting DefaultIsolation = new(
         "default-isolation",
-        SettingKind.Text,
+        SettingKind.Isolation,
         "iridium.isolation.default",
         "dedicated",
         "Where a tenant's programs run unless it has its own setting: dedicated, shared:NAME or in-process"
@@ -96,7 +96,7 @@ public static class SettingTable
 
     public static readonly Setting Confinement = new(
         "confinement",
-        SettingKind.Text,
+        SettingKind.Confinement,
         "iridium.isolation.confinement",
         "preferred",
         "required: do not start unless the operating system confines workers; preferred: log a warning instead"

@@ -332,6 +332,20 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
         Assert.Contains("cluster tail", (await node.RunAsync("pbm", "help")).Succeeded());
     }
 
+    [Fact]
+    public async Task Pbm_shows_whose_each_worker_is()
+    {
+        (await node.RunAsync("tenants", "set", "listed", "--isolation", "dedicated")).Succeeded();
+        string file = node.Folder.File("listed.py", "def ping(): pass");
+        (await node.RunAsync("deploy", file, "--tenant", "listed")).Succeeded();
+        (await node.RunAsync("call", "listed", "ping", "--tenant", "listed")).Succeeded();
+
+        string workers = (await node.RunAsync("pbm", node.Address, "worker", "show")).Succeeded();
+
+        Assert.Matches(@"(?m)^[1-9]\d* \| listed \| programs \| (un)?confined \| 1 \| \d+ MiB$", workers);
+        Assert.Contains("| listed | tools |", workers);
+    }
+
     [Theory]
     [InlineData("cluster sho", "did you mean `cluster show`?")]
     [InlineData("cluster down", "`cluster down` needs -a <address>")]

@@ -72,6 +72,8 @@ public sealed class IridiumCommandTests
             [SettingKind.Path] = "/tmp/x",
             [SettingKind.Location] = "programs.db",
             [SettingKind.Format] = "json",
+            [SettingKind.Isolation] = "shared:free",
+            [SettingKind.Confinement] = "required",
         };
         foreach (Setting setting in SettingTable.All)
         {
@@ -152,6 +154,8 @@ public sealed class IridiumCommandTests
     [InlineData("--join a:b", "`a:b` is not a node's address", "option --join")]
     [InlineData("--join ::1:2254", "`::1:2254` is not a node's address", "option --join")]
     [InlineData("--node-alias=a/b", "`a/b` is not an alias", "option --node-alias")]
+    [InlineData("--confinement always", "`always` is not a rule for confinement", "option --confinement")]
+    [InlineData("--default-isolation none", "`none` is not an isolation", "option --default-isolation")]
     [InlineData("--log-level loud", "`loud` is not a log level", "option --log-level")]
     [InlineData("--output xml", "`xml` is not an output format", "option --output")]
     [InlineData("--server-bind-host ho/st", "`ho/st` is not a host", "option --server-bind-host")]

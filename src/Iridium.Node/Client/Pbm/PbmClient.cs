@@ -76,6 +76,7 @@ internal sealed class PbmClient(ClientSession session)
                 ),
                 "program stubs" => ShowStubsAsync(),
                 "actor hierarchy" => ShowActorsAsync(Argument("path"), Argument("depth")),
+                "worker show" => ShowWorkersAsync(),
                 _ => throw new InvalidOperationException($"BUG: the command {request.Command} has no code."),
             }
         );
@@ -101,6 +102,28 @@ internal sealed class PbmClient(ClientSession session)
                 )
             );
         Print(new PbmReply.Count(members.Length));
+    }
+
+    private async Task ShowWorkersAsync()
+    {
+        foreach (JsonElement worker in (await Api.GetAsync("/cluster")).Field("status").Items("workers"))
+        {
+            string? owner = worker.TextOrNull("owner");
+            Print(
+                new PbmReply.Worker(
+                    worker.Number("processId"),
+                    owner,
+                    owner is null ? "spare"
+                        : worker.Flag("runsTools") ? "tools"
+                        : "programs",
+                    !worker.Flag("isReady") ? "starting"
+                        : worker.Flag("isConfined") ? "confined"
+                        : "unconfined",
+                    worker.Number("programs"),
+                    worker.Number("memoryBytes")
+                )
+            );
+        }
     }
 
     private async Task ShowStatusAsync()

@@ -59,6 +59,7 @@ internal static class PbmCommands
             ],
             "the tree of this node's actors"
         ),
+        new("worker show", [], "this node's workers: process | owner | role | confinement | programs | memory"),
     ];
 
     /// <summary>

@@ -11,6 +11,7 @@ namespace Iridium.Node.Client;
 [JsonDerivedType(typeof(ClusterLeader), "leader")]
 [JsonDerivedType(typeof(Change), "change")]
 [JsonDerivedType(typeof(Actor), "actor")]
+[JsonDerivedType(typeof(Worker), "worker")]
 [JsonDerivedType(typeof(Done), "done")]
 [JsonDerivedType(typeof(Returned), "returned")]
 [JsonDerivedType(typeof(Program), "program")]
@@ -43,6 +44,10 @@ internal abstract record PbmReply
     public sealed record Change(DateTimeOffset At, string What, string Address, string[] Roles) : PbmReply;
 
     public sealed record Actor(string Path, int Depth) : PbmReply;
+
+    /// <summary>A worker process. The spare has no owner.</summary>
+    public sealed record Worker(long Process, string? Owner, string Role, string State, long Programs, long MemoryBytes)
+        : PbmReply;
 
     public sealed record Done(string Text) : PbmReply;
 

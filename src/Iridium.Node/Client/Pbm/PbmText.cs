@@ -20,6 +20,8 @@ internal static class PbmText
                     $"{c.At.ToString("HH:mm:ss.fff", CultureInfo.InvariantCulture)} {c.What} {c.Address} "
                         + $"{Roles(c.Roles)}",
                 PbmReply.Actor actor => new string(' ', 2 * actor.Depth) + NameOf(actor.Path),
+                PbmReply.Worker w =>
+                    $"{w.Process} | {w.Owner ?? "-"} | {w.Role} | {w.State} | {w.Programs} | {w.MemoryBytes >> 20} MiB",
                 PbmReply.Done done => done.Text,
                 PbmReply.Program p => string.Create(
                     CultureInfo.InvariantCulture,
