@@ -30,7 +30,11 @@ internal sealed class BenchmarkNode : IDisposable
     )
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
-        builder.Services.AddIridium(configure);
+        builder.Services.AddIridium(options =>
+        {
+            options.Isolation.Default = BenchmarkIsolation.Choose();
+            configure(options);
+        });
         if (output is not null)
             builder.Services.AddSingleton(output);
         builder.Services.AddAkka("bench", akka =>

@@ -105,8 +105,6 @@ internal sealed class CallsBenchmark : IBenchmark
                 silo.Services.GetRequiredService<IGrainFactory>().GetGrain<IAdderGrain>(number)
             ),
         ];
-        // Programs run on their own threads. This shows the cost of the thread switches.
-        IActorRef beside = node.System.ActorOf(Props.Create(() => new Adder()).WithDispatcher("iridium.vm-dispatcher"));
         List<Figure> figures =
         [
             .. Duel.Run(
@@ -125,7 +123,6 @@ internal sealed class CallsBenchmark : IBenchmark
                 () => Time(Sequential, () => programs[0].CallAsync<long>("add", [5])),
                 "3 x Ask",
                 ("Akka.NET Ask", () => Time(Sequential, () => actors[0].Ask<long>(5L))),
-                ("Ask, our threads", () => Time(Sequential, () => beside.Ask<long>(5L))),
                 ("Orleans grain", () => Time(Sequential, () => grains[0].Add(5)))
             ),
         ];

@@ -9,6 +9,7 @@ namespace Iridium.Benchmarks.Calls;
 /// <summary>What programs cost the node that runs them: while they wait, and while they never wait.</summary>
 internal sealed class ProgramsBenchmark : IBenchmark
 {
+    private const int First = 100;
     private const int Waiting = 2_000;
     private const int Loops = 100;
     private const int Asked = 2_000;
@@ -23,16 +24,11 @@ internal sealed class ProgramsBenchmark : IBenchmark
 
     public IEnumerable<Figure> Run(BenchmarkOptions options)
     {
+        yield return MeasureMemory();
         using var node = new BenchmarkNode(iridium => iridium.Store.Location = ":memory:");
         IActorRef plain = node.System.ActorOf(Props.Create(() => new Echo()));
-        ProgramSource script = new ProgramSource("def add(number): return number + 1", "adder.py");
-        node.Client.DeployAsync("adder", script, new DeployOptions { IsDurable = false }).Wait();
-        Start(0, 100);
-        long before = GC.GetTotalMemory(forceFullCollection: true);
-        yield return Duel.Once("a start", "ms", () => Time(() => Start(100, Waiting)) / Waiting);
-        double each = (GC.GetTotalMemory(forceFullCollection: true) - before) / (double)Waiting;
-        yield return new Figure("a program that waits", each, "bytes", null, null, 0, "4096");
-
+        Prepare(node);
+        yield return Duel.Once("a start", "ms", () => Time(() => Start(node, First, Waiting)) / Waiting);
         yield return Duel.Once("a reply, nothing beside it", "ms", () => Slowest(plain));
         Spawn(node, Endless, Loops);
         yield return Duel.Once($"a reply beside {Loops} loops", "ms", () => Slowest(plain), "50");
@@ -42,12 +38,34 @@ internal sealed class ProgramsBenchmark : IBenchmark
             () => Time(() => Spawn(node, Short, 1)),
             "100"
         );
+    }
 
-        void Start(int first, int count)
+    /// <remarks>In process, one heap has both the node's and the runtime's part of a program.</remarks>
+    private static Figure MeasureMemory()
+    {
+        using var node = new BenchmarkNode(iridium =>
         {
-            for (int number = first; number < first + count; number++)
-                node.Start("adder", $"{number}");
-        }
+            iridium.Store.Location = ":memory:";
+            iridium.Isolation.Default = $"{TenantIsolation.InProcess}";
+        });
+        Prepare(node);
+        long before = GC.GetTotalMemory(forceFullCollection: true);
+        Start(node, First, Waiting);
+        double each = (GC.GetTotalMemory(forceFullCollection: true) - before) / (double)Waiting;
+        return new Figure("a program that waits, in process", each, "bytes", null, null, 0, "4096");
+    }
+
+    private static void Prepare(BenchmarkNode node)
+    {
+        var script = new ProgramSource("def add(number): return number + 1", "adder.py");
+        node.Client.DeployAsync("adder", script, new DeployOptions { IsDurable = false }).Wait();
+        Start(node, 0, First);
+    }
+
+    private static void Start(BenchmarkNode node, int first, int count)
+    {
+        for (int number = first; number < first + count; number++)
+            node.Start("adder", $"{number}");
     }
 
     private static void Spawn(BenchmarkNode node, string source, int count)

@@ -18,6 +18,9 @@ namespace Iridium.Benchmarks.Instances;
 /// <summary>The settings of a <see cref="CounterServer"/> that differ from Iridium's defaults.</summary>
 internal sealed record ServerSettings(string Store, string Alias = "node1")
 {
+    /// <summary>Null for the <see cref="BenchmarkIsolation"/>.</summary>
+    public string? Isolation { get; init; }
+
     public TimeSpan? PassivateAfter { get; init; }
 
     /// <summary>The port for Akka.Remote; null for a node without a cluster.</summary>
@@ -88,6 +91,7 @@ internal static class CounterServer
             .AddIridium(options =>
             {
                 (options.Store.Location, options.Node.Alias) = (settings.Store, settings.Alias);
+                options.Isolation.Default = settings.Isolation!;
                 options.Node.PassivateAfter = settings.PassivateAfter ?? options.Node.PassivateAfter;
             })
             .AddHostFunctions(WorkflowsBenchmark.AddFunctions);

@@ -6,7 +6,7 @@ namespace Iridium.Benchmarks.Instances;
 
 /// <summary>What a round of calls achieved.</summary>
 /// <param name="CpuMilliseconds">
-/// Per call, in the server's own processes. It excludes the clients and a PostgreSQL server.
+/// Per call, in the server's own processes, including its workers. It excludes the clients and a PostgreSQL server.
 /// </param>
 internal sealed record Load(double PerSecond, double CpuMilliseconds, double MedianMilliseconds);
 
@@ -136,5 +136,5 @@ internal abstract class CounterService : IDisposable
         );
     }
 
-    private double CpuMilliseconds() => Processes.Sum(process => process.TotalProcessorTime.TotalMilliseconds);
+    private double CpuMilliseconds() => Processes.Sum(ProcessTree.CpuMilliseconds);
 }

@@ -1,3 +1,4 @@
+using Iridium.Actors;
 using Iridium.Benchmarks.Durable;
 
 namespace Iridium.Benchmarks.Instances;
@@ -24,15 +25,24 @@ internal sealed class InstancesBenchmark : IBenchmark
         iridium.Create(CounterService.Clients, Keys);
         restate?.Create(CounterService.Clients, Keys);
 
+        bool isInProcess = BenchmarkIsolation.Choose() == $"{TenantIsolation.InProcess}";
+
         // Creations are last, because the passivations that follow them would slow the other rounds.
         TimeSpan round = TimeSpan.FromSeconds(3) * options.Scale;
         (string Filter, string Name, string? Target, Func<CounterService, Load> Round)[] workloads =
         [
-            ("calls", $"calls on {Keys} keys", BenchmarkStore.IsPostgreSql ? "8 x" : "6 x", service =>
-                service.Call(CounterService.Clients, int.MaxValue, call => call % Keys, round)
+            (
+                "calls",
+                $"calls on {Keys} keys",
+                BenchmarkStore.IsPostgreSql ? "8 x"
+                : isInProcess ? "12 x"
+                : "10 x",
+                service => service.Call(CounterService.Clients, int.MaxValue, call => call % Keys, round)
             ),
-            ("one", "calls of one client", null, service => service.Call(1, int.MaxValue, _ => 0, round / 4)),
-            ("new", "new instances", "2 x", service => service.Create(CounterService.Clients, int.MaxValue, round)),
+            ("one", "calls of one client", "7 x", service => service.Call(1, int.MaxValue, _ => 0, round / 4)),
+            ("new", "new instances", isInProcess ? "3 x" : "2.5 x", service =>
+                service.Create(CounterService.Clients, int.MaxValue, round)
+            ),
         ];
         foreach ((string filter, string name, string? target, Func<CounterService, Load> run) in workloads)
         {

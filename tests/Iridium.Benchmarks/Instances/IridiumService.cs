@@ -17,7 +17,7 @@ internal sealed class IridiumService : CounterService
         [
             typeof(CounterServer).Assembly.Location,
             CounterServer.Verb,
-            JsonSerializer.Serialize(settings),
+            JsonSerializer.Serialize(settings with { Isolation = settings.Isolation ?? BenchmarkIsolation.Choose() }),
         ];
         _process = Process.Start(
             new ProcessStartInfo("dotnet", arguments) { RedirectStandardInput = true, RedirectStandardOutput = true }
@@ -39,14 +39,7 @@ internal sealed class IridiumService : CounterService
 
     public double SecondsToReady { get; }
 
-    public long PeakMemoryBytes
-    {
-        get
-        {
-            _process.Refresh();
-            return _process.PeakWorkingSet64;
-        }
-    }
+    public Process Process => _process;
 
     public ServerStatus GetStatus() => Http.GetFromJsonAsync<ServerStatus>("/status").Result!;
 

@@ -13,10 +13,12 @@ internal sealed class MillionBenchmark : IBenchmark
     private const int CallsPerRound = 100;
     private const string Target = "2 x";
 
+    private static readonly TimeSpan SamplingInterval = TimeSpan.FromSeconds(2);
+
     public string Verb => "million";
 
     public string Summary =>
-        "a million instances on one node: time, memory, and lists, restarts and calls beside a node with 1,000";
+        "a million instances on one node: time and memory (--filter create), then lists, restarts and calls";
 
     public IEnumerable<Figure> Run(BenchmarkOptions options)
     {
@@ -27,9 +29,15 @@ internal sealed class MillionBenchmark : IBenchmark
         {
             node.Deploy();
             List<Load> loads = [];
+            double peak = 0;
             for (int step = 0; step < Steps; step++)
             {
-                loads.Add(node.Create(CounterService.Clients, count / Steps));
+                Task<Load> creation = Task.Factory.StartNew(
+                    () => node.Create(CounterService.Clients, count / Steps),
+                    TaskCreationOptions.LongRunning
+                );
+                peak = Math.Max(peak, ProcessTree.PeakMegabytesAsync(node.Process, creation, SamplingInterval).Result);
+                loads.Add(creation.Result);
                 yield return Duel.Once($"creation up to {node.Created}", "1/s", () => loads[^1].PerSecond);
             }
             yield return Duel.Once(
@@ -39,8 +47,10 @@ internal sealed class MillionBenchmark : IBenchmark
                 "15 for a million"
             );
             yield return Duel.Once("server CPU per instance", "ms", () => loads.Average(load => load.CpuMilliseconds));
+            yield return Duel.Once("peak PSS of the node and its workers", "MB", () => peak, "1500");
+            if (options.Filter == "create")
+                yield break;
             node.WaitUntilPassivated();
-            yield return Duel.Once("peak resident memory", "MB", () => node.PeakMemoryBytes / 1e6, "1000");
             yield return Duel.Once(
                 $"size per instance, {BenchmarkStore.Kind}",
                 "bytes",

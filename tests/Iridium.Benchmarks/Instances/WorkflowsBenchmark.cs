@@ -68,11 +68,14 @@ internal sealed class WorkflowsBenchmark : IBenchmark
 
     public IEnumerable<Figure> Run(BenchmarkOptions options)
     {
+        bool isWaiting = options.Filter == "waiting";
         using var store = new BenchmarkStore();
         using var iridium = new IridiumService(
             new ServerSettings(store.Location)
             {
-                PassivateAfter = options.Filter == "waiting" ? TimeSpan.FromSeconds(1) : null,
+                PassivateAfter = isWaiting ? TimeSpan.FromSeconds(1) : null,
+                // The heap of one process then has everything that a workflow could leave behind.
+                Isolation = isWaiting ? $"{TenantIsolation.InProcess}" : null,
             }
         );
         iridium.Post("/workflow/deploy");
@@ -98,14 +101,14 @@ internal sealed class WorkflowsBenchmark : IBenchmark
                 .Single();
         foreach (Figure figure in options.Wants("steps") ? Steps(iridium, options) : [])
             yield return figure;
-        if (options.Filter != "waiting")
+        if (!isWaiting)
             yield break;
         for (int quarter = 1, count = options.Scaled(25_000); quarter <= 4; quarter++)
         {
             iridium.Post($"/workflow/wait?count={count}");
             iridium.WaitUntilPassivated();
             yield return Duel.Once(
-                $"heap with {quarter * count:N0} waiting workflows",
+                $"heap with {quarter * count:N0} waiting workflows, in process",
                 "MB",
                 () => Ask("heap"),
                 "no growth"

@@ -182,8 +182,11 @@ internal sealed class DashboardBenchmark : IBenchmark
             builder.Logging.ClearProviders();
             builder.WebHost.UseUrls("http://127.0.0.1:0");
             builder.Services.AddIridium(options =>
-                (options.Store.Location, options.Vm.Output.Rate) = (store, int.MaxValue)
-            );
+            {
+                options.Store.Location = store;
+                options.Vm.Output.Rate = int.MaxValue;
+                options.Isolation.Default = BenchmarkIsolation.Choose();
+            });
             builder.Services.AddAkka("bench", akka =>
                 akka.ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory()).WithIridium()
             );

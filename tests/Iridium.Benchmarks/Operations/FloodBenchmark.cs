@@ -56,7 +56,8 @@ internal sealed class FloodBenchmark : IBenchmark
 
     public string Verb => "flood";
 
-    public string Summary => "the tool's memory under floods of hostile requests, with a heap limit of 512 MiB";
+    public string Summary =>
+        "the memory of the tool and its workers under floods of hostile requests, with a heap limit of 512 MiB";
 
     public IEnumerable<Figure> Run(BenchmarkOptions options) =>
         Attacks
@@ -96,7 +97,7 @@ internal sealed class FloodBenchmark : IBenchmark
         return new Figure(
             $"{attack.Name}: peak of the last third",
             peaks[^1],
-            "MB resident",
+            "MB of PSS",
             "middle third",
             peaks[^2],
             0,
@@ -122,15 +123,12 @@ internal sealed class FloodBenchmark : IBenchmark
                         await ConnectAsync(node.Client.BaseAddress!.Port, attack, next, statuses, end.Token);
                 })
         );
-        long peak = 0;
-        using var sampling = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
+        double peak = 0;
+        using var sampling = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
         while (!flood.IsCompleted && !node.Process.HasExited && await sampling.WaitForNextTickAsync())
-        {
-            node.Process.Refresh();
-            peak = Math.Max(peak, node.Process.WorkingSet64);
-        }
+            peak = Math.Max(peak, ProcessTree.Megabytes(node.Process));
         await flood;
-        return peak / 1e6;
+        return peak;
     }
 
     /// <summary>Sends requests over one connection, until it breaks or the flood ends.</summary>

@@ -34,6 +34,8 @@ internal sealed class ToolService : CounterService
         };
         foreach ((string name, string value) in variables)
             start.Environment[name] = value;
+        if (!variables.Any(variable => variable.Name == BenchmarkIsolation.Variable))
+            start.Environment[BenchmarkIsolation.Variable] = BenchmarkIsolation.Choose();
         Processes.Add(Process.Start(start)!);
         Processes[0].StandardOutput.BaseStream.CopyToAsync(Stream.Null);
         Http.BaseAddress = new Uri($"http://127.0.0.1:{port}");
@@ -61,7 +63,7 @@ internal sealed class ToolService : CounterService
     protected override (string Path, byte[] Body) AddRequest(string key) =>
         ($"/api/call/counter/{key}/add", "[1]"u8.ToArray());
 
-    private static async Task PollAsync(Func<Task<bool>> condition)
+    public static async Task PollAsync(Func<Task<bool>> condition)
     {
         using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(2));
         using var interval = new PeriodicTimer(TimeSpan.FromMilliseconds(250));
