@@ -171,7 +171,10 @@ internal sealed class WorkerPool(IsolationOptions options, VmOptions vm, long bu
         long now = Environment.TickCount64;
         lock (_lock)
         {
-            Entry[] assigned = [.. _all.Values.Where(entry => entry.Settings is not null && entry != _spare)];
+            Entry[] assigned =
+            [
+                .. _all.Values.Where(entry => entry.Settings is not null && entry.Worker.Key is not null),
+            ];
             foreach (Entry entry in assigned)
                 Maintain(entry, now);
             MakeRoom(assigned);
@@ -179,8 +182,8 @@ internal sealed class WorkerPool(IsolationOptions options, VmOptions vm, long bu
                 _deaths.Remove(key);
             // A spare that starts beside a worker which someone waits for would slow that one down.
             bool isAnyStarting = assigned.Any(entry => !entry.Worker.Ready.IsCompleted);
-            if (options.KeepsSpare && _spare is null && _spareSettings is { } settings && !isAnyStarting)
-                _spare = Start(settings, _spareDeaths.DelayAt(now));
+            if (options.KeepsSpare && !isAnyStarting)
+                KeepSpare(now);
         }
     }
 
@@ -237,8 +240,20 @@ internal sealed class WorkerPool(IsolationOptions options, VmOptions vm, long bu
             entry = Start(SettingsOf(key), delay);
         }
         entry.Worker.Key = key;
-        _spareSettings = _isDisposed ? null : entry.Settings ?? _spareSettings;
+        if (key.IsProcess && !_isDisposed)
+            _spareSettings = SettingsOf(key);
         return entry;
+    }
+
+    /// <summary>
+    /// A process cannot change its limits, so the spare has those of the worker that was needed last.
+    /// </summary>
+    private void KeepSpare(long now)
+    {
+        if (_spareSettings is null || _spare?.Settings == _spareSettings)
+            return;
+        _spare?.Worker.End("it was no longer needed");
+        _spare = Start(_spareSettings, _spareDeaths.DelayAt(now));
     }
 
     private Entry Start(WorkerSettings settings, TimeSpan delay)
