@@ -10,6 +10,7 @@ namespace Iridium.Node.Client;
 /// <summary><c>deploy</c>, <c>rollback</c>, <c>promote</c>, <c>upgrade</c> and <c>restore</c>.</summary>
 internal sealed class RolloutCommands
 {
+    private readonly DependencyOptions _dependencies = new();
     private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Print the plan, and deploy nothing" };
     private readonly Option<bool> _force = new("--force")
     {
@@ -68,7 +69,6 @@ internal sealed class RolloutCommands
             HelpName = "name=value",
         };
         grants.CompletionSources.Add(GrantArguments.Completions);
-        var dependencies = new DependencyOptions();
         var deployment = new Argument<string>("deployment") { Description = "The deployment's name" };
         var program = new Argument<string>("program") { Description = "deployment or deployment/key" };
         var point = new Option<string>("--to")
@@ -101,10 +101,10 @@ internal sealed class RolloutCommands
             commands.Define(
                 "deploy",
                 "Deploy a Python module, or upgrade its instances to changed source",
-                [file, name, .. dependencies.All, inMemory, grants, watch, .. Shared],
+                [file, name, .. _dependencies.All, inMemory, grants, watch, .. Shared],
                 (words, session) =>
                 {
-                    var sources = new SourceBundle(words.GetRequiredValue(file), dependencies.Read(words));
+                    var sources = new SourceBundle(words.GetRequiredValue(file), _dependencies.Read(words));
                     return words.GetValue(watch)
                         ? new DeployWatcher(sources, session, Console.In).RunAsync(confirm =>
                             DeployFileAsync(words, session, sources, confirm)
@@ -207,17 +207,18 @@ internal sealed class RolloutCommands
         return deployment.Flag("isNew") ? $"Deployed {title}{source}{share}" : $"{title} is up to date{share}";
     }
 
-    private static void PrintWarnings(ClientSession session, JsonElement[] warnings, string file)
+    private void PrintWarnings(ParseResult words, ClientSession session, JsonElement[] warnings, string file)
     {
         var packages = new PackageWarnings();
         string folder = Path.GetDirectoryName(file) ?? "";
         string[] own =
         [
             .. warnings
-                .Where(one => !packages.TryCount(one.Text("kind"), Path.Combine(folder, one.Text("file")), file))
+                .Where(one => !packages.TryCount(one.Text("kind"), one.Text("file"), file, folder))
                 .Select(one => one.Text("text")),
         ];
-        foreach (string text in own.Concat(packages.Summarize([file])))
+        IEnumerable<string> options = _dependencies.Read(words).Packages.Select(path => $"--packages {path}");
+        foreach (string text in own.Concat(packages.Summarize([.. options, file])))
             session.Errors.WriteLine(ClientSession.Sanitize(text));
     }
 
@@ -299,7 +300,7 @@ internal sealed class RolloutCommands
             body.ToJsonString()
         );
         if (file is not null && !session.Json)
-            PrintWarnings(session, deployed.Items("warnings"), file);
+            PrintWarnings(words, session, deployed.Items("warnings"), file);
         session.Print(deployed, Describe(file is null ? deployed : deployed.Field("deployment")));
     }
 }

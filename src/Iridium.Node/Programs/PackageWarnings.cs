@@ -16,16 +16,12 @@ internal sealed class PackageWarnings
     /// <param name="named">
     /// The file or folder that the user has named. The package that it belongs to is the user's own.
     /// </param>
+    /// <param name="folder">The folder that <paramref name="file"/> is relative to, if it is on the disk.</param>
     /// <returns>False if the warning has to be printed.</returns>
-    public bool TryCount(string kind, string file, string named)
+    public bool TryCount(string kind, string file, string named, string folder = "")
     {
-        if (
-            kind != nameof(SourceErrorKind.UnsupportedWarning)
-            || PackageOf(file) is not { } package
-            || package == PackageOf(named)
-        )
+        if (kind != nameof(SourceErrorKind.UnsupportedWarning) || NameOfPackage(file, named, folder) is not { } name)
             return false;
-        string name = Path.GetFileName(package);
         _counts[name] = _counts.GetValueOrDefault(name) + 1;
         return true;
     }
@@ -42,6 +38,16 @@ internal sealed class PackageWarnings
                 ),
                 $"`iridium check {Option} {string.Join(' ', named)}` shows the warnings in packages.",
             ];
+
+    /// <returns>Null if the file is the user's own.</returns>
+    private static string? NameOfPackage(string file, string named, string folder)
+    {
+        string path = Path.Combine(folder, file);
+        // A module from --packages has its path among the program's files, which is not a path on the disk.
+        if (file.EndsWith(".py", StringComparison.Ordinal) && !File.Exists(SourceFiles.Expand(path)))
+            return Path.GetFileNameWithoutExtension(file.Split('/')[0]);
+        return PackageOf(path) is { } package && package != PackageOf(named) ? Path.GetFileName(package) : null;
+    }
 
     /// <summary>
     /// Returns the folder of the outermost package that a file or folder is in; null if there is none.

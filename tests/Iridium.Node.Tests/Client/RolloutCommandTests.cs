@@ -126,7 +126,7 @@ public sealed class RolloutCommandTests(Daemon node) : IClassFixture<Daemon>
         string wheel = project.File("shout-1.0-py3-none-any.whl");
         using (ZipArchive archive = ZipFile.Open(wheel, ZipArchiveMode.Create))
         using (var module = new StreamWriter(archive.CreateEntry("shout/__init__.py").Open()))
-            module.Write("def loud(text): return text.upper()");
+            module.Write("def loud(text): return text.upper()\ndef online():\n    import socket\n    socket.socket()");
         project.File(".env", "KEY=1");
         project.File("notes.txt", "private");
         string file = project.File(
@@ -136,7 +136,7 @@ public sealed class RolloutCommandTests(Daemon node) : IClassFixture<Daemon>
         string[] deploy = ["deploy", file, "--packages", wheel, "--data", project.File("sign.txt", "open")];
 
         Assert.Contains("No module named 'shout'", (await node.RunAsync("deploy", file)).Errors);
-        await RunAsync(deploy);
+        Assert.Contains("package shout: 1 warning", (await node.RunAsync(deploy)).Errors);
         Assert.Equal("""["OPEN",["shout","sign.txt"]]""", await RunAsync("call", "sign", "read"));
         Assert.Equal("sign version 1 is up to date", await RunAsync(deploy));
 
