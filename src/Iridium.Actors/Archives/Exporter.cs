@@ -331,7 +331,7 @@ internal sealed class Exporter(IProgramStore store, string tenant, ExportOptions
             var template = new BlobHash(identity?.Template ?? "");
             if (
                 !_blobs.Contains(template)
-                && !await BlobTable.HasOriginAsync(store.Database, template).ConfigureAwait(false)
+                && !await BlobTable.HasVersionAsync(store.Database, program.Id.Tenant, template).ConfigureAwait(false)
             )
                 break;
             await WriteCodeAsync(template, cancellationToken).ConfigureAwait(false);

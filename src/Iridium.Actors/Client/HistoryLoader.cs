@@ -68,12 +68,18 @@ internal static class HistoryLoader
     private static async Task<StoredVersion> LoadEarlierAsync(NodeServices node, ProgramRecord program, string hash)
     {
         bool isHash = hash.Length == program.Origin.Template.Hex.Length && hash.All(char.IsAsciiHexDigitLower);
-        Template? template = isHash
+        IProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
+        bool isOwn =
+            isHash
+            && await BlobTable
+                .HasVersionAsync(store.Database, program.Id.Tenant, new BlobHash(hash))
+                .ConfigureAwait(false);
+        Template? template = isOwn
             ? await node.Catalog.GetTemplateAsync(program.Id.Tenant, hash).ConfigureAwait(false)
             : null;
         return template?.Deployment == program.Origin.Deployment
             ? await node.Catalog.GetVersionAsync(program.Id.Tenant, hash).ConfigureAwait(false)
-            : throw new InvalidDataException("Its history names a version of another deployment.");
+            : throw new InvalidDataException("Its history names a version that its deployment does not have.");
     }
 
     /// <summary>

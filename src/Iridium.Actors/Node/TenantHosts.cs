@@ -64,6 +64,8 @@ internal sealed class TenantHosts(
         Dictionary<string, string?> denials = modules.ToDictionary(module => module, check.DenyModule);
         if (!modules.Contains(Http))
             denials[Http] = check.DenyHttp();
+        if (!modules.Contains("kv"))
+            denials["kv"] = "it is off on this node; an operator can turn it on with iridium.modules.kv";
         denials[ProgramGrantCheck.Call] = check.DenyCall();
         denials[ProgramGrantCheck.Start] = check.DenyStart();
         denials[ProgramGrantCheck.End] = check.DenyEnd();

@@ -158,11 +158,23 @@ internal static class BlobTable
     }
 
     /// <summary>
-    /// Returns whether the store keeps a template and its image for the programs that have run on it.
+    /// Returns whether the store keeps a template and its image because a tenant has deployed or run them.
     /// </summary>
-    public static async Task<bool> HasOriginAsync(SqlDatabase database, BlobHash template) =>
+    /// <remarks>
+    /// Blobs are shared by all tenants. A hash that a worker has written must pass this check before it is read.
+    /// </remarks>
+    public static async Task<bool> HasVersionAsync(SqlDatabase database, string tenant, BlobHash template) =>
         await database
-            .FindAsync("SELECT image FROM iridium_origin WHERE template = $1 LIMIT 1", row => row.Text(), template.Hex)
+            .FindAsync(
+                $"""
+                SELECT 'yes'
+                WHERE EXISTS (SELECT 1 FROM iridium_origin WHERE template = $2 AND tenant = {TenantTable.IdByName})
+                    OR EXISTS (SELECT 1 FROM iridium_deployment WHERE template = $2 AND tenant = {TenantTable.IdByName})
+                """,
+                row => row.Text(),
+                tenant,
+                template.Hex
+            )
             .ConfigureAwait(false)
             is not null;
 

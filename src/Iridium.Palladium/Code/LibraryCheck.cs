@@ -237,7 +237,9 @@ internal sealed class LibraryCheck
                 isThere
                     ? ErrorMessages.NoImportedName(part.Name, name) + MissingGrant($"{name}.{part.Name}")
                     : NoModule(name),
-                isThere ? HintForMember(name, part.Name) : HintFor(name)
+                !isThere ? HintFor(name)
+                    : MissingGrant($"{name}.{part.Name}").Length > 0 ? null
+                    : HintForMember(name, part.Name)
             );
         }
     }
@@ -249,6 +251,17 @@ internal sealed class LibraryCheck
     /// </summary>
     private string MissingGrant(string module) =>
         _missingGrants?.GetValueOrDefault(module) is { } reason ? $": {reason}" : "";
+
+    /// <summary>
+    /// Whether the main module imports a module that is not granted, which counts even if it is unused.
+    /// </summary>
+    private bool IsDenied(FoundImport import, object part)
+    {
+        string? module = part is ImportedModule imported
+            ? imported.Module
+            : (import.Statement as Statement.ImportFrom)?.Module;
+        return !_findings.IsImported && module is not null && MissingGrant(module).Length > 0;
+    }
 
     private void Report(
         FoundImport import,
@@ -275,6 +288,7 @@ internal sealed class LibraryCheck
         if (
             !isOptional
             && bound is not null
+            && !IsDenied(import, part)
             && !_read.Contains(bound)
             && !_own.Imported.Contains((_module.Name, bound))
         )
@@ -353,10 +367,11 @@ internal sealed class LibraryCheck
             );
     }
 
-    private string HintFor(string module) =>
-        Packages.NativeFiles.HasExtension(_findings.Files, module)
-            ? Packages.NativeFiles.Explanation
-            : MissingModules.HintFor(module, _usesPath);
+    /// <returns>Null for a module that is not granted, because the message says what to do.</returns>
+    private string? HintFor(string module) =>
+        MissingGrant(module).Length > 0 ? null
+        : Packages.NativeFiles.HasExtension(_findings.Files, module) ? Packages.NativeFiles.Explanation
+        : MissingModules.HintFor(module, _usesPath);
 
     private string? HintForMember(string module, string member)
     {

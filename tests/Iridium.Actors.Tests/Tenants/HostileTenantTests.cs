@@ -1,4 +1,7 @@
 using System.Security.Cryptography;
+using Google.Protobuf;
+using Iridium.Actors.Client;
+using Iridium.Actors.Persistence;
 using Iridium.Palladium;
 
 namespace Iridium.Actors.Tests.Tenants;
@@ -327,5 +330,22 @@ public sealed class HostileTenantTests : IDisposable
 
         Assert.InRange(running, 0, 2);
         released.SetResult();
+    }
+
+    [Fact]
+    public async Task A_forged_history_does_not_get_the_code_of_another_tenant()
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location);
+        await (await node.DeployAsync("app", "pin = 1234", tenant: "victim")).StartAsync();
+        await (await node.DeployAsync("app", "pass", tenant: Hostile)).StartAsync();
+        IProgramStore store = await node.Services.Session.GetAsync();
+        ProgramRecord victim = (await store.FindProgramAsync(new ProgramId("victim", "app")))!;
+        ProgramRecord hostile = (await store.FindProgramAsync(new ProgramId(Hostile, "app")))!;
+        var snapshot = new ProgramSnapshot { Identity = new Identity { Template = victim.Origin.Template.Hex } };
+        var forged = new StoredHistory([new StoredEntry(1, default, snapshot.ToByteArray())], []);
+
+        await Assert.ThrowsAsync<InvalidDataException>(() =>
+            HistoryLoader.AddCodeAsync(node.Services, hostile, forged)
+        );
     }
 }

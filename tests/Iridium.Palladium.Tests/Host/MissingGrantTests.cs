@@ -23,6 +23,7 @@ public sealed class MissingGrantTests
     [Theory]
     [InlineData("import mail; mail.send()", "No module named 'mail': no mail")]
     [InlineData("from mail import send; send()", "No module named 'mail': no mail")]
+    [InlineData("import mail", "No module named 'mail': no mail")]
     [InlineData("from crm import people; people.find()", "no people")]
     [InlineData("import iridium, helper; iridium.start(helper)", "no starts")]
     [InlineData("from iridium import end, find; end(find('a'))", "no ends")]
@@ -30,6 +31,10 @@ public sealed class MissingGrantTests
     [InlineData("from iridium import instance, send; send(instance('a').add)", "no calls")]
     public void A_use_without_its_grant_is_an_error(string source, string message) =>
         Assert.EndsWith(message, Assert.Single(Compile(source).Errors).Message);
+
+    [Fact]
+    public void A_missing_grant_has_no_hint_about_packages() =>
+        Assert.Null(Assert.Single(Compile("import mail; mail.send()").Errors).Hint);
 
     [Theory]
     [InlineData("from crm import orders; orders.find()")]
