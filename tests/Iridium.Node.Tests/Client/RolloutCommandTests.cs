@@ -126,7 +126,10 @@ public sealed class RolloutCommandTests(Daemon node) : IClassFixture<Daemon>
         string wheel = project.File("shout-1.0-py3-none-any.whl");
         using (ZipArchive archive = ZipFile.Open(wheel, ZipArchiveMode.Create))
         using (var module = new StreamWriter(archive.CreateEntry("shout/__init__.py").Open()))
-            module.Write("def loud(text): return text.upper()\ndef online():\n    import socket\n    socket.socket()");
+            module.Write(
+                "def loud(text):\n    if not text:\n        import missing\n        missing.run()\n"
+                    + "    return text.upper()"
+            );
         project.File(".env", "KEY=1");
         project.File("notes.txt", "private");
         string file = project.File(
