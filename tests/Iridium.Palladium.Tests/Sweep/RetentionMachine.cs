@@ -57,7 +57,7 @@ internal sealed class RetentionMachine
             BodyOf($"compiled_{driver}").Compile();
         _overhead = Enumerable
             .Range(0, 8)
-            .Min(_ => Run(new Workload("keep_steps", _ => [TupleObject.Empty]), 0, isCounted: false).Allocated);
+            .Min(_ => Run(new Workload("keep_steps", _ => [TupleObject.Empty]), 0, Counting.None).Allocated);
     }
 
     public SweepMachine Machine { get; } = new(fuel: 50_000, RetentionScript.Instance);
@@ -77,13 +77,19 @@ internal sealed class RetentionMachine
     {
         Checked++;
         // Counting takes far longer than the calls, and no more can be kept than was allocated.
-        Growth growth = Run(workload, workload.Repetitions, isCounted: false);
+        Growth growth = Run(workload, workload.Repetitions, Counting.None);
         if (growth.Allocated - _overhead <= growth.Charged)
             return null;
+        return FindGrowingExcess(workload, Counting.Quick) is null ? null : FindGrowingExcess(workload, Counting.Exact);
+    }
+
+    private string? FindGrowingExcess(Workload workload, Counting counting)
+    {
+        Growth growth = default;
         double excess = 0;
         foreach (int round in Rounds)
         {
-            growth = Run(workload, round * workload.Repetitions, isCounted: true);
+            growth = Run(workload, round * workload.Repetitions, counting);
             if (growth.Live - Factor * growth.Charged <= excess)
                 return null;
             excess = growth.Live - Factor * growth.Charged;
@@ -95,7 +101,7 @@ internal sealed class RetentionMachine
     public bool CallsBack(Workload workload)
     {
         bool isCalled = false;
-        Run(workload, 1, isCounted: false, _ => isCalled = true);
+        Run(workload, 1, Counting.None, _ => isCalled = true);
         return isCalled;
     }
 
@@ -106,12 +112,21 @@ internal sealed class RetentionMachine
     public string? CheckCallbacks(Workload workload)
     {
         Checked++;
+        return FindExcessInCallback(workload, Counting.Quick) is null
+            ? null
+            : FindExcessInCallback(workload, Counting.Exact);
+    }
+
+    private string? FindExcessInCallback(Workload workload, Counting counting)
+    {
         (string? excess, int checkpoints) = (null, 0);
-        Run(workload, 1, isCounted: true, before =>
+        Run(workload, 1, counting, before =>
         {
             if (++checkpoints > MaxCheckpoints)
                 return;
-            (long held, long charged) = (Machine.CountFrames() - before, Machine.Values.Meter.Used);
+            long live = counting == Counting.Exact ? MemoryCounter.Measure(Machine.Values) : Machine.CountFrames();
+            long held = live - before;
+            long charged = Machine.Values.Meter.Used;
             if (held > Factor * charged + CallbackSlack)
                 excess ??= $"holds {held} bytes during a callback, but is charged {charged}";
         });
@@ -120,16 +135,18 @@ internal sealed class RetentionMachine
 
     /// <summary>Runs a workload without measuring it, and returns its results.</summary>
     public TupleObject ResultsOf(Workload workload, int repetitions) =>
-        new(Run(workload, repetitions, isCounted: false).Results.Items);
+        new(Run(workload, repetitions, Counting.None).Results.Items);
 
     /// <param name="checkpoint">Runs in each callback, and gets the live count from before the driver began.</param>
-    private Growth Run(Workload workload, int repetitions, bool isCounted, Action<long>? checkpoint = null)
+    private Growth Run(Workload workload, int repetitions, Counting counting, Action<long>? checkpoint = null)
     {
         ValueMachine values = Machine.Values;
         var results = new ListObject([.. Enumerable.Repeat(Value.None, repetitions)]);
         Value[] arguments = [results, .. workload.Inputs(repetitions)];
         Value driver = values.FindVariable(workload.Driver);
-        long live = isCounted ? Machine.CountWithoutGlobals(arguments) : 0;
+        if (counting == Counting.Exact)
+            Machine.Recount(arguments);
+        long live = Count(arguments, counting);
         _checkpoint = checkpoint is null ? null : () => checkpoint(live);
         // A recount would replace the sum of the charges.
         values.Meter.SetUsed(0);
@@ -138,8 +155,31 @@ internal sealed class RetentionMachine
         (allocated, long charged) = (GC.GetAllocatedBytesForCurrentThread() - allocated, values.Meter.Used);
         _checkpoint = null;
         return isComplete
-            ? new Growth(results, charged, allocated, isCounted ? Machine.CountWithoutGlobals(arguments) - live : 0)
+            ? new Growth(results, charged, allocated, Count(arguments, counting) - live)
             : new Growth(results, 0, 0, 0);
+    }
+
+    private long Count(Value[] arguments, Counting counting) =>
+        counting switch
+        {
+            Counting.Quick => Machine.CountWithoutGlobals(arguments),
+            Counting.Exact => Machine.Count(arguments),
+            _ => 0,
+        };
+
+    private enum Counting
+    {
+        None,
+
+        /// <summary>
+        /// Leaves out module variables, so a library class seems new when its first instance is made.
+        /// </summary>
+        Quick,
+
+        /// <summary>
+        /// Begins with a real recount, and includes the whole heap. It confirms what a quick count finds.
+        /// </summary>
+        Exact,
     }
 
     private readonly record struct Growth(ListObject Results, long Charged, long Allocated, long Live);

@@ -147,6 +147,19 @@ internal sealed class SweepMachine
     }
 
     /// <summary>
+    /// Recounts as the memory limit does, while the program keeps these values. A dict pays for its keys when it is
+    /// made, and again only if a recount has found them shared.
+    /// </summary>
+    public void Recount(Value[] values)
+    {
+        Make("nothing", Values.BuiltIn("int"));
+        Values.SetVariable("kept", new TupleObject(values));
+        MemoryCounter.Count(Values);
+        Values.Meter.TakeDebt();
+        Values.SetVariable("kept", Value.None);
+    }
+
+    /// <summary>
     /// Like <see cref="Count"/>, without what only module variables refer to. That is most of the heap, and so of the
     /// time.
     /// </summary>
