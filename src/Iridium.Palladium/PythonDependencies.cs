@@ -26,8 +26,9 @@ public sealed record PythonDependencies
     public IReadOnlyList<string> Data { get; init; } = [];
 
     /// <summary>
-    /// Reads the <see cref="Data"/>, and each module and package that a program imports, directly or not. A package is
-    /// read with its data files, but without native code and hidden files.
+    /// Reads the <see cref="Data"/>, the <see cref="Packages"/>, and the modules that a program imports from its own
+    /// folder. If the packages have more than 16 MiB, only those that it imports, directly or not, are read. A package
+    /// is read with its data files, but without native code and hidden files.
     /// </summary>
     /// <param name="mainFile">The path of the program's main module.</param>
     /// <returns>The files to compile or deploy the program with. Each package is a bundle of its own.</returns>

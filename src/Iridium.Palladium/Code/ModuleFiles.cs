@@ -1,4 +1,6 @@
 using System.Text;
+using System.Text.RegularExpressions;
+using System.Text.Unicode;
 using Iridium.Palladium.Library;
 using Iridium.Palladium.Library.Modules;
 using Iridium.Vm.Image;
@@ -7,7 +9,7 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Code;
 
 /// <summary>Finds modules among a program's files.</summary>
-internal static class ModuleFiles
+internal static partial class ModuleFiles
 {
     private const int MaxNameLength = 200;
 
@@ -26,8 +28,12 @@ internal static class ModuleFiles
     {
         if (PathOf(files, name) is not { } path || !files.TryRead(path, out ReadOnlyMemory<byte> bytes))
             return null;
-        return new PythonModule(Encoding.UTF8.GetString(bytes.Span), path, IsPackage(name, path));
+        return new PythonModule(Decode(bytes.Span), path, IsPackage(name, path));
     }
+
+    /// <summary>Returns the number of bytes in a module's source, or 0.</summary>
+    public static int LengthOf(ProgramFiles files, string name) =>
+        PathOf(files, name) is { } path && files.TryRead(path, out ReadOnlyMemory<byte> bytes) ? bytes.Length : 0;
 
     /// <summary>
     /// Decides where a module comes from at run time: a file, the library, or a folder without <c>__init__.py</c>. A
@@ -47,6 +53,21 @@ internal static class ModuleFiles
 
     /// <summary>Whether a program's own module of this name is ignored, because it is a stand-in for CPython.</summary>
     public static bool IsReserved(string name) => name.Split('.')[0] is "iridium" or HostCallModule.Name;
+
+    /// <summary>A source that cannot be decoded becomes one that says so when it is imported.</summary>
+    private static string Decode(ReadOnlySpan<byte> bytes)
+    {
+        const int MaxHeaderLength = 500;
+        if (Latin1Declaration.IsMatch(Encoding.Latin1.GetString(bytes[..Math.Min(bytes.Length, MaxHeaderLength)])))
+            return Encoding.Latin1.GetString(bytes);
+        return Utf8.IsValid(bytes)
+            ? Encoding.UTF8.GetString(bytes)
+            : "raise SyntaxError('the source is neither UTF-8 nor declared as Latin-1; save it as UTF-8')";
+    }
+
+    /// <summary>A declaration of PEP 263, in the first or the second line.</summary>
+    [GeneratedRegex(@"\A(.*\n)?[ \t]*#.*coding[:=][ \t]*(?i:latin[-_]?1|iso[-_]?8859[-_]1)\b")]
+    private static partial Regex Latin1Declaration { get; }
 
     private static bool IsPackage(string name, string path) => path.Length > name.Length + ".py".Length;
 

@@ -64,7 +64,9 @@ internal static class RuntimeCompiler
             );
         }
         return Charge(machine, budget =>
-            Modules
+        {
+            budget.RequireRoomForBytes(ModuleFiles.LengthOf(files, name), name);
+            return Modules
                 .GetOrCreateValue(files)
                 .GetOrAdd(name, _ =>
                     UnitCompiler.CompileModule(
@@ -72,8 +74,8 @@ internal static class RuntimeCompiler
                         ModuleFiles.Find(files, name) ?? new PythonModule("", name, IsPackage: true),
                         budget
                     )
-                )
-        );
+                );
+        });
     }
 
     /// <summary>Implements <c>compile</c>.</summary>

@@ -17,6 +17,7 @@ internal sealed class CompileBudget(CancellationToken cancellationToken)
     /// </summary>
     private const long MaxSteps = 800_000;
 
+    private const int CharactersPerStep = 16;
     private const int CheckInterval = 1024;
 
     /// <summary>
@@ -58,6 +59,14 @@ internal sealed class CompileBudget(CancellationToken cancellationToken)
     /// <summary>Whether one more module can be admitted.</summary>
     public bool HasRoomFor(string text) => _characters + text.Length <= CharacterLimit && _modules < MaxModules;
 
+    /// <summary>Rejects a source that is too large to be decoded.</summary>
+    /// <exception cref="ProgramTooLargeException">The limit of steps is exceeded.</exception>
+    public void RequireRoomForBytes(long bytes, string file)
+    {
+        if (bytes / CharactersPerStep > StepLimit)
+            throw new ProgramTooLargeException(file, $"compiling it takes more than {StepLimit} steps");
+    }
+
     /// <summary>Admits the source of one more module.</summary>
     /// <exception cref="ProgramTooLargeException">A limit is exceeded.</exception>
     public SourceText Admit(string text, string file)
@@ -68,7 +77,7 @@ internal sealed class CompileBudget(CancellationToken cancellationToken)
         if (++_modules > MaxModules)
             throw new ProgramTooLargeException(file, $"it has more than {MaxModules} modules");
         // Reading takes time even where there is no token, as in a comment.
-        if (IsReplayed && (_steps += text.Length / 16) > StepLimit)
+        if (IsReplayed && (_steps += text.Length / CharactersPerStep) > StepLimit)
             throw new ProgramTooLargeException(file, $"compiling it takes more than {StepLimit} steps");
         return new SourceText(text, file) { Budget = this };
     }

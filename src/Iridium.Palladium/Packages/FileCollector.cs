@@ -13,6 +13,7 @@ namespace Iridium.Palladium.Packages;
 internal sealed class FileCollector(string[] folders, Action<string> onRead) : IDisposable
 {
     private const string PackageFile = "__init__.py";
+    private const long MaxBytesOfAllPackages = 16 << 20;
 
     private readonly List<PackageSource> _sources =
     [
@@ -57,6 +58,8 @@ internal sealed class FileCollector(string[] folders, Action<string> onRead) : I
     {
         foreach (string source in sources)
             Follow(Encoding.UTF8.GetBytes(source), isOwn: true);
+        if (CanCarryAllPackages())
+            Enqueue(_sources.Where(source => !source.IsOwn).SelectMany(ModulesOf));
         while (_waiting.TryDequeue(out string? name))
         {
             foreach (PackageSource source in _sources)
@@ -158,8 +161,36 @@ internal sealed class FileCollector(string[] folders, Action<string> onRead) : I
         HashSet<string> names = ImportScanner.NamesIn(source);
         if (names.Remove(ImportScanner.Any) && isOwn && _known.Add(ImportScanner.Any))
             names.UnionWith(_sources.SelectMany(ModulesOf));
+        Enqueue(names);
+    }
+
+    private void Enqueue(IEnumerable<string> names)
+    {
         foreach (string name in names.Order(StringComparer.Ordinal).Where(_known.Add))
             _waiting.Enqueue(name);
+    }
+
+    /// <summary>
+    /// A package can find another in ways that no scan sees, so all are carried, unless they are as large as the
+    /// packages of a whole system.
+    /// </summary>
+    private bool CanCarryAllPackages()
+    {
+        IEnumerable<FoundFile> files =
+            from source in _sources
+            where !source.IsOwn
+            from entry in source.Entries
+            from file in source.FilesAt(entry)
+            where IsCarried(source, file.Path)
+            select WithoutNativeCode(file);
+        long bytes = 0;
+        foreach (FoundFile file in files)
+        {
+            bytes += Math.Clamp(file.Length, 0, int.MaxValue);
+            if (bytes > MaxBytesOfAllPackages)
+                return false;
+        }
+        return true;
     }
 
     /// <summary>A plain folder beside the program is not taken for a package, because it could be anything.</summary>

@@ -44,6 +44,8 @@ internal sealed class FolderSource(string root, Action<string> onRead) : Package
         FileSystemInfo found = Directory.Exists(full) ? new DirectoryInfo(full) : new FileInfo(full);
         FileSystemInfo target = found.LinkTarget is null ? found : found.ResolveLinkTarget(returnFinalTarget: true)!;
         onRead(full);
+        if (target != found && IsSkipped(target.Name))
+            return [];
         if (target is FileInfo file)
             return file.Exists ? [new FoundFile(path, file.Length, file.OpenRead)] : [];
         bool isRepeated = target != found && !links.Add(target.FullName);

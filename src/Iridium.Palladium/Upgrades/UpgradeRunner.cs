@@ -121,6 +121,7 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
         BeginStep();
         Finish(machine, step, What);
         ValueMachine values = machine.Values!;
+        bool hasFiles = false;
         foreach (ModuleObject module in request.Machine.Values!.Modules.OfType<ModuleObject>())
         {
             if (
@@ -128,7 +129,15 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
                 && number < values.Program.Own.Modules
                 && values.Modules[number] is null
             )
+            {
+                // The program may have written files before it imported the module.
+                if (!hasFiles && !values.Program.Modules[number].IsLibrary)
+                {
+                    new WrittenFiles(request.Machine.Values, this).LendTo(values);
+                    hasFiles = true;
+                }
                 Call(machine, step, What, values.BeginImport(number));
+            }
         }
     }
 

@@ -109,6 +109,7 @@ internal sealed class Upgrader
             structure
         );
         effects.CompareTopLevels(fresh, heaps.Baseline.Machine);
+        new WrittenFiles(Live, _runner).Review(heaps.Fresh, heaps.Baseline.Values, _report);
         var record = new UpgradeRecord(Live);
         (int Module, string Name)[] pending = MigrationRunner.FindPending(heaps.Fresh, _link, record);
         DictObject before = ListVariables(record, isNeeded: pending.Length > 0);

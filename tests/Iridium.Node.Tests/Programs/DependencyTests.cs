@@ -48,9 +48,10 @@ public sealed class DependencyTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void Imported_packages_are_carried_with_their_data_and_nothing_private_is()
+    public void Packages_are_carried_with_their_data_and_nothing_private_is()
     {
         string main = Write("app/main.py", "import dataclasses, money as m; import own\nif m: from plain import tool");
+        File.CreateSymbolicLink(Path.Combine(_folder.Path, "app/own/link.txt"), "../templates/.env");
 
         Vm.Image.ProgramFiles files = _dependencies.Collect(main);
 
@@ -68,6 +69,7 @@ public sealed class DependencyTests : IDisposable
                 "templates/a.txt",
                 "units/__init__.py",
                 "units/cent.py",
+                "unused/__init__.py",
             ],
             files.Paths.ToArray()
         );
@@ -79,8 +81,10 @@ public sealed class DependencyTests : IDisposable
     [InlineData("importlib.import_module('money.' + name)", false)]
     [InlineData("importlib.import_module(name)", true)]
     [InlineData("__import__(f'{name}')", true)]
-    public void A_computed_import_carries_what_it_could_name(string source, bool hasAll)
+    public void Of_a_large_folder_a_computed_import_carries_what_it_could_name(string source, bool hasAll)
     {
+        Write("deps/unused/large.txt", new string('x', 16 << 20));
+
         Vm.Image.ProgramFiles files = _dependencies.Collect(Write("app/main.py", source));
 
         Assert.Contains("money/__init__.py", files.Paths.ToArray());

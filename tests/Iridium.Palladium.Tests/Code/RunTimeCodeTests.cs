@@ -184,6 +184,86 @@ public sealed class RunTimeCodeTests
     }
 
     [Fact]
+    public void A_module_that_read_a_written_file_on_import_is_upgraded()
+    {
+        const string Source = """
+            import importlib
+            def use(mode):
+                open("mode.txt", mode).write("fast")
+                return importlib.import_module("sett" + "ings").TEXT, open("mode.txt").read()
+            """;
+        var program = new UpgradedProgram(Source, files: FilesOf(("settings.py", "TEXT = open('mode.txt').read()")));
+        program.Call("use", "w");
+        program.Upgrade(Source + "\nadded = 1");
+        Assert.Equal("('fast', 'fastfast')", program.Call("use", "a"));
+    }
+
+    [Fact]
+    public void An_upgrade_warns_about_kept_files_that_hide_those_of_the_new_version()
+    {
+        const string Source = "open('/tmp/conf', 'w').write('v1')\nopen('same', 'w')\ndef f(): open('rates.csv', 'w')";
+        var program = new UpgradedProgram(Source);
+        program.Call("f");
+        program.Files = FilesOf(("rates.csv", "real"));
+        string[] warnings = [.. program.Upgrade(Source.Replace("v1", "v2")).Warnings];
+        Assert.Equal(["/app/rates.csv", "/tmp/conf"], warnings.Select(warning => warning.Split('\'')[1]).Order());
+    }
+
+    [Fact]
+    public void Sources_are_found_among_written_files_and_in_the_search_path() =>
+        Assert.Equal(
+            "1 2 /app/made.py\n",
+            Run(
+                """
+                import importlib, sys
+                open("made.py", "w").write("import bundled\nX = 1")
+                sys.path.insert(0, "/app/vendor")
+                made = importlib.import_module("ma" + "de")
+                print(made.X, made.bundled.X, made.__file__)
+                """,
+                ("vendor/bundled.py", "X = 2")
+            )
+        );
+
+    [Fact]
+    public void A_source_is_decoded_as_it_declares()
+    {
+        byte[] declared = Encoding.Latin1.GetBytes("# coding: latin-1\nX = 'é'");
+        var files = new ProgramFiles([FileBundle.Create([new("a.py", declared), new("b.py", declared.AsMemory(18))])]);
+        PythonProgram program = PythonScript
+            .Compile(
+                """
+                import a
+                exec(open("a.py", "rb").read())
+                try: import b
+                except SyntaxError: text = a.X + X
+                """,
+                files: files
+            )
+            .Start();
+        Assert.Equal("éé", program.Get<string>("text"));
+    }
+
+    [Fact]
+    public void Deep_mounted_paths_and_huge_modules_allocate_little()
+    {
+        string folder = string.Concat(Enumerable.Repeat("a/", 490));
+        PythonProgram program = Compile(
+                $"""
+                import os
+                def look():
+                    try: __import__("hu" + "ge")
+                    except MemoryError: return len(os.listdir("{folder}"))
+                """,
+                [("huge.py", new string('#', 8 << 20)), .. Enumerable.Range(0, 100).Select(n => ($"{folder}{n}", ""))]
+            )
+            .Start(new Limits { Memory = 4 << 20 });
+        long before = GC.GetAllocatedBytesForCurrentThread();
+        Assert.Equal(100, program.Call<int>("look"));
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 8 << 20);
+    }
+
+    [Fact]
     public void A_script_is_upgraded_while_it_waits_in_such_code()
     {
         const string Source =

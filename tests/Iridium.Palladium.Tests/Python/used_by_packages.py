@@ -79,6 +79,17 @@ with tempfile.TemporaryDirectory() as folder:
     logging.warning("logged")
     print(open(f"{folder}/log").read())
 
+    os.makedirs(f"{folder}/old/inner")
+    os.chdir(f"{folder}/old/inner")
+    os.rename("../../old", f"{folder}/new")
+    print(os.getcwd().removeprefix(folder))
+    for action in lambda: os.rmdir("."), lambda: os.rename(path, "none/"):
+        try:
+            action()
+        except OSError as error:
+            print(error.errno)
+    os.chdir("/tmp")
+
     rule = "n==1 ? 0 : n%10>=2 && n%10<=4 && (n%100<10 || n%100>=20) ? 1 : 2"
     entries = {"": f"Content-Type: text/plain; charset=UTF-8\nPlural-Forms: nplurals=3; plural={rule};\n",
                "file\0files": "plik\0pliki\0plików", "menu\4open": "otwórz"}

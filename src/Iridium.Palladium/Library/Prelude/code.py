@@ -9,7 +9,7 @@ def compile_code(source, filename, mode, flags):
             raise TypeError(f"expected str, bytes or os.PathLike object, not {type(filename).__name__}")
         filename = filename.decode() if isinstance(filename, bytes) else filename.__fspath__()
     if isinstance(source, (bytes, bytearray, memoryview)):
-        source = bytes(source).decode()
+        source = decode_source(bytes(source))
     elif not isinstance(source, str) and not hasattr(source, "_fields"):
         raise TypeError("compile() arg 1 must be a string, bytes or AST object")
     if flags & 0x400 or not isinstance(source, str):  # ast.PyCF_ONLY_AST
@@ -21,6 +21,15 @@ def compile_code(source, filename, mode, flags):
         raise SyntaxError("source code string cannot contain null bytes")
     _release_code()
     return _compile(source, filename, mode)
+
+
+def decode_source(data):
+    """One of the first two lines can declare an encoding (PEP 263)."""
+    for line in data[:500].split(b"\n")[:2]:
+        words = line.replace(b"coding=", b"coding:").partition(b"coding:")[2].split()
+        if words and line.lstrip().startswith(b"#"):
+            return data.decode(words[0].rstrip(b";").decode())
+    return data.decode()
 
 
 def run_code(source, mode, globals, locals):

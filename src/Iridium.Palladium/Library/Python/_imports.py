@@ -1,4 +1,5 @@
 # Imports by name. Once this module has run, the machine sends the program's import statements to load().
+import _files
 import _sys
 
 meta_path = []
@@ -51,7 +52,7 @@ def load(name):
     parent = load(package) if package else None
     was_removed = modules._changes.pop(name, None) is _absent
     if not _run(name, again=was_removed):
-        if not (spec := find_with_hooks(name, parent)):
+        if not (spec := find_with_hooks(name, parent) or _find_in_path(name, parent)):
             detail = f"; {package!r} is not a package" if package and not _sys.is_package(package) and not hasattr(parent, "__path__") else ""
             raise ModuleNotFoundError(f"No module named {name!r}{detail or _sys.note_on_module(name)}", name=name)
         _load_with_hook(spec)
@@ -77,11 +78,23 @@ def find_with_hooks(name, parent):
             return spec
 
 
+def _find_in_path(name, parent):
+    """Finds a source that the program has written, or that is in a folder which it has added to a search path."""
+    child = name.rpartition(".")[2]
+    folders = getattr(parent, "__path__", ()) if parent else [*getattr(_sys.module("sys"), "path", ()), "/app"]
+    for folder in folders if child.isidentifier() else ():
+        for path in f"{folder or '.'}/{child}/__init__.py", f"{folder or '.'}/{child}.py":
+            if _files.mode_of(path) and _sys.can_import("importlib.util"):
+                return load("importlib.util").spec_from_file_location(name, path)
+
+
 def module_from_spec(spec):
     module = spec.loader.create_module(spec) if hasattr(spec.loader, "create_module") else None
     if module is None:
         module = type(_sys)(spec.name)
     module.__spec__, module.__loader__ = spec, spec.loader
+    if getattr(spec, "has_location", False):
+        module.__file__ = spec.origin
     if spec.submodule_search_locations is not None:
         module.__path__ = spec.submodule_search_locations
     return module

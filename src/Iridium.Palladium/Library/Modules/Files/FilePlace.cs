@@ -12,7 +12,7 @@ internal sealed class FilePlace
     public const int MaxPathLength = 4095;
     private const int MaxNameLength = 255;
 
-    private const int FuelPerName = 4;
+    private const int FuelPerName = 8;
 
     private FilePlace(FilePlace? parent, string name, FileNode? written, MountedFile? mounted)
     {
@@ -111,9 +111,9 @@ internal sealed class FilePlace
     public ListObject List(Meter meter)
     {
         var names = new ListObject(meter);
-        string[] mounted = Mounted?.Names ?? [];
+        List<string> mounted = Mounted?.ListNames(meter) ?? [];
         DictObject? written = Written?.Entries;
-        meter.Work(FuelPerName * ((long)mounted.Length + (written?.End ?? 0)));
+        meter.Work(FuelPerName * ((long)mounted.Count + (written?.End ?? 0)));
         foreach (string name in mounted)
             names.Add(meter, meter.CopyString(name));
         for (int index = 0; index < written?.End; index++)

@@ -54,7 +54,7 @@ internal sealed class FileSystem() : LibraryObject(Type)
     {
         FileError error = FilePlace.Find(machine, machine.Meter, path, out FilePlace place);
         if (error == FileError.None)
-            error = CheckRemovable(place, isDirectory);
+            error = isDirectory && EndsWithDot(path) ? FileError.Invalid : CheckRemovable(place, isDirectory);
         if (error == FileError.None)
             place.Unlink(machine.Meter);
         return error;
@@ -70,6 +70,8 @@ internal sealed class FileSystem() : LibraryObject(Type)
             return error;
         if (from.Mounted is not null)
             return FileError.ReadOnly;
+        if (!from.IsDirectory && target[^1] == '/')
+            return FileError.NotDirectory;
         FileNode node = from.Written!;
         if (to.Written == node)
             return FileError.None;
@@ -78,11 +80,29 @@ internal sealed class FileSystem() : LibraryObject(Type)
         error = to.Exists ? CheckRemovable(to, from.IsDirectory) : FileError.None;
         if (error != FileError.None)
             return error;
+        string? workingDirectory = WorkingDirectoryAfter(machine, from, to);
         // Linking can exceed the memory limit, and the file must not be lost then.
         to.Link(machine, node);
         from.Unlink(machine.Meter);
+        Of(machine)!.WorkingDirectory = workingDirectory;
         return FileError.None;
     }
+
+    /// <summary>The working directory moves with a directory that contains it.</summary>
+    [Bounded("A path has at most FilePlace.MaxPathLength characters, and resolving it has charged for them.")]
+    private static string? WorkingDirectoryAfter(ValueMachine machine, FilePlace from, FilePlace to)
+    {
+        string? current = Of(machine)!.WorkingDirectory;
+        if (current is null || !from.IsDirectory)
+            return current;
+        string moved = from.Path(machine.Meter);
+        return $"{current}/".StartsWith($"{moved}/", StringComparison.Ordinal)
+            ? machine.Meter.CopyString(to.Path(machine.Meter) + current[moved.Length..])
+            : current;
+    }
+
+    [Bounded("Resolving the path has charged for its length.")]
+    private static bool EndsWithDot(string path) => path.AsSpan().TrimEnd('/') is "." or [.., '/', '.'];
 
     private static FileError CheckRemovable(FilePlace place, bool isDirectory) =>
         place switch

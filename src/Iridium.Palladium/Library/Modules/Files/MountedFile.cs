@@ -8,17 +8,28 @@ namespace Iridium.Palladium.Library.Modules.Files;
 /// A read-only file or directory that is no part of any program's state: one of a deployment, or of the system.
 /// Programs on all threads share it.
 /// </summary>
-[Bounded("A tree is built once for each deployment, whose size is limited, and each content is loaded once.")]
+[Bounded("The paths of a deployment are sorted once, a name is found by bisection, and each content is loaded once.")]
 internal sealed class MountedFile
 {
     /// <summary>The time of every mounted file: 2 January 1980, which a zip file can represent in any zone.</summary>
     public const double Modified = 315_619_200;
 
-    private readonly Lazy<Dictionary<string, MountedFile>>? _entries;
+    /// <summary>
+    /// The paths below a directory sort from its name with a slash up to its name with this character.
+    /// </summary>
+    private const char AfterSlash = (char)('/' + 1);
+
+    /// <summary>All that is below a directory, in ordinal order. A subdirectory has a part of the same array.</summary>
+    private readonly Lazy<ArraySegment<(string Path, MountedFile File)>>? _entries;
+    private readonly int _prefixLength;
     private readonly Lazy<ReadOnlyMemory<byte>>? _content;
     private long _stamp;
 
-    private MountedFile(Lazy<Dictionary<string, MountedFile>> entries) => _entries = entries;
+    private MountedFile(Lazy<ArraySegment<(string Path, MountedFile File)>> entries, int prefixLength)
+    {
+        _entries = entries;
+        _prefixLength = prefixLength;
+    }
 
     private MountedFile(Func<ReadOnlyMemory<byte>> load) => _content = new(load);
 
@@ -29,9 +40,6 @@ internal sealed class MountedFile
 
     public ReadOnlySpan<byte> Content => _content is null ? default : _content.Value.Span;
 
-    /// <summary>The names in a directory, in ordinal order.</summary>
-    public string[] Names => field ??= _entries is null ? [] : [.. _entries.Value.Keys.Order(StringComparer.Ordinal)];
-
     /// <summary>A hash of the content, by which an open file notices that an upgrade has replaced it.</summary>
     public long Stamp =>
         _stamp != 0 ? _stamp : _stamp = BinaryPrimitives.ReadInt64LittleEndian(SHA256.HashData(Content)) | 1;
@@ -39,33 +47,63 @@ internal sealed class MountedFile
     public static MountedFile NewFile(Func<ReadOnlyMemory<byte>> load) => new(load);
 
     /// <summary>
-    /// Creates a directory that is filled when it is first used. Of two entries that need the same name, the first is
-    /// kept.
+    /// Creates a directory that is filled when it is first used. A file hides a directory of its name.
     /// </summary>
-    /// <param name="entries">Returns files or finished directories, by relative paths with slashes.</param>
+    /// <param name="entries">Returns files or finished directories, by distinct relative paths with slashes.</param>
     public static MountedFile NewDirectory(Func<IEnumerable<(string Path, MountedFile File)>> entries) =>
-        new(new Lazy<Dictionary<string, MountedFile>>(() => Arrange(entries())));
+        new(
+            new Lazy<ArraySegment<(string Path, MountedFile File)>>(() =>
+                entries().OrderBy(entry => entry.Path, StringComparer.Ordinal).ToArray()
+            ),
+            prefixLength: 0
+        );
 
-    public MountedFile? Find(string name) => _entries?.Value.GetValueOrDefault(name);
-
-    private static Dictionary<string, MountedFile> Arrange(IEnumerable<(string Path, MountedFile File)> entries)
+    public MountedFile? Find(string name)
     {
-        var arranged = new Dictionary<string, MountedFile>(StringComparer.Ordinal);
-        foreach (IGrouping<string, (string Path, MountedFile File)> group in entries.GroupBy(FirstNameOf))
-        {
-            (string path, MountedFile file) = group.First();
-            int start = group.Key.Length + 1;
-            arranged[group.Key] =
-                path.Length < start
-                    ? file
-                    : NewDirectory(() =>
-                        group
-                            .Where(entry => entry.Path.Length > start)
-                            .Select(entry => (entry.Path[start..], entry.File))
-                    );
-        }
-        return arranged;
+        if (_entries is null)
+            return null;
+        ArraySegment<(string Path, MountedFile File)> entries = _entries.Value;
+        int exact = FirstFrom(name);
+        if (exact < entries.Count && RestOf(exact).SequenceEqual(name))
+            return entries[exact].File;
+        int start = FirstFrom(name + '/');
+        int end = FirstFrom(name + AfterSlash);
+        return start == end
+            ? null
+            : new MountedFile(new(entries.Slice(start, end - start)), _prefixLength + name.Length + 1);
     }
 
-    private static string FirstNameOf((string Path, MountedFile File) entry) => entry.Path.Split('/', 2)[0];
+    /// <summary>Returns the names in a directory, in ordinal order.</summary>
+    public List<string> ListNames(Meter meter)
+    {
+        const int FuelPerSearch = 8;
+        List<string> names = [];
+        for (int index = 0; index < _entries?.Value.Count; )
+        {
+            ReadOnlySpan<char> rest = RestOf(index);
+            int slash = rest.IndexOf('/');
+            meter.Work(FuelPerSearch + rest.Length / 16);
+            names.Add((slash < 0 ? rest : rest[..slash]).ToString());
+            index = slash < 0 ? index + 1 : FirstFrom(names[^1] + AfterSlash);
+        }
+        return [.. names.Distinct().Order(StringComparer.Ordinal)];
+    }
+
+    private ReadOnlySpan<char> RestOf(int index) => _entries!.Value[index].Path.AsSpan(_prefixLength);
+
+    /// <summary>Returns the index of the first path that does not sort before a text.</summary>
+    private int FirstFrom(string text)
+    {
+        int low = 0;
+        int high = _entries!.Value.Count;
+        while (low < high)
+        {
+            int middle = low + (high - low) / 2;
+            if (RestOf(middle).SequenceCompareTo(text) < 0)
+                low = middle + 1;
+            else
+                high = middle;
+        }
+        return low;
+    }
 }
