@@ -26,7 +26,25 @@ internal sealed class InitializerAnalysis
         ClassObject type,
         VersionFacts facts,
         UpgradeRunner runner
-    ) => new InitializerAnalysis(type, facts, runner).OfMethod("__init__", 0);
+    ) => FieldsOfGenerated(type, runner) ?? new InitializerAnalysis(type, facts, runner).OfMethod("__init__", 0);
+
+    /// <summary>
+    /// An <c>__init__</c> from <c>exec</c> has no source in the version. Such code is generated from a list of fields,
+    /// and stores each parameter under its name, or in a private slot of that name.
+    /// </summary>
+    /// <returns>Null if the class has no such method.</returns>
+    private static ImmutableHashSet<string>? FieldsOfGenerated(ClassObject type, UpgradeRunner runner)
+    {
+        if (type.Attributes?.Get("__init__").Ref is not FunctionObject { Code: { FindsGlobalsByName: true } code })
+            return null;
+        if (code.TakesRest || code.TakesKeywords)
+            return null;
+        runner.Charge(8L * code.Parameters.Length);
+        return
+        [
+            .. code.Parameters.Skip(1).Select(name => type.Slots?.Contains($"_{name}") == true ? $"_{name}" : name),
+        ];
+    }
 
     /// <summary>Null stands for a path that has ended, and so does not restrict the result.</summary>
     private ImmutableHashSet<string>? Meet(ImmutableHashSet<string>? left, ImmutableHashSet<string>? right)

@@ -188,14 +188,14 @@ public sealed class RunTimeCodeTests
     {
         const string Source = """
             import importlib
-            def use(mode):
-                open("mode.txt", mode).write("fast")
+            def use():
+                open("mode.txt", "a").write("fast")
                 return importlib.import_module("sett" + "ings").TEXT, open("mode.txt").read()
             """;
         var program = new UpgradedProgram(Source, files: FilesOf(("settings.py", "TEXT = open('mode.txt').read()")));
-        program.Call("use", "w");
+        program.Call("use");
         program.Upgrade(Source + "\nadded = 1");
-        Assert.Equal("('fast', 'fastfast')", program.Call("use", "a"));
+        Assert.Equal("('fast', 'fastfast')", program.Call("use"));
     }
 
     [Fact]
@@ -261,6 +261,35 @@ public sealed class RunTimeCodeTests
         long before = GC.GetAllocatedBytesForCurrentThread();
         Assert.Equal(100, program.Call<int>("look"));
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 8 << 20);
+    }
+
+    [Fact]
+    public void An_upgrade_is_rejected_if_objects_lack_a_field_of_a_generated_initializer()
+    {
+        const string Source = """
+            def define(*fields):
+                body = "; ".join(f"self.{field} = {field}" for field in fields)
+                exec(f"def __init__(self, {', '.join(fields)}): {body}", made := {})
+                return made["__init__"]
+            class Point:
+                __init__ = define('a')
+            points = []
+            def add(): points.append(Point(1))
+            """;
+        var program = new UpgradedProgram(Source);
+        program.Call("add");
+        Assert.Contains("`b`", program.Reject(Source.Replace("define('a')", "define('a', 'b')")));
+    }
+
+    [Fact]
+    public void The_time_of_a_data_file_changes_with_its_content()
+    {
+        const string Source = "import os\ndef time(): return os.path.getmtime('page')";
+        var program = new UpgradedProgram(Source, files: FilesOf(("page", "v1")));
+        string before = program.Call("time");
+        program.Files = FilesOf(("page", "v2"));
+        program.Upgrade(Source);
+        Assert.NotEqual(before, program.Call("time"));
     }
 
     [Fact]

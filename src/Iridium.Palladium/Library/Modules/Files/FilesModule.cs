@@ -65,7 +65,7 @@ internal static class FilesModule
             : PlainData.HashString(path!, 0) & long.MaxValue | 1L << 40;
         long size = written is null ? mounted!.Content.Length : written.Content.Length;
         meter.Take(TupleObject.BytesFor(4));
-        return new TupleObject(ModeOf(written, mounted), number, size, written?.Modified ?? MountedFile.Modified);
+        return new TupleObject(ModeOf(written, mounted), number, size, written?.Modified ?? mounted!.ModifiedAt);
     }
 
     private static long ModeOf(FileNode? written, MountedFile? mounted)

@@ -11,13 +11,18 @@ namespace Iridium.Palladium.Library.Modules.Files;
 [Bounded("The paths of a deployment are sorted once, a name is found by bisection, and each content is loaded once.")]
 internal sealed class MountedFile
 {
-    /// <summary>The time of every mounted file: 2 January 1980, which a zip file can represent in any zone.</summary>
+    /// <summary>
+    /// The time of every mounted directory: 2 January 1980, which a zip file can represent in any zone.
+    /// </summary>
     public const double Modified = 315_619_200;
 
     /// <summary>
     /// The paths below a directory sort from its name with a slash up to its name with this character.
     /// </summary>
     private const char AfterSlash = (char)('/' + 1);
+
+    /// <summary>Leaves 28 bits, which in steps of two seconds are times before 1998.</summary>
+    private const int StampShift = 36;
 
     /// <summary>All that is below a directory, in ordinal order. A subdirectory has a part of the same array.</summary>
     private readonly Lazy<ArraySegment<(string Path, MountedFile File)>>? _entries;
@@ -43,6 +48,9 @@ internal sealed class MountedFile
     /// <summary>A hash of the content, by which an open file notices that an upgrade has replaced it.</summary>
     public long Stamp =>
         _stamp != 0 ? _stamp : _stamp = BinaryPrimitives.ReadInt64LittleEndian(SHA256.HashData(Content)) | 1;
+
+    /// <summary>A time that changes with the content, so that a program's caches notice an upgrade.</summary>
+    public double ModifiedAt => IsDirectory ? Modified : Modified + 2 * ((ulong)Stamp >> StampShift);
 
     public static MountedFile NewFile(Func<ReadOnlyMemory<byte>> load) => new(load);
 
