@@ -210,20 +210,18 @@ public sealed class RunTimeCodeTests
     }
 
     [Fact]
-    public void Sources_are_found_among_written_files_and_in_the_search_path() =>
-        Assert.Equal(
-            "1 2 /app/made.py\n",
-            Run(
-                """
-                import importlib, sys
-                open("made.py", "w").write("import bundled\nX = 1")
-                sys.path.insert(0, "/app/vendor")
-                made = importlib.import_module("ma" + "de")
-                print(made.X, made.bundled.X, made.__file__)
-                """,
-                ("vendor/bundled.py", "X = 2")
-            )
-        );
+    public void Sources_are_found_among_written_files_and_in_the_search_path()
+    {
+        const string Source = """
+            import importlib, sys
+            open("made.py", "w").write("import bundled\nX = 1")
+            sys.path.insert(0, "/app/vendor")
+            made = importlib.import_module("ma" + "de")
+            text = f"{made.X} {made.bundled.X} {made.__file__}"
+            """;
+        PythonProgram program = Compile(Source, ("vendor/bundled.py", "X = 2")).Start();
+        Assert.Equal("1 2 /app/made.py", program.Get<string>("text"));
+    }
 
     [Fact]
     public void A_source_is_decoded_as_it_declares()
