@@ -216,7 +216,10 @@ public sealed class ImportTests : IAsyncLifetime
     {
         await _node.Tenants.SetLimitsAsync("default", new TenantLimits { MaxStoredBytes = 1_000_000 });
         List<ArchiveRecord> records = await ManyAsync(1);
-        ByteString large = ByteString.CopyFrom(new byte[1_500_000]);
+        // Equal pieces of an image are stored once, so the bytes must not repeat.
+        var bytes = new byte[1_500_000];
+        new Random(1).NextBytes(bytes);
+        ByteString large = ByteString.CopyFrom(bytes);
         if (kind == "image")
             records.Insert(records.Count - 1, new() { Image = large });
         else if (kind == "watch")

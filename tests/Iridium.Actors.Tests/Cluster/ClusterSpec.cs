@@ -4,6 +4,9 @@ using Akka.Remote.Transport;
 namespace Iridium.Actors.Tests;
 
 /// <summary>Scripts on several nodes in one process, over real sockets.</summary>
+/// <remarks>Their heartbeats share the process's thread pool, so no other test may fill it meanwhile.</remarks>
+[CollectionDefinition(nameof(ClusterSpec), DisableParallelization = true)]
+[Collection(nameof(ClusterSpec))]
 public sealed class ClusterSpec
 {
     private static readonly TimeSpan Timeout = TestNode.Patience;

@@ -234,14 +234,13 @@ public sealed class TenantTests : IDisposable
 
     /// <summary>Row 21 of the reliability table.</summary>
     [Fact]
-    public async Task A_tenant_that_holds_every_place_on_a_node_does_not_keep_others_out()
+    public async Task Tenants_that_hold_every_place_on_a_node_do_not_keep_others_out()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
             options.Node.MaxActivePrograms = 2
         );
-        await node.DeployAsync("counter", Sources.Counter, isDurable: false, tenant: "hostile");
-        foreach (string key in (string[])["a", "b"])
-            await node.Client.ForTenant("hostile").GetProgram("counter", key).StartAsync();
+        foreach (string tenant in (string[])["hostile", "greedy"])
+            await (await node.DeployAsync("counter", Sources.Counter, isDurable: false, tenant)).StartAsync();
         await node.DeployAsync("counter", Sources.Counter);
 
         int[] totals = await Task.WhenAll(

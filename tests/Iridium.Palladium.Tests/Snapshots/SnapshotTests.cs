@@ -23,7 +23,8 @@ public sealed class SnapshotTests
         var machine = new Machine(image);
         while (!machine.State.Ended)
         {
-            Interpreter.Instance.Run(machine, 50, []);
+            if (Interpreter.Instance.Run(machine, 50, []).Stop == Stop.Waiting)
+                machine.Reply(Library.ScriptRunner.ReplyTo(machine.PendingRequest!.Value, slice: 1));
             byte[] snapshot = Snapshot.Take(machine);
             Assert.Equal(snapshot, Snapshot.Take(Snapshot.Restore(snapshot, image).Machine!));
         }
