@@ -52,8 +52,8 @@ public sealed class OtherProcess : IDisposable
             start.Environment["DOTNET_GCRetainVM"]
         ) = (true, "0", "1");
         using Process process = Process.Start(start)!;
-        // A function that never charges may also never end.
-        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(20));
+        // A function that never charges may also never end. On a busy machine, a sweep gets a tenth of a processor.
+        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(60));
         using CancellationTokenRegistration kill = deadline.Token.Register(process.Kill);
         string[] texts = await Task.WhenAll(
             process.StandardOutput.ReadToEndAsync(),

@@ -66,17 +66,26 @@ public sealed class MutationSweepTests(ITestOutputHelper output)
             int weight = program.Entries > 1 && count > 1 ? TableWeight : 1;
             for (int seed = first * weight; seed < (first + count) * weight; seed++, checks++)
             {
-                // An operation that never charges may also never end.
-                using var watchdog = new Timer(
-                    state => Environment.FailFast($"{program.Name} does not end with seed {state}."),
-                    seed,
-                    60_000,
-                    Timeout.Infinite
-                );
+                using Timer watchdog = StartWatchdog($"{program.Name} does not end with seed {seed}.");
                 foreach (string problem in sweep.Check(seed))
                     Console.WriteLine(problem);
             }
         }
         Console.Error.WriteLine($"{checks} mutations in {ThreadBackstop.ThreadTime.TotalSeconds:F1} s of CPU");
+    }
+
+    /// <summary>
+    /// Ends the process after a minute of CPU time, because an operation that never charges may also never end.
+    /// </summary>
+    private static Timer StartWatchdog(string message)
+    {
+        TimeSpan limit = Environment.CpuUsage.TotalTime + TimeSpan.FromMinutes(1);
+        return new Timer(Check, null, TimeSpan.FromMinutes(1), TimeSpan.FromSeconds(10));
+
+        void Check(object? state)
+        {
+            if (Environment.CpuUsage.TotalTime > limit)
+                Environment.FailFast(message);
+        }
     }
 }
