@@ -121,7 +121,6 @@ internal sealed class ChaosCluster(
             """,
             [
                 $"--server-bind-port={port}",
-                "--default-isolation=dedicated",
                 $"--http-port={(index == 0 ? _httpPort : 0)}",
                 through is { } member ? $"--join=127.0.0.1:{_publicPorts[member]}" : "--start-cluster",
             ]

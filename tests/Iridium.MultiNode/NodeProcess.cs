@@ -84,7 +84,6 @@ internal sealed class NodeProcess : IAsyncDisposable
             start.Environment.Remove(variable);
         // Profile-guided compilation does not pay off in a process that runs for seconds.
         start.Environment["DOTNET_TieredPGO"] = "0";
-        start.Environment["Iridium__Isolation__Default"] = TestIsolation.Default;
         foreach ((string variable, string value) in environment)
             start.Environment[variable] = value;
         return new NodeProcess(name, Process.Start(start)!);

@@ -114,6 +114,8 @@ public abstract class StoreStories(ITestOutputHelper output) : NodeStories(outpu
             $"--node-alias={alias}",
             $"--server-bind-port={FreePort()}",
             $"--http-port={api.Port}",
+            // Several of these clusters run at once, so there is no processor time to start workers.
+            $"--default-isolation={TestIsolation.Default}",
             $"--config={settings}"
         );
         await api.BecomesReady();

@@ -150,6 +150,13 @@ internal sealed class ActivationMachine
 
     private bool IsNamed => _activation.Id.Node is null;
 
+    /// <summary>
+    /// Whether the program's last owner did not passivate it. The record of crashes keeps that known if an earlier
+    /// attempt to recover it has been given up.
+    /// </summary>
+    private bool WasInterrupted =>
+        _activation.Record.State.Status == ProgramStatus.Running || _activation.Crashes is { Interruptions: > 0 };
+
     private bool IsLive => _program is { IsLive: true };
 
     /// <summary>The claim waits for the request that caused the activation, so that they share one commit.</summary>
@@ -521,7 +528,7 @@ internal sealed class ActivationMachine
             _node.RuntimeOptions,
             _sentLimits,
             _node.Alias,
-            IsFailover: _activation.Record.State.Status == ProgramStatus.Running,
+            IsFailover: WasInterrupted,
             stored,
             _activation.Secret
         );
