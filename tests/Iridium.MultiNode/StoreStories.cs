@@ -114,7 +114,7 @@ public abstract class StoreStories(ITestOutputHelper output) : NodeStories(outpu
             $"--node-alias={alias}",
             $"--server-bind-port={FreePort()}",
             $"--http-port={api.Port}",
-            // Several of these clusters run at once, so there is no processor time to start workers.
+            // These stories are about the store, and starting workers would take most of their time.
             $"--default-isolation={TestIsolation.Default}",
             $"--config={settings}"
         );
