@@ -57,7 +57,9 @@ public static class ImageFormat
     {
         ReadOnlySpan<byte> bytes = whole.Span;
         bool isPython =
-            bytes.Length >= HeaderBytes && bytes.StartsWith(Magic) && bytes[VersionOffset] == InstructionSet.ValueVersion;
+            bytes.Length >= HeaderBytes
+            && bytes.StartsWith(Magic)
+            && bytes[VersionOffset] == InstructionSet.ValueVersion;
         uint length = isPython ? BinaryPrimitives.ReadUInt32LittleEndian(bytes[FilesLengthOffset..]) : 0;
         if (length == 0)
             return (whole, ProgramFiles.Empty);
