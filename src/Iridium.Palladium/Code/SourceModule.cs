@@ -96,7 +96,8 @@ internal sealed class SourceModule
     }
 
     /// <summary>
-    /// Returns the module without the code under <c>if __name__ == "__main__":</c>, which often uses what the library lacks.
+    /// Returns the module without the code under <c>if __name__ == "__main__":</c>, which often uses what the library
+    /// lacks.
     /// </summary>
     public SourceModule AsImported()
     {
@@ -175,7 +176,9 @@ internal sealed class SourceModule
         );
     }
 
-    /// <summary>Returns the names of the modules that a statement imports if they exist, including their packages.</summary>
+    /// <summary>
+    /// Returns the names of the modules that a statement imports if they exist, including their packages.
+    /// </summary>
     public IEnumerable<string> ModulesImportedBy(Statement statement)
     {
         IEnumerable<string> named = statement switch

@@ -51,7 +51,7 @@ public static class ImageFormat
         return whole;
     }
 
-    /// <summary>The inverse of <see cref="Attach"/>. Bytes that have no file section are returned as they are.</summary>
+    /// <summary>The inverse of <see cref="Attach"/>. Bytes without a file section are returned unchanged.</summary>
     /// <exception cref="ImageException">The file section is invalid.</exception>
     internal static (ReadOnlyMemory<byte> Image, ProgramFiles Files) Detach(ReadOnlyMemory<byte> whole)
     {

@@ -194,7 +194,7 @@ internal sealed unsafe class ProgramCode
         return copy;
     }
 
-    /// <summary>Enters a unit at its place. The place is beyond the shared tables, so those are replaced first.</summary>
+    /// <summary>Enters a unit at its place. That is beyond the shared tables, so those are replaced first.</summary>
     public void Add(CodeUnit unit, Value[] constants)
     {
         UnitPlace place = unit.Place;
