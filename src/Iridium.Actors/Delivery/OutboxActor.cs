@@ -24,6 +24,13 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
     /// </summary>
     private const int MaxDoublings = 2;
 
+    /// <summary>After this time without a response, a request bypasses the shard region.</summary>
+    /// <remarks>
+    /// Sharding only spreads programs, so no call may depend on it. A region that learns a shard's home while that node
+    /// is being removed can miss its termination, and then sends the shard's requests there for ever.
+    /// </remarks>
+    private const int BypassMilliseconds = 3000;
+
     /// <summary>How often a request is repeated at once after <see cref="Resend"/>, before it backs off.</summary>
     private const int ImmediateResends = 3;
 
@@ -117,6 +124,7 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
         if (reply.Instance != 0)
             request.Recipient!.Activation = sender;
         request.HasReply = true;
+        request.UnansweredSince = null;
         request.Timeouts = 0;
         switch (reply.Body)
         {
@@ -323,6 +331,7 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
             : request.Body;
         request.IsInFlight = true;
         request.HasReply = false;
+        request.UnansweredSince ??= Now;
         request.Attempt++;
         request.RetryAt =
             Now
@@ -363,11 +372,7 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
         if (request.Recipient!.Activation is { } activation)
             return activation;
         if (request.Program.Node is not { } alias)
-        {
-            if (_routes.Entities is null)
-                request.BusyReason = "this node has not joined its cluster yet";
-            return _routes.Entities;
-        }
+            return EntitiesFor(request);
         ClusterView view = _membership.View;
         Peer? node = alias == view.Self.Profile.Alias ? view.Self : view.Find(alias);
         if (node is { IsReachable: true })
@@ -382,6 +387,15 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
                 new Reply(request.Correlation, request.Attempt, new Failed(FailureKind.NodeUnavailable, problem), 0)
             );
         }
+        return null;
+    }
+
+    private IActorRef? EntitiesFor(PendingRequest request)
+    {
+        if (_routes.Entities is { } region)
+            return Now - request.UnansweredSince >= BypassMilliseconds ? _routes.LocalEntities : region;
+        request.BusyReason = "this node has not joined its cluster yet";
+        request.UnansweredSince = null;
         return null;
     }
 

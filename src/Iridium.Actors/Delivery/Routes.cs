@@ -15,8 +15,11 @@ internal sealed class Routes(ActorSystem system, Membership membership)
 
     public IActorRef LocalNode { get; set; } = ActorRefs.Nobody;
 
+    /// <summary>The parent of entities on this node that do not depend on sharding.</summary>
+    public IActorRef LocalEntities { get; set; } = ActorRefs.Nobody;
+
     /// <summary>
-    /// The shard region, or its stand-in on a node without a cluster; null while the node is joining.
+    /// The shard region, or <see cref="LocalEntities"/> on a node without a cluster; null while the node is joining.
     /// </summary>
     public IActorRef? Entities
     {

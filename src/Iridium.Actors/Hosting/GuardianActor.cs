@@ -58,8 +58,9 @@ internal sealed class GuardianActor : ReceiveActor
             routes.LocalNode.Ask(new NodeActor.Drop(programs), Timeout.InfiniteTimeSpan);
         if (node.Membership.HasClustering)
             Context.ActorOf(Props.Create(() => new LargeBodyActor()), LargeBodies.ActorName);
+        routes.LocalEntities = Context.ActorOf(Props.Create(() => new LocalRegion(routes)), "programs");
         if (node.Session.IsStandalone)
-            routes.Entities = Context.ActorOf(Props.Create(() => new LocalRegion(routes)), "programs");
+            routes.Entities = routes.LocalEntities;
         if (node.Session.IsConfigured)
         {
             Context.ActorOf(Props.Create(() => new StoreActor(node.Session)), "store");

@@ -6,7 +6,8 @@ using Iridium.Actors.Protocol;
 namespace Iridium.Actors.Sharding;
 
 /// <summary>
-/// The parent of the <see cref="ProgramEntity"/>s on a node without a cluster, in place of the shard region.
+/// The parent of the <see cref="ProgramEntity"/>s on a node without a cluster, in place of the shard region. In a
+/// cluster, it takes the requests that the shard region has not delivered.
 /// </summary>
 internal sealed class LocalRegion : ReceiveActor
 {

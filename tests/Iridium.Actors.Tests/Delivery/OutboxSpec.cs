@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.TestKit;
 using Akka.TestKit.Xunit2;
 using Iridium.Actors.Cluster;
 using Iridium.Actors.Delivery;
@@ -11,12 +12,13 @@ public sealed class OutboxSpec : TestKit
 {
     private readonly Outbox _outbox;
     private readonly IActorRef _actor;
+    private readonly Routes _routes;
 
     public OutboxSpec()
     {
         var membership = new Membership(Sys, new NodeOptions { Alias = "a" }, []);
-        var routes = new Routes(Sys, membership) { Entities = TestActor };
-        _actor = Sys.ActorOf(Props.Create(() => new OutboxActor(routes, membership)));
+        _routes = new Routes(Sys, membership) { Entities = TestActor, LocalEntities = TestActor };
+        _actor = Sys.ActorOf(Props.Create(() => new OutboxActor(_routes, membership)));
         _outbox = new Outbox(1, [_actor]);
     }
 
@@ -65,6 +67,20 @@ public sealed class OutboxSpec : TestKit
         await FishForMessageAsync<Request>(request => request.Attempt == 3, TestNode.Patience);
 
         Assert.InRange(Environment.TickCount64 - began, 1000 + 2000, long.MaxValue);
+    }
+
+    [Fact]
+    public async Task A_request_that_the_shard_region_keeps_losing_goes_to_an_entity_on_this_node()
+    {
+        TestProbe region = CreateTestProbe();
+        _routes.Entities = region;
+        PendingRequest call = Submit(null);
+        await region.ExpectMsgAsync<Request>(TestNode.Patience);
+
+        Request bypassing = await ExpectMsgAsync<Request>(TestNode.Patience);
+        _actor.Tell(bypassing.ReplyWith(new Returned([1])));
+
+        Assert.IsType<Returned>(await call.Response.WaitAsync(TestNode.Patience));
     }
 
     [Fact]
