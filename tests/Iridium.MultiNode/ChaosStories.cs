@@ -9,7 +9,6 @@ namespace Iridium.MultiNode;
 /// duplicated or changed. <c>scripts/chaos</c> runs this for any length of time.
 /// </summary>
 [Trait("Category", "Long")]
-[Collection(nameof(Alone))]
 public sealed class ChaosStories : NodeStories
 {
     private const int Accounts = 4,

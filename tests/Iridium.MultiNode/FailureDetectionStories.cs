@@ -5,7 +5,6 @@ namespace Iridium.MultiNode;
 
 /// <summary>The cluster removes a dead node quickly and keeps a slow one.</summary>
 [Trait("Category", "Long")]
-[Collection(nameof(Alone))]
 public sealed class FailureDetectionStories(ITestOutputHelper output) : NodeStories(output)
 {
     internal const string Removal = "was removed|was downed|removed this node";

@@ -4,7 +4,6 @@ namespace Iridium.MultiNode;
 
 /// <summary>Nodes with the heap limit of a 512 MB container, and programs that together need far more.</summary>
 [Trait("Category", "Long")]
-[Collection(nameof(Alone))]
 public sealed class MemoryStories : NodeStories
 {
     private const int BallastPrograms = 8;

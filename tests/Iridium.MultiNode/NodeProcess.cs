@@ -82,8 +82,10 @@ internal sealed class NodeProcess : IAsyncDisposable
                 .ToArray()
         )
             start.Environment.Remove(variable);
-        // Profile-guided compilation does not pay off in a process that runs for seconds.
+        // In a process that runs for seconds, only the hottest methods are worth optimizing, and none is worth a
+        // profile.
         start.Environment["DOTNET_TieredPGO"] = "0";
+        start.Environment["DOTNET_TC_CallCountThreshold"] = $"{4096:X}";
         foreach ((string variable, string value) in environment)
             start.Environment[variable] = value;
         return new NodeProcess(name, Process.Start(start)!);

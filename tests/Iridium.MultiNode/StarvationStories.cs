@@ -3,7 +3,7 @@ using Xunit.Abstractions;
 
 namespace Iridium.MultiNode;
 
-/// <summary>The nodes are stopped most of the time, so other stories can use the machine meanwhile.</summary>
+/// <summary>The nodes are stopped most of the time.</summary>
 [Trait("Category", "Long")]
 public sealed class StarvationStories(ITestOutputHelper output) : NodeStories(output)
 {

@@ -9,7 +9,6 @@ namespace Iridium.MultiNode;
 /// between accounts that set timers and are upgraded. <c>scripts/chaos --store</c> runs this for any length of time.
 /// </summary>
 [Trait("Category", "Long"), Trait("Category", "PostgreSQL")]
-[Collection(nameof(Alone))]
 public sealed class StoreChaosStories(ITestOutputHelper output) : StoreStories(output)
 {
     private const int Accounts = 8;
