@@ -325,7 +325,7 @@ public sealed class VmOptions
     public bool Jit { get; set; } = true;
 
     /// <summary>
-    /// The number of busy programs that one worker runs at the same time. It has one more thread, for short calls.
+    /// The number of busy programs that one worker runs at the same time. Short calls have threads of their own.
     /// </summary>
     [Range(1, 1024)]
     public int Threads { get; set; } = Math.Max(1, Environment.ProcessorCount - 1);

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
+using Iridium.Palladium.Code;
 using Iridium.Runtime.Confinement;
 using Iridium.Runtime.Programs;
 using Iridium.Runtime.Wire;
@@ -35,13 +36,18 @@ internal static class WorkerProgram
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static void Serve(WorkerSettings settings, string? unconfined)
     {
+        // This builds Python's library on another core, and a confined process could not start the thread for it.
+        ProgramCompiler.WarmUp();
         var input = new BufferedStream(OpenStandardStream(isInput: true), 64 << 10);
         var output = new AnswerStream(OpenStandardStream(isInput: false), settings.MaxFrameBytes);
         // Elsewhere than on Linux, a worker receives the Ctrl+C that is meant for its node.
         if (!OperatingSystem.IsLinux())
             Console.CancelKeyPress += (_, pressed) => pressed.Cancel = true;
-        WorkerWarmUp.Run();
-        var server = new RuntimeServer(settings.Threads, settings.UsesJit, output.Write);
+        WorkerWarmUp.LoadCode();
+        if (settings.IsSpare)
+            WorkerWarmUp.RunCall(settings.UsesJit);
+        Action? lowerPriority = OperatingSystem.IsLinux() ? LinuxConfinement.YieldToCalls : null;
+        var server = new RuntimeServer(settings.Threads, settings.UsesJit, output.Write, lowerPriority);
         if (LinuxConfinement.Obstacle is null)
             unconfined = LinuxConfinement.InstallFilter() ?? unconfined;
         output.Write(new Answer(0, new WorkerReady(Engine.Current.ToText(), unconfined)), hasMore: false);

@@ -12,6 +12,11 @@ internal sealed record WorkerSettings(int Parent, int Threads, bool UsesJit, lon
     /// <summary>The variable that holds the settings.</summary>
     public const string Variable = "IRIDIUM_WORKER";
 
+    /// <summary>
+    /// Whether no request waits for the worker yet, so that it has time to prepare for its first call.
+    /// </summary>
+    public bool IsSpare { get; init; }
+
     /// <summary>The address space that .NET reserves for its heap. The heap needs gaps, to compact itself.</summary>
     private long HeapRangeBytes => HeapBytes + HeapBytes / 2;
 
@@ -19,12 +24,15 @@ internal sealed record WorkerSettings(int Parent, int Threads, bool UsesJit, lon
     /// The limit of the worker's address space, which bounds its memory even if its code is hostile. Beside the heap
     /// there are libraries, compiled code and stacks, and .NET reserves a fifth of the limit for code.
     /// </summary>
-    public long AddressSpaceBytes => (HeapRangeBytes + (512L << 20) + Threads * (16L << 20)) * 4 / 3;
+    public long AddressSpaceBytes => (HeapRangeBytes + (512L << 20) + Threads * (24L << 20)) * 4 / 3;
 
     public static WorkerSettings Parse(string text)
     {
         long[] values = Array.ConvertAll(text.Split(','), value => long.Parse(value, CultureInfo.InvariantCulture));
-        return new WorkerSettings((int)values[0], (int)values[1], values[2] != 0, values[3], (int)values[4]);
+        return new WorkerSettings((int)values[0], (int)values[1], values[2] != 0, values[3], (int)values[4])
+        {
+            IsSpare = values[5] != 0,
+        };
     }
 
     /// <summary>Returns these settings and those of .NET, which reads numbers in hexadecimal.</summary>
@@ -33,10 +41,13 @@ internal sealed record WorkerSettings(int Parent, int Threads, bool UsesJit, lon
         {
             [Variable] = string.Create(
                 CultureInfo.InvariantCulture,
-                $"{Parent},{Threads},{(UsesJit ? 1 : 0)},{HeapBytes},{MaxFrameBytes}"
+                $"{Parent},{Threads},{(UsesJit ? 1 : 0)},{HeapBytes},{MaxFrameBytes},{(IsSpare ? 1 : 0)}"
             ),
             ["DOTNET_GCHeapHardLimit"] = $"{HeapBytes:X}",
             ["DOTNET_GCRegionRange"] = $"{HeapRangeBytes:X}",
+            // The filter hides the machine's free memory. The collector would often take it for full, and work far
+            // harder.
+            ["DOTNET_GCTotalPhysicalMemory"] = $"{AddressSpaceBytes:X}",
             ["DOTNET_GCgen0size"] = $"{16 << 20:X}",
             ["DOTNET_GCLOHThreshold"] = $"{1 << 20:X}",
             ["DOTNET_SYSTEM_GLOBALIZATION_INVARIANT"] = "1",

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.IO.Compression;
 using System.Reflection;
 using System.Security.Cryptography;
@@ -9,13 +8,11 @@ using Iridium.Runtime.Protocol;
 using Iridium.Runtime.Wire;
 using Iridium.Runtime.Workers;
 using Iridium.Vm.Execution;
+using Iridium.Vm.Jit;
 
 namespace Iridium.Runtime;
 
-/// <summary>
-/// Loads everything that a worker can ever need, because a confined process cannot open a file. It also runs the code
-/// of a call once, so that a spare worker answers its first call quickly.
-/// </summary>
+/// <summary>Prepares a worker before it is confined.</summary>
 internal static class WorkerWarmUp
 {
     private const string Source = """
@@ -27,11 +24,11 @@ internal static class WorkerWarmUp
             return total
         """;
 
-    public static void Run()
+    /// <summary>Loads everything that a worker can ever need, because a confined process cannot open a file.</summary>
+    public static void LoadCode()
     {
         LoadReferences(typeof(WorkerWarmUp).Assembly, []);
         LoadNativeLibraries();
-        RunCall();
     }
 
     private static void LoadReferences(Assembly assembly, HashSet<string> seen)
@@ -54,14 +51,16 @@ internal static class WorkerWarmUp
         _ = SHA256.HashData([0]);
         _ = RandomNumberGenerator.GetBytes(1);
         _ = Guid.NewGuid();
-        _ = new StackTrace(fNeedFileInfo: true).ToString();
+
         _ = new NullabilityInfoContext();
         using var compressor = new DeflateStream(Stream.Null, CompressionLevel.Fastest);
         compressor.WriteByte(0);
     }
 
-    private static void RunCall()
+    /// <summary>Runs the code of a call once, so that a spare worker answers its first call quickly.</summary>
+    public static void RunCall(bool usesJit)
     {
+        IEngine engine = usesJit ? new JitEngine(_ => { }) : Interpreter.Instance;
         var images = new ImageCache();
         var image = Blob.Of(PythonScript.Compile(Source, "warm_up.py").Image);
         var template = Template.For(images.Verify(image), image.Hash, "warm_up.py", ProgramKind.Service);
@@ -97,9 +96,9 @@ internal static class WorkerWarmUp
         frames.Frame(new WorkerMessage(1, id.Tenant, first));
         var reader = new WireReader(frames.Take()[WireWriter.HeaderBytes..], new SharedValues());
         var step = (Step)WireFormat.Read<WorkerMessage>(reader).Request;
-        StepResult result = new HostedProgram(step.Opening!, step.Now, images, Interpreter.Instance).Run(step);
+        StepResult result = new HostedProgram(step.Opening!, step.Now, images, engine).Run(step);
         frames.Frame(new Answer(1, result));
         var stored = new StoredProgram(new StoredEntry(1, step.Now, result.Commit!.Snapshot), [], OutputEnd: 0);
-        _ = new HostedProgram(step.Opening! with { Stored = stored }, step.Now, images, Interpreter.Instance);
+        _ = new HostedProgram(step.Opening! with { Stored = stored }, step.Now, images, engine);
     }
 }

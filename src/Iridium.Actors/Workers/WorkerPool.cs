@@ -99,6 +99,21 @@ internal sealed class WorkerPool(IsolationOptions options, VmOptions vm, long bu
             _all.GetValueOrDefault(worker)?.Users.Remove(user);
     }
 
+    /// <summary>
+    /// Gives a tenant's dedicated workers no further users, because its name may be given to someone else.
+    /// </summary>
+    public void RetireAll(string tenant)
+    {
+        lock (_lock)
+        {
+            foreach (Entry entry in _all.Values)
+            {
+                if (entry.Worker.Key is { Kind: IsolationKind.Dedicated } key && key.Owner == tenant)
+                    Retire(entry);
+            }
+        }
+    }
+
     /// <summary>Ends a worker that has died or misbehaved.</summary>
     /// <param name="reason">Completes the sentence "The worker has ended because".</param>
     /// <param name="wasKilled">As in <see cref="WorkerLost.WasKilled"/>.</param>
@@ -237,7 +252,7 @@ internal sealed class WorkerPool(IsolationOptions options, VmOptions vm, long bu
         }
         else
         {
-            entry = Start(SettingsOf(key), delay);
+            entry = Start(SettingsOf(key), delay, isSpare: false);
         }
         entry.Worker.Key = key;
         if (key.IsProcess && !_isDisposed)
@@ -253,13 +268,13 @@ internal sealed class WorkerPool(IsolationOptions options, VmOptions vm, long bu
         if (_spareSettings is null || _spare?.Settings == _spareSettings)
             return;
         _spare?.Worker.End("it was no longer needed");
-        _spare = Start(_spareSettings, _spareDeaths.DelayAt(now));
+        _spare = Start(_spareSettings, _spareDeaths.DelayAt(now), isSpare: true);
     }
 
-    private Entry Start(WorkerSettings settings, TimeSpan delay)
+    private Entry Start(WorkerSettings settings, TimeSpan delay, bool isSpare)
     {
         Entry entry = Add(new Worker(settings.MaxFrameBytes), settings);
-        var start = new WorkerActor.Start(entry.Worker, settings, delay);
+        var start = new WorkerActor.Start(entry.Worker, settings with { IsSpare = isSpare }, delay);
         _supervisor.Task.ContinueWith(
             supervisor => supervisor.Result(start),
             CancellationToken.None,

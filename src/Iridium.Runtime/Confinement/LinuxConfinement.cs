@@ -15,6 +15,9 @@ internal static class LinuxConfinement
     /// <summary>Workers yield to the node, so that its heartbeats are never late.</summary>
     private const int Niceness = 5;
 
+    /// <summary>A long computation yields further, to about a tenth of the share of another tenant's call.</summary>
+    private const int ComputationNiceness = 10;
+
     private const int PrSetParentDeathSignal = 1;
     private const int PrSetNoNewPrivileges = 38;
     private const int SigKill = 9;
@@ -102,6 +105,9 @@ internal static class LinuxConfinement
             pinned.Free();
         }
     }
+
+    /// <summary>Lowers the priority of the calling thread for good. The filter forbids this call.</summary>
+    public static void YieldToCalls() => _ = nice(ComputationNiceness);
 
     /// <summary>Ends the process at once. A regular exit would need threads and files.</summary>
     public static void Exit(int code) => _exit(code);

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using Google.Protobuf;
 using Iridium.Runtime.Programs;
 using Iridium.Vm.Execution;
@@ -11,31 +10,33 @@ namespace Iridium.Runtime.Workers;
 /// Answers the requests of a node, in a worker or in the node's own process. It starts all its threads at once, because
 /// a confined process cannot start any. It is thread-safe.
 /// </summary>
+/// <remarks>
+/// Steps that only continue a computation have threads of their own. A short call therefore never waits for them, and a
+/// worker can let them yield to the calls of other workers.
+/// </remarks>
 internal sealed class RuntimeServer : IDisposable
 {
     private readonly ConcurrentDictionary<long, ProgramSlot> _programs = [];
     private readonly ConcurrentDictionary<long, CancellationTokenSource> _cancellations = [];
     private readonly BlockingCollection<Action> _compilations = [];
     private readonly CancellationTokenSource _disposed = new();
-    private readonly SemaphoreSlim _workArrived = new(0);
-    private readonly Lock _lock = new();
-    private readonly FairQueue<Work> _queue;
+    private readonly WorkLane<Work> _requests;
+    private readonly WorkLane<Work> _computations;
     private readonly ImageCache _images = new();
     private readonly IEngine _engine;
-    private readonly RuntimeTools _tools;
-    private readonly Action<Answer, bool> _answer;
-    private int _sleeping;
+    private readonly Lazy<RuntimeTools> _tools;
 
     /// <param name="threads">How many programs compute at once.</param>
     /// <param name="answer">Receives each answer, and whether further requests are waiting. It must not throw.</param>
-    public RuntimeServer(int threads, bool usesJit, Action<Answer, bool> answer)
+    /// <param name="lowerPriority">Runs on each thread for computations, before this constructor returns.</param>
+    public RuntimeServer(int threads, bool usesJit, Action<Answer, bool> answer, Action? lowerPriority = null)
     {
-        _queue = new FairQueue<Work>(threads);
         _engine = usesJit ? new JitEngine(_compilations.Add) : Interpreter.Instance;
-        _tools = new RuntimeTools(_images, _engine);
-        _answer = answer;
-        for (int thread = 0; thread <= threads; thread++)
-            new Thread(Serve) { Name = "iridium-vm", IsBackground = true }.UnsafeStart();
+        _tools = new Lazy<RuntimeTools>(() => new RuntimeTools(_images, _engine));
+        _requests = new WorkLane<Work>(AnswerTo, answer, _disposed.Token);
+        _computations = new WorkLane<Work>(AnswerTo, answer, _disposed.Token);
+        _requests.Start("iridium-vm", threads + 1);
+        _computations.Start("iridium-compute", threads, lowerPriority);
         if (usesJit)
             new Thread(CompileHotCode) { Name = "iridium-jit", IsBackground = true }.UnsafeStart();
     }
@@ -57,12 +58,13 @@ internal sealed class RuntimeServer : IDisposable
             case Step step:
                 // The slot is found now, so that a program that is closed before its first step has run is not kept.
                 ProgramSlot slot = _programs.GetOrAdd(step.Program, static _ => new ProgramSlot());
-                Add(new Work(message, slot, CancellationToken.None), step.IsContinuation);
+                WorkLane<Work> lane = step.IsContinuation ? _computations : _requests;
+                lane.Add(message.Tenant, new Work(message, slot, CancellationToken.None));
                 break;
             case not WorkerNotice:
                 var cancellation = new CancellationTokenSource();
                 _cancellations[message.Id] = cancellation;
-                Add(new Work(message, null, cancellation.Token), isContinuation: false);
+                _requests.Add(message.Tenant, new Work(message, null, cancellation.Token));
                 break;
         }
     }
@@ -87,65 +89,14 @@ internal sealed class RuntimeServer : IDisposable
             _ => new(RequestFailure.Bug, $"{failure.GetType().Name}: {failure.Message}\n{failure.StackTrace}"),
         };
 
-    private void Add(Work work, bool isContinuation)
-    {
-        lock (_lock)
-        {
-            _queue.Add(work.Message.Tenant, work, isContinuation);
-            if (_sleeping == 0)
-                return;
-            _sleeping--;
-        }
-        _workArrived.Release();
-    }
-
-    private void Serve()
-    {
-        try
-        {
-            while (!_disposed.IsCancellationRequested)
-            {
-                if (!TryServeNext())
-                    _workArrived.Wait(_disposed.Token);
-            }
-        }
-        catch (OperationCanceledException) when (_disposed.IsCancellationRequested)
-        {
-            // The server has been disposed.
-        }
-    }
-
-    /// <returns>False if there is no work. The thread is then counted as sleeping.</returns>
-    private bool TryServeNext()
-    {
-        FairQueue<Work>.Turn turn;
-        lock (_lock)
-        {
-            if (_queue.Take() is not { } next)
-            {
-                _sleeping++;
-                return false;
-            }
-            turn = next;
-        }
-        long began = Stopwatch.GetTimestamp();
-        WorkerResponse response = Handle(turn.Item);
-        bool hasMore;
-        lock (_lock)
-        {
-            _queue.Complete(turn, Stopwatch.GetElapsedTime(began));
-            hasMore = _queue.Count > 0;
-        }
-        _answer(new Answer(turn.Item.Message.Id, response), hasMore);
-        return true;
-    }
+    private Answer AnswerTo(Work work) => new(work.Message.Id, Handle(work));
 
     private WorkerResponse Handle(Work work)
     {
         try
         {
             if (work.Message.Request is not Step step)
-                return _tools.Handle(work.Message.Request, work.Cancellation);
+                return _tools.Value.Handle(work.Message.Request, work.Cancellation);
             work.Slot!.Program ??= new HostedProgram(step.Opening!, step.Now, _images, _engine);
             return work.Slot.Program.Run(step);
         }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text.RegularExpressions;
 using Iridium.Actors.Workers;
@@ -56,6 +57,36 @@ public sealed class ConfinementTests
 
         await worker.WaitForExitAsync().WaitAsync(TestNode.Patience);
         Assert.Equal(128 + 9, worker.ExitCode);
+    }
+
+    [LinuxFact]
+    public async Task Long_computations_have_a_lower_priority_than_calls()
+    {
+        using var launcher = new WorkerLauncher("");
+        using Process worker = await launcher.StartAsync(
+            new WorkerSettings(Environment.ProcessId, 1, true, 256 << 20, 1 << 20)
+        );
+        await worker.StandardOutput.BaseStream.ReadExactlyAsync(new byte[1]).AsTask().WaitAsync(TestNode.Patience);
+
+        const int Lowest = 19;
+        int calls = TryReadNiceness($"/proc/{worker.Id}")!.Value;
+        int computations = Directory.GetDirectories($"/proc/{worker.Id}/task").Max(TryReadNiceness) ?? 0;
+        Assert.Equal(Math.Min(calls + 10, Lowest), computations);
+
+        static int? TryReadNiceness(string thread)
+        {
+            try
+            {
+                // It is the seventeenth field after the name; see proc_pid_stat(5).
+                string[] fields = File.ReadAllText($"{thread}/stat").Split(") ")[^1].Split(' ');
+                return int.Parse(fields[16], CultureInfo.InvariantCulture);
+            }
+            catch (IOException)
+            {
+                // The thread that builds the library has just ended.
+                return null;
+            }
+        }
     }
 
     [Theory]

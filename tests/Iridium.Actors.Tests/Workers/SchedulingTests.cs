@@ -12,11 +12,11 @@ public sealed class SchedulingTests
     [Fact]
     public void Tenants_get_equal_time_however_much_work_each_has()
     {
-        var queue = new FairQueue<string>(maxContinuations: 1);
+        var queue = new FairQueue<string>();
         for (int item = 0; item < 1000; item++)
         {
-            queue.Add("slow", "", isContinuation: false);
-            queue.Add("quick", "", isContinuation: false);
+            queue.Add("slow", "");
+            queue.Add("quick", "");
         }
 
         List<string> order = [];
@@ -27,23 +27,6 @@ public sealed class SchedulingTests
         }
 
         Assert.Equal(10, order.Count(tenant => tenant == "slow"));
-    }
-
-    [Fact]
-    public void New_work_goes_before_computations_without_starving_them_and_always_has_a_thread()
-    {
-        var queue = new FairQueue<string>(maxContinuations: 1);
-        queue.Add("a", "first", isContinuation: true);
-        queue.Add("a", "second", isContinuation: true);
-        FairQueue<string>.Turn running = queue.Take()!.Value;
-        Assert.Null(queue.Take());
-        queue.Complete(running, TimeSpan.Zero);
-        for (int call = 0; call < 100; call++)
-            queue.Add("a", "call", isContinuation: false);
-
-        string[] order = [.. Enumerable.Range(0, 101).Select(_ => queue.Take()!.Value.Item)];
-
-        Assert.InRange(Array.IndexOf(order, "second"), 1, 20);
     }
 
     [Theory]

@@ -1,0 +1,93 @@
+using System.Diagnostics;
+
+namespace Iridium.Runtime.Workers;
+
+/// <summary>
+/// A fixed number of threads that take their work from a <see cref="FairQueue{T}"/>. It is thread-safe.
+/// </summary>
+/// <param name="handle">Does the work of an item. It must not throw.</param>
+/// <param name="answer">Receives each answer, and whether further work is waiting. It must not throw.</param>
+/// <param name="stopped">Ends the threads.</param>
+internal sealed class WorkLane<T>(Func<T, Answer> handle, Action<Answer, bool> answer, CancellationToken stopped)
+    where T : class
+{
+    private readonly FairQueue<T> _queue = new();
+    private readonly SemaphoreSlim _workArrived = new(0);
+    private readonly Lock _lock = new();
+    private int _sleeping;
+
+    /// <summary>Starts the threads, and returns when each of them has run <paramref name="prepare"/>.</summary>
+    public void Start(string name, int threads, Action? prepare = null)
+    {
+        var prepared = new SemaphoreSlim(0);
+        for (int thread = 0; thread < threads; thread++)
+        {
+            new Thread(() =>
+            {
+                prepare?.Invoke();
+                prepared.Release();
+                Serve();
+            })
+            {
+                Name = name,
+                IsBackground = true,
+            }.UnsafeStart();
+        }
+        for (int thread = 0; prepare is not null && thread < threads; thread++)
+            prepared.Wait(stopped);
+    }
+
+    /// <summary>Queues an item. It does not block.</summary>
+    public void Add(string tenant, T item)
+    {
+        lock (_lock)
+        {
+            _queue.Add(tenant, item);
+            if (_sleeping == 0)
+                return;
+            _sleeping--;
+        }
+        _workArrived.Release();
+    }
+
+    private void Serve()
+    {
+        try
+        {
+            while (!stopped.IsCancellationRequested)
+            {
+                if (!TryServeNext())
+                    _workArrived.Wait(stopped);
+            }
+        }
+        catch (OperationCanceledException) when (stopped.IsCancellationRequested)
+        {
+            // The lane has been stopped.
+        }
+    }
+
+    /// <returns>False if there is no work. The thread is then counted as sleeping.</returns>
+    private bool TryServeNext()
+    {
+        FairQueue<T>.Turn turn;
+        lock (_lock)
+        {
+            if (_queue.Take() is not { } next)
+            {
+                _sleeping++;
+                return false;
+            }
+            turn = next;
+        }
+        long began = Stopwatch.GetTimestamp();
+        Answer result = handle(turn.Item);
+        bool hasMore;
+        lock (_lock)
+        {
+            _queue.Complete(turn, Stopwatch.GetElapsedTime(began));
+            hasMore = _queue.Count > 0;
+        }
+        answer(result, hasMore);
+        return true;
+    }
+}
