@@ -102,7 +102,7 @@ internal static partial class Log
         24,
         LogLevel.Warning,
         "The programs of tenant {Tenant} log more than {Rate} records per second; {Count} were left out. "
-            + "Their output has all of them"
+            + "Their output has all that they logged, and their histories have their failures"
     )]
     public static partial void ProgramLogsDropped(this ILogger logger, string tenant, int rate, long count);
 

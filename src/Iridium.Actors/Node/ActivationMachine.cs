@@ -64,6 +64,9 @@ internal sealed class ActivationMachine
 
     private const int MaxRequestsPerStep = 256;
 
+    /// <summary>A step takes no further request once their arguments and stored results have this size.</summary>
+    private const int MaxStepBytes = 1 << 20;
+
     /// <summary>Bounds the effects that gather while the store is slow.</summary>
     private const int MaxHeldSteps = 64;
 
@@ -105,6 +108,7 @@ internal sealed class ActivationMachine
     private DateTimeOffset _callersDueAt;
     private long _usedAt;
     private int _heldSteps;
+    private long _deliveredResultBytes;
     private long _continueAt = long.MaxValue;
     private bool _isLoading;
     private bool _hasUnconfirmedCommit;
@@ -156,6 +160,11 @@ internal sealed class ActivationMachine
     /// </summary>
     private bool WasInterrupted =>
         _activation.Record.State.Status == ProgramStatus.Running || _activation.Crashes is { Interruptions: > 0 };
+
+    /// <summary>
+    /// What the node holds for the program apart from its reservation, and can grow with one message.
+    /// </summary>
+    private long HeldBytes => Requests.ResultBytes + _deliveredResultBytes + (_check?.KeptTextBytes ?? 0);
 
     private bool IsLive => _program is { IsLive: true };
 
@@ -459,6 +468,11 @@ internal sealed class ActivationMachine
     /// <summary>Does everything that can be done now. It is harmless to call it at any time.</summary>
     public void Continue()
     {
+        if (!IsClosed && !_host.TryHold(HeldBytes))
+        {
+            Fail(new ActivationFailure("the node holds too much for its tenant (MaxMemoryBytes)"), Backoff);
+            return;
+        }
         string? overrun = IsClosed ? null : _host.FindOverrun();
         if (overrun is not null)
         {
@@ -565,7 +579,8 @@ internal sealed class ActivationMachine
         if (_phase != Phase.Running)
             return;
         // A new program's first commit waits for the requests that are being fetched, so that it includes them.
-        bool mayCommit = _commit is null && (_row.IsClaimed || Requests.IsEmpty);
+        bool awaitsRequests = !_row.IsClaimed && !Requests.IsEmpty && _deliveredResultBytes < MaxStepBytes;
+        bool mayCommit = _commit is null && !awaitsRequests;
         bool wantsCommit = _row.IsChanged || (_isOutputDue && _program is { HasUnstoredOutput: true });
         bool hasNews = requests.Length > 0 || (IsLive ? HasInputs(mayCommit, wantsCommit) : IsReadyToStart(mayGoLive));
         bool canRun = _program is { CanRun: true };
@@ -634,13 +649,15 @@ internal sealed class ActivationMachine
         if (Requests.IsEmpty)
             return [];
         ImmutableArray<DeliveredRequest>.Builder batch = ImmutableArray.CreateBuilder<DeliveredRequest>();
-        while (batch.Count < MaxRequestsPerStep && Requests.First is { } first)
+        long bytes = 0;
+        while (batch.Count < MaxRequestsPerStep && bytes < MaxStepBytes && Requests.First is { } first)
         {
             bool isForNode = first.Body is ReadUpdates or Unsubscribe || NeedsAnotherActivation(first);
             if (isForNode && (!IsLive || batch.Count > 0))
                 break;
             if (Requests.TryTake() is not { } next)
                 break;
+            bytes += (next.Stored?.Size ?? 0) + ((first.Body as Invoke)?.Arguments.Length ?? 0);
             if (isForNode)
                 HandleHere(next.Requester);
             else if (ForWorker(next.Requester.Request.Body) is { } body)
@@ -667,6 +684,7 @@ internal sealed class ActivationMachine
         if (body is Upgrade && _row.State.Rejection is not null && _seenOffer?.Version == _row.State.HeldVersion)
             _unsentOffer = _seenOffer;
         _delivered.Add(ready.Requester);
+        _deliveredResultBytes += ready.Stored?.Size ?? 0;
         Request request = ready.Requester.Request;
         Request delivered = ReferenceEquals(body, request.Body) ? request : request with { Body = body };
         return new DeliveredRequest(_requesters.Add(ready.Requester), delivered, ready.IsLookedUp, ready.Stored);
@@ -730,6 +748,7 @@ internal sealed class ActivationMachine
         if (_phase == Phase.Running && result.Handled < _delivered.Count)
             Requests.PutBack(_delivered[result.Handled..], mayBeStored: IsLive);
         _delivered.Clear();
+        _deliveredResultBytes = 0;
         foreach (StepNotice notice in result.Notices)
             Apply(notice);
         if (IsClosed)

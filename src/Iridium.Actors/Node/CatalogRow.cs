@@ -132,9 +132,10 @@ internal sealed class CatalogRow(
         activation.Tenant.Activity.AddFailure(activation.Id, failure, now);
         Change(_state with { Failures = Math.Max(failed.Count, _state.Failures), LastFailure = failure });
         string function = failure.Function.Length > 0 ? $"{Log.Escape(failure.Function)}()" : "its top-level code";
+        string message = Log.Escape(failure.Message);
         // An unnamed script reports to the client that spawned it.
-        if (IsNamed)
-            logger.ProgramFailed(activation.Id.Tenant, activation.Id.Name, function, Log.Escape(failure.Message));
+        if (IsNamed && MayLog(function + message))
+            logger.ProgramFailed(activation.Id.Tenant, activation.Id.Name, function, message);
     }
 
     /// <summary>
@@ -170,7 +171,9 @@ internal sealed class CatalogRow(
         Telemetry.RecordFuel(activation.Id.Tenant, upgraded.Fuel);
         if (upgraded.Rejection is { } reason)
         {
-            logger.UpgradeRejected(activation.Id.Tenant, activation.Id.Name, offer.Version, Log.Escape(reason));
+            string escaped = Log.Escape(reason);
+            if (MayLog(escaped))
+                logger.UpgradeRejected(activation.Id.Tenant, activation.Id.Name, offer.Version, escaped);
             return;
         }
         Blob? linked = upgraded.LinkedImage is null ? null : Blob.Of(upgraded.LinkedImage);
@@ -268,6 +271,8 @@ internal sealed class CatalogRow(
             now + TimeSpan.FromTicks(Math.Clamp((now - since).Ticks, BlockedRetry.Ticks, MaxAwaitRetry.Ticks));
         return program.NextWakeUp < again ? program.NextWakeUp : again;
     }
+
+    private bool MayLog(string text) => activation.Tenant.Log.Admits(logger, activation.Id.Tenant, text);
 
     private void Change(CatalogState state)
     {

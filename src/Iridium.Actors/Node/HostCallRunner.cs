@@ -33,6 +33,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
     private readonly CancellationTokenSource _stopped = new();
     private readonly Dictionary<long, PendingRequest> _messages = [];
     private readonly Dictionary<long, PendingRequest> _denied = [];
+    private readonly HashSet<long> _abandoned = [];
     private readonly Dictionary<long, CancellationTokenSource> _functions = [];
     private readonly Dictionary<ModuleKey, StoredModule> _heldModules = [];
     private SourceHold? _hold;
@@ -106,6 +107,8 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
         {
             StepInput.HostCallCompleted { Result.Value: { } value } => value.Length,
             StepInput.MessageCompleted { Response: Returned returned } => returned.Value.Length,
+            StepInput.MessageCompleted { Response: Failed failed } => sizeof(char)
+                * ((long)failed.Message.Length + failed.Type.Length + failed.Traceback.Length),
             _ => 0,
         };
         _waitingResultBytes += resultBytes;
@@ -167,7 +170,10 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
 
     public void Abandon(long number)
     {
-        if (_messages.TryGetValue(number, out PendingRequest? request))
+        if (!_messages.TryGetValue(number, out PendingRequest? request))
+            return;
+        bool isFirstTime = _abandoned.Add(number);
+        if (isFirstTime)
             node.Outbox.Detach(request);
     }
 
@@ -177,6 +183,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
     /// </returns>
     private ProgramFailure? Complete(StepInput.MessageCompleted completed)
     {
+        _abandoned.Remove(completed.Number);
         if (!_messages.Remove(completed.Number, out PendingRequest? request))
             _denied.Remove(completed.Number, out request);
         if (request?.Body is Invoke sent)
@@ -186,7 +193,9 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
             || completed.Response is not Failed { Kind: not FailureKind.Ended } failure
         )
             return null;
-        node.Logger.SendDropped(Id.Tenant, Id.Name, request.Program.Name, failure.Message);
+        string reason = Log.Escape(failure.Message);
+        if (activation.Tenant.Log.Admits(node.Logger, Id.Tenant, reason))
+            node.Logger.SendDropped(Id.Tenant, Id.Name, request.Program.Name, reason);
         return new ProgramFailure(
             node.Clock.Now,
             "",

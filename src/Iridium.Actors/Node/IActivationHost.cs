@@ -88,6 +88,10 @@ internal interface IActivationHost
     /// <summary>Updates the program's share of the node's memory.</summary>
     void Reserve(long bytes, MemoryBudget.Activity activity, bool isBlocked);
 
+    /// <summary>Charges the tenant for the results and texts that the node holds for the program.</summary>
+    /// <returns>False if they have grown, and the node now holds too much for the tenant.</returns>
+    bool TryHold(long bytes);
+
     /// <summary>Says that the program cannot be passivated to make room.</summary>
     void DeclinePassivation();
 

@@ -304,22 +304,26 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
     }
 
     /// <remarks>
-    /// One tenant's pinned programs can hold every place indefinitely, so a tenant with few active programs may exceed
-    /// the number.
+    /// One tenant's programs can hold every place, by being pinned or slow to leave. A tenant with few active programs
+    /// may therefore exceed the number.
     /// </remarks>
     private bool HasPlaceFor(Reservation reservation) =>
         _admitted.Count < maxPrograms
         || (
             reservation.IsDurable
-            && _node.LeavingPrograms == 0
             && reservation.Tenant.Programs <= maxPrograms / 100
             && _admitted.Count - maxPrograms <= maxPrograms / 4
         );
 
+    /// <summary>Returns what an admission would add to the node's account; see <see cref="ChargeNode"/>.</summary>
+    private static long WantedOfNode(Reservation reservation) =>
+        Math.Min(reservation.Wanted, Math.Max(BaseBytes, reservation.Tenant.Limit - reservation.Tenant.Used));
+
     private bool Allows(Account account, Reservation reservation)
     {
-        MakeRoom(account, reservation.Wanted, reservation);
-        long needed = account.Used + reservation.Wanted;
+        long wanted = account == _node ? WantedOfNode(reservation) : reservation.Wanted;
+        MakeRoom(account, wanted, reservation);
+        long needed = account.Used + wanted;
         if (needed <= account.Limit || account.Overdrawn == reservation)
             return true;
         bool isSmall = account == _node && reservation.Bytes + reservation.Wanted <= SmallBytes;

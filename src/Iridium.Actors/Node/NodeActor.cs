@@ -27,7 +27,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     private readonly List<(HashSet<IActorRef> Actors, Action Done)> _awaited = [];
     private long _children;
     private long _workers;
-    private long _announcements;
+    private long _drops;
     private long _offeredRevision;
     private long? _evictedRevision;
     private bool _isStopping;
@@ -80,7 +80,9 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         public long Number { get; init; }
     }
 
-    private sealed record Placed(ProgramId Program, Placement.Decision Decision, long Announcements = 0);
+    /// <param name="Changes">The <see cref="ChangesFor"/> the program when its placement began.</param>
+    /// <param name="Revision">The store's revision at that time.</param>
+    private sealed record Placed(ProgramId Program, Placement.Decision Decision, long Changes = 0, long Revision = 0);
 
     private sealed record Verified(Request Request, Template Template, Blob Image, Tenant Tenant);
 
@@ -186,7 +188,6 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
 
     private async Task<IResponse> OfferUpgradesAsync(IEnumerable<Child> programs)
     {
-        _announcements++;
         try
         {
             await UpgradeSource
@@ -236,13 +237,19 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         }
     }
 
-    private void Place(Activate request) => Place(request, _announcements);
+    /// <summary>
+    /// Counts the events that make a program's placement obsolete. No tenant can cause them for another's programs.
+    /// </summary>
+    private long ChangesFor(ProgramId program) => _drops + _node.Tenants[program.Tenant].Announcements;
 
-    private void Place(Activate request, long announcements) =>
+    private void Place(Activate request)
+    {
+        long changes = ChangesFor(request.Program);
+        long revision = _node.Session.Revision;
         Task.Run(() => _placement.DecideAsync(request))
             .PipeTo(
                 Self,
-                success: decision => new Placed(request.Program, decision, announcements),
+                success: decision => new Placed(request.Program, decision, changes, revision),
                 failure: failure =>
                 {
                     _node.Logger.OperationFailed(failure, $"Activating {request.Program}");
@@ -252,11 +259,12 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
                     );
                 }
             );
+    }
 
     private void OnPlaced(Placed placed)
     {
         // The decision may name a version that has been replaced since.
-        if (placed.Decision.Here is not null && placed.Announcements != _announcements)
+        if (placed.Decision.Here is not null && placed.Changes != ChangesFor(placed.Program))
         {
             Place(_activating[placed.Program][0].Request);
             return;
@@ -268,9 +276,20 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         else if (_isStopping || !_node.Membership.View.Self.Profile.AcceptsNamedPrograms)
             entity.Tell(new NotActivated(new Resend()));
         else
-            Start(activation).Actor.Tell(new VmActor.Attach(), entity);
+            StartPlaced(activation, placed.Revision).Actor.Tell(new VmActor.Attach(), entity);
         foreach ((Activate Request, IActorRef Entity) other in waiting.Skip(1))
             OnActivate(other.Request, other.Entity);
+    }
+
+    private Child StartPlaced(Activation activation, long revision)
+    {
+        // The checks for announcements that this node has missed did not include the program.
+        if (revision != _node.Session.Revision)
+        {
+            Volatile.Write(ref _offeredRevision, -1);
+            _evictedRevision = null;
+        }
+        return Start(activation);
     }
 
     /// <summary>Carries out a decision that the program is not activated on this node.</summary>
@@ -398,7 +417,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
                 break;
             case Protocol.EvictDeleted:
                 // An activation that is being placed may have read the deleted deployment.
-                _announcements++;
+                _node.Tenants[tenant].Announcements++;
                 _node.Catalog.InvalidateDeployments();
                 _node.Jobs.Tell(new JobActor.ReadJobs());
                 EvictDeleted(() => Respond(new Done()));
@@ -423,6 +442,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
                 _node.Reader.AnswerAsync(tenant, read).PipeTo(sender, success: found => request.ReplyWith(found));
                 break;
             case RefreshDeployment refresh:
+                _node.Tenants[tenant].Announcements++;
                 OfferUpgradesAsync(
                         Named.Where(child =>
                             child.Activation.Id.Tenant == tenant && child.Activation.Template.Deployment == refresh.Name
@@ -586,6 +606,8 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
 
     private void OnTenantChanged(Tenant tenant)
     {
+        if (!tenant.IsStored)
+            _node.Workers.RetireAll(tenant.Name);
         foreach (Child child in _programs.Values.Where(child => child.Activation.Tenant == tenant))
             child.Actor.Tell(
                 tenant.IsSuspended && IsDurable(child)
@@ -607,7 +629,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         IActorRef sender = Sender;
         // The placements in flight have read rows that are no longer valid, and the store may still name this node in
         // others.
-        _announcements++;
+        _drops++;
         _audits.NoteDoubt(Environment.TickCount64);
         var drop = new VmActor.Drop(programs);
         ILookup<bool, Child> mustEnd = Named.ToLookup(child => programs == Forfeiture.All || IsDurable(child));

@@ -5,13 +5,17 @@ using Microsoft.Extensions.Logging;
 namespace Iridium.Actors.Node;
 
 /// <summary>
-/// Passes the <c>logging</c> records of one tenant's programs to the node's log, at a limited rate. It is thread-safe.
+/// Limits the rate at which one tenant's programs write to the node's log, with <c>logging</c> or by failing. It is
+/// thread-safe.
 /// </summary>
 internal sealed class ProgramLog
 {
     public const string Category = $"{Telemetry.Name}.Programs";
 
     public const int MaxRecordsPerSecond = 100;
+
+    /// <summary>A record counts once more for each this many characters.</summary>
+    private const int RecordCharacters = 1000;
 
     private readonly TokenBucket _records = new(MaxRecordsPerSecond, MaxRecordsPerSecond);
     private readonly TokenBucket _notices = new(0.1, 1);
@@ -30,23 +34,29 @@ internal sealed class ProgramLog
         };
         if (!logger.IsEnabled(level))
             return;
+        string message = Log.Escape(log.Message);
+        string name = Log.Escape(log.Logger);
+        if (!Admits(logger, program.Tenant, name + message))
+            return;
+        string traceId = ActivityContext.TryParse(log.TraceParent, null, out ActivityContext trace)
+            ? trace.TraceId.ToHexString()
+            : "none";
+        logger.ProgramLogged(level, program.Tenant, program.Name, name, traceId, message);
+    }
+
+    /// <summary>Returns whether a record may be written, and counts it. It reports those that may not.</summary>
+    /// <param name="text">The part of the record that the tenant has chosen.</param>
+    public bool Admits(ILogger logger, string tenant, string text)
+    {
         if (_records.TryTake())
         {
-            string traceId = ActivityContext.TryParse(log.TraceParent, null, out ActivityContext trace)
-                ? trace.TraceId.ToHexString()
-                : "none";
-            logger.ProgramLogged(
-                level,
-                program.Tenant,
-                program.Name,
-                Log.Escape(log.Logger),
-                traceId,
-                Log.Escape(log.Message)
-            );
-            return;
+            int extraRecords = text.Length / RecordCharacters;
+            _records.Spend(extraRecords);
+            return true;
         }
         Interlocked.Increment(ref _dropped);
         if (_notices.TryTake())
-            logger.ProgramLogsDropped(program.Tenant, MaxRecordsPerSecond, Interlocked.Exchange(ref _dropped, 0));
+            logger.ProgramLogsDropped(tenant, MaxRecordsPerSecond, Interlocked.Exchange(ref _dropped, 0));
+        return false;
     }
 }

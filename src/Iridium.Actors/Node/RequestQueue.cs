@@ -1,3 +1,4 @@
+using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
 
 namespace Iridium.Actors.Node;
@@ -36,6 +37,9 @@ internal sealed class RequestQueue(bool isNew)
     public StoredKeys Keys { get; } = new(isComplete: isNew);
 
     public bool IsEmpty => _queue.Count == 0;
+
+    /// <summary>The size of the stored results that wait for their requests to be handled.</summary>
+    public long ResultBytes { get; private set; }
 
     public Request? First => _queue.TryPeek(out Entry? first) ? first.Requester.Request : null;
 
@@ -92,14 +96,16 @@ internal sealed class RequestQueue(bool isNew)
     {
         if (_unsent.Count == 0 || _batchesInFlight == MaxBatchesInFlight)
             return null;
+        // Only the first request's own lookup is made while the queue holds large results, which it then lets out.
+        bool isFull = ResultBytes >= ResultTable.MaxReadBytes;
+        if (isFull)
+            return _queue.TryPeek(out Entry? first) && _unsent.Remove(first.Lookup!) ? Send([first.Lookup!]) : null;
         Lookup[] batch = [.. _unsent.Take(MaxBatchLookups)];
         _unsent.RemoveRange(0, batch.Length);
-        _batchesInFlight++;
-        Keys.CountLookups(batch.Length);
-        return batch;
+        return Send(batch);
     }
 
-    /// <param name="results">What the store held for each lookup of the batch.</param>
+    /// <param name="results">What the store held for the first lookups of the batch. The others are made again.</param>
     public void CompleteLookups(Lookup[] batch, IReadOnlyList<CallResult?> results)
     {
         _batchesInFlight--;
@@ -107,8 +113,9 @@ internal sealed class RequestQueue(bool isNew)
         {
             // A commit that has completed the lookup meanwhile is more recent than this read.
             if (!lookup.IsDone)
-                lookup.Complete(result);
+                Complete(lookup, result);
         }
+        _unsent.InsertRange(0, batch[results.Count..].Where(lookup => !lookup.IsDone));
     }
 
     /// <summary>Notes the results that a commit has stored, and that the runtime no longer knows.</summary>
@@ -117,7 +124,8 @@ internal sealed class RequestQueue(bool isNew)
         foreach ((CallKey key, CallResult result) in results)
         {
             Keys.Add(key);
-            _lookups.GetValueOrDefault(key)?.Complete(result);
+            if (_lookups.TryGetValue(key, out Lookup? lookup))
+                Complete(lookup, result);
         }
     }
 
@@ -149,6 +157,7 @@ internal sealed class RequestQueue(bool isNew)
         List<Requester> all = [.. _queue.Select(entry => entry.Requester)];
         _queue.Clear();
         _lookups.Clear();
+        ResultBytes = 0;
         _unsent.Clear();
         return all;
     }
@@ -185,8 +194,25 @@ internal sealed class RequestQueue(bool isNew)
     private void Release(Lookup lookup)
     {
         lookup.Requests--;
-        if (lookup.Requests == 0)
-            _lookups.Remove(lookup.Key);
+        if (lookup.Requests > 0)
+            return;
+        _lookups.Remove(lookup.Key);
+        ResultBytes -= lookup.Result?.Size ?? 0;
+    }
+
+    private Lookup[] Send(Lookup[] batch)
+    {
+        _batchesInFlight++;
+        Keys.CountLookups(batch.Length);
+        return batch;
+    }
+
+    private void Complete(Lookup lookup, CallResult? result)
+    {
+        // A lookup whose requests have left is no longer counted.
+        if (_lookups.GetValueOrDefault(lookup.Key) == lookup)
+            ResultBytes += (result?.Size ?? 0) - (lookup.Result?.Size ?? 0);
+        lookup.Complete(result);
     }
 
     /// <summary>What the store holds under one key.</summary>

@@ -8,6 +8,12 @@ namespace Iridium.Actors.Node;
 /// </summary>
 internal sealed class Requesters
 {
+    /// <summary>
+    /// How many responses that are not final one transmission can have. Each is a message in a queue that tenants
+    /// share.
+    /// </summary>
+    private const int MaxInterimResponses = 2;
+
     private readonly Dictionary<long, Entry> _byNumber = [];
     private readonly Dictionary<(object Address, long Correlation), long> _numbers = [];
     private long _lastNumber;
@@ -20,7 +26,8 @@ internal sealed class Requesters
         long Correlation,
         int Attempt,
         bool WaitsForResult,
-        bool IsUpgrade
+        bool IsUpgrade,
+        int InterimResponsesLeft
     );
 
     /// <summary>Returns the number of a request. All its transmissions have the same.</summary>
@@ -40,13 +47,14 @@ internal sealed class Requesters
             request.Correlation,
             request.Attempt,
             waits,
-            request.Body is Upgrade
+            request.Body is Upgrade,
+            _byNumber.GetValueOrDefault(number).InterimResponsesLeft + MaxInterimResponses
         );
         return number;
     }
 
     /// <summary>Returns who a response is for, and forgets the request if no further response is due.</summary>
-    /// <returns>Null if the request has had its final response, or never existed.</returns>
+    /// <returns>Null if the request has had its final response or too many others, or never existed.</returns>
     public Entry? Resolve(StepEffect.Respond respond)
     {
         if (!_byNumber.TryGetValue(respond.Requester, out Entry entry))
@@ -62,7 +70,11 @@ internal sealed class Requesters
         {
             _byNumber.Remove(respond.Requester);
             _numbers.Remove((entry.Address, entry.Correlation));
+            return entry;
         }
+        if (entry.InterimResponsesLeft == 0)
+            return null;
+        _byNumber[respond.Requester] = entry with { InterimResponsesLeft = entry.InterimResponsesLeft - 1 };
         return entry;
     }
 

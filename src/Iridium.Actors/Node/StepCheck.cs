@@ -28,7 +28,11 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
     private static readonly DateTimeOffset MaxTime = new(9000, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     private long _outputEnd = outputEnd;
+    private long _printedEnd = outputEnd;
     private long _fuel = fuel;
+    private long _tasksLength;
+    private long _failureLength;
+    private long _detailLength;
     private bool _hasCommitted;
 
     /// <summary>The sequence number of the latest entry that the worker has committed.</summary>
@@ -36,6 +40,9 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
 
     /// <summary>The size of the latest snapshot and of the entries after it, which a recovery loads.</summary>
     public long RecoveryBytes { get; private set; }
+
+    /// <summary>The size of the worker's texts that the node keeps, to describe the program.</summary>
+    public long KeptTextBytes => sizeof(char) * (_tasksLength + _failureLength + _detailLength);
 
     /// <summary>Counts what the activation was loaded from.</summary>
     public void NoteLoaded(StoredProgram stored) =>
@@ -51,6 +58,7 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
             ?? result.Effects.Select(Check).FirstOrDefault(found => found is not null)
             ?? result.Notices.Select(Check).FirstOrDefault(found => found is not null);
         _fuel = Math.Max(_fuel, result.State.Fuel);
+        CountTexts(result);
         return violation;
     }
 
@@ -68,7 +76,7 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
             return "a snapshot has no entry";
         foreach (OutputChunk chunk in commit.Output)
         {
-            if (chunk.Offset < _outputEnd || chunk.Offset - _outputEnd > MaxIncrease || chunk.Text.Length == 0)
+            if (!Follows(chunk, _outputEnd) || chunk.Text.Length == 0)
                 return "output is out of order";
             _outputEnd = chunk.End;
         }
@@ -104,8 +112,13 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
         }
     }
 
-    private static bool IsShort(ProgramFailure failure) =>
-        failure.Function.Length + failure.Type.Length + failure.Message.Length + failure.Traceback.Length <= MaxText;
+    private static bool Follows(OutputChunk chunk, long end) =>
+        chunk.Offset >= end && chunk.Offset - end <= MaxIncrease;
+
+    private static bool IsShort(ProgramFailure failure) => LengthOf(failure) <= MaxText;
+
+    private static long LengthOf(ProgramFailure failure) =>
+        (long)failure.Function.Length + failure.Type.Length + failure.Message.Length + failure.Traceback.Length;
 
     private static long LengthOf(ProgramTask task) =>
         new[] { task.Name, task.Call, task.Function, task.File, task.Source, task.WaitsFor }.Sum(text =>
@@ -132,6 +145,33 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
             StepNotice.Upgraded { SourceHash.Length: > MaxText } => "a hash is too long",
             _ => null,
         };
+
+    private void CountTexts(StepResult result)
+    {
+        _detailLength = result.State.Detail?.Length ?? 0;
+        foreach (StepNotice notice in result.Notices)
+        {
+            switch (notice)
+            {
+                case StepNotice.TasksChanged changed:
+                    _tasksLength = changed.Tasks.Sum(LengthOf);
+                    break;
+                case StepNotice.Failed failed:
+                    _failureLength = Math.Max(_failureLength, LengthOf(failed.Failure));
+                    break;
+                case StepNotice.Raised raised:
+                    _failureLength = Math.Max(_failureLength, LengthOf(raised.Failure));
+                    break;
+            }
+        }
+    }
+
+    private string? Check(OutputChunk printed)
+    {
+        bool follows = Follows(printed, _printedEnd);
+        _printedEnd = printed.End;
+        return follows ? null : "output is out of order";
+    }
 
     private string? Check(Step step, StepResult result)
     {
@@ -160,6 +200,7 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
         {
             StepEffect.CallHost or StepEffect.Send or StepEffect.Respond when !_hasCommitted =>
                 "it acts before its first commit",
+            StepEffect.Print print => Check(print.Chunk),
             StepEffect.Send send when !IsPlain(send) => "it sends an invalid call",
             StepEffect.WakeCaller wake when !IsProgram(wake.Program) => "it wakes an invalid program",
             StepEffect.CallHost { Request: HostCallRequest.Start, Module: null } => "it starts an unknown module",

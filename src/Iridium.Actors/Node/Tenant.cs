@@ -135,6 +135,9 @@ internal sealed class Tenant
     /// </summary>
     public bool HasHosted { get; set; }
 
+    /// <summary>Counts the changes of its deployments that this node was told of. Only the NodeActor uses it.</summary>
+    public long Announcements { get; set; }
+
     /// <summary>Whether the store knew it when it was last read.</summary>
     public bool IsStored { get; private set; }
 
@@ -170,7 +173,7 @@ internal sealed class Tenant
     }
 
     /// <summary>
-    /// Counts what the node holds for its calls in flight: their arguments and their undelivered results.
+    /// Counts what the node holds for its programs: arguments, undelivered results and descriptions.
     /// </summary>
     /// <returns>Whether that is still about as much as its programs may hold themselves.</returns>
     public bool Hold(long bytes) =>
@@ -185,9 +188,10 @@ internal sealed class Tenant
     }
 
     /// <param name="stored">Null if the store does not know the tenant.</param>
-    /// <returns>Whether its settings or suspension changed.</returns>
+    /// <returns>Whether its settings or suspension changed, or it has been deleted.</returns>
     public bool Update(TenantDescription? stored)
     {
+        bool isDeleted = IsStored && stored is null;
         IsStored = stored is not null;
         stored ??= new TenantDescription(Name, new TenantLimits(), new TenantUsage(0, 0, 0, 0), IsSuspended: false);
         StoredBytes = stored.Usage.StoredBytes;
@@ -195,7 +199,7 @@ internal sealed class Tenant
             (stored.Limits, stored.Grants, stored.Isolation, stored.IsSuspended)
             == (_configured, Grants, Isolation, IsSuspended)
         )
-            return false;
+            return isDeleted;
         if (stored.Limits != _configured)
             SetLimits(stored.Limits);
         Grants = stored.Grants;

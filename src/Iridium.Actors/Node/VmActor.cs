@@ -32,6 +32,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
     private readonly CancellationTokenSource _stopped = new();
     private CancellationTokenSource? _probation;
     private ITimer? _alarm;
+    private long _heldBytes;
     private (Blob? Current, Blob? Offered) _heldImages;
 
     public VmActor(Activation activation, NodeServices node)
@@ -382,6 +383,13 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
         _node.Memory.Update(_memory, bytes + _effects.Bytes, activity, isBlocked);
     }
 
+    bool IActivationHost.TryHold(long bytes)
+    {
+        long growth = bytes - _heldBytes;
+        _heldBytes = bytes;
+        return growth == 0 || _activation.Tenant.Hold(growth) || growth < 0;
+    }
+
     void IActivationHost.DeclinePassivation() => _node.Memory.Decline(_memory);
 
     void IActivationHost.EndProbation() => _probation?.Cancel();
@@ -418,6 +426,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
         _stopped.Cancel();
         _effects.Dispose();
         _seat.Dispose();
+        _activation.Tenant.Hold(-_heldBytes);
         _node.Memory.Release(_memory);
     }
 

@@ -82,9 +82,12 @@ internal interface IProgramStore : IAsyncDisposable
     Task<IReadOnlyList<OutputChunk>> ReadOutputAsync(long instance, long offset, int maxCharacters);
 
     /// <summary>
-    /// Reads the retained result of each key, in one round trip. It is null if there is none, or if it had expired at
+    /// Reads the retained result of each key. It is null if there is none, or if it had expired at
     /// <paramref name="now"/>.
     /// </summary>
+    /// <returns>
+    /// The results of the first keys, as far as they fit into <see cref="ResultTable.MaxReadBytes"/>.
+    /// </returns>
     Task<StoredResult?[]> FindResultsAsync(long instance, IReadOnlyList<string> keys, DateTimeOffset now);
 
     /// <summary>Returns the <see cref="ResultTable.HashOf"/> of the keys of a program's retained results.</summary>

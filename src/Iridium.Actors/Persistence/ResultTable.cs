@@ -9,6 +9,9 @@ internal static class ResultTable
 {
     public const int MaxKeyBytes = 256;
 
+    /// <summary>The results that one read returns have at most this size, unless there is only one.</summary>
+    public const int MaxReadBytes = 4 << 20;
+
     // No encoded string starts with this byte.
     private const byte HashMarker = 0xFE;
 
@@ -53,10 +56,35 @@ internal static class ResultTable
         DateTimeOffset now
     )
     {
-        SqlQuery<StoredResult>[] queries = await database
-            .ReadAsync(transaction => ValueTask.FromResult(keys.Select(key => Find(transaction, key)).ToArray()))
-            .ConfigureAwait(false);
-        return [.. queries.Select(query => query.Rows.SingleOrDefault())];
+        SqlQuery<StoredResult>?[] queries = await database.ReadAsync(QueryAsync).ConfigureAwait(false);
+        return [.. queries.Select(query => query?.Rows.SingleOrDefault())];
+
+        async ValueTask<SqlQuery<StoredResult>?[]> QueryAsync(SqlTransaction transaction)
+        {
+            if (keys is [var only])
+                return [Find(transaction, only)];
+            SqlQuery<long>[] sizes = [.. keys.Select(key => Measure(transaction, key))];
+            await transaction.FlushAsync().ConfigureAwait(false);
+            List<SqlQuery<StoredResult>?> fitting = [];
+            long bytes = 0;
+            foreach ((string key, SqlQuery<long> size) in keys.Zip(sizes))
+            {
+                bytes += size.Rows.Sum();
+                if (bytes > MaxReadBytes && fitting.Count > 0)
+                    break;
+                fitting.Add(size.Count == 0 ? null : Find(transaction, key));
+            }
+            return [.. fitting];
+        }
+
+        SqlQuery<long> Measure(SqlTransaction transaction, string key) =>
+            transaction.Add(
+                "SELECT length(data) FROM iridium_call WHERE instance = $1 AND key = $2 AND expires_at > $3",
+                row => row.Long(),
+                instance,
+                EncodeKey(key),
+                now
+            );
 
         SqlQuery<StoredResult> Find(SqlTransaction transaction, string key) =>
             transaction.Add(

@@ -26,6 +26,7 @@ public sealed class HostileWorkerTests
             ("answered a step with", answer => WorkerNode.Encode(answer with { Response = new NamesFound([]) })),
             ("does not follow", Change(result => result with { Commit = result.Commit! with { SequenceNr = 99 } })),
             ("impossible counts", Change(result => result with { State = result.State with { Fuel = long.MaxValue } })),
+            ("output is out of order", Add(Print(offset: 1000), Print(offset: 0))),
             ("invalid call", Add(new StepEffect.Send(1, "a\0b", new Invoke("add", One, CallMode.OneWay), 0))),
             (
                 "had not been offered",
@@ -117,6 +118,9 @@ public sealed class HostileWorkerTests
         Assert.Equal(("ping", WorkerNode.Tenant, "counter"), (function, context.Tenant, context.Program));
         Assert.NotEqual(stolen.Id, context.IdempotencyKey.Id);
     }
+
+    private static StepEffect.Print Print(long offset) =>
+        new(new OutputChunk(offset, DateTimeOffset.UnixEpoch, "x", IsError: false));
 
     private static Func<Answer, byte[]> Change(Func<StepResult, StepResult> change) =>
         answer => WorkerNode.Encode(answer with { Response = change((StepResult)answer.Response) });

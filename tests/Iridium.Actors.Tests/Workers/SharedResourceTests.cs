@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
+using Iridium.Actors.Protocol;
 using Iridium.Actors.Tests.Programs;
 
 namespace Iridium.Actors.Tests.Workers;
@@ -30,6 +31,95 @@ public sealed class SharedResourceTests
         Assert.False(budget.MayRun(liar));
         budget.Release(liar);
         Assert.Equal(100 * Megabyte, budget.UsedBytes);
+    }
+
+    [Fact]
+    public void A_program_that_wants_more_than_its_tenant_may_have_displaces_no_other_tenant()
+    {
+        var budget = new MemoryBudget(1000 * Megabyte, maxPrograms: 100);
+        List<MemoryBudget.Notice> notices = [];
+        var other = new MemoryBudget.Reservation(new() { Limit = 250 * Megabyte }, isDurable: true, notices.Add);
+        var liar = new MemoryBudget.Reservation(new() { Limit = 250 * Megabyte }, isDurable: true, _ => { });
+        budget.TryAdmit(other, 100 * Megabyte);
+        budget.Update(other, 100 * Megabyte, MemoryBudget.Activity.Idle, isBlocked: true);
+
+        budget.TryAdmit(liar, 1L << 40);
+
+        Assert.Empty(notices);
+    }
+
+    [Fact]
+    public void A_worker_can_answer_a_request_only_a_few_times()
+    {
+        var requesters = new Requesters();
+        var call = new Request(ProgramId.Create("tenant", "p"), new Invoke("f", [], CallMode.Call)) { Attempt = 1 };
+        long number = requesters.Add(new Requester(call, "caller"));
+        var accepted = new StepEffect.Respond(number, Attempt: 1, new Accepted());
+
+        int passed = Enumerable.Range(0, 1000).Count(_ => requesters.Resolve(accepted) is not null);
+
+        Assert.InRange(passed, 1, 2);
+        Assert.NotNull(requesters.Resolve(accepted with { Response = new Returned([]) }));
+    }
+
+    [Fact]
+    public async Task Large_stored_results_are_read_and_sent_to_the_worker_a_few_at_a_time()
+    {
+        const int Keys = 12;
+        await using TestNode node = await WorkerNode.StartAsync();
+        IProgramHandle program = await node.DeployIsolatedAsync("large", "def make(n): return str(n % 10) * 1_500_000");
+        int mostInOneStep = 0;
+        node.Tamper(
+            (_, answer) =>
+            {
+                mostInOneStep = Math.Max(mostInOneStep, (answer.Response as StepResult)?.Handled ?? 0);
+                return WorkerNode.Encode(answer);
+            }
+        );
+        for (int key = 0; key < Keys; key++)
+            await CallAsync(key);
+
+        string[] repeated = await Task.WhenAll(Enumerable.Range(0, 3 * Keys).Select(call => CallAsync(call % Keys)));
+
+        Assert.All(repeated, (result, call) => Assert.Equal((char)('0' + call % Keys % 10), result[^1]));
+        Assert.InRange(mostInOneStep, 1, 2);
+        IProgramStore store = node.Services.Session.Store!;
+        long instance = (await store.FindProgramAsync(program.Id))!.Instance;
+        string[] keys = ["absent", .. Enumerable.Range(0, Keys).Select(key => $"k{key}")];
+        Assert.Equal(3, (await store.FindResultsAsync(instance, keys, DateTimeOffset.UtcNow)).Length);
+
+        Task<string> CallAsync(int key) =>
+            program.CallAsync<string>("make", [key], new CallOptions { IdempotencyKey = $"{key}" });
+    }
+
+    [Fact]
+    public async Task Failures_count_toward_the_limit_of_a_tenant_on_the_log()
+    {
+        const string Source = """
+            from iridium import send
+            def fail(): raise Exception("x" * 15_000)
+            def begin():
+                for _ in range(300): send(fail)
+            """;
+        await using TestNode node = await WorkerNode.StartAsync();
+        IProgramHandle program = await node.DeployAsync("failing", Source);
+
+        await program.Call("begin");
+        await TestNode.Until(program, described => described.Failures == 300);
+
+        Assert.Contains(node.Log, line => line.Contains("were left out", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task The_worker_of_a_deleted_tenant_does_not_serve_the_next_tenant_of_that_name()
+    {
+        await using TestNode node = await WorkerNode.StartAsync();
+        await (await node.DeployIsolatedAsync("counter", Sources.Counter)).Call("add", 1);
+        int earlier = node.WorkerOf()!.ProcessId;
+
+        await node.Tenants.DeleteAsync(WorkerNode.Tenant);
+
+        await TestNode.Until(() => !WorkerNode.IsAlive(earlier));
     }
 
     [Fact]
