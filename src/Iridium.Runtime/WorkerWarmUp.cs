@@ -18,7 +18,7 @@ internal static class WorkerWarmUp
     private const string Source = """
         total = 0
 
-        def add(number):
+        def add(number: int, unit="", *others) -> int:
             global total
             total += number
             return total
@@ -93,12 +93,21 @@ internal static class WorkerWarmUp
             Commit = CommitRule.Shutdown,
         };
         var frames = new WireWriter();
-        frames.Frame(new WorkerMessage(1, id.Tenant, first));
-        var reader = new WireReader(frames.Take()[WireWriter.HeaderBytes..], new SharedValues());
-        var step = (Step)WireFormat.Read<WorkerMessage>(reader).Request;
+        // A call over HTTP first asks for the program's functions.
+        var tools = new RuntimeTools(images, engine);
+        frames.Frame(new Answer(1, tools.Handle(Transmit(new ReadInterface(image)), CancellationToken.None)));
+        var step = (Step)Transmit(first);
         StepResult result = new HostedProgram(step.Opening!, step.Now, images, engine).Run(step);
         frames.Frame(new Answer(1, result));
         var stored = new StoredProgram(new StoredEntry(1, step.Now, result.Commit!.Snapshot), [], OutputEnd: 0);
         _ = new HostedProgram(step.Opening! with { Stored = stored }, step.Now, images, engine);
+    }
+
+    private static WorkerRequest Transmit(WorkerRequest request)
+    {
+        var frames = new WireWriter();
+        frames.Frame(new WorkerMessage(1, ProgramId.DefaultTenant, request));
+        var reader = new WireReader(frames.Take()[WireWriter.HeaderBytes..], new SharedValues());
+        return WireFormat.Read<WorkerMessage>(reader).Request;
     }
 }

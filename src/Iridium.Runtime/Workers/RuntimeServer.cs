@@ -24,7 +24,7 @@ internal sealed class RuntimeServer : IDisposable
     private readonly WorkLane<Work> _computations;
     private readonly ImageCache _images = new();
     private readonly IEngine _engine;
-    private readonly Lazy<RuntimeTools> _tools;
+    private readonly RuntimeTools _tools;
 
     /// <param name="threads">How many programs compute at once.</param>
     /// <param name="answer">Receives each answer, and whether further requests are waiting. It must not throw.</param>
@@ -32,7 +32,7 @@ internal sealed class RuntimeServer : IDisposable
     public RuntimeServer(int threads, bool usesJit, Action<Answer, bool> answer, Action? lowerPriority = null)
     {
         _engine = usesJit ? new JitEngine(_compilations.Add) : Interpreter.Instance;
-        _tools = new Lazy<RuntimeTools>(() => new RuntimeTools(_images, _engine));
+        _tools = new RuntimeTools(_images, _engine);
         _requests = new WorkLane<Work>(AnswerTo, answer, _disposed.Token);
         _computations = new WorkLane<Work>(AnswerTo, answer, _disposed.Token);
         _requests.Start("iridium-vm", threads + 1);
@@ -96,7 +96,7 @@ internal sealed class RuntimeServer : IDisposable
         try
         {
             if (work.Message.Request is not Step step)
-                return _tools.Value.Handle(work.Message.Request, work.Cancellation);
+                return _tools.Handle(work.Message.Request, work.Cancellation);
             work.Slot!.Program ??= new HostedProgram(step.Opening!, step.Now, _images, _engine);
             return work.Slot.Program.Run(step);
         }

@@ -13,7 +13,8 @@ internal sealed class RuntimeTools(ImageCache images, IEngine engine)
 {
     private const int MaxUndefinedNames = 100;
 
-    private readonly HistorySessions _histories = new(images, engine);
+    /// <summary>Most workers never open a history, and preparing for one would delay their first call.</summary>
+    private readonly Lazy<HistorySessions> _histories = new(() => new HistorySessions(images, engine));
 
     public WorkerResponse Handle(WorkerRequest request, CancellationToken cancellationToken)
     {
@@ -29,8 +30,8 @@ internal sealed class RuntimeTools(ImageCache images, IEngine engine)
             TryStart trial => TryStart(trial, cancellationToken),
             FindPast find => RestorerOf(find.History).FindPast(find.Point, cancellationToken),
             RestorePast restore => RestorerOf(restore.History).Restore(restore.Snapshot, restore.Change, restore.Now),
-            OpenHistory open => _histories.Open(open),
-            UseHistory use => _histories.Use(use, cancellationToken),
+            OpenHistory open => _histories.Value.Open(open),
+            UseHistory use => _histories.Value.Use(use, cancellationToken),
             _ => throw new InvalidOperationException($"A worker does not handle {request.GetType().Name}."),
         };
     }
