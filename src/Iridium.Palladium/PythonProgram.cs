@@ -17,6 +17,12 @@ namespace Iridium.Palladium;
 public sealed partial class PythonProgram
 {
     /// <summary>
+    /// Dead registers and caches can keep a call's temporary values alive until the next call, which may never come.
+    /// Releasing them empties the caches, so only a call that has allocated this much ends with it.
+    /// </summary>
+    private const long LargeCallBytes = 4 << 20;
+
+    /// <summary>
     /// The program that is currently calling the host. Used to detect a reentrant call, which would deadlock.
     /// </summary>
     private static readonly AsyncLocal<PythonProgram?> Calling = new();
@@ -227,6 +233,7 @@ public sealed partial class PythonProgram
         {
             RollBackIfNeeded();
             long fuelBefore = FuelUsed;
+            long bytesBefore = _calls.ChargedBytes;
             _reportedBytes = 0;
             if (_calls.Loop.Exists)
                 await CatchUp(fuelBefore, blocks).ConfigureAwait(false);
@@ -241,6 +248,8 @@ public sealed partial class PythonProgram
                 : Convert<T>(_machine.Values!.Result);
             if (_calls.Loop.Exists)
                 await CatchUp(fuelBefore, blocks).ConfigureAwait(false);
+            if (_calls.ChargedBytes - bytesBefore >= LargeCallBytes)
+                _calls.ReleaseGarbage();
             return result;
         }
         catch (LimitException exceeded)

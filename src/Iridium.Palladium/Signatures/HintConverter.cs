@@ -195,8 +195,8 @@ internal sealed class HintConverter
             return kind switch
             {
                 ScalarKind.Decimal when DecimalText.Parse(_meter, text) is { IsFinite: true } number => number,
-                ScalarKind.DateTime when IsoText.TryParse(text, out DateTimeObject? moment) => moment!,
-                ScalarKind.Date when IsoText.TryParseDate(text, out int day) => new DateObject(day),
+                ScalarKind.DateTime when IsoText.TryParse(text, out DateTimeObject? moment, out _) => moment!,
+                ScalarKind.Date when IsoText.TryParseDate(text, out int day, out _) => new DateObject(day),
                 ScalarKind.Time
                     when IsoText.TryParseTime(text, out long microseconds, out ZoneObject? zone) && zone is null =>
                     new TimeObject(microseconds),
@@ -209,7 +209,7 @@ internal sealed class HintConverter
         }
         catch (ProgramError)
         {
-            // The form is right, but there is no such date or time.
+            // The form is right, but there is no such week or time.
             Spend(ExceptionSteps);
             return default;
         }

@@ -43,6 +43,58 @@ public sealed class NativePathTests
         Assert.True(program.Call<bool>("repeat"));
     }
 
+    /// <summary>A .NET exception costs at least 300 units of fuel.</summary>
+    [Theory]
+    [InlineData("date(2025, 2, 30)")]
+    [InlineData("datetime(2025, 13, 1)")]
+    [InlineData("date.fromisoformat('2025-02-30')")]
+    [InlineData("datetime.fromisoformat('2025-02-30T10:00')")]
+    [InlineData("json.loads('[1, 2,]')")]
+    [InlineData("json.loads('[-]')")]
+    [InlineData("json.loads('{\"cut')")]
+    [InlineData("json.loads(r'\"\\u12\"')")]
+    public void Invalid_input_raises_without_a_NET_exception(string expression)
+    {
+        PythonProgram program = PythonScript
+            .Compile(
+                $"""
+                import json
+                from datetime import date, datetime
+
+                def count_errors():
+                    count = 0
+                    for _ in range(100):
+                        try: {expression}
+                        except ValueError: count += 1
+                    return count
+                """
+            )
+            .Start(new Limits { Fuel = 100 * 250 });
+
+        Assert.Equal(100, program.Call<int>("count_errors"));
+    }
+
+    [Fact]
+    public void A_method_and_the_hash_function_agree_on_a_key()
+    {
+        PythonProgram program = PythonScript
+            .Compile(
+                """
+                class Key:
+                    def __init__(self, number): self.number = number
+                    def __hash__(self): return self.number
+                    def __eq__(self, other): return other == self.number
+
+                def find():
+                    numbers = [-1, -2, 0, True, 1 << 70]
+                    return all(Key(number) in {number} and number in {Key(number)} for number in numbers)
+                """
+            )
+            .Start();
+
+        Assert.True(program.Call<bool>("find"));
+    }
+
     [Fact]
     public void Spread_arguments_survive_a_recount_of_the_memory()
     {

@@ -32,6 +32,20 @@ public sealed class SharedKeysTests
         );
 
     [Fact]
+    public void The_records_of_a_long_document_share_their_short_values() =>
+        Assert.Equal(
+            "True True\n",
+            ScriptRunner.Run(
+                """
+                import json
+                rows = [{"id": str(number), "country": "DE", "note": ""} for number in range(1000)]
+                read = json.loads(json.dumps(rows))
+                print(read == rows, read[0]["country"] is read[1]["country"])
+                """
+            )
+        );
+
+    [Fact]
     public void Equal_keys_count_once_and_count_again_when_they_change()
     {
         PythonProgram program = PythonScript

@@ -41,6 +41,35 @@ public sealed class StaleReferenceTests
     }
 
     [Fact]
+    public void A_large_call_keeps_no_temporary_alive()
+    {
+        PythonProgram program = PythonScript
+            .Compile(
+                """
+                import json
+                texts = [json.dumps([[number] for number in range(50_000)])]
+                def peek(): return texts[0]
+                def load():
+                    global records
+                    records = json.loads(texts.pop())
+                """
+            )
+            .Start();
+        WeakReference text = Peek(program);
+        GC.Collect();
+        Assert.True(text.IsAlive);
+
+        program.Call("load");
+
+        GC.Collect();
+        Assert.False(text.IsAlive);
+        GC.KeepAlive(program);
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        static WeakReference Peek(PythonProgram program) => new(program.Call<string>("peek"));
+    }
+
+    [Fact]
     public void A_class_cache_keeps_nothing_alive_after_a_recount()
     {
         PythonScript script = PythonScript.Compile(

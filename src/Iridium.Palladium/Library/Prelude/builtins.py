@@ -656,12 +656,12 @@ def dict_fill(target, source, result):
 
 
 def dict_get(table, key, default):
-    index = find_hashed(table, key, hash(key))
+    index = find_hashed(table, key, _hasher(key)(key))
     return default if index < 0 else _item_at(table, index)
 
 
 def dict_setdefault(table, key, default):
-    hashed = hash(key)
+    hashed = _hasher(key)(key)
     index = find_hashed(table, key, hashed)
     if index >= 0:
         return _item_at(table, index)
@@ -670,7 +670,7 @@ def dict_setdefault(table, key, default):
 
 
 def dict_pop(table, key, has_default, default):
-    index = find_hashed(table, key, hash(key))
+    index = find_hashed(table, key, _hasher(key)(key))
     if index >= 0:
         item = _item_at(table, index)
         _remove_at(table, index)
@@ -696,7 +696,7 @@ def view_contains(view, wanted):
 
 
 def set_remove(table, key, must_exist):
-    index = find_hashed(table, key, hash(key))
+    index = find_hashed(table, key, _hasher(key)(key))
     if index >= 0:
         _remove_at(table, index)
     elif must_exist:
@@ -726,7 +726,7 @@ def set_change(table, sources, adds, result):
 
 def set_toggle(table, source, result):
     for key in set_like(set(), source):
-        hashed = hash(key)
+        hashed = _hasher(key)(key)
         index = find_hashed(table, key, hashed)
         if index < 0:
             _add_hashed(table, key, hashed, None)

@@ -383,11 +383,11 @@ def find_hashed(table, key, hashed):
 
 
 def table_contains(table, key):
-    return find_hashed(table, key, hash(key)) >= 0
+    return find_hashed(table, key, _hasher(key)(key)) >= 0
 
 
 def dict_item(table, key):
-    index = find_hashed(table, key, hash(key))
+    index = find_hashed(table, key, _hasher(key)(key))
     if index >= 0:
         return _item_at(table, index)
     if hasattr(type(table), "__missing__"):
@@ -396,7 +396,7 @@ def dict_item(table, key):
 
 
 def dict_set_item(table, key, item):
-    hashed = hash(key)
+    hashed = _hasher(key)(key)
     index = find_hashed(table, key, hashed)
     if index < 0:
         _add_hashed(table, key, hashed, item)
@@ -410,14 +410,14 @@ def dict_update(table, more):
 
 
 def set_add(table, key):
-    hashed = hash(key)
+    hashed = _hasher(key)(key)
     if find_hashed(table, key, hashed) < 0:
         _add_hashed(table, key, hashed, None)
 
 
 def set_update(table, items):
     for key in items:
-        hashed = hash(key)
+        hashed = _hasher(key)(key)
         if find_hashed(table, key, hashed) < 0:
             _add_hashed(table, key, hashed, None)
 
@@ -458,7 +458,7 @@ def equal_items(left, right):
         return False
     if isinstance(left, dict):
         for key, item in left.items():
-            index = find_hashed(right, key, hash(key))
+            index = find_hashed(right, key, _hasher(key)(key))
             if index < 0:
                 return False
             other = _item_at(right, index)

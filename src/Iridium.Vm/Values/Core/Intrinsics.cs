@@ -10,11 +10,8 @@ internal static class Intrinsics
         new()
         {
             // Lookup of dict and set keys by hash. The prelude compares keys that have user-defined equality.
-            {
-                "_as_hash",
-                "value, /",
-                static (ref call) => HashOf(call.Meter, call[0]) is var hash && hash == -1 ? -2 : hash
-            },
+            { "_hasher", "key, /", FindHasher },
+            { "_as_hash", "value, /", static (ref call) => HashOf(call.Meter, call[0]) },
             { "_combine_hashes", "hashes, is_ordered, /", CombineHashes },
             {
                 "_cache_hash",
@@ -135,11 +132,22 @@ internal static class Intrinsics
         return -1L;
     }
 
+    /// <summary>
+    /// Returns the function that hashes a key: its own <c>__hash__</c> if that is Python code, and otherwise
+    /// <c>hash</c>, which would call that method through native code and a further frame. Every function that takes a
+    /// hash converts the method's result.
+    /// </summary>
+    private static Value FindHasher(ref NativeCall call) =>
+        call[0].Ref is InstanceObject { Class: { Hashing: Hashing.UserDefined, GeneratedMethods.Hash: null } }
+        && call.Machine.FindMember(call[0], "__hash__") is { Ref: FunctionObject } method
+            ? method
+            : call.Machine.BuiltIn("hash");
+
     /// <summary>Converts the result of <c>__hash__</c> to a hash.</summary>
     private static long HashOf(Meter meter, Value value) =>
         PlainData.Unwrap(value) switch
         {
-            { IsIntegral: true } small => small.Bits,
+            { IsIntegral: true } small => small.Bits == -1 ? -2 : small.Bits,
             { Ref: BigIntegerObject } big when PlainData.TryHash(meter, big, meter.Seed, out long hash) => hash,
             _ => throw new ProgramError(ErrorKind.TypeError, "__hash__ method should return an integer"),
         };

@@ -67,10 +67,9 @@ internal static class DateMembers
         Self(ref call) as DateTimeObject ?? new DateTimeObject(Self(ref call).DayNumber * TimeDeltaObject.Day);
 
     private static Value New(ref NativeCall call) =>
-        TimeDeltaMembers.WithClass(
-            ref call,
-            new DateObject(DayObject.DayOf(call.Integer(1), call.Integer(2), call.Integer(3)))
-        );
+        DayObject.TryFindDay(call.Integer(1), call.Integer(2), call.Integer(3), out int day, out string? error)
+            ? TimeDeltaMembers.WithClass(ref call, new DateObject(day))
+            : call.Raise(ErrorKind.ValueError, error);
 
     /// <summary>Returns a date, or its midnight if called on <c>datetime</c>.</summary>
     private static Value FromDay(ref NativeCall call, int day) =>
@@ -93,8 +92,10 @@ internal static class DateMembers
     {
         if (PlainData.Unwrap(call[1]).Ref is not string text)
             return call.Raise(ErrorKind.TypeError, "fromisoformat: argument must be str");
-        return IsoText.TryParseDate(text, out int day)
-            ? FromDay(ref call, day)
+        if (IsoText.TryParseDate(text, out int day, out string? error))
+            return FromDay(ref call, day);
+        return error is not null
+            ? call.Raise(ErrorKind.ValueError, error)
             : call.Raise(ErrorKind.ValueError, $"Invalid isoformat string: {DateClasses.Quote(call.Meter, text)}");
     }
 

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using Iridium.Vm.Values;
 
@@ -19,15 +20,31 @@ internal abstract class DayObject(ClassObject type) : LibraryObject(type)
     /// <summary>The result of <c>str</c>.</summary>
     public abstract string Text { get; }
 
-    public static int DayOf(long year, long month, long day)
+    /// <exception cref="ProgramError">There is no such day.</exception>
+    public static int DayOf(long year, long month, long day) =>
+        TryFindDay(year, month, day, out int dayNumber, out string? error)
+            ? dayNumber
+            : throw ProgramErrors.Value(error);
+
+    /// <summary>
+    /// Like <see cref="DayOf"/>, but gives the message of the ValueError. Programs validate dates by catching that
+    /// error, and a .NET exception takes microseconds.
+    /// </summary>
+    public static bool TryFindDay(
+        long year,
+        long month,
+        long day,
+        out int dayNumber,
+        [NotNullWhen(false)] out string? error
+    )
     {
-        if (year is < 1 or > 9999)
-            throw ProgramErrors.Value(string.Create(CultureInfo.InvariantCulture, $"year {year} is out of range"));
-        if (month is < 1 or > 12)
-            throw ProgramErrors.Value("month must be in 1..12");
-        if (day < 1 || day > DateTime.DaysInMonth((int)year, (int)month))
-            throw ProgramErrors.Value("day is out of range for month");
-        return new DateOnly((int)year, (int)month, (int)day).DayNumber;
+        error =
+            year is < 1 or > 9999 ? string.Create(CultureInfo.InvariantCulture, $"year {year} is out of range")
+            : month is < 1 or > 12 ? "month must be in 1..12"
+            : day < 1 || day > DateTime.DaysInMonth((int)year, (int)month) ? "day is out of range for month"
+            : null;
+        dayNumber = error is null ? new DateOnly((int)year, (int)month, (int)day).DayNumber : 0;
+        return error is null;
     }
 
     /// <summary>The year, week and weekday of ISO 8601, each from 1.</summary>

@@ -149,7 +149,8 @@ internal static class DateTimeMembers
 
     private static Value New(ref NativeCall call)
     {
-        int day = DayObject.DayOf(call.Integer(1), call.Integer(2), call.Integer(3));
+        if (!DayObject.TryFindDay(call.Integer(1), call.Integer(2), call.Integer(3), out int day, out string? error))
+            return call.Raise(ErrorKind.ValueError, error);
         long clock = TimeObject.Of(call.Integer(4), call.Integer(5), call.Integer(6), call.Integer(7));
         return DateClasses.Complete(
             ref call,
@@ -284,8 +285,10 @@ internal static class DateTimeMembers
     {
         if (PlainData.Unwrap(call[1]).Ref is not string text)
             return call.Raise(ErrorKind.TypeError, "fromisoformat: argument must be str");
-        return IsoText.TryParse(text, out DateTimeObject? moment)
-            ? DateClasses.CompleteAsSubclass(ref call, moment!)
+        if (IsoText.TryParse(text, out DateTimeObject? moment, out string? error))
+            return DateClasses.CompleteAsSubclass(ref call, moment!);
+        return error is not null
+            ? call.Raise(ErrorKind.ValueError, error)
             : call.Raise(ErrorKind.ValueError, $"Invalid isoformat string: {DateClasses.Quote(call.Meter, text)}");
     }
 }

@@ -66,9 +66,11 @@ internal static class IsoText
     }
 
     /// <summary>Reads <c>2024-02-29</c>, <c>20240229</c>, <c>2024-W09-4</c> and <c>2024W094</c>.</summary>
-    /// <exception cref="ProgramError">There is no such day.</exception>
-    public static bool TryParseDate(ReadOnlySpan<char> text, out int dayNumber)
+    /// <param name="error">The reason, if the form is right but the calendar has no such day.</param>
+    /// <exception cref="ProgramError">There is no such week or weekday.</exception>
+    public static bool TryParseDate(ReadOnlySpan<char> text, out int dayNumber, out string? error)
     {
+        error = null;
         dayNumber = 0;
         if (text.Length < 7 || !TryRead(text, 0, 4, out int year))
             return false;
@@ -98,8 +100,7 @@ internal static class IsoText
             || !TryRead(text, 6 + 2 * dash, 2, out int day)
         )
             return false;
-        dayNumber = DayObject.DayOf(year, month, day);
-        return true;
+        return DayObject.TryFindDay(year, month, day, out dayNumber, out error);
     }
 
     /// <summary>Reads <c>10:11:12.5+01:00</c> and shorter forms.</summary>
@@ -143,8 +144,10 @@ internal static class IsoText
     }
 
     /// <summary>Parses a date with an optional time.</summary>
-    public static bool TryParse(ReadOnlySpan<char> text, out DateTimeObject? moment)
+    /// <param name="error">The reason, if the form is right but the calendar has no such day.</param>
+    public static bool TryParse(ReadOnlySpan<char> text, out DateTimeObject? moment, out string? error)
     {
+        error = null;
         moment = null;
         int end = DateLength(text);
         if (end > text.Length)
@@ -155,7 +158,7 @@ internal static class IsoText
         int start = end + (end + 1 < text.Length && char.IsSurrogatePair(text[end], text[end + 1]) ? 2 : 1);
         if (end < text.Length && !TryParseTime(text[start..], out microseconds, out zone))
             return false;
-        if (!TryParseDate(text[..end], out int day))
+        if (!TryParseDate(text[..end], out int day, out error))
             return false;
         moment = new DateTimeObject(day * TimeDeltaObject.Day + microseconds, zone);
         return true;

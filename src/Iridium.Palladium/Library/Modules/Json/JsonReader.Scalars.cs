@@ -7,6 +7,7 @@ namespace Iridium.Palladium.Library.Modules.Json;
 /// <summary>Strings and numbers.</summary>
 internal sealed partial class JsonReader
 {
+    /// <returns>The empty string if there is a <see cref="Failure"/>.</returns>
     [ChargedByCaller("The distance that it advances.")]
     private string ReadString(Meter meter, bool isKey = false)
     {
@@ -20,13 +21,15 @@ internal sealed partial class JsonReader
         if (length == 24 || length == rest.Length)
             length = rest.IndexOfAny(EndsOfPlainText);
         if (length < 0)
-            throw Error(meter, "Unterminated string starting at", _position);
+            return FailInString(meter, "Unterminated string starting at", _position);
         if (text[start + length] != '"')
             return ReadEscapedString(meter, start, length);
         _position = start + length + 1;
         ReadOnlySpan<char> found = text.AsSpan(start, length);
+        if (!isKey)
+            return _words.Get(meter, found).String!;
         // Short keys repeat often, so share one string object for each.
-        if (!isKey || length is 0 or > 24)
+        if (length is 0 or > 24)
             return Make(meter, found);
         // Each hook ends a step, and a table would not last.
         if (_hooks != 0)
@@ -73,43 +76,55 @@ internal sealed partial class JsonReader
             if (stop != '\\')
             {
                 if (_isStrict)
-                    throw Error(meter, "Invalid control character at", at);
+                    return FailInString(meter, "Invalid control character at", at);
                 result.Append(stop);
                 start = at + 1;
             }
             else
             {
                 if (at + 1 >= text.Length)
-                    throw Error(meter, "Unterminated string starting at", begin);
+                    return FailInString(meter, "Unterminated string starting at", begin);
                 start = at + 2;
                 if (text[at + 1] == 'u')
-                    result.Append(ReadCode(meter, ref start));
+                {
+                    if (!TryReadCode(start, out char unit))
+                        return FailInString(meter, "Invalid \\uXXXX escape", start - 1);
+                    result.Append(unit);
+                    start += 4;
+                }
                 else
                 {
                     int index = "\"\\/bfnrt".IndexOf(text[at + 1]);
                     if (index < 0)
-                        throw Error(meter, "Invalid \\escape", at);
+                        return FailInString(meter, "Invalid \\escape", at);
                     result.Append("\"\\/\b\f\n\r\t"[index]);
                 }
             }
             plain = text.AsSpan(start).IndexOfAny(EndsOfPlainText);
             if (plain < 0)
-                throw Error(meter, "Unterminated string starting at", begin);
+                return FailInString(meter, "Unterminated string starting at", begin);
         }
     }
 
     [Bounded("It reads four digits.")]
-    private char ReadCode(Meter meter, ref int start)
+    private bool TryReadCode(int start, out char unit)
     {
+        unit = default;
         int code = 0;
         for (int index = start; index < start + 4; index++)
         {
             if (index >= _text!.Length || !char.IsAsciiHexDigit(_text[index]))
-                throw Error(meter, "Invalid \\uXXXX escape", start - 1);
+                return false;
             code = code * 16 + (_text[index] <= '9' ? _text[index] - '0' : (_text[index] | 0x20) - 'a' + 10);
         }
-        start += 4;
-        return (char)code;
+        unit = (char)code;
+        return true;
+    }
+
+    private string FailInString(Meter meter, string message, int offset)
+    {
+        Fail(meter, message, offset);
+        return "";
     }
 
     [ChargedByCaller("The distance that it advances.")]
@@ -130,7 +145,7 @@ internal sealed partial class JsonReader
         {
             if (text.AsSpan(start).StartsWith("-Infinity"))
                 return Constant("-Infinity", double.NegativeInfinity);
-            throw Error(meter, "Expecting value", start);
+            return Fail(meter, "Expecting value", start);
         }
         int digits = at - first;
         int end = FindFractionEnd(text, at, out bool hasExponent);

@@ -26,6 +26,9 @@ internal sealed partial class JsonReader : LibraryObject
 
     private const int ValuesPerStep = 20_000;
 
+    /// <summary>A shorter document repeats too few values to pay for <see cref="_words"/>.</summary>
+    private const int MinLengthForWords = 16 << 10;
+
     private static readonly SearchValues<char> EndsOfPlainText = SearchValues.Create(
         "\"\\\0\x01\x02\x03\x04\x05\x06\a\b\t\n"
             + "\v\f\r\x0E\x0F\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1A\e\x1C\x1D\x1E\x1F"
@@ -35,6 +38,9 @@ internal sealed partial class JsonReader : LibraryObject
     /// Keys that this step has read, by a hash. A short document has a small table, which takes less time to allocate.
     /// </summary>
     private string?[]? _keysSeen;
+
+    /// <summary>Short values that this step has read. Records repeat them: categories, codes and tags.</summary>
+    private WordCache _words;
     private string? _text;
     private int _position;
     private int _hooks;
@@ -97,8 +103,8 @@ internal sealed partial class JsonReader : LibraryObject
     }
 
     /// <summary>
-    /// Why the last step has ended, if the document's structure is invalid. Programs try to parse any text, and a .NET
-    /// exception takes far longer than reading it.
+    /// Why the last step has ended, if the document is invalid. Programs try to parse any text, and a .NET exception
+    /// takes far longer than reading it.
     /// </summary>
     public ExceptionObject? Failure { get; private set; }
 
@@ -109,12 +115,27 @@ internal sealed partial class JsonReader : LibraryObject
     /// False if reading only paused. True if the value is complete, a hook must be called, or there is a
     /// <see cref="Failure"/>.
     /// </returns>
-    /// <exception cref="ProgramError">A string or a number is invalid.</exception>
+    /// <exception cref="ProgramError">The document is nested too deeply, or an integer is too long.</exception>
     public bool Step(Meter meter, out JsonHooks hook)
     {
+        // Each hook ends a step, and a table would not last.
+        bool sharesWords = _hooks == 0 && _isWhole && _text!.Length > MinLengthForWords;
+        _words = new WordCache(sharesWords ? _text!.Length : 0);
+        try
+        {
+            return ReadValues(meter, out hook);
+        }
+        finally
+        {
+            // A restored reader has no such tables, and must be charged the same.
+            _keysSeen = null;
+            _words = default;
+        }
+    }
+
+    private bool ReadValues(Meter meter, out JsonHooks hook)
+    {
         hook = JsonHooks.None;
-        // A restored reader has no such table, and must be charged the same.
-        _keysSeen = null;
         Failure = null;
         int before = _position;
         for (int count = 0; count < ValuesPerStep; count++)
@@ -167,20 +188,17 @@ internal sealed partial class JsonReader : LibraryObject
         _position = position;
     }
 
-    private JsonHooks Fail(Meter meter, string message)
-    {
-        Failure = Error(meter, message, _position).Raised;
-        return JsonHooks.None;
-    }
+    private JsonHooks Fail(Meter meter, string message) => Fail(meter, message, _position);
 
-    private ProgramError Error(Meter meter, string message, int offset)
+    private JsonHooks Fail(Meter meter, string message, int offset)
     {
         // Charge for the input that was read before the error.
         meter.Work(
             (_position + (message.StartsWith("Unterminated", StringComparison.Ordinal) ? _text!.Length : (long)offset))
                 / 16
         );
-        return JsonError.At(meter, message, _text!, offset);
+        Failure = JsonError.At(meter, message, _text!, offset).Raised;
+        return JsonHooks.None;
     }
 
     /// <summary>Reads a value, or the beginning of an array or object.</summary>
@@ -264,6 +282,8 @@ internal sealed partial class JsonReader : LibraryObject
         if (Next != '"')
             return Fail(meter, "Expecting property name enclosed in double quotes");
         _open![2 * _depth - 1] = ReadString(meter, isKey: true);
+        if (Failure is not null)
+            return JsonHooks.None;
         SkipBlank(meter);
         if (Next != ':')
             return Fail(meter, "Expecting ':' delimiter");
@@ -293,7 +313,7 @@ internal sealed partial class JsonReader : LibraryObject
             int comma = _position++;
             SkipBlank(meter);
             if (Next == end)
-                throw Error(
+                return Fail(
                     meter,
                     key.IsBound
                         ? "Illegal trailing comma before end of object"

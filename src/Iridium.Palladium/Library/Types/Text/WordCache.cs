@@ -3,8 +3,8 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library;
 
 /// <summary>
-/// Interns short words while a string is split. A repeated word shares one object, which saves memory and makes it a
-/// faster key. The cache lasts for one call, so that a run does not depend on earlier calls.
+/// Interns short words while a string is split or parsed. A repeated word shares one object, which saves memory and
+/// makes it a faster key. The cache lasts for one call, so that a run does not depend on earlier calls.
 /// </summary>
 internal readonly struct WordCache(int length)
 {
