@@ -67,9 +67,6 @@ internal sealed class ValueFingerprint : IFieldVisitor
             Add(item);
     }
 
-    public void Visit<T>([NotNullIfNotNull(nameof(field))] ref T? field)
-        where T : HeapObject => Add(new Value(field, 0));
-
     private void Add(Value value)
     {
         Cost++;

@@ -339,7 +339,4 @@ internal sealed class DataReader : IFieldVisitor
         foreach (ref Value item in field.AsSpan(0, used))
             item = Read();
     }
-
-    public void Visit<T>([NotNullIfNotNull(nameof(field))] ref T? field)
-        where T : HeapObject => field = (T?)Read().Ref;
 }

@@ -317,11 +317,4 @@ internal sealed class DataWriter : IFieldVisitor
         for (int index = 0; index < used; index++)
             Visit(ref field![index]);
     }
-
-    public void Visit<T>([NotNullIfNotNull(nameof(field))] ref T? field)
-        where T : HeapObject
-    {
-        Value value = field is null ? default : (Value)field;
-        Visit(ref value);
-    }
 }

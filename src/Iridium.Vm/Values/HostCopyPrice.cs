@@ -153,7 +153,11 @@ internal sealed class HostCopyPrice : IFieldVisitor
 
     public int ValidateLength(int length, int used) => length;
 
-    public void Visit(ref Value field) => Charge(field);
+    public void Visit(ref Value field)
+    {
+        if (field.IsBound)
+            Charge(field);
+    }
 
     public void Visit(ref long field) { }
 
@@ -170,11 +174,4 @@ internal sealed class HostCopyPrice : IFieldVisitor
     public void Visit([NotNullIfNotNull(nameof(field))] ref Value[]? field) => ChargeAll(field);
 
     public void Visit(ref Value[] field, int used) => ChargeAll(field.AsSpan(0, used));
-
-    public void Visit<T>([NotNullIfNotNull(nameof(field))] ref T? field)
-        where T : HeapObject
-    {
-        if (field is not null)
-            Charge((Value)field);
-    }
 }

@@ -69,6 +69,13 @@ internal interface IFieldVisitor
     }
 
     /// <summary>Visits a field that holds an object or null.</summary>
-    void Visit<T>([NotNullIfNotNull(nameof(field))] ref T? field)
-        where T : HeapObject;
+    /// <remarks>It is not virtual, because .NET looks up a generic virtual method in a table at each call.</remarks>
+    sealed void Visit<T>([NotNullIfNotNull(nameof(field))] ref T? field)
+        where T : HeapObject
+    {
+        var value = new Value(field, 0);
+        Visit(ref value);
+        if (IsReading)
+            field = (T?)value.Ref;
+    }
 }

@@ -32,18 +32,18 @@ public sealed class SharedKeysTests
         );
 
     [Fact]
-    public void The_records_of_a_long_document_share_their_short_values() =>
-        Assert.Equal(
-            "True True\n",
-            ScriptRunner.Run(
-                """
-                import json
-                rows = [{"id": str(number), "country": "DE", "note": ""} for number in range(1000)]
-                read = json.loads(json.dumps(rows))
-                print(read == rows, read[0]["country"] is read[1]["country"])
-                """
-            )
-        );
+    public void A_long_document_shares_its_short_values()
+    {
+        const string Source = """
+            import json
+            tags = json.loads(json.dumps(["category"] * 4000))
+            """;
+        var machine = new Machine(PythonScript.Compile(Source).Verified);
+        Interpreter.Instance.Run(machine, 10_000_000, []);
+
+        // The list takes 65,616 bytes, and a string for each item would take 192,000 more.
+        Assert.InRange(MemoryCounter.Measure(machine.Values!), 65_616, 100_000);
+    }
 
     [Fact]
     public void Equal_keys_count_once_and_count_again_when_they_change()

@@ -81,15 +81,18 @@ internal sealed class FunctionObject : HeapObject
         ((ObjectVisitor)fields).Visit(ref Body!);
         fields.Visit(ref name);
         fields.Visit(ref qualified);
-        (Name, QualifiedName) = (name!, qualified!);
         (TupleObject? defaults, DictObject? keywords, Value annotate) = (Defaults, KeywordDefaults, Annotate);
         DictObject? details = Details;
         fields.Visit(ref details);
-        Details = details;
         fields.Visit(ref defaults);
         fields.Visit(ref keywords);
         fields.Visit(ref annotate);
-        (Defaults, KeywordDefaults, Annotate) = (defaults!, keywords, annotate);
+        if (fields.IsReading)
+        {
+            (Name, QualifiedName) = (name!, qualified!);
+            Details = details;
+            (Defaults, KeywordDefaults, Annotate) = (defaults!, keywords, annotate);
+        }
         Cells ??= new CellObject[Body.Code.Captures.Length];
         foreach (ref CellObject cell in Cells.AsSpan())
             fields.Visit(ref cell!);

@@ -81,6 +81,13 @@ internal static class ObjectTypes
     /// <summary>Represents every library-defined class.</summary>
     public const byte Library = 255;
 
-    public static byte NumberOf(HeapObject item) =>
-        item is Values.LibraryObject ? Library : (byte)Array.IndexOf(All, item.GetType());
+    public static byte NumberOf(HeapObject item)
+    {
+        // Array.IndexOf would call a virtual method for each comparison.
+        Type type = item.GetType();
+        for (int number = 0; number < All.Length; number++)
+            if (ReferenceEquals(All[number], type))
+                return (byte)number;
+        return Library;
+    }
 }

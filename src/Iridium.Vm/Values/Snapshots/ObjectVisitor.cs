@@ -42,11 +42,5 @@ internal abstract class ObjectVisitor(ValueMachine machine) : IFieldVisitor
     public virtual void Visit([NotNullIfNotNull(nameof(unit))] ref CodeUnit? unit, bool isModule) { }
 
     public void Visit<T>([NotNullIfNotNull(nameof(field))] ref T? field)
-        where T : HeapObject
-    {
-        Value value = field is null ? default : (Value)field;
-        Visit(ref value);
-        if (IsReading)
-            field = (T?)value.Ref;
-    }
+        where T : HeapObject => ((IFieldVisitor)this).Visit(ref field);
 }

@@ -104,7 +104,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
             case string text:
                 String(text);
                 break;
-            case HeapObject item:
+            case not null when field.Object is { } item:
                 _hasNativeFunctions |= item is NativeFunction;
                 Object(item);
                 break;
@@ -276,7 +276,9 @@ internal sealed class SnapshotWriter : ObjectVisitor
             return;
         }
         int number = Machine.Program.NumberOf(text);
-        if (_transfer is not null || number == ProgramCode.Unnumbered)
+        if (_transfer is null && number == ProgramCode.Unnumbered && text.Length <= MaxRehashedLength)
+            text = Machine.Program.OwnString(text);
+        else if (_transfer is not null || number == ProgramCode.Unnumbered)
             (text, number) = Resolve(text);
         if (number >= 0)
             Tag(ObjectTag.ConstantString);
