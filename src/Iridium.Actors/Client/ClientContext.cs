@@ -4,6 +4,7 @@ using Iridium.Actors.Delivery;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
+using Iridium.Actors.Workers;
 using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
 using Iridium.Vm.Values;
@@ -166,6 +167,17 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
             );
     }
 
+    /// <summary>
+    /// Converts the result of a call or a query. A small request can have a large result, whose conversion takes much
+    /// time and several times its size. A tenant's large results therefore take turns, and count against it meanwhile.
+    /// </summary>
+    /// <exception cref="NodeUnavailableException">Too many of the tenant's results are waiting.</exception>
+    /// <exception cref="InvalidResultException">The result does not fit the type.</exception>
+    public ValueTask<T> ReadResultAsync<T>(string tenant, IResponse response, CancellationToken cancellationToken) =>
+        response is Returned { Value.Length: >= Worker.LargeFrameBytes } large && Node.Current is { } node
+            ? ReadLargeResultAsync<T>(node.Tenants[tenant], large, cancellationToken)
+            : new(Deserialize<T>(response));
+
     /// <exception cref="InvalidResultException">The result does not fit the type.</exception>
     public T Deserialize<T>(IResponse response)
     {
@@ -178,6 +190,38 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
         catch (InvalidCastException mismatch)
         {
             throw new InvalidResultException(mismatch.Message, mismatch);
+        }
+    }
+
+    private async ValueTask<T> ReadLargeResultAsync<T>(
+        Tenant tenant,
+        Returned result,
+        CancellationToken cancellationToken
+    )
+    {
+        bool fits = tenant.Hold(result.Value.Length);
+        try
+        {
+            if (!fits)
+            {
+                throw new NodeUnavailableException(
+                    $"The request was carried out, but too many large results of tenant {tenant.Name} are waiting "
+                        + "on this node (MaxMemoryBytes). Retry later; repeat a call only if it had an idempotency key."
+                );
+            }
+            await tenant.ResultTurn.WaitAsync(cancellationToken).ConfigureAwait(false);
+            try
+            {
+                return Deserialize<T>(result);
+            }
+            finally
+            {
+                tenant.ResultTurn.Release();
+            }
+        }
+        finally
+        {
+            tenant.Hold(-result.Value.Length);
         }
     }
 }

@@ -252,11 +252,12 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         return new InteractiveSession(child.Actor, new ProgramHandle(child.Activation.Id, context));
     }
 
-    public async Task<T> GetResultAsync<T>(CallId id, CancellationToken cancellationToken = default) =>
-        context.Deserialize<T>(
-            await RequestResultAsync(id, key => new GetResult(key, Waits: true), cancellationToken)
-                .ConfigureAwait(false)
-        );
+    public async Task<T> GetResultAsync<T>(CallId id, CancellationToken cancellationToken = default)
+    {
+        IResponse response = await RequestResultAsync(id, key => new GetResult(key, Waits: true), cancellationToken)
+            .ConfigureAwait(false);
+        return await context.ReadResultAsync<T>(tenant, response, cancellationToken).ConfigureAwait(false);
+    }
 
     public async Task<bool> IsCompletedAsync(CallId id, CancellationToken cancellationToken = default) =>
         await RequestResultAsync(id, key => new GetResult(key, Waits: false), cancellationToken)
@@ -357,12 +358,8 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
         var program = new ProgramId(tenant, id.Program);
         // A stored result needs no activation, and is there even if the program cannot run.
-        if (
-            node.Session.ReachableStore is { } store
-            && await store.FindProgramAsync(program).WaitAsync(cancellationToken).ConfigureAwait(false) is { } record
-            && await store.FindResultAsync(record.Instance, id.Key, node.Clock.Now).ConfigureAwait(false) is { } stored
-        )
-            return CallResult.Parser.ParseFrom(stored.Data.Span).ToResponse();
+        if (await ReadStoredResultAsync(node, id, cancellationToken).ConfigureAwait(false) is { } stored)
+            return stored;
         IRequest request = requestFor(id.Key);
         IResponse response = await node
             .Outbox.SendAsync(
@@ -375,6 +372,36 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         return response is Failed { Kind: FailureKind.NotFound }
             ? new Failed(FailureKind.CallNotFound, $"There is no such call: the program '{program}' does not exist.")
             : response;
+    }
+
+    /// <remarks>A result can be large, so a tenant's reads take turns, and leave the store to others.</remarks>
+    private async Task<IResponse?> ReadStoredResultAsync(
+        NodeServices node,
+        CallId id,
+        CancellationToken cancellationToken
+    )
+    {
+        SemaphoreSlim turn = node.Tenants[tenant].ResultTurn;
+        await turn.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            if (node.Session.ReachableStore is not { } store)
+                return null;
+            ProgramRecord? record = await store
+                .FindProgramAsync(new ProgramId(tenant, id.Program))
+                .WaitAsync(cancellationToken)
+                .ConfigureAwait(false);
+            if (record is null)
+                return null;
+            StoredResult? stored = await store
+                .FindResultAsync(record.Instance, id.Key, node.Clock.Now)
+                .ConfigureAwait(false);
+            return stored is null ? null : CallResult.Parser.ParseFrom(stored.Data.Span).ToResponse();
+        }
+        finally
+        {
+            turn.Release();
+        }
     }
 
     private async Task<IProgramHandle> SpawnDurableAsync(

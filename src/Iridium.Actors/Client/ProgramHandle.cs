@@ -41,7 +41,8 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             arguments,
             options,
             CallMode.Call,
-            static (client, _, response) => client.Deserialize<T>(response),
+            static (client, request, response, token) =>
+                client.ReadResultAsync<T>(request.Program.Tenant, response, token),
             cancellationToken
         );
 
@@ -56,7 +57,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             arguments,
             options,
             CallMode.Send,
-            static (_, request, _) => request.CallId,
+            static (_, request, _, _) => ValueTask.FromResult(request.CallId),
             cancellationToken
         );
 
@@ -68,15 +69,10 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
                 $"The query has {expression.Length:N0} characters; the limit is "
                     + $"{QueryCompiler.MaxCharacters:N0}. Move it into a function of the program."
             );
-        return context.Deserialize<T>(
-            await DeliverAsync(
-                    new PendingRequest(id, new Query(expression)),
-                    expression.Length,
-                    TimeoutOf(null),
-                    cancellationToken
-                )
-                .ConfigureAwait(false)
-        );
+        var request = new PendingRequest(id, new Query(expression));
+        IResponse response = await DeliverAsync(request, expression.Length, TimeoutOf(null), cancellationToken)
+            .ConfigureAwait(false);
+        return await context.ReadResultAsync<T>(id.Tenant, response, cancellationToken).ConfigureAwait(false);
     }
 
     public Task WriteLineAsync(string line, CancellationToken cancellationToken = default)
@@ -302,7 +298,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         IReadOnlyList<object?> arguments,
         CallOptions? options,
         CallMode mode,
-        Func<ClientContext, PendingRequest, IResponse, T> result,
+        Func<ClientContext, PendingRequest, IResponse, CancellationToken, ValueTask<T>> result,
         CancellationToken cancellationToken
     )
     {
@@ -321,7 +317,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
                     cancellationToken
                 )
                 .ConfigureAwait(false);
-            return result(context, request, response.ThrowIfFailed());
+            return await result(context, request, response.ThrowIfFailed(), cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failure)
         {

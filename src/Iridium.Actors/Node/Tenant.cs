@@ -110,6 +110,9 @@ internal sealed class Tenant
     /// <summary>Held while one of its images is read from the store, because an image can be very large.</summary>
     public SemaphoreSlim ImageRead { get; } = new(1);
 
+    /// <summary>Held while a client reads one of its stored results, or converts a large one.</summary>
+    public SemaphoreSlim ResultTurn { get; } = new(1);
+
     /// <summary>Held by its one suspect that is on probation, or next to be; see <see cref="Quarantine"/>.</summary>
     public SemaphoreSlim Probation { get; } = new(1);
 

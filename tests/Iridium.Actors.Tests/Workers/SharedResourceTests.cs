@@ -93,6 +93,27 @@ public sealed class SharedResourceTests
     }
 
     [Fact]
+    public async Task Large_results_take_turns_by_tenant_and_only_so_many_can_wait()
+    {
+        const string Source = "def make(size): return 'x' * size";
+        const int Large = 2 * Megabyte;
+        await using TestNode node = await WorkerNode.StartAsync();
+        IProgramHandle other = await node.DeployAsync("maker", Source);
+        IProgramHandle program = await node.DeployAsync("maker", Source, tenant: WorkerNode.Tenant);
+        await node.Tenants.SetLimitsAsync(WorkerNode.Tenant, new TenantLimits { MaxMemoryBytes = 16 * Megabyte });
+        SemaphoreSlim turn = node.Services.Tenants[WorkerNode.Tenant].ResultTurn;
+        await turn.WaitAsync();
+
+        Task<string>[] calls = [.. Enumerable.Range(0, 100).Select(_ => program.Call<string>("make", Large))];
+
+        await Assert.ThrowsAsync<NodeUnavailableException>(() => calls[^1].WaitAsync(TestNode.Patience));
+        Assert.Equal("x", await program.Call<string>("make", 1));
+        Assert.Equal(Large, (await other.Call<string>("make", Large)).Length);
+        turn.Release();
+        Assert.Equal(Large, (await calls[0]).Length);
+    }
+
+    [Fact]
     public async Task Failures_count_toward_the_limit_of_a_tenant_on_the_log()
     {
         const string Source = """
