@@ -27,8 +27,7 @@ public sealed record PythonDependencies
 
     /// <summary>
     /// Reads the <see cref="Data"/>, the <see cref="Packages"/>, and the modules that a program imports from its own
-    /// folder. If the packages have more than 16 MiB, only those that it imports, directly or not, are read. A package
-    /// is read with its data files, but without native code and hidden files.
+    /// folder. A package is read with its data files, but without native code and hidden files.
     /// </summary>
     /// <param name="mainFile">The path of the program's main module.</param>
     /// <returns>The files to compile or deploy the program with. Each package is a bundle of its own.</returns>

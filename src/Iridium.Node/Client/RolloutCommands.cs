@@ -214,7 +214,7 @@ internal sealed class RolloutCommands
         string[] own =
         [
             .. warnings
-                .Where(one => !packages.TryCount(one.Text("kind"), one.Text("file"), file, folder))
+                .Where(one => !packages.TryCount(one.Text("file"), file, folder))
                 .Select(one => one.Text("text")),
         ];
         IEnumerable<string> options = _dependencies.Read(words).Packages.Select(path => $"--packages {path}");

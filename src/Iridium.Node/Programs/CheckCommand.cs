@@ -41,26 +41,29 @@ internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool js
         (string File, string Named)[] files = [.. from path in paths from file in FilesAt(path) select (file, path)];
         var reported = new HashSet<ProgramError>();
         var packages = new PackageWarnings();
+        HashSet<string> namedFiles = [.. files.Select(one => Path.GetFullPath(one.File))];
+        int warnings = 0;
         foreach ((string file, string named) in files)
         {
             // Checked alone, a module could report imports that resolve within its program.
             if (file != named && _imported.Contains(Path.GetFullPath(file)))
                 continue;
-            foreach ((ProgramError error, string text) in Check(file, named))
+            foreach ((ProgramError error, string text, bool canRun) in Check(file, named))
             {
                 if (!reported.Add(File.Exists(error.File) ? error with { File = Path.GetFullPath(error.File) } : error))
                     continue;
+                bool isWarning = canRun && !IsMistakeOfUser(error, namedFiles);
+                if (isWarning)
+                    warnings++;
                 if (json)
                     output.WriteLine(JsonSerializer.Serialize(error, _json.ProgramError));
-                else if (allWarnings || !packages.TryCount(error.Kind, error.File, named))
+                else if (allWarnings || !isWarning || !packages.TryCount(error.File, named))
                     Print(text);
             }
         }
         foreach (string line in packages.Summarize(paths))
             Print(line);
         output.Flush();
-        // Guarded lines and imported libraries are expected to have unsupported code, which may never run.
-        int warnings = reported.Count(error => error.Kind == nameof(SourceErrorKind.UnsupportedWarning));
         int found = reported.Count - warnings;
         string programs = files.Length == 1 ? "1 program" : $"{files.Length} programs";
         string summary =
@@ -76,6 +79,14 @@ internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool js
             );
         return found == 0 ? ExitCode.Ok : ExitCode.NotAProgram;
     }
+
+    /// <summary>
+    /// A finding that does not keep a program from running, such as an undefined name, fails the check only in a file
+    /// that the command names. Unsupported code that is guarded or imported never does.
+    /// </summary>
+    private static bool IsMistakeOfUser(ProgramError finding, HashSet<string> namedFiles) =>
+        finding.Kind != nameof(SourceErrorKind.UnsupportedWarning)
+        && namedFiles.Contains(Path.GetFullPath(finding.File));
 
     private void Print(string text)
     {
@@ -97,49 +108,55 @@ internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool js
                 .ThenBy(file => file.AsSpan().Count(Path.DirectorySeparatorChar))
                 .DefaultIfEmpty(path);
 
-    private IEnumerable<(ProgramError Error, string Text)> Check(string path, string named)
+    private IEnumerable<Finding> Check(string path, string named)
     {
         if (
             Path.GetExtension(path) == ".py"
             && SourceFiles.ReadNow(path, SourceFiles.MaxProgramBytes) is SourceFile.Found python
             && SourceEncoding.TryDecode(python.Bytes.Span, path, out string? text, out _)
         )
-            return CheckPython(path, named, text).Select(Of);
+            return CheckPython(path, named, text);
         SourceFile file = Directory.Exists(path)
             ? new SourceFile.Unreadable($"There is no file *.py or *.iasm in {path}.")
             : SourceFiles.ReadProgram(path, Dependencies);
         if (file is SourceFile.Unreadable { Reason: var reason })
-            return [(new ProgramError(path, 0, 0, "Unreadable", reason, null), reason)];
+            return [new Finding(new ProgramError(path, 0, 0, "Unreadable", reason, null), reason)];
         var source = (SourceFile.Found)file;
         return source.Python is { } script
-            ? script.Errors.Concat(script.Warnings).Select(Of)
+            ? Of(script.Errors, script.Warnings)
             : source.Assembled?.Diagnostics.Select(Of) ?? [];
     }
 
-    private IEnumerable<SourceError> CheckPython(string path, string named, string text)
+    private IEnumerable<Finding> CheckPython(string path, string named, string text)
     {
         if (ProjectFile.HasTests(path) || Path.GetFileNameWithoutExtension(path) == PythonTests.ConftestModule)
         {
             PythonTests tests = new ProjectFile(path, named, _imported, Dependencies).CompileTests(text);
-            return tests.Errors.Concat(tests.Warnings);
+            return Of(tests.Errors, tests.Warnings);
         }
         PythonScript script = ProjectFile.IsInPackage(path)
             ? new ProjectFile(path, named, _imported, Dependencies).CompileModule(text)
             : new PythonFiles(path, SourceFiles.MaxProgramBytes) { Imported = _imported, Dependencies = Dependencies }
                 .Compile(text, path)
                 .Script;
-        return script.Errors.Concat(script.Warnings);
+        return Of(script.Errors, script.Warnings);
     }
 
-    private static (ProgramError, string) Of(SourceError error) =>
-        (
+    private static IEnumerable<Finding> Of(IEnumerable<SourceError> errors, IEnumerable<SourceError> warnings) =>
+        errors.Select(Of).Concat(warnings.Select(warning => Of(warning) with { CanRun = true }));
+
+    private static Finding Of(SourceError error) =>
+        new(
             new ProgramError(error.File, error.Line, error.Column, error.Kind.ToString(), error.Message, error.Hint),
             error.ToText()
         );
 
-    private static (ProgramError, string) Of(Diagnostic error) =>
-        (
+    private static Finding Of(Diagnostic error) =>
+        new(
             new ProgramError(error.File, error.Line, error.Column, error.Kind.ToString(), error.Message, error.Hint),
             error.ToText()
         );
+
+    /// <param name="CanRun">Whether the program can be run in spite of it.</param>
+    private sealed record Finding(ProgramError Error, string Text, bool CanRun = false);
 }

@@ -1,9 +1,7 @@
-using Iridium.Palladium.Errors;
-
 namespace Iridium.Node.Programs;
 
 /// <summary>
-/// Counts the warnings about unsupported code in imported packages, which would otherwise drown those about the user's
+/// Counts the warnings in imported packages, which would otherwise drown those about the user's
 /// own files.
 /// </summary>
 internal sealed class PackageWarnings
@@ -18,9 +16,9 @@ internal sealed class PackageWarnings
     /// </param>
     /// <param name="folder">The folder that <paramref name="file"/> is relative to, if it is on the disk.</param>
     /// <returns>False if the warning has to be printed.</returns>
-    public bool TryCount(string kind, string file, string named, string folder = "")
+    public bool TryCount(string file, string named, string folder = "")
     {
-        if (kind != nameof(SourceErrorKind.UnsupportedWarning) || NameOfPackage(file, named, folder) is not { } name)
+        if (NameOfPackage(file, named, folder) is not { } name)
             return false;
         _counts[name] = _counts.GetValueOrDefault(name) + 1;
         return true;
@@ -34,7 +32,7 @@ internal sealed class PackageWarnings
             [
                 .. _counts.Select(package =>
                     $"package {package.Key}: {package.Value} {(package.Value == 1 ? "warning" : "warnings")} "
-                    + $"about unsupported code, which fails only if it runs"
+                    + $"about code that fails only if it runs"
                 ),
                 $"`iridium check {Option} {string.Join(' ', named)}` shows the warnings in packages.",
             ];

@@ -7,8 +7,8 @@ using Iridium.Palladium.Syntax;
 namespace Iridium.Palladium.Code;
 
 /// <summary>
-/// Reports, at compile time, uses of modules and members that the library lacks. Harmless uses are ignored: unused or
-/// optional imports, and code in functions that are never called.
+/// Reports, at compile time, uses of modules and members that the library lacks. Harmless uses are ignored: optional
+/// imports, unused imports of what CPython has, and code in functions that are never called.
 /// </summary>
 internal sealed class LibraryCheck
 {
@@ -285,13 +285,13 @@ internal sealed class LibraryCheck
         bool isOptional =
             guards.Handles(kind, span)
             || _module.Names.Members.Contains("modules") && _module.Names.Binding.Contains("sys");
-        if (
+        bool isUnused =
             !isOptional
             && bound is not null
             && !IsDenied(import, part)
             && !_read.Contains(bound)
-            && !_own.Imported.Contains((_module.Name, bound))
-        )
+            && !_own.Imported.Contains((_module.Name, bound));
+        if (isUnused && IsStandard(import, part))
             unused.Add(part);
         else if (
             !guards.Handles(kind, span)
@@ -310,6 +310,8 @@ internal sealed class LibraryCheck
             _findings.AddWarning(span, message, hint);
         else if (!isOptional && CertainlyFails(import, kind))
             _module.Errors.Add(kind, span, message, hint);
+        else if (isUnused && !Unconditional.Contains(import.Statement))
+            _findings.AddWarning(span, message, hint);
         else
             _findings.AddUnguarded(kind, span, message, hint);
     }
@@ -473,13 +475,23 @@ internal sealed class LibraryCheck
         if (source.Errors.Count > 0 || source.Names.Module.UseOf("__getattr__") != NameUse.None)
             return true;
         return (source.Names.Module.UseOf(name) & NameUse.Bound) != 0
-            || source.Names.HasStarImport
+            || source.Names.HasStarImport && MayComeFromStarImport(source, name)
             || !source.IsLibrary
                 && (
                     source.Names.WholeNames.Overlaps(["globals", "exec", "vars", "locals"])
                     || source.Names.Members.Contains("modules")
                     || source.Names.Globals.Contains(name)
                 );
+    }
+
+    /// <summary>Only one level is followed, because star imports can form a cycle.</summary>
+    private bool MayComeFromStarImport(SourceModule importer, string name)
+    {
+        _module.Errors.Source.Spend(importer.StarSources.Length);
+        return importer.IsLibrary
+            || importer.StarSources.Any(source =>
+                _find(source) is not { IsLibrary: false, Names.HasStarImport: false } || HasMember(source, name)
+            );
     }
 
     /// <summary>Whether a scope's code can run, because its enclosing functions are referenced somewhere.</summary>

@@ -46,10 +46,6 @@ internal static class MissingModules
         (Instead("use argparse"), "optparse getopt"),
         (Instead("use time.perf_counter"), "cProfile profile"),
         (Instead("settings come from the host, in os.environ: `iridium run --env NAME=value`"), "getpass"),
-        (
-            Instead("assign a replacement, `shop.fetch = lambda url: 42`; `iridium test` runs each test in its own VM"),
-            "unittest.mock"
-        ),
     }
         .SelectMany(group => group.Modules.Split(' ').Select(module => (module, group.Hint)))
         .ToFrozenDictionary(pair => pair.module, pair => pair.Hint);
@@ -58,7 +54,10 @@ internal static class MissingModules
     /// The modules of CPython on Linux that the library lacks. A package stands for all of its modules.
     /// </summary>
     private static readonly FrozenSet<string> Standard = (
-        "_collections_abc _socket atexit bdb bz2 cmd code codeop compileall cProfile ctypes curses dbm dis "
+        "__future__ _abc _asyncio _bisect _codecs _contextvars _csv _ctypes _datetime _decimal _functools _hashlib "
+        + "_imp _io _json _locale _markupbase _pickle _random _signal _sre _ssl _strptime _struct _warnings _weakref "
+        + "_weakrefset nturl2path sre_compile "
+        + "_collections_abc _socket atexit bdb bz2 cmd code codeop compileall cProfile ctypes curses dbm dis "
         + "email.base64mime email.charset email.contentmanager email.encoders email.errors email.feedparser "
         + "email.generator email.header email.headerregistry email.iterators email.message email.mime email.parser "
         + "email.policy email.quoprimime encodings ensurepip faulthandler fcntl filecmp fileinput ftplib genericpath "
@@ -67,7 +66,7 @@ internal static class MissingModules
         + "pickletools plistlib poplib posix profile pstats pty pwd py_compile pyclbr pydoc pyexpat quopri "
         + "re._constants re._parser readline resource rlcompleter runpy sched select selectors shelve signal site "
         + "smtplib socketserver sqlite3 sre_constants sre_parse ssl stringprep subprocess symtable sysconfig syslog "
-        + "tabnanny tarfile termios tkinter trace tracemalloc tty turtle unittest.mock urllib.error urllib.request "
+        + "tabnanny tarfile termios tkinter trace tracemalloc tty turtle urllib.error urllib.request "
         + "urllib.response urllib.robotparser venv wave webbrowser wsgiref xml.dom xml.etree.cElementTree "
         + "xml.etree.ElementInclude xml.etree.ElementPath xml.sax.expatreader xml.sax.handler xmlrpc zipapp "
         + "zipimport"

@@ -37,7 +37,7 @@ internal sealed class ProgramCompiler
 
     private readonly ReachableCode _reachable;
 
-    /// <summary>Imports that are missing but unused. They compile to nothing.</summary>
+    /// <summary>Unused imports of what CPython has and the library lacks. They compile to nothing.</summary>
     private readonly HashSet<object> _unused = new(ReferenceEqualityComparer.Instance);
 
     private readonly Dictionary<SourceModule, Findings> _findings = [];
@@ -107,11 +107,11 @@ internal sealed class ProgramCompiler
             if (module is not { IsLibrary: false, Errors.Count: 0 })
                 continue;
             bool hasTests = compiler._tests.Contains(module.Name);
-            bool isImported = module != main && !hasTests && module.Name != ShapedModule.Prelude;
+            bool isImported = module != main && module.Name != ShapedModule.Prelude;
             Findings findings = compiler._findings[module] = new Findings(module, isImported)
             {
                 Files = compiler._files,
-                IsAlwaysImported = required.Contains(module.Name),
+                IsAlwaysImported = hasTests || required.Contains(module.Name),
             };
             compiler._unused.UnionWith(
                 LibraryCheck.Run(module, findings, compiler.Find, own, allowsPrograms, hasTests, missingGrants)

@@ -8,12 +8,12 @@ namespace Iridium.Palladium.Packages;
 /// <summary>Reads the files of one program from the disk, for <see cref="PythonDependencies"/>.</summary>
 /// <remarks>
 /// A package is always read whole, into a bundle of its own. Its bundle is then the same for every program that uses
-/// it, so a store keeps it once.
+/// it, so a store keeps it once. All of the named packages are read. The program's own folders can hold anything, so
+/// only what is imported from them is read.
 /// </remarks>
 internal sealed class FileCollector(string[] folders, Action<string> onRead) : IDisposable
 {
     private const string PackageFile = "__init__.py";
-    private const long MaxBytesOfAllPackages = 16 << 20;
 
     private readonly List<PackageSource> _sources =
     [
@@ -58,8 +58,7 @@ internal sealed class FileCollector(string[] folders, Action<string> onRead) : I
     {
         foreach (string source in sources)
             Follow(Encoding.UTF8.GetBytes(source), isOwn: true);
-        if (CanCarryAllPackages())
-            Enqueue(_sources.Where(source => !source.IsOwn).SelectMany(ModulesOf));
+        Enqueue(_sources.Where(source => !source.IsOwn).SelectMany(ModulesOf));
         while (_waiting.TryDequeue(out string? name))
         {
             foreach (PackageSource source in _sources)
@@ -110,13 +109,13 @@ internal sealed class FileCollector(string[] folders, Action<string> onRead) : I
         if (Add(files.Select(WithoutNativeCode)) is not { } bundle)
             return false;
         AddMetadata(source);
+        if (!source.IsOwn)
+            return isRegular;
         // A package that was copied beside the program computes imports of its own modules, which it has anyway.
-        bool isOwn = source.IsOwn && !isPackage;
         foreach ((string path, ReadOnlyMemory<byte> content) in bundle.Files)
         {
-            // The tests that a package ships import much that the package does not need.
-            if (IsPython(path) && !path.Contains("/tests/", StringComparison.Ordinal))
-                Follow(content.Span, isOwn);
+            if (IsPython(path))
+                Follow(content.Span, isOwn: !isPackage);
         }
         return isRegular;
     }
@@ -170,34 +169,14 @@ internal sealed class FileCollector(string[] folders, Action<string> onRead) : I
             _waiting.Enqueue(name);
     }
 
-    /// <summary>
-    /// A package can find another in ways that no scan sees, so all are carried, unless they are as large as the
-    /// packages of a whole system.
-    /// </summary>
-    private bool CanCarryAllPackages()
-    {
-        IEnumerable<FoundFile> files =
-            from source in _sources
-            where !source.IsOwn
-            from entry in source.Entries
-            from file in source.FilesAt(entry)
-            where IsCarried(source, file.Path)
-            select WithoutNativeCode(file);
-        long bytes = 0;
-        foreach (FoundFile file in files)
-        {
-            bytes += Math.Clamp(file.Length, 0, int.MaxValue);
-            if (bytes > MaxBytesOfAllPackages)
-                return false;
-        }
-        return true;
-    }
-
-    /// <summary>A plain folder beside the program is not taken for a package, because it could be anything.</summary>
     private static IEnumerable<string> ModulesOf(PackageSource source) =>
         from entry in source.Entries
-        where IsPython(entry) || !entry.Contains('.') && (!source.IsOwn || source.HasFile($"{entry}/{PackageFile}"))
-        select Path.GetFileNameWithoutExtension(entry);
+        where IsPython(entry) || NativeFiles.IsExtension(entry) || IsPackageFolder(source, entry)
+        select entry.Split('.')[0];
+
+    /// <summary>A plain folder beside the program is not taken for a package, because it could be anything.</summary>
+    private static bool IsPackageFolder(PackageSource source, string entry) =>
+        !entry.Contains('.') && (!source.IsOwn || source.HasFile($"{entry}/{PackageFile}"));
 
     /// <returns>The new bundle, or null if there are no files.</returns>
     private FileBundle? Add(IEnumerable<FoundFile> files)

@@ -20,7 +20,7 @@ internal static partial class ImportScanner
             (?:^|[;:'"])\s*(?:
                 from\s+(?<name>\w+)[\w.]*[\s\\]+import\b
               | import[\s\\]+(?<name>\w+)[\w.]*(?:\s+as\s+\w+)?(?:\s*,[\s\\]*(?<name>\w+)[\w.]*(?:\s+as\s+\w+)?)*)
-            | (?:import_module|__import__|importorskip)\(\s*(?:f?['"](?:\.|(?<name>\w+)['".])|(?<any>))
+            | (?:import_module|__import__)\(\s*(?:f?['"](?:\.|(?<name>\w+)['".])|(?<any>))
             """,
         RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture
     )]

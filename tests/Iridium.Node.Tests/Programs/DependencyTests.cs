@@ -77,19 +77,51 @@ public sealed class DependencyTests : IDisposable
         Assert.True(native.IsEmpty);
     }
 
+    [Fact]
+    public void All_named_packages_are_carried_however_large_they_are()
+    {
+        Write("deps/unused/large.txt", new string('x', 17 << 20));
+        Write("deps/speedups.cpython-313-x86_64-linux-gnu.so", "native");
+
+        Vm.Image.ProgramFiles files = _dependencies.Collect(Write("app/main.py", "import money"));
+
+        Assert.Contains("unused/large.txt", files.Paths.ToArray());
+        Assert.Contains("speedups.cpython-313-x86_64-linux-gnu.so", files.Paths.ToArray());
+    }
+
     [Theory]
     [InlineData("importlib.import_module('money.' + name)", false)]
     [InlineData("importlib.import_module(name)", true)]
     [InlineData("__import__(f'{name}')", true)]
-    public void Of_a_large_folder_a_computed_import_carries_what_it_could_name(string source, bool hasAll)
+    public void A_computed_import_carries_what_it_could_name_beside_the_script(string source, bool hasAll)
     {
-        Write("deps/unused/large.txt", new string('x', 16 << 20));
-
         Vm.Image.ProgramFiles files = _dependencies.Collect(Write("app/main.py", source));
 
-        Assert.Contains("money/__init__.py", files.Paths.ToArray());
-        Assert.Equal(hasAll, files.Paths.Contains("unused/__init__.py"));
+        Assert.Equal(hasAll, files.Paths.Contains("own/__init__.py"));
         Assert.DoesNotContain("plain/tool.py", files.Paths.ToArray());
+    }
+
+    [Theory]
+    [InlineData("def legacy(): return unicode", "import portable", true)]
+    [InlineData("def legacy(): assert (1, 2)", "import portable", true)]
+    [InlineData("import ctypes, _json", "import portable", true)]
+    [InlineData("def later(): import nosuch", "import portable", true)]
+    [InlineData("import nosuch", "import portable", false)]
+    [InlineData("from nosuch import zeros", "import portable", false)]
+    [InlineData("", "import nosuch", false)]
+    [InlineData("", "from portable import nosuch", false)]
+    [InlineData("from money import *", "from portable import load", true)]
+    [InlineData("from money import *", "from portable import nosuch", false)]
+    public void Check_passes_exactly_if_the_program_runs(string package, string source, bool runs)
+    {
+        Write("deps/portable/__init__.py", package);
+        string main = Write("app/main.py", source);
+
+        ExitCode check = new CheckCommand(_output, _output, json: false) { Dependencies = _dependencies }.Run([main]);
+        ExitCode run = Run(main, _dependencies);
+
+        Assert.True(runs == (check == ExitCode.Ok), _output.ToString());
+        Assert.True(runs == (run == ExitCode.Ok), _output.ToString());
     }
 
     [Fact]

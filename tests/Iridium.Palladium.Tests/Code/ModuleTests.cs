@@ -94,7 +94,6 @@ public sealed class ModuleTests
     [InlineData("import urllib.request\nurllib.request.urlopen('x')", "the network")]
     [InlineData("from urllib import request\nrequest.urlopen('x')", "the network")]
     [InlineData("from dateutil.parser import parse\nparse('x')", "--packages")]
-    [InlineData("from unittest import mock\nmock.Mock()", "a replacement")]
     [InlineData("import sys\nsys.path.insert(0, 'lib')\nimport util\nutil.f()", "modules are resolved")]
     public void A_missing_module_has_one_error_with_a_hint(string source, string way) =>
         Assert.Contains(way, Assert.Single(PythonScript.Compile(source).Errors).Hint);

@@ -89,3 +89,11 @@ for wrong in (lambda: reduce(max, []), lambda: square([1]), lambda: partial(5), 
         wrong()
     except (TypeError, ValueError) as error:
         print(type(error).__name__, error)
+
+
+class Annotated:
+    def __init__(self): self.__annotations__ = {"x": int}
+
+
+import functools
+print(functools.wraps(Annotated(), updated=())(lambda: 0).__annotations__)

@@ -6,27 +6,48 @@ meta_path = []
 _absent = object()
 
 
-class _Modules:
-    """The modules that the machine has imported, overlaid with the program's changes."""
+class _Modules(dict):
+    """The modules that the machine has imported, overlaid with the program's changes. Its own entries stay empty,
+    because an upgrade replaces the machine's modules."""
 
     def __init__(self):
         self._changes = {}
 
     def copy(self):
-        merged = {**{module.__name__: module for module in _sys.modules()}, **self._changes}
-        return {name: module for name, module in merged.items() if module is not _absent}
+        merged = _sys.modules()
+        for name, module in self._changes.items():
+            if module is _absent:
+                merged.pop(name, None)
+            else:
+                merged[name] = module
+        return merged
 
     def __getitem__(self, name): return self.copy()[name]
     def __setitem__(self, name, module): self._changes[name] = module
     def __delitem__(self, name): self.pop(name)
     def __contains__(self, name): return name in self.copy()
     def __iter__(self): return iter(self.copy())
+    def __reversed__(self): return reversed(self.copy())
     def __len__(self): return len(self.copy())
+    def __repr__(self): return repr(self.copy())
+    def __eq__(self, other): return self is other or self.copy() == other
+    def __ne__(self, other): return not self == other
+    def __or__(self, other): return self.copy() | other
+    def __ror__(self, other): return other | self.copy()
     def get(self, name, default=None): return self.copy().get(name, default)
     def keys(self): return self.copy().keys()
     def values(self): return self.copy().values()
     def items(self): return self.copy().items()
     def update(self, /, *args, **kwargs): self._changes.update(*args, **kwargs)
+    def clear(self): self.update(dict.fromkeys(self, _absent))
+
+    def __ior__(self, other):
+        self.update(other)
+        return self
+
+    def popitem(self):
+        name, _ = self.copy().popitem()
+        return name, self.pop(name)
 
     def setdefault(self, name, default=None):
         if name not in self:

@@ -166,7 +166,8 @@ def _is_uncollected(kind, neighbours):
 
 def _wanted_by(function, is_method=False):
     from inspect import signature
-    return [one.name for one in list(signature(function).parameters.values())[is_method:]
+    supplied = is_method + getattr(function, "_mock_count", 0)        # by unittest.mock.patch
+    return [one.name for one in list(signature(function).parameters.values())[supplied:]
             if one.default is one.empty and one.kind not in (one.VAR_POSITIONAL, one.VAR_KEYWORD)]
 
 

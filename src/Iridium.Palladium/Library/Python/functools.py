@@ -15,6 +15,8 @@ def update_wrapper(wrapper, wrapped, assigned=WRAPPER_ASSIGNMENTS, updated=WRAPP
         value = getattr(wrapped, name, _nothing)
         if value is not _nothing:
             setattr(wrapper, name, value)
+        elif name == "__annotate__" and hasattr(wrapped, "__annotations__"):
+            wrapper.__annotations__ = wrapped.__annotations__
     for name in updated:
         getattr(wrapper, name).update(getattr(wrapped, name, {}))
     wrapper.__wrapped__ = wrapped

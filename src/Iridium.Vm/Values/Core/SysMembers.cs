@@ -89,12 +89,13 @@ internal static class SysMembers
         return new BoundMethod(call.Meter.TakeObject(new FunctionObject(function.Body, function.Cells)), method.Self);
     }
 
+    /// <summary>Returns a dict of the imported modules, by the names that they were imported as.</summary>
     private static Value Modules(ref NativeCall call)
     {
         call.Meter.Loop(call.Machine.Program.Modules.Length);
-        var modules = new ListObject(call.Meter);
+        var modules = new DictObject(call.Meter);
         foreach (ModuleObject module in call.Machine.ImportedModules)
-            modules.Add(call.Meter, module);
+            modules.Set(call.Meter, module.Name, module);
         return modules;
     }
 
