@@ -183,7 +183,7 @@ public sealed class LimitAttackTests
             cancellation.Cancel();
             return null;
         }
-        string source = "import other\n" + string.Concat(Enumerable.Repeat("x = 1\n", 5000));
+        string source = "import json\n" + string.Concat(Enumerable.Repeat("x = 1\n", 5000));
         Assert.Throws<OperationCanceledException>(() =>
             PythonScript.Compile(source, find: Find, cancellationToken: cancellation.Token)
         );

@@ -124,10 +124,28 @@ public sealed class PythonTestsTests
     [InlineData("def test_a(): assert (False, 'text')", "always true")]
     [InlineData("@print\ndef test_a(): pass", "replaced it with None")]
     [InlineData("def pytest_generate_tests(metafunc): pass", "would be ignored")]
-    [InlineData("import pytest\ndef test_a(): pytest.exit()", "no attribute 'exit'")]
     [InlineData("def test_a(): pass\nraise SystemExit\ndef test_b(): 1 / 0", "SystemExit")]
     public void No_test_is_skipped_silently(string source, string reason) =>
         Assert.Contains(reason, Assert.ThrowsAny<PythonException>(() => Run(source)).Message);
+
+    [Fact]
+    public void Something_unsupported_fails_only_the_test_that_reaches_it()
+    {
+        TestOutcome[] outcomes = Run(
+            """
+            import pytest, subprocess, sys
+            from unittest.mock import patch
+            def test_a(): pytest.exit()
+            def test_b(): subprocess.run("ls")
+            @patch("sys.platform")
+            def test_c(platform, monkeypatch):
+                monkeypatch.syspath_prepend("/tmp")
+                assert sys.platform is platform and sys.path == ["/tmp"]
+            """
+        );
+
+        Assert.Equal([false, false, true], outcomes.Select(outcome => outcome.HasPassed));
+    }
 
     private static TestOutcome[] Run(string source) => [.. PythonTests.Compile(source).Run()];
 }

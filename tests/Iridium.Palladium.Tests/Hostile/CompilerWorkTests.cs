@@ -67,7 +67,10 @@ public sealed class CompilerWorkTests
         ["members of a repeated import"] = (() => Repeat("import os\n", 4000) + Names("os.a", 4000), Steps),
         ["bases times statements"] = (() => $"class A({Repeat("map,", 8000)}):{Repeat("pass;", 8000)}", Steps),
         ["repeated star imports"] = (() => Repeat("from wide import *\n", 1000), Steps),
-        ["suggestions for unused imports"] = (() => "from wide import " + Names(Repeat("b", 30), 1000), Steps),
+        ["suggestions for unreported imports"] = (
+            () => "def f(): from wide import " + Names(Repeat("b", 30), 1000),
+            Steps
+        ),
         ["a cycle of star imports"] = (() => "from ping import *\nf()", null),
         ["a chain of imports"] = (() => "import chain1", null),
     };

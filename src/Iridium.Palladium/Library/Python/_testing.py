@@ -491,6 +491,10 @@ class MonkeyPatch:
         from os import environ
         self.delitem(environ, name, raising)
 
+    def syspath_prepend(self, path):
+        sys.path.insert(0, str(path))
+        self._undoings.append(lambda: sys.path.remove(str(path)))
+
     def undo(self):
         while self._undoings:
             self._undoings.pop()()
