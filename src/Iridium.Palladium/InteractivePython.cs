@@ -188,7 +188,7 @@ public sealed class InteractivePython
             return [.. input.Errors.Sorted()];
         IReadOnlySet<object> unused = LibraryCheck.Run(
             input,
-            new Findings(input, isImported: false),
+            new Findings(input, isImported: false) { IsAtPrompt = true },
             LibrarySources.Find,
             new UserDefinedNames([input], () => null),
             allowsPrograms: true

@@ -28,6 +28,8 @@ internal sealed class Findings(SourceModule module, bool isImported)
     /// <summary>Whether every run of the program imports the module, and ends if that fails.</summary>
     public bool IsAlwaysImported { get; init; }
 
+    public bool IsAtPrompt { get; init; }
+
     public int Count => module.Errors.Count + Warnings.Count;
 
     public void Add(SourceErrorKind kind, Span span, string message, string? hint = null)

@@ -255,13 +255,11 @@ internal sealed class LibraryCheck
     /// <summary>
     /// Whether the main module imports a module that is not granted, which counts even if it is unused.
     /// </summary>
-    private bool IsDenied(FoundImport import, object part)
-    {
-        string? module = part is ImportedModule imported
-            ? imported.Module
-            : (import.Statement as Statement.ImportFrom)?.Module;
-        return !_findings.IsImported && module is not null && MissingGrant(module).Length > 0;
-    }
+    private bool IsDenied(FoundImport import, object part) =>
+        !_findings.IsImported && MissingGrant(ModuleNamedBy(import, part)).Length > 0;
+
+    private static string ModuleNamedBy(FoundImport import, object part) =>
+        part is ImportedModule imported ? imported.Module : ((Statement.ImportFrom)import.Statement).Module;
 
     private void Report(
         FoundImport import,
@@ -291,7 +289,7 @@ internal sealed class LibraryCheck
             && !IsDenied(import, part)
             && !_read.Contains(bound)
             && !_own.Imported.Contains((_module.Name, bound));
-        if (isUnused && IsStandard(import, part))
+        if (isUnused && (IsStandard(import, part) || MissingModules.IsPrivate(ModuleNamedBy(import, part))))
             unused.Add(part);
         else if (
             !guards.Handles(kind, span)
@@ -373,6 +371,7 @@ internal sealed class LibraryCheck
     private string? HintFor(string module) =>
         MissingGrant(module).Length > 0 ? null
         : Packages.NativeFiles.HasExtension(_findings.Files, module) ? Packages.NativeFiles.Explanation
+        : _findings.IsAtPrompt ? MissingModules.HintAtPrompt(module)
         : MissingModules.HintFor(module, _usesPath);
 
     private string? HintForMember(string module, string member)

@@ -77,6 +77,9 @@ internal static class MissingModules
     public static bool IsStandard(string module) =>
         !LibrarySources.Has(module) && ReachableCode.PackagesAround(module).Append(module).Any(Standard.Contains);
 
+    /// <summary>Whether CPython has a private module. The library can have an internal one of the same name.</summary>
+    public static bool IsPrivate(string module) => module.StartsWith('_') && Standard.Contains(module);
+
     /// <summary>Whether CPython has a name in a module, and the library lacks it.</summary>
     public static bool IsStandard(string module, string name) =>
         LibrarySources.Has(module)
