@@ -143,13 +143,6 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
             createdAt
         );
 
-    /// <summary>
-    /// Returns an id that ascends with time, which keeps the store's indexes compact. The store rejects the rare
-    /// duplicate.
-    /// </summary>
-    public static long NewInstanceId() =>
-        (DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() << 20) | (long)Random.Shared.Next(1 << 20);
-
     public static ProgramRecord NewRecord(
         ProgramId id,
         Template template,
@@ -158,7 +151,7 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
         DateTimeOffset now
     ) =>
         new(
-            NewInstanceId(),
+            AscendingId.Next(),
             id,
             OriginOf(template, templateHash, now),
             Epoch: 0,

@@ -38,7 +38,7 @@ internal sealed record JobRecord(long Id, JobDescription Description)
         DateTimeOffset now
     )
     {
-        long id = (DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() << 20) | (long)Random.Shared.Next(1 << 20);
+        long id = AscendingId.Next();
         var description = new JobDescription
         {
             Id = FormatId(id),

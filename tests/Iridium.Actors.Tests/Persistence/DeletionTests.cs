@@ -175,6 +175,17 @@ public sealed class DeletionTests : StoreTest
     }
 
     [Fact]
+    public void Jobs_of_the_same_millisecond_are_in_order()
+    {
+        long[] ids =
+        [
+            .. Enumerable.Range(0, 100).Select(_ => JobRecord.New(JobAction.Upgrade, Tenant, "d", 1, 0, Now).Id),
+        ];
+
+        Assert.Equal(ids.Order(), ids);
+    }
+
+    [Fact]
     public async Task Ended_jobs_are_bounded_in_number_and_age_and_running_ones_in_number()
     {
         for (int i = 0; i < JobTable.MaxEnded; i++)
