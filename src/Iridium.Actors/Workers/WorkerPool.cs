@@ -349,7 +349,9 @@ internal sealed class WorkerPool(IsolationOptions options, VmOptions vm, long bu
     /// </summary>
     /// <remarks>
     /// Workers that cannot be evicted count for half of each limit at most. Otherwise a few tenants could make the node
-    /// evict all others without end. If the machine then runs out of memory, the kernel kills the largest worker.
+    /// evict all others without end. So does any single worker: its programs are passivated by their own budget, and
+    /// would only fill its successor again. If the machine then runs out of memory, the kernel kills the largest
+    /// worker.
     /// </remarks>
     private void MakeRoom(Entry[] assigned)
     {
@@ -366,7 +368,6 @@ internal sealed class WorkerPool(IsolationOptions options, VmOptions vm, long bu
             .Where(entry => entry.Worker.Ready.IsCompleted)
             .OrderByDescending(entry => entry.Worker.PrivateBytes > share)
             .ThenBy(entry => entry.UsedAt)
-            // One worker stays even if it alone is too large. Its programs are passivated by their own budget.
             .SkipLast(1);
         foreach (Entry victim in victims)
         {
@@ -374,12 +375,12 @@ internal sealed class WorkerPool(IsolationOptions options, VmOptions vm, long bu
                 return;
             Retire(victim);
             count--;
-            bytes -= victim.Worker.PrivateBytes;
+            bytes -= BytesOf(victim);
             foreach (IWorkerUser user in victim.Users)
                 user.Evict();
         }
 
-        static long BytesOf(Entry[] entries) => entries.Sum(entry => entry.Worker.PrivateBytes);
+        long BytesOf(params Entry[] entries) => entries.Sum(entry => Math.Min(entry.Worker.PrivateBytes, maxBytes / 2));
     }
 
     /// <param name="settings">Null in the node's own process.</param>
