@@ -162,6 +162,18 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
                 when request.Body is CancelCall cancel && request.Recipient!.IsUndelivered(CallKey.Parse(cancel.Key)):
                 OnBusy(request, "the call has not been delivered yet");
                 break;
+            // The client has made a call, not asked for a result, so it must learn that it can repeat the call.
+            case Failed { Kind: FailureKind.CallNotFound }
+                when request is { Body: Invoke, IsAccepted: true, Owner: null }:
+                Finish(
+                    request,
+                    new Failed(
+                        FailureKind.StoreUnavailable,
+                        $"The call was accepted, but '{request.Program}' no longer knows it. The store has probably "
+                            + "gone back in time, and lost the call. If so, repeat it."
+                    )
+                );
+                break;
             // The rejection of a one-way call would go unnoticed, so it waits for the operator.
             case Failed { Kind: FailureKind.Faulted or FailureKind.StoreUnavailable or FailureKind.Quota } failure
                 when request is { Body: Invoke { Mode: CallMode.OneWay }, FailsWhenBusy: false }:

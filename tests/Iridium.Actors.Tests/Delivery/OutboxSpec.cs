@@ -84,6 +84,21 @@ public sealed class OutboxSpec : TestKit
     }
 
     [Fact]
+    public async Task A_call_that_the_store_has_lost_after_it_was_accepted_can_be_repeated()
+    {
+        PendingRequest call = Submit("key");
+        Request sent = await ExpectMsgAsync<Request>(TestNode.Patience);
+        _actor.Tell(sent.ReplyWith(new Accepted()));
+        _actor.Tell(new Deactivated(call.Program));
+        Request reminder = await FishForMessageAsync<Request>(request => request.Body is GetResult, TestNode.Patience);
+
+        _actor.Tell(reminder.ReplyWith(new Failed(FailureKind.CallNotFound, "There is no such call.")));
+
+        var failure = Assert.IsType<Failed>(await call.Response.WaitAsync(TestNode.Patience));
+        Assert.Equal(FailureKind.StoreUnavailable, failure.Kind);
+    }
+
+    [Fact]
     public async Task A_request_that_is_sent_back_again_and_again_backs_off()
     {
         long began = Environment.TickCount64;
