@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using System.Text;
 using Iridium.Actors.Tests.Workers;
 using Iridium.Vm.Image;
@@ -33,7 +32,7 @@ public sealed class PackageTests : IDisposable
                     return f"{word}, {name} ({self.count})"
             """
         ),
-        new("greeter/table.bin", RandomNumberGenerator.GetBytes(TableBytes)),
+        new("greeter/table.bin", CreateTable()),
     ]);
 
     public void Dispose() => _store.Dispose();
@@ -105,4 +104,12 @@ public sealed class PackageTests : IDisposable
         {
             Files = new ProgramFiles([FileBundle.Create([FileOf("greeting.txt", greeting)]), _package]),
         };
+
+    /// <summary>The content decides where the store cuts its pieces, so it must be the same in every run.</summary>
+    private static byte[] CreateTable()
+    {
+        var table = new byte[TableBytes];
+        new Random(1).NextBytes(table);
+        return table;
+    }
 }
